@@ -257,6 +257,7 @@ static void reaper_on_duty(const struct redisReply *reply,
         return;
     }
     if (g->doing == SCRIPT_SAMPLE) {
+        g->script_losses = r->script_losses;
         g->is_counting = reply_i64(reply, 2) == 1;
         if (g->is_counting) {
             g->sample_mono_ms = g->idle_mono_ms = now_ms + SAMPLE_AGAIN_MS;
@@ -441,6 +442,17 @@ static int reaper_may_sample(struct reaper_group *g, int64_t now_ms)
     return 1;
 }
 
+/* Returns whether the group must be searched for old schedules again
+ * (lua/features/old_schedules.lua). If Redis has lost the script of sample, it
+ * has also lost the scripts by which readers see that an older program ran. */
+static int reaper_starts_over(const struct reaper_group *g)
+{
+    struct reaper *r = g->reaper;
+    r->script_losses +=
+        r->caller->no_functions && r->caller->lacks[SCRIPT_SAMPLE];
+    return g->script_losses != r->script_losses;
+}
+
 /* ---- Duties ---------------------------------------------------------------- */
 
 /* Ids spread tasks evenly over the parts of a group. */
@@ -456,8 +468,8 @@ static void reaper_call(struct reaper_group *g, enum script_id id)
 {
     struct args a;
     args_init(&a);
-    if (id != SCRIPT_SAMPLE)
-        args_add_i64(&a, REAP_TASKS_MAX);
+    args_add_i64(&a,
+                 id == SCRIPT_SAMPLE ? reaper_starts_over(g) : REAP_TASKS_MAX);
     /* If Redis stops during this call, the heartbeats of other workers wait,
      * too. */
     int64_t until_ms,

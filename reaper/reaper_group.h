@@ -32,6 +32,7 @@ struct reaper_group {
     int64_t sample_mono_ms; /* no DUTY_SAMPLE before */
     int64_t idle_mono_ms;   /* nor before, if nothing has happened */
     int is_counting;        /* the last sample asked for another one soon */
+    int script_losses;      /* the reaper's number at the last sample */
     char heard[48];     /* what wake said of that, and when the last sample */
     char sampled[48];   /* was taken */
     int has_settings;   /* it is an open part of a group in parts */

@@ -2,9 +2,13 @@
 -- (features/schedules.lua). The reaper searches all records in small steps, and adds what it finds
 -- to the index. Until it has been through them once, readers search the rest themselves.
 --
--- The reaper repeats its search every hour, for two reasons. On a server without FUNCTION, an old
--- program runs its own scripts, so it can store such a schedule at any time. And a cursor skips
--- records if Redis restarts during the search.
+-- On a server without FUNCTION, an old program runs its own scripts. So it can store or change a
+-- schedule at any time, and leaves no trace but those scripts in Redis's cache, which Lua cannot
+-- see. Therefore readers search all records while the cache has them (client/lib/look/schedules.c),
+-- and the reaper starts over when the cache has been emptied.
+--
+-- The reaper also repeats its search every hour, for readers that cannot search all records, and
+-- because a cursor skips records if Redis restarts during the search.
 --
 -- Two fields of :ended say how far the search is. A group that needs only one step has neither.
 --   indexed     the cursor in :state, or 0 between two searches
@@ -24,8 +28,18 @@ local READER_STEPS = 10 -- the same
 
 local old_schedules = {}
 
--- Searches at most `most` steps from `cursor`, and calls found(id, record) for each task that may
--- be a schedule and is not in the index. Returns the next cursor, and how many steps it took.
+-- Returns the score that a schedule needs, if the index lacks it or has it too far back for the
+-- alerts. A score that is too low hides nothing.
+local function missing_score(base, id, text)
+    local r = records.decode(text)
+    if r and recent.is_schedule(r) then
+        local score, stored = schedules.score_of(r), redis.call('ZSCORE', base .. keys.SCHEDULES, id)
+        return (not stored or tonumber(stored) > tonumber(score)) and score
+    end
+end
+
+-- Searches at most `most` steps from `cursor`, and calls found(id, score) for each schedule that
+-- has a missing_score. Returns the next cursor, and how many steps it took.
 local function search(base, cursor, most, found)
     local steps, met = 0, 0
     repeat
@@ -35,8 +49,9 @@ local function search(base, cursor, most, found)
             local id, text = fields[i], fields[i + 1]
             if find(text, ' cron=1', 1, true) or find(text, ' repeats=', 1, true) then
                 met = met + 1
-                if not redis.call('ZSCORE', base .. keys.SCHEDULES, id) then
-                    found(id, text)
+                local score = missing_score(base, id, text)
+                if score then
+                    found(id, score)
                 end
             end
         end
@@ -50,6 +65,11 @@ local function progress(base)
     return unpack(redis.call('HMGET', base .. keys.ENDED, 'indexed', 'indexed_at'))
 end
 
+-- Forgets all searches, so that readers search by themselves until the reaper has done so again.
+function old_schedules.start_over(base)
+    redis.call('HDEL', base .. keys.ENDED, 'indexed', 'indexed_at')
+end
+
 -- Takes the reaper's next steps, or only one with `is_busy`. Returns true if records are left.
 function old_schedules.index_some(base, now, is_busy)
     local stored, ended_at = progress(base)
@@ -57,11 +77,8 @@ function old_schedules.index_some(base, now, is_busy)
         return false
     end
     local most = is_busy and 1 or REAPER_STEPS
-    local cursor, steps = search(base, stored or '0', most, function(id, text)
-        local r = records.decode(text)
-        if r and recent.is_schedule(r) then
-            redis.call('ZADD', base .. keys.SCHEDULES, schedules.score_of(r), id)
-        end
+    local cursor, steps = search(base, stored or '0', most, function(id, score)
+        redis.call('ZADD', base .. keys.SCHEDULES, score, id)
     end)
     if cursor ~= '0' then
         redis.call('HSET', base .. keys.ENDED, 'indexed', cursor)
@@ -77,8 +94,8 @@ function old_schedules.unsearched(base)
     return not ended_at and (cursor or '0') or nil
 end
 
--- Takes a reader's next steps, and writes nothing. Returns the next cursor, the ids that may be
--- schedules that the index lacks, and whether it took only one step.
+-- Takes a reader's next steps, and writes nothing. Returns the next cursor, the schedules that the
+-- index hides, and whether it took only one step.
 function old_schedules.find_some(base, cursor)
     local ids = {}
     local after, steps = search(base, cursor, READER_STEPS, function(id)

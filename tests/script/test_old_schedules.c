@@ -83,6 +83,31 @@ TEST(test_the_reaper_searches_again_after_an_hour)
     assert_int_equal(listed("0", 0), 1);
 }
 
+TEST(test_the_reaper_starts_over_when_it_is_told_to)
+{
+    others_queue(700);
+    while (strstr(ASK("sample", "0"), " 1") != NULL)
+        continue;
+    old_store("s0");
+    ASK("sample", "1");
+    assert_int_equal(listed("0", 0), 1);
+    assert_int_equal(listed("0", 1), 1);
+}
+
+TEST(test_a_search_finds_a_schedule_that_an_older_version_has_enabled)
+{
+    rules_is_quick = 1;
+    rules_queue("s0", HOURLY " disabled=1");
+    REDIS("1", "ZREM {stint:main}:held s0");
+    REDIS("0", "HSET {stint:main}:state s0 %s",
+          "QUEUED 0 - - 1000000000000 0 0 " HOURLY);
+    REDIS("1", "ZADD {stint:main}:queued 1000000000000 s0");
+    rules_now += 2 * MINUTE;
+    assert_int_equal(listed("1", 0), 1);
+    ASK("sample");
+    assert_non_null(strstr(ASK("schedules", "I", "1"), "late"));
+}
+
 TEST(test_a_schedule_of_an_older_version_is_found_with_its_runs)
 {
     rules_is_quick = 1;

@@ -44,6 +44,29 @@ stopped() {
     has_status STOPPED long
 }
 until_true 10 "it is STOPPED" stopped
+
+# An older program stores a schedule with its own script, after the reaper's search.
+cli() { redis-cli -s "$tmp/redis.sock" "$@"; }
+is_indexed() { [ "$(cli HEXISTS '{stint:main}:ended' indexed_at)" = 1 ]; }
+until_true 90 "the reaper has searched all tasks" is_indexed
+kill_hard "$worker_pid"
+sha1=$(zcat "$here/../golden/queue_task-0.1.0.lua.gz" | cli -x SCRIPT LOAD)
+cli EVALSHA "$sha1" 1 '{stint:main}' 1 0 0 old noop +3600000 '' repeats=0 '{}' >/dev/null
+equal "the index lacks its schedule" 0 "$(cli ZCARD '{stint:main}:schedules')"
+is_listed() { grep -q '"old"' <<<"$("$STINT" schedules --json)"; }
+is_listed || fail "stint schedules lacks it"
+library=$(dirname "$STINT")/lua/library.lua
+equal "Python lists it" old "$(STINT_LIBRARY=$library PYTHONPATH=$here/../../client/python \
+    /usr/bin/python3 -B -c 'import stint; print(stint.Client().schedules()[0]["id"])')"
+equal "Node.js lists it" old "$(STINT_LIBRARY=$library NODE_PATH=/usr/share/nodejs node --input-type=module -e "
+    import {Client} from '$here/../../client/node/index.js';
+    const client = new Client();
+    console.log((await client.schedules())[0].id);
+    await client.close();")"
+cli SCRIPT FLUSH >/dev/null
+worker w2
+until_true 90 "after SCRIPT FLUSH, the reaper searches again" is_listed
+
 # Somebody has loaded the script that tells the version, and no other.
 kill_hard "$worker_pid"
 redis-cli -s "$tmp/redis.sock" SCRIPT FLUSH >/dev/null

@@ -72,8 +72,9 @@ enum {
  *
  * It reads at most 10,000 schedules and 64 MiB, and as much again for those in
  * trouble. Until the reaper has found the schedules that an older version has
- * stored, it searches up to five million tasks for them. It sets *complete to 0
- * if it may have left some out.
+ * stored, it searches up to five million tasks for them. It also does so while a
+ * Redis without functions has the scripts of that version. It sets *complete to
+ * 0 if it may have left some out.
  *
  * Errors: INVALID (the name of the group). If some groups of a cluster are away,
  * `fn` still gets the schedules of the others. */

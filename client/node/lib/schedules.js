@@ -35,7 +35,9 @@ export async function schedulesRead(groups, options) {
     const found = new Map(); // a schedule that runs between two pages comes twice
     for (const group of await groups.wanted(groupOf(options)))
         for (const part of groups.partsNamed(group)) {
-            let cursor = '';
+            // Without functions, an older program stores schedules with its own scripts,
+            // which keep no index. So search all tasks.
+            let cursor = groups.caller.sendsScripts ? 'S0' : '';
             do {
                 const [nowUs, next, ...rows] = await groups.caller.call(
                     'schedules', part, [cursor, options.trouble ? '1' : '0']);

@@ -198,6 +198,11 @@ class Caller:
         self._scripts = self._scripts or Scripts(self._library_text())
         return True
 
+    @property
+    def sends_scripts(self) -> bool:
+        """True once a call has shown that Redis has no functions."""
+        return self._scripts is not None
+
     def _send(self, verb: str, words: tuple[Any, ...]) -> Any:
         if self._scripts is None or _memory.active:
             try:

@@ -8,7 +8,9 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
--- Arguments: none
+-- Arguments: [<start_over:0|1>]
+--   ARGV[3] start_over  With 1, the search for schedules that an older version has stored begins
+--                       anew.
 -- Reply: <now_us> <written> [<more>]
 --   written  To how many of the three histories the call has written.
 --   more     1 if the count of the limits' keys or the index of schedules needs more steps, so
@@ -49,6 +51,9 @@ return function(KEYS, ARGV)
         end
     end
     local is_counting = limit_totals.advance(base, now)
+    if ARGV[3] == '1' then
+        old_schedules.start_over(base)
+    end
     local is_indexing = old_schedules.index_some(base, now, sample or is_counting)
     return {num(now_us), num(n), (is_counting or is_indexing) and '1' or nil}
 end

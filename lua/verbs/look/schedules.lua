@@ -14,7 +14,8 @@
 --   ARGV[3] cursor        Where to go on. It is empty in the first call, and after the last page.
 --                         While it begins with `S`, the verb searches for schedules that an older
 --                         version has stored, and pages may be empty. Pass `I` to skip the rest
---                         of that search.
+--                         of that search. Begin with `S0` to search all tasks, if an older
+--                         program may run its own scripts.
 --   ARGV[4] only_trouble  With 1, only the schedules that are in trouble.
 -- Reply: <now_us> <cursor> [<id> <record> <task> <usual> <outcome> <trouble> <runs> <owner>
 --        <move>]...
