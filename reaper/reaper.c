@@ -48,8 +48,8 @@ enum duty {
 #define FORMER_AGAIN       10 /* periods, for parts without tasks and workers */
 #define SAMPLE_MS          10000 /* the shortest step of sample.lua */
 #define SAMPLE_IDLE_MS     60000 /* of a group that looks as it did */
-#define SAMPLE_AGAIN_MS    50    /* while it counts the keys of limits */
-#define SAMPLES_PER_SECOND 50    /* of all groups */
+#define SAMPLE_AGAIN_MS    20    /* while it counts the keys of limits */
+#define SAMPLES_PER_SECOND 50    /* of all groups, and as many further steps */
 
 void reaper_init(struct reaper *r, struct script_caller *caller,
                  const struct log *log, const char *worker, int64_t period_ms,
@@ -429,12 +429,13 @@ static int reaper_may_sample(struct reaper_group *g, int64_t now_ms)
     struct reaper *r = g->reaper;
     if (now_ms - r->samples_mono_ms >= 1000) {
         r->samples_mono_ms = now_ms;
-        r->n_samples = 0;
+        r->n_samples = r->n_steps = 0;
     }
-    /* Steps of counting leave half of the samples to the other groups. */
-    if (r->n_samples >= SAMPLES_PER_SECOND / (g->is_counting ? 2 : 1))
+    /* Steps of counting take no samples away from the other groups. */
+    int *n = g->is_counting ? &r->n_steps : &r->n_samples;
+    if (*n >= SAMPLES_PER_SECOND)
         return 0;
-    r->n_samples++;
+    ++*n;
     int64_t seen_ms = reaper_sees_ms(g);
     g->sample_mono_ms = now_ms + SAMPLE_MS - seen_ms % SAMPLE_MS;
     g->idle_mono_ms = now_ms + SAMPLE_IDLE_MS;

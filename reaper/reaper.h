@@ -50,6 +50,7 @@ struct reaper {
     int fleet_busy;               /* that is under way */
     int64_t samples_mono_ms;      /* since then there were */
     int n_samples;                /* so many samples */
+    int n_steps;                  /* and so many further steps of counting */
     int script_losses;            /* how often Redis lacked sample's script */
     int64_t n_calls;              /* it has made */
     int64_t n_reaped;             /* tasks expired, recovered and pruned */

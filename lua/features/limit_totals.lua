@@ -28,7 +28,8 @@ local limits = require 'features.limits'
 
 local concat, match, max, sub = table.concat, string.match, math.max, string.sub
 
-local BUDGET = 200      -- the work of one step. Each limit of a line costs 1, which is about 7 us
+local BUDGET = 200      -- the work of a reader's count. Each limit of a line costs 1
+local STEP_BUDGET = 80  -- the work of one step of the reaper, which takes many steps in a row
 local RECORDS_EACH = 4  -- how many running tasks cost 1
 local TOP = 20          -- how many entries c.fullest and c.oldest have
 local KEPT_MS = 900000  -- how long :totals stays after the last step
@@ -160,10 +161,22 @@ local function totals_for(c, names)
     return found
 end
 
+-- Returns how many tasks a line has, how many of them are due, and the longest wait. With many
+-- keys, most lines have only one task, and then one command is enough.
+local function read_line(key, now)
+    local head = redis.call('ZRANGE', key, '0', '1', 'WITHSCORES')
+    local wait = now - math.floor(tonumber(head[2] or now + 1))
+    local waiting = head[3] and redis.call('ZCARD', key) or #head / 2
+    if wait < 0 then
+        return waiting, 0, 0
+    end
+    return waiting, head[3] and redis.call('ZCOUNT', key, '-inf', '(' .. num(now + 1)) or 1, wait
+end
+
 -- Adds one line to the count, and returns what that has cost.
 local function count_line(c, base, line, now)
-    local key, names = base .. keys.LINE_OF .. line, limits.names(line)
-    local waiting, due, wait = redis.call('ZCARD', key), limit_totals.due_in(key, now)
+    local names = limits.names(line)
+    local waiting, due, wait = read_line(base .. keys.LINE_OF .. line, now)
     c.due, c.wait = c.due + due, max(c.wait, wait)
     for t in pairs(totals_for(c, names)) do
         t.waiting, t.due, t.wait = t.waiting + waiting, t.due + due, max(t.wait, wait)
@@ -204,7 +217,7 @@ local function count_running(c, base, budget)
         local name = walk.place_name(places, number)
         if budget <= 0 then
             c.cursor = 'R' .. sub(name, #keys.RUNNING_OF + 1) .. ' ' .. at
-            return 0
+            return
         end
         local ids
         ids, at = ranges.some_of(base .. name, at, 100)
@@ -217,19 +230,16 @@ local function count_running(c, base, budget)
         number = at == '0' and number + 1 or number
     end
     c.cursor = FINISHED
-    return budget
 end
 
--- Takes one step of a count. Returns what is left of the step's budget.
-local function step(c, base, now)
-    local budget = BUDGET
+-- Takes one step of a count.
+local function step(c, base, now, budget)
     if sub(c.cursor, 1, 1) == 'L' then
         budget = count_lines(c, base, now, budget)
     end
     if sub(c.cursor, 1, 1) == 'R' then
-        budget = count_running(c, base, budget)
+        count_running(c, base, budget)
     end
-    return budget
 end
 
 local function has_limits(base)
@@ -247,8 +257,8 @@ function limit_totals.advance(base, now)
     end
     local going = stored(base, 'going')
     local c = going or new_count(now)
-    local left = step(c, base, now)
-    if not going and c.cursor == FINISHED and left > BUDGET / 2 then
+    step(c, base, now, STEP_BUDGET)
+    if not going and c.cursor == FINISHED then
         -- Readers can count by themselves, even if the group grows before the next sample.
         if redis.call('EXISTS', key) == 1 then
             redis.call('UNLINK', key)
@@ -272,7 +282,7 @@ function limit_totals.read(base, now)
     local is_large = redis.call('ZCARD', base .. keys.LINES) > BUDGET
     local kept = is_large and (stored(base, 'done') or stored(base, 'going'))
     if not kept then
-        step(c, base, now)
+        step(c, base, now, BUDGET)
         kept = c.cursor ~= FINISHED and stored(base, 'done')
     end
     c = kept or c

@@ -203,7 +203,7 @@ contains "and names it" "a count of the limits cannot be read" "$out$errout"
 "$STINT" fsck --repair >/dev/null 2>&1
 fsck_clean
 # This is all that the reaper of an earlier version does.
-for _ in $(seq 15); do echo 'FCALL stint_sample 1 {stint:many} 1 0'; done | R >/dev/null
+for _ in $(seq 35); do echo 'FCALL stint_sample 1 {stint:many} 1 0'; done | R >/dev/null
 equal "samples alone make a new count" 730 "$(limit tasks_waiting customer --group many)"
 S group many --purge --yes
 worker w2 --group many # It removes the lines that have become empty.
