@@ -46,17 +46,6 @@ static int has_trouble(const struct stint_schedule *c, const char *trouble)
     return c->trouble != NULL && strcmp(c->trouble, trouble) == 0;
 }
 
-/* times_failed begins anew when a schedule starts over. Its runs do not. */
-static int64_t failures_of(const struct stint_schedule *c)
-{
-    int64_t n = 0;
-    for (size_t i = 0;
-         i < c->n_runs && strcmp(c->runs[i].status, "COMPLETED") != 0; i++)
-        n += strcmp(c->runs[i].status, "FAILED") == 0 ||
-             strcmp(c->runs[i].status, "TIMEOUT") == 0;
-    return n > c->task->times_failed ? n : c->task->times_failed;
-}
-
 static int row_add(const struct stint_schedule *c, void *arg)
 {
     struct rows *all = arg;
@@ -68,7 +57,7 @@ static int row_add(const struct stint_schedule *c, void *arg)
     *r = (struct row){.values = {[SUCCESS] = c->last_success_ms,
                                  [NEXT] = waits ? t->next_run_time_ms : -1,
                                  [USUAL] = c->usual_ms,
-                                 [FAILURES] = failures_of(c),
+                                 [FAILURES] = c->failures,
                                  [FAILING] = has_trouble(c, "failing"),
                                  [LATE] = has_trouble(c, "late"),
                                  [OVERDUE] = has_trouble(c, "overdue")}};

@@ -127,7 +127,7 @@ static int schedule_meet(const struct stint_schedule *c, void *arg)
     json_int_t failures =
         json_integer_value(json_object_get(a->failures, t->group_name));
     json_put(a->failures, t->group_name,
-             json_of_number(failures + t->times_failed));
+             json_of_number(failures + c->failures));
     if (!webhook_list_has(a->c->functions, t->function))
         return 0;
     snprintf(key, sizeof(key), "%s/%s", t->group_name, t->id);

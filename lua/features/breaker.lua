@@ -252,6 +252,18 @@ function breaker.would_spare(w, id, r, now)
     return b and b.is_open and not r.renew_at and is_spared(w, r, now)
 end
 
+-- Counts a spared failure of a schedule as a failed run. The schedule uses up no retry, so it
+-- would otherwise fail unseen for as long as the breaker is open.
+local function note_failed_trial(w, id, r, result, now)
+    r.owed_since = r.owed_since or num(math.min(r.next, r.start))
+    recent.note_error(r, result.digest, now)
+    recent.note(r, result.status, now)
+    r.failed_trials, r.was_failing = num((r.failed_trials or 0) + 1), '1'
+    r.settled_as = result.status
+    measures.tally_schedule(w, r, result.fn)
+    events.tell(w, id, {status = result.status, worker = r.worker, fence = r.fence}, result.fn)
+end
+
 -- Tells the breaker how a run has ended. report calls this for each trial, and for each
 -- failure in a group with breakers. `result` is the worker's result, as report has parsed
 -- it.
@@ -289,9 +301,7 @@ function breaker.note_run(w, id, r, result, now, outcome)
             return false
         end
         if recent.is_schedule(r) then
-            r.owed_since = r.owed_since or num(math.min(r.next, r.start))
-            recent.note_error(r, result.digest, now)
-            recent.note(r, result.status, now, true)
+            note_failed_trial(w, id, r, result, now)
         end
         measures.tally(result, r.start, now)
         moves.add_to_history(w, id, r, result.status, now, outcome)

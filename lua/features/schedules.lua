@@ -97,8 +97,6 @@ function schedules.trouble_of(r, task, now)
         return nil
     elseif r.status ~= 'RUNNING' and now - max(r.next, r.stop) > schedules.LATE_MS then
         return 'late'
-    elseif r.free_failures and now - tonumber(r.owed_since or now) > schedules.LATE_MS then
-        return 'late' -- A breaker holds the run, and each failed trial makes it due anew.
     end
     return is_overdue(r, task, now) and 'overdue' or nil
 end

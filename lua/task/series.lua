@@ -65,6 +65,7 @@ end
 function series.reset_failures(r, status)
     if r.was_failing or r.earlier_failures or status == 'FAILED' or status == 'TIMEOUT' then
         r.was_failing = status ~= 'COMPLETED' and recent.is_schedule(r) and '1' or nil
+        r.failed_trials = nil
     end
     -- Test the fields before clearing them. That saves time, because Lua may grow a table even to
     -- store nil in a field that the table does not have.

@@ -56,7 +56,7 @@ TEST(test_counts_the_same_error_within_the_window)
 static void lateness_check(int64_t wait_ms)
 {
     assert_non_null(
-        strstr(ASK("schedules", "", "1"), "down\"} late FAILED:0:1 "));
+        strstr(ASK("schedules", "", "1"), "down\"} failing FAILED:0:0 "));
     const char *row = strstr(ASK("backlog"), "breaker f ");
     long long wait = 0;
     assert_non_null(row);
@@ -84,11 +84,14 @@ TEST(test_failed_trials_hide_no_lateness)
                "{\"error\":\"down\"}");
         lateness_check(i * 70000);
     }
-    assert_string_equal(rules_field("a", "recent"), "f0f0f0C0");
+    assert_string_equal(rules_field("a", "recent"), "F0F0F0C0");
+    assert_int_equal(rules_number("a", "trials"), 3);
+    REDIS("3", "HGET {stint:main}:measures gF");
     rules_now += 70000;
     TAKES("a");
     assert_string_equal(rules_report("a", WELL), "OK");
     EXPECT("", "schedules", "", "1");
+    assert_string_equal(rules_field("a", "trials"), "");
 }
 
 TEST(test_what_ran_meanwhile_loses_no_attempt)

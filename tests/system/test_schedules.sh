@@ -123,6 +123,19 @@ exits "only a schedule fails in a group" 0 "$STINT" queue-task backup --id often
     --repeats 0 --period 2 --on-failure next
 until_true 60 "that raises the rate" received '/rate .*"alert":"failure_rate","state":"firing"'
 
+# ---- The trials of a breaker ------------------------------------------------
+exits "one failure opens a breaker" 0 "$STINT" group main --breaker 1/60
+exits "a task fails" 0 "$STINT" queue-task backup --id opener
+until_true 30 "and opens it" has_status FAILED opener
+exits "a schedule" 0 "$STINT" queue-task backup --id tried --cronline @yearly --tag tried
+exits "is due" 0 "$STINT" run-now tried
+until_true 30 "its failed trial raises an alert" received 'tried of group main is failing'
+contains "and is among the errors" '"id":"tried"' "$("$STINT" errors --json --tag tried)"
+grep -q '^stint_schedule_failures.*"tried".* [1-9]' <<<"$(curl -s "${url%/}/metrics")" ||
+    fail "the metric lacks the trial"
+exits "the schedule stops" 0 "$STINT" stop-task tried
+exits "no breaker" 0 "$STINT" group main --breaker 0
+
 # ---- A stopped run is lost with its worker ----------------------------------
 exits "a cronline" 0 "$STINT" queue-task once --id lost --cronline '0 3 29 2 *'
 exits "is run" 0 "$STINT" run-now lost

@@ -47,6 +47,9 @@ struct stint_schedule {
      * that run, or NULL. */
     int64_t error_since_ms;
     const char *error_release;
+    /* The failed runs since the last success, with the trials of a breaker. After
+     * a requeue or another new start, only the last 20 runs before it count. */
+    int64_t failures;
 };
 
 /* Receives one schedule, which is valid during the call. Return non-zero to

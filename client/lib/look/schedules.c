@@ -243,6 +243,22 @@ static int64_t began_read(const char *record,
     return ms;
 }
 
+/* The counts in the record begin anew when a schedule starts over. Its runs do
+ * not. */
+static int64_t failures_of(const struct stint_schedule *c, const char *record)
+{
+    static const char key[] = " trials=";
+    const char *trials = strstr(record, key);
+    int64_t n = 0, counted = c->task->times_failed;
+    if (trials != NULL)
+        counted += strtol(trials + strlen(key), NULL, 10) & INT32_MAX;
+    for (size_t i = 0;
+         i < c->n_runs && strcmp(c->runs[i].status, "COMPLETED") != 0; i++)
+        n += strcmp(c->runs[i].status, "FAILED") == 0 ||
+             strcmp(c->runs[i].status, "TIMEOUT") == 0;
+    return n > counted ? n : counted;
+}
+
 /* Returns 1 if fn wants no more, or -1 if memory is short. */
 static int row_show(const struct row *r, stint_schedule_fn fn, void *arg)
 {
@@ -256,7 +272,7 @@ static int row_show(const struct row *r, stint_schedule_fn fn, void *arg)
     if (rc == 0) {
         b.pub.reason = status_reason(&b, &st, reply_i64(r->page, 0) / 1000);
         status_error(&b, row_text(r, OUTCOME), strlen(row_text(r, OUTCOME)));
-        const struct stint_schedule c = {
+        struct stint_schedule c = {
             .size = sizeof(c),
             .task = &b.pub,
             .trouble = or_null(row_text(r, TROUBLE)),
@@ -269,6 +285,7 @@ static int row_show(const struct row *r, stint_schedule_fn fn, void *arg)
             .move = or_null(row_text(r, MOVE)),
             .error_since_ms = since_ms,
             .error_release = or_null(release)};
+        c.failures = failures_of(&c, row_text(r, RECORD));
         rc = b.failed ? -1 : fn(&c, arg) != 0;
     }
     status_box_clear(&b);
