@@ -8,6 +8,7 @@
 #include "api_json.h"
 #include "task/changes.h"
 #include "task/public_json.h"
+#include "time/clock.h"
 
 /* ---- Looking --------------------------------------------------------------- */
 
@@ -137,6 +138,23 @@ static json_t *changed(struct http_call *c, bool running)
     return o;
 }
 
+/* Call it before a resume or a requeue, and pass its result to skipped_put. */
+static int64_t skipped_since(stint *s, struct http_call *c)
+{
+    struct stint_status *t = stint_task_status(s, call_query(c, "group_name"),
+                                               call_segment(c, "id"), 0, NULL);
+    int64_t since_ms = change_skips_runs_since(t, clock_wall_ms());
+    stint_status_free(t);
+    return since_ms;
+}
+
+static json_t *skipped_put(json_t *o, int64_t since_ms)
+{
+    if (since_ms != 0)
+        json_put(o, "skips_runs_since", json_of_time(since_ms));
+    return o;
+}
+
 /* A change that needs nothing but the id. */
 static int task_change(stint *s, struct http_call *c, change_fn change,
                        struct stint_err *err)
@@ -146,9 +164,10 @@ static int task_change(stint *s, struct http_call *c, change_fn change,
                      : query_allows(c, "group_name");
     if (!known)
         return 0;
+    int64_t since_ms = change == stint_resume_task ? skipped_since(s, c) : 0;
     int rc = change(s, call_query(c, "group_name"), call_segment(c, "id"), err);
     if (rc >= 0) /* 1: stint_stop_task has told its worker */
-        call_json(c, 200, changed(c, rc == 1));
+        call_json(c, 200, skipped_put(changed(c, rc == 1), since_ms));
     return rc < 0 ? -1 : 0;
 }
 
@@ -227,6 +246,7 @@ int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
     unsigned flags = (reset ? STINT_REQUEUE_RESET : 0u) |
                      (dependents ? STINT_REQUEUE_DEPENDENTS : 0u) |
                      (dry_run ? STINT_REQUEUE_DRY_RUN : 0u);
+    int64_t since_ms = skipped_since(s, c);
     if (step ? stint_requeue_from_step(s, group, id, step, flags, requeued_note,
                                        &r, err)
              : stint_requeue_tasks(s, group, &id, 1, flags, requeued_note, &r,
@@ -237,7 +257,7 @@ int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
         *err = r.why;
         return -1;
     }
-    json_t *o = changed(c, false);
+    json_t *o = skipped_put(changed(c, false), since_ms);
     json_put(o, "runs_once", json_boolean(r.runs_once));
     if (*r.kept_failure)
         json_put(o, "kept_failure", json_of_text(r.kept_failure));

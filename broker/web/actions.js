@@ -4,7 +4,7 @@
 import {h, say, toast} from './dom.js';
 import {post, remove, seg} from './api.js';
 import {confirm, number, progress} from './dialog.js';
-import {count, tasks} from './format.js';
+import {count, tasks, time} from './format.js';
 
 const TYPED_FROM = 100; /* to delete or stop so many, the reader types their number */
 const DEPENDENTS = 'the tasks that failed because of them';
@@ -145,6 +145,8 @@ export async function actOnOne(action, task) {
         : `The task was ${past}${action === 'priority' ? ` ${extra.priority}` : ''}.${
             told?.runs_once ? ' Its stop_time has passed, so it runs once.' : ''}${
             keptFailureText(told)}${
+            told.skips_runs_since
+                ? ` It skips the runs that have been due since ${time(told.skips_runs_since)}.` : ''}${
             told.dependents ? ` ${tasks(told.dependents)} will follow it.` : ''}`);
     return true;
 }

@@ -1052,7 +1052,7 @@ export class Client {
     stopRun(id: string, options?: OfGroup): Promise<void>;
     /** Lets a stopped schedule go on, without an extra run. A cronline goes on at its
      * next match, and an interval when its period is over. Runs that were missed while
-     * the schedule was stopped are not made up for. */
+     * the schedule was stopped are not made up for, even with missed=all. */
     resumeTask(id: string, options?: OfGroup): Promise<void>;
     /** Deletes a task that is QUEUED or has ended. Its runs are deleted with it, and its
      * id is free again. Tasks that depend on a QUEUED task fail. */
@@ -1123,7 +1123,8 @@ export class Client {
      * stop_time has passed, so that it runs once and does not repeat. A workflow goes on
      * from the step that has failed. With `fromStep`, it repeats that step and all later
      * ones, and with `reset` all of them. A failure stays if a later step may have undone the
-     * work, and then the process emits a warning. */
+     * work, and then the process emits a warning. A schedule does not make up for the runs
+     * that it has missed, even with missed=all. */
     requeueTask(id: string, options?: OfGroup & {
         reset?: boolean; dependents?: boolean; fromStep?: string;
     }): Promise<boolean>;

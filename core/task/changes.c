@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "changes.h"
 
+#include <jansson.h>
 #include <string.h>
 
 /* begin generated: table (schema/actions.toml) */
@@ -116,4 +117,16 @@ const struct change *change_find(const char *name)
         if (strcmp(changes[i].name, name) == 0)
             return &changes[i];
     return NULL;
+}
+
+int64_t change_skips_runs_since(const struct stint_status *task, int64_t now_ms)
+{
+    if (task == NULL || task->next_run_time_ms > now_ms ||
+        strstr("STOPPED FAILED TIMEOUT", task->status) == NULL)
+        return 0;
+    json_t *options = json_loads(task->options, 0, NULL);
+    const char *missed = json_string_value(json_object_get(options, "missed"));
+    int runs_each_match = missed != NULL && strcmp(missed, "all") == 0;
+    json_decref(options);
+    return runs_each_match ? task->next_run_time_ms : 0;
 }

@@ -52,6 +52,11 @@ typedef int (*change_fn)(stint *s, const char *group, const char *id,
 /* Does a change of many tasks leave this one out? */
 int change_skips(const struct change *change, const struct stint_status *task);
 
+/* Returns since when runs have been due that a resume or requeue of the task would
+ * skip although it has missed=all, or 0. `task` may be NULL. */
+int64_t change_skips_runs_since(const struct stint_status *task,
+                                int64_t now_ms);
+
 /* NULL: there is none of that name (or name is NULL). */
 const struct change *change_find(const char *name);
 

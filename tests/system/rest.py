@@ -742,6 +742,15 @@ def schedules():
     same("removed", [], owned())
     c.post(f"{API}/owners/shop/forget")
     c.post(f"{API}/owners/shop/forget", wanted=404)
+    for action in ("resume", "requeue"):
+        c.call("POST", f"{API}/tasks", {
+            "id": "each", "function": "unknown", "cronline": "@daily",
+            "missed": "all", "start_time": "2020-01-01T00:00:00Z",
+            "disabled": True}, wanted=201)
+        c.post(f"{API}/tasks/each/stop")
+        same("skipped runs are told", "2020-01-01T00:00:00.000Z",
+             c.post(f"{API}/tasks/each/{action}")["skips_runs_since"])
+        c.call("DELETE", f"{API}/tasks/each")
 
 
 def batches():

@@ -42,8 +42,9 @@ const char cmd_requeue_task_usage[] =
     "Queues an ended task again. The task is due now, and its failures are\n"
     "counted anew. It waits for parents that have not ended, or that are requeued\n"
     "with it. If its stop_time has passed, it runs once and is not repeated. If\n"
-    "it has ended between two steps, it goes on waiting. The exit status is 1 if\n"
-    "any task could not be changed; the others are changed all the same.\n";
+    "it has ended between two steps, it goes on waiting. A schedule does not make\n"
+    "up for the runs that it has missed, even with missed=all. The exit status is\n"
+    "1 if any task could not be changed; the others are changed all the same.\n";
 
 const char cmd_resume_task_usage[] =
     "usage: stint resume-task ID... [options]\n"
@@ -54,8 +55,9 @@ const char cmd_resume_task_usage[] =
     "\n"
     "Lets a stopped schedule go on, without an extra run. A cronline goes on at\n"
     "its next match, and an interval when its period is over. Runs that were\n"
-    "missed while the schedule was stopped are not made up for. The exit status\n"
-    "is 1 if any task could not be changed; the others are changed all the same.\n";
+    "missed while the schedule was stopped are not made up for, even with\n"
+    "missed=all. The exit status is 1 if any task could not be changed; the\n"
+    "others are changed all the same.\n";
 
 const char cmd_delete_task_usage[] =
     "usage: stint delete-task ID... [options]\n"

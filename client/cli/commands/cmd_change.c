@@ -166,17 +166,13 @@ static int change_named(stint *s, const struct common *common,
 static void skipped_runs_warn(stint *s, const char *group, const char *id)
 {
     struct stint_status *t = stint_task_status(s, group, id, 0, NULL);
-    json_t *options = t ? json_loads(t->options, 0, NULL) : NULL;
-    const char *missed = json_string_value(json_object_get(options, "missed"));
+    int64_t since_ms = change_skips_runs_since(t, clock_wall_ms());
     char since[TIME_TEXT_LEN];
-    if (missed && !strcmp(missed, "all") &&
-        strstr("STOPPED FAILED TIMEOUT", t->status) &&
-        t->next_run_time_ms <= clock_wall_ms())
+    if (since_ms != 0)
         message("warning: when %s goes on, it skips the runs that have been "
                 "due since %s; disable-task suspends a schedule and keeps its "
                 "runs",
-                id, time_text_write(t->next_run_time_ms, since));
-    json_decref(options);
+                id, time_text_write(since_ms, since));
     stint_status_free(t);
 }
 

@@ -643,7 +643,8 @@ STINT_API STINT_CHECKED int stint_stop_task(stint *s, const char *group,
 /* Queues an ended task again, due now. It sets times_failed to 0, and with
  * `reset` also times_run. The task waits for parents that have not ended. If
  * its stop_time has passed, it runs once, with its retries, and is not
- * repeated. */
+ * repeated. A schedule does not make up for the runs that it has missed, even
+ * with missed=all. */
 STINT_API STINT_CHECKED int stint_requeue_task(stint *s, const char *group,
                                                const char *id, int reset,
                                                struct stint_err *err);
@@ -707,7 +708,8 @@ STINT_API STINT_CHECKED int stint_stop_run(stint *s, const char *group, const ch
                                            struct stint_err *err);
 /* Lets a stopped schedule go on, without an extra run. A cronline goes on at
  * its next match, and an interval when its period is over. Runs that were
- * missed while the schedule was stopped are not made up for. */
+ * missed while the schedule was stopped are not made up for, even with
+ * missed=all. */
 STINT_API STINT_CHECKED int stint_resume_task(stint *s, const char *group, const char *id,
                                               struct stint_err *err);
 /* Deletes a task that is QUEUED or has ended. Its runs are deleted with it, and

@@ -680,7 +680,8 @@ class Client:
         """Queues an ended task again, due at once. `reset` sets its counters to
         0. `dependents` also requeues the tasks that failed because of it.
         Returns True if its stop_time has passed, so that it runs once and does
-        not repeat.
+        not repeat. A schedule does not make up for the runs that it has missed,
+        even with missed=all.
 
         A workflow goes on from the step that has failed. With `from_step`, it
         repeats that step and all later ones, and with `reset` all of them. A
@@ -767,7 +768,8 @@ class Client:
     def resume_task(self, id: str, *, group: str | None = None) -> None:
         """Lets a stopped schedule go on, without an extra run. A cronline goes
         on at its next match, and an interval when its period is over. Runs that
-        were missed while the schedule was stopped are not made up for."""
+        were missed while the schedule was stopped are not made up for, even
+        with missed=all."""
         action = ACTIONS["resume"]
         self._change(action.verb, group, id, action.done_in)
 
