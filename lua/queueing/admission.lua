@@ -87,7 +87,7 @@ local function count_against(w, q, i, name, counts)
     if not count then
         count = {}
         count.waiting, count.free = limits.count_backlog(w, name)
-        counts[name] = count
+        count.stored, counts[name] = count.waiting, count
     end
     local start = request.time_of(q, q.argv[6 * i + request.START])
     if count.free > 0 and tonumber(start or 0) <= q.now then
@@ -95,7 +95,10 @@ local function count_against(w, q, i, name, counts)
     elseif count.waiting < most then
         count.waiting = count.waiting + 1
     else
-        refuse(q, i, 'STATE', 'limits', num(most) .. ' tasks wait for ' .. name .. ' already')
+        local own = count.waiting - count.stored
+        refuse(q, i, 'STATE', 'limits', string.format(
+            'at most %s may wait for %s; waiting now: %s%s', num(most), name, num(count.stored),
+            own > 0 and ', and before this task in the same call: ' .. num(own) or ''))
     end
 end
 

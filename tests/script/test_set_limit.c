@@ -339,8 +339,13 @@ TEST(test_more_than_may_wait_are_refused)
     rules_queue("t0", "limit=api");
     rules_queue("t1", "limit=api");
     rules_queue("t2", "limit=api");
-    EXPECT("0 STATE limits 2 tasks wait for api already", "queue_task", "0",
-           "t3", "f", "+0", "", "limit=api", "{}");
+    EXPECT("0 STATE limits at most 2 may wait for api; waiting now: 2",
+           "queue_task", "0", "t3", "f", "+0", "", "limit=api", "{}");
+    EXPECT("2 STATE limits at most 2 may wait for api/b; waiting now: 0, and "
+           "before this task in the same call: 2",
+           "queue_task", "0", "b0", "f", "+9", "", "limit=api/b", "{}", "b1",
+           "f", "+9", "", "limit=api/b", "{}", "b2", "f", "+9", "",
+           "limit=api/b", "{}");
     rules_queue("t3", "limit=api/acme"); /* another key */
     rules_run_once("t0", "COMPLETED");
     rules_queue("t4", "limit=api");
