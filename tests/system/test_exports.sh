@@ -25,6 +25,15 @@ contains "with its cell" "Ann; Co" "$("$STINT" task-status "$first" --output | g
 printf 'email\nb;c@d\n' >one.csv
 exits "one column" 0 "$STINT" queue-task say --file one.csv --dry-run
 contains "keeps its semicolons" 'b;c@d' "$out"
+printf ',Name\n0,Ann\n' >pandas.csv
+exits "an index of pandas" 0 "$STINT" queue-task say --file pandas.csv --dry-run
+equal "is left out" '{"vars":{"Name":"Ann"},"function":"say"}' "$out"
+contains "with a warning" "the first column has no name" "$errout"
+printf '"","function"\n"1","say"\n' >r.csv
+exits "an index of R, in a file of tasks" 0 "$STINT" queue-task --file r.csv --dry-run
+equal "is left out, too" '{"function":"say"}' "$out"
+printf 'Name,\nAnn,1\n' >nameless.csv
+exits "another column without a name" 2 "$STINT" queue-task say --file nameless.csv
 printf 'a,a\n1,2\n' >twice.csv
 exits "a column that comes twice" 2 "$STINT" queue-task say --file twice.csv
 exits "one id for all rows" 2 "$STINT" queue-task say --file customers.csv --id x

@@ -570,6 +570,9 @@ int queue_file_run(const struct common *common, const struct queue_file *f)
     b.seen = NULL;
     if (b.in.doubt)
         message("%s: warning: %s", b.name, b.in.doubt);
+    if (csv_head_has_index(&b.in.head))
+        message("%s: warning: the first column has no name, so it is left out",
+                b.name);
     if (!status && b.lines) {
         entries_rewind(&b.in);
         status = f->dry_run ? file_show(&b) : file_queue(&b);

@@ -151,6 +151,11 @@ bool csv_head_is(const struct csv *row)
     return false;
 }
 
+bool csv_head_has_index(const struct csv_head *h)
+{
+    return h->n > 1 && !*h->columns[0].name;
+}
+
 int csv_head_read(struct csv_head *h, const struct csv *row,
                   struct stint_errors *errors)
 {
@@ -290,7 +295,7 @@ char *csv_task(const struct csv_head *h, const struct csv *row,
         fault_add_cell(errors, row->fault_cell, row->fault);
     for (size_t i = 0; !row->fault && i < row->cells;
          i++, cell += strlen(cell) + 1) {
-        if (!*cell)
+        if (!*cell || (i == 0 && csv_head_has_index(h)))
             continue;
         if (i >= h->n || !*h->columns[i].name) {
             fault_add_cell(errors, i + 1, "has no name in the first row");

@@ -17,6 +17,9 @@ struct csv_head {
 
 /* Does the row name a column "function"? */
 bool csv_head_is(const struct csv *row);
+/* Does the first column lack a name? It is left out then, because pandas and R
+ * number their rows in such a column. */
+bool csv_head_has_index(const struct csv_head *h);
 /* Takes the row as the names of the columns. -1: *errors tells why. */
 int csv_head_read(struct csv_head *h, const struct csv *row,
                   struct stint_errors *errors);
