@@ -8,6 +8,7 @@
 #include "text/json_build.h"
 #include "text/last_line.h"
 #include "text/sha1.h"
+#include "time/clock.h"
 
 enum {
     KEY_CAP = STINT_NAME_LEN + STINT_ID_LEN + 2,
@@ -54,6 +55,20 @@ static const char *idle_reason(stint *s, const char *key)
                                             : "";
     stint_status_free(t);
     return reason;
+}
+
+/* Has the schedule's last run succeeded, and is no other one due? */
+static bool has_recovered(stint *s, const char *key)
+{
+    struct stint_status *t =
+        stint_task_status(s, NULL, key, STINT_WITH_RUNS, NULL);
+    bool is_well =
+        t != NULL && (strcmp(t->status, "COMPLETED") == 0 ||
+                      (strcmp(t->status, "QUEUED") == 0 && t->n_runs > 0 &&
+                       strcmp(t->runs[0].status, "COMPLETED") == 0 &&
+                       t->next_run_time_ms > clock_wall_ms()));
+    stint_status_free(t);
+    return is_well;
 }
 
 static bool alert_resolve(const struct schedule_alerts *a, const char *key,
@@ -149,11 +164,16 @@ void schedule_alerts_check(const struct schedule_alerts *a, stint *s)
     json_t *trouble;
     void *next;
     int complete = 0;
-    if (stint_schedules(s, NULL, STINT_ONLY_TROUBLE | STINT_SHORT_SEARCH,
-                        schedule_meet, &x, &complete, NULL) == 0 &&
-        complete)
-        json_object_foreach_safe (a->firing, next, key, trouble)
-            if (json_object_get(x.seen, key) == NULL)
-                alert_resolve(a, key, idle_reason(s, key));
+    int has_failed =
+        stint_schedules(s, NULL, STINT_ONLY_TROUBLE | STINT_SHORT_SEARCH,
+                        schedule_meet, &x, &complete, NULL);
+    json_object_foreach_safe (a->firing, next, key, trouble) {
+        if (has_failed || json_object_get(x.seen, key) != NULL)
+            continue;
+        /* If the list is not complete, the schedule must show that it is well. */
+        const char *reason = idle_reason(s, key);
+        if (complete || *reason != '\0' || has_recovered(s, key))
+            alert_resolve(a, key, reason);
+    }
     json_decref(x.seen);
 }

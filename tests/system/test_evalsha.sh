@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # A server without functions: the same rules by EVALSHA, also after SCRIPT FLUSH.
 . "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/broker.sh"
 
 mkdir "$tmp/redis"
 redis-server --port 0 --unixsocket "$tmp/redis.sock" --dir "$tmp/redis" \
@@ -16,6 +17,7 @@ export STINT_URL=unix://$tmp/redis.sock
 cat >"$tmp/worker.json" <<END
 {"concurrency": 4,
  "tasks": {"noop": {"module": "$NOOP_MODULE"},
+           "check": {"exec": ["test", "-e", "$tmp/mended"]},
            "sleep_ms": {"module": "$NOOP_MODULE"}}}
 END
 seq 500 | sed 's/.*/{"function":"noop","id":"n&"}/' >"$tmp/tasks"
@@ -66,6 +68,26 @@ equal "Node.js lists it" old "$(STINT_LIBRARY=$library NODE_PATH=/usr/share/node
 cli SCRIPT FLUSH >/dev/null
 worker w2
 until_true 90 "after SCRIPT FLUSH, the reaper searches again" is_listed
+
+# In a large group, the broker says that its list is not complete, and still alerts.
+zcat "$here/../golden/queue_task-0.1.0.lua.gz" | cli -x SCRIPT LOAD >/dev/null
+seq 24000 | sed 's/.*/{"function":"noop","start_time":"+1d","retry_failed":1}/' >"$tmp/tasks"
+"$STINT" queue-task --file "$tmp/tasks" >/dev/null || fail "queueing"
+mkdir "$tmp/hook"
+echo 200 >"$tmp/hook/answer"
+python3 "$here/webhook_receiver.py" "$tmp/hook" none >"$tmp/hook/log" 2>&1 </dev/null &
+pids+=($!)
+until_true 30 "the receiver runs" test -s "$tmp/hook/port"
+echo '{"webhooks": [{"name": "ops", "url": "http://127.0.0.1:'"$(cat "$tmp/hook/port")"'/",
+    "alerts": {"schedules": true, "every_s": 1}}]}' >"$tmp/broker.json"
+broker b --config "$tmp/broker.json"
+contains "the metrics say so" "stint_schedules_left_out 1" "$(curl -s "${url%/}/metrics")"
+exits "a schedule" 0 "$STINT" queue-task check --id check --repeats 0 --period 3600 --on-failure next
+until_true 60 "fails" grep -qs 'check of group main is failing' "$tmp/hook/received"
+touch "$tmp/mended"
+exits "it runs again" 0 "$STINT" run-now check
+until_true 60 "its alert is resolved" grep -q 'is no longer failing' "$tmp/hook/received"
+kill_hard "$broker_pid"
 
 # Somebody has loaded the script that tells the version, and no other.
 kill_hard "$worker_pid"
