@@ -267,6 +267,17 @@ TEST(test_the_keys_stay_the_same)
     }
 }
 
+TEST(test_the_keys_stay_if_it_is_run_now_before_its_start_time)
+{
+    char first[100];
+    flow_start("");
+    snprintf(first, sizeof(first), "%s", key_parts());
+    sleep_a_second();
+    rules_now -= 5000;
+    EXPECT("QUEUED", "run_now", "a");
+    assert_string_equal(key_parts(), first);
+}
+
 /* ---- Series and declarations -------------------------------------------- */
 
 TEST(test_each_run_of_a_series_has_its_own_journal)

@@ -19,6 +19,7 @@
 -- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
+local queued = require 'base.queued'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local writer = require 'base.writer'
@@ -54,6 +55,9 @@ return function(KEYS, ARGV)
         workflows.end_wait(w, id, r, now)
         local start_time = tonumber(r.start_time or r.next)
         if start_time > now and not r.prevent_drift and not r.has_cronline then
+            if r.fence ~= '0' then -- The clock has gone back. The keys of steps must not change.
+                queued.keep(id, r)
+            end
             start_time = now
         end
         r.start_time, r.slot = num(start_time), r.slot and num(now)
