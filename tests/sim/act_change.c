@@ -19,6 +19,13 @@ static int change_stop_run(stint *s, const char *group, const char *id, int arg,
     return stint_stop_run(s, group, id, err);
 }
 
+static int change_resume(stint *s, const char *group, const char *id, int arg,
+                         struct stint_err *err)
+{
+    (void)arg;
+    return stint_resume_task(s, group, id, err);
+}
+
 static int change_disable(stint *s, const char *group, const char *id, int arg,
                           struct stint_err *err)
 {
@@ -80,6 +87,23 @@ void act_stop_run(struct sim_client *c)
             (void)change(c, change_stop_run, 0);
         sim_client_sleep(c, 20, 200);
     }
+}
+
+/* Stops a schedule for a while. */
+void act_resume(struct sim_client *c)
+{
+    const struct sim_task *t = c->tasks[0];
+    if (!sim_tends_schedules(c->sim))
+        return;
+    for (int i = 0; i < 10 && t->repeats == 1;
+         i++) /* It may be declared yet. */
+        sim_client_sleep(c, 200, 400);
+    if (t->repeats == 1 || c->sim->ends_quietly)
+        return;
+    (void)change(c, change_stop, 0);
+    sim_client_sleep(c, 0, 3000);
+    if (!c->sim->ends_quietly)
+        change_in_state(c, change_resume, 0, 2);
 }
 
 void act_requeue(struct sim_client *c)

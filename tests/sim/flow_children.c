@@ -145,7 +145,9 @@ static void stop_check(struct sim *s, const struct sim_call_view *c,
     f->must_stop = is_over && (f->must_stop || f->is_cared_for) &&
                    !has_completed && !t->options.detached && t->ended == NULL &&
                    !t->rec.stopping;
-    f->is_cared_for = !is_over && is_needed(t);
+    /* That holds even if the caller is requeued from a later step. */
+    f->is_left |= has_caller(t) && !is_needed(t);
+    f->is_cared_for = !is_over && !f->is_left;
     if (s->back_at_ms != 0) /* Messages may tell of what Redis has forgotten. */
         return;
     if (f->stopped == s->n_calls && (!f->may_stop || t->options.detached))
@@ -167,7 +169,7 @@ static int is_awaited(const struct sim *s, const struct sim_task *t)
         call++;
     for (int i = 0; i < j->n; i++)
         if (j->steps[i].value == call->key && j->steps[i].status == FLOW_OPEN)
-            return is_needed(t);
+            return is_needed(t) && !t->flow.is_left;
     return 0;
 }
 

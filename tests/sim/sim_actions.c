@@ -44,6 +44,7 @@ static const struct action {
     {FLOWS, 0, 400, 0, 0, act_requeue_from_step},
     {FLOWS, 150, 0, 0, 4000, act_stop},
     {FLOWS, 0, 250, 0, 0, act_requeue},
+    {FEATURE_DECLARE_AT, 400, 0, 0, 4000, act_resume},
 };
 #define ACTIONS (sizeof(actions) / sizeof(*actions))
 

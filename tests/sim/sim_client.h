@@ -54,6 +54,7 @@ void act_replace(struct sim_client *c);
 void act_rotate(struct sim_client *c);
 void act_stop(struct sim_client *c);
 void act_stop_run(struct sim_client *c);
+void act_resume(struct sim_client *c);
 void act_requeue(struct sim_client *c);
 void act_disable(struct sim_client *c);
 void act_delete(struct sim_client *c);

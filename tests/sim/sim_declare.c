@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Tasks are declared as series, or edited, in any state. The model takes the new
+/* Tasks are declared as series, edited or resumed, in any state. The model takes the new
  * options from the call; the other checks then hold the task to them, and to the
  * counts that it had. */
 #include <stdio.h>
@@ -172,14 +172,22 @@ static void model_take_back(struct sim *s, struct sim_task *t)
     t->redo_ms = t->moved_ms = t->is_outdated = 0;
 }
 
+/* Is the task STOPPED, or will it be when its run has ended? */
+static int is_stopped(const struct sim_task *t)
+{
+    return t->ended != NULL ? *t->ended == 'S'
+                            : t->rec.stopping && t->redo_ms == 0 &&
+                                  strstr(t->text, " skip=") == NULL;
+}
+
 /* `note` is what Redis says about the declaration. */
 static void model_declare(struct sim *s, const char *id, const char *const *a,
                           const char *note)
 {
     struct sim_task *t = sim_task_find(s, id);
     int has_failed = t->ended != NULL && (*t->ended == 'F' || *t->ended == 'T');
-    int stays_stopped =
-        t->ended != NULL && *t->ended == 'S' && strstr(a[2], "owner=") != NULL;
+    int stays_stopped = is_stopped(t) && strstr(a[2], "owner=") != NULL;
+    int may_restart = t->rec.status[0] == 'R' && !stays_stopped;
     if (stays_stopped != (strcmp(note, "stopped") == 0))
         sim_fail(s, "%s is %s, and its declaration says %s", t->id,
                  t->rec.status, note);
@@ -198,11 +206,11 @@ static void model_declare(struct sim *s, const char *id, const char *const *a,
     const char *const *line = lines;
     while (*line != NULL && strstr(a[3], *line) == NULL)
         line++;
-    if (t->rec.status[0] == 'R' && (is_restarted || *line != t->cronline))
+    if (may_restart && (is_restarted || *line != t->cronline))
         t->moved_ms = is_restarted || t->begin_ms > sim_redis_ms(s)
                           ? sim_check_time(s, a[0])
                           : rule_get(a[2], "match=", sim_redis_ms(s));
-    if (t->rec.status[0] == 'R') {
+    if (may_restart) {
         int64_t match_ms = is_restarted ? 0 : rule_get(a[2], "match=", 0);
         t->redo_ms = sim_check_time(s, a[0]);
         t->redo_ms = match_ms > t->redo_ms ? match_ms : t->redo_ms;
@@ -235,6 +243,18 @@ void sim_declare_changed(struct sim *s, struct sim_task *t)
     sim_steps_restart(t);
 }
 
+/* A resumed schedule has no failures and no steps. */
+static void model_resume(struct sim *s, struct sim_task *t)
+{
+    if (t->ended == NULL || strcmp(t->ended, "STOPPED") != 0)
+        sim_fail(s, "%s was resumed, but is %s", t->id, t->rec.status);
+    model_revive(s, t);
+    t->is_late = 0;
+    t->turn = 0;
+    t->n_parts = t->n_open = 0;
+    t->is_requeued |= t->cronline != NULL; /* a worker skips its next run */
+}
+
 int sim_declare_call(struct sim *s, const struct sim_call_view *c)
 {
     size_t len, n = reply_n(c->reply);
@@ -247,6 +267,8 @@ int sim_declare_call(struct sim *s, const struct sim_call_view *c)
             t->declared = 0;
         }
     }
+    if (strcmp(c->verb, "resume_task") == 0 && n > 0)
+        model_resume(s, sim_task_find(s, c->argv[0]));
     if (strcmp(c->verb, "queue_task") != 0 || !strstr(c->argv[5], "declare="))
         return 0;
     if (n == 5 && strcmp(reply_str(c->reply, 2, &len), "REPLACED") == 0)

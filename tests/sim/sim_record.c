@@ -53,6 +53,7 @@ static const struct {
     {"stop_task", S_RUNNING, S_RUNNING}, /* marked */
     {"stop_run", S_RUNNING, S_RUNNING},
     {"requeue_task", S_ENDED, S_QUEUED},
+    {"resume_task", S_STOPPED, S_QUEUED},
     {"deliver", 0, 0},
     {"settle", 0, 0},
     {"messages", 0, 0},
