@@ -65,9 +65,18 @@ static void member_start(const struct fleet *f, struct member *m, int slot,
     char path[400];
     snprintf(path, sizeof(path), "%s/%s", f->o.bin, argv[0]);
     m->is_expected = 0;
+    /* A worker may be asked to leave while it starts. It unblocks the signal when
+     * it can. */
+    sigset_t blocked, old;
+    sigemptyset(&blocked);
+    if (slot >= 0 && is_worker(f, slot))
+        sigaddset(&blocked, SIGTERM);
+    sigprocmask(SIG_BLOCK, &blocked, &old);
     m->pid = fork();
-    if (m->pid != 0)
+    if (m->pid != 0) {
+        sigprocmask(SIG_SETMASK, &old, NULL);
         return;
+    }
     member_log(f, name);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (slot >= 0 && slot < f->o.far && netns_enter(f->o.tag, slot) < 0)

@@ -271,14 +271,14 @@ static void slow_end(struct nemesis *n, const struct act *a)
         kill(node->pid, SIGCONT);
 }
 
-/* arg 0: it is a replica of nobody, 1: too few replicas confirm. */
+/* arg 0: it is a replica of port 0, where nobody can listen, 1: too few replicas confirm. */
 static void readonly_begin(struct nemesis *n, const struct act *a,
                            int64_t now_ms)
 {
     struct node *node = nemesis_primary(n);
     (void)now_ms;
     if (a->arg == 0)
-        node_do(node, "REPLICAOF 127.0.0.1 1");
+        node_do(node, "REPLICAOF 127.0.0.1 0");
     else
         node_do(node, "CONFIG SET min-replicas-to-write 5");
 }
@@ -299,10 +299,12 @@ static void busy_begin(struct nemesis *n, const struct act *a, int64_t now_ms)
     node_send(nemesis_primary(n), "EVAL while(true)do(function()end)()end 0");
 }
 
+/* The script may begin only after the first SCRIPT KILL. */
 static void busy_end(struct nemesis *n, const struct act *a)
 {
     (void)a;
     node_do(nemesis_primary(n), "SCRIPT KILL");
+    (void)redis_raise(n, nemesis_primary(n), 1);
 }
 
 static void memory_begin(struct nemesis *n, const struct act *a, int64_t now_ms)
@@ -474,13 +476,28 @@ static void nemesis_measure(struct nemesis *n, int64_t now_ms)
     }
 }
 
+static int redis_is_faulty(const struct nemesis *n)
+{
+    for (int i = 0; i < n->n_active; i++)
+        if (n->active[i].act->target == TARGET_REDIS)
+            return 1;
+    return 0;
+}
+
+/* Redis has one fault at a time, even if we are late. Otherwise one fault may make
+ * Redis refuse the command that ends another, which then lasts for ever. */
+static int act_is_due(const struct nemesis *n, const struct act *a,
+                      int64_t now_ms)
+{
+    return now_ms >= n->begun_ms + a->at_ms &&
+           !(a->target == TARGET_REDIS && redis_is_faulty(n));
+}
+
 /* A server that has died: by a fault that goes on it is started at its end; by
  * none, that is a finding. */
 static void nemesis_watch(struct nemesis *n)
 {
-    int is_faulty = 0, status;
-    for (int i = 0; i < n->n_active; i++)
-        is_faulty |= n->active[i].act->target == TARGET_REDIS;
+    int is_faulty = redis_is_faulty(n), status;
     for (int i = 0; i < n->n_nodes; i++) {
         struct node *node = &n->nodes[i];
         if (node->pid > 0 && waitpid(node->pid, &status, WNOHANG) > 0)
@@ -503,7 +520,7 @@ int nemesis_tick(struct nemesis *n, int64_t now_ms)
         if (now_ms >= n->active[i].end_ms)
             act_end(n, i, now_ms);
     while (n->next < n->plan->n &&
-           now_ms >= n->begun_ms + n->plan->acts[n->next].at_ms)
+           act_is_due(n, &n->plan->acts[n->next], now_ms))
         act_begin(n, &n->plan->acts[n->next++], now_ms);
     return n->next < n->plan->n || n->n_active > 0;
 }

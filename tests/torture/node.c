@@ -74,7 +74,7 @@ static int node_configure(const struct node *n)
             n->port, n->dir, n->dir, n->dir,
             n->level > 1 ? "always" : "everysec");
     if (n->wants_replica)
-        fprintf(f, "min-replicas-to-write 1\nmin-replicas-max-lag 2\n");
+        fprintf(f, "min-replicas-to-write 1\nmin-replicas-max-lag 10\n");
     if (n->replica_of > 0)
         fprintf(f, "replicaof 127.0.0.1 %d\n", n->replica_of);
     return fclose(f);
@@ -110,12 +110,6 @@ static void node_disconnect(struct node *n)
     n->admin = NULL;
 }
 
-void node_be_patient(struct node *n)
-{
-    n->is_patient = 1;
-    node_disconnect(n);
-}
-
 static struct redisContext *node_connect(const struct node *n)
 {
     char path[400];
@@ -128,7 +122,7 @@ static struct redisContext *node_connect(const struct node *n)
         return NULL;
     }
     fcntl(c->fd, F_SETFD, FD_CLOEXEC);
-    redisSetTimeout(c, n->is_patient ? (struct timeval){60, 0} : second);
+    redisSetTimeout(c, (struct timeval){60, 0});
     struct redisReply *r = redisCommand(c, "AUTH nemesis none");
     int ok = r != NULL && r->type != REDIS_REPLY_ERROR;
     /* BUSY: the user of old goes on, and may do what is needed then. */
@@ -170,8 +164,9 @@ void node_do(struct node *n, const char *format, ...)
     va_start(args, format);
     struct redisReply *r = node_vcommand(n, format, args);
     va_end(args);
-    if (r != NULL && r->type == REDIS_REPLY_ERROR)
-        fprintf(stderr, "nemesis: %s: %s\n", format, r->str);
+    if (r == NULL || r->type == REDIS_REPLY_ERROR)
+        fprintf(stderr, "nemesis: %s: %s\n", format,
+                r != NULL ? r->str : "no reply");
     freeReplyObject(r);
 }
 

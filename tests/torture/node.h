@@ -20,7 +20,6 @@ struct node {
     const char *control;
     pid_t pid;                  /* 0: does not run */
     struct redisContext *admin; /* NULL: not connected */
-    int is_patient;             /* see node_be_patient */
     int is_tmpfs;               /* dir is a file system of its own */
     int64_t tmpfs_mb;
 };
@@ -45,11 +44,12 @@ int node_refuses(struct node *n);
 /* Until its log is not being written anew any more, at most so long. */
 void node_wait_rewrite(struct node *n, int64_t ms);
 
-/* A command as the admin, with a reply within a second or so. NULL: there was
- * none. free with freeReplyObject. */
+/* A command as the admin. NULL: there was no reply. free with freeReplyObject.
+ * It waits a minute, because giving up closes the connection, and a fault such as
+ * maxclients lets in no new one that could end it. */
 struct redisReply *node_command(struct node *n, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-/* The same without a look at the reply. */
+/* The same, but it only prints an error. */
 void node_do(struct node *n, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Sent, and nobody waits for the reply. */
@@ -58,9 +58,5 @@ void node_send(struct node *n, const char *command);
 uint64_t node_run_id(struct node *n);
 /* 1: its replica has confirmed what was just written. */
 int node_has_replica(struct node *n);
-
-/* After the faults: a command may take a minute, and not a second. So a busy machine
- * does not fail the final reading. */
-void node_be_patient(struct node *n);
 
 #endif

@@ -277,16 +277,41 @@ static void campaign_show(const struct campaign *c, int64_t now_ms)
             n->n_active > 0 ? history_fault_word(n->active[0].act->fault) : "");
 }
 
+/* Returns a number that grows with each task and each step of a round that a client
+ * has finished. */
+static int64_t campaign_progress(const struct campaign *c)
+{
+    int64_t n = campaign_queued(c);
+    for (int i = 0; i < SLOTS_MAX; i++)
+        n += atomic_load(&c->control->round_steps[i]);
+    return n;
+}
+
+static void campaign_show_stuck(const struct campaign *c)
+{
+    for (int i = c->size.workers; i < c->size.workers + c->size.clients; i++)
+        if (!c->fleet.members[i].has_ended)
+            fprintf(
+                stderr,
+                "torture: client %d has not moved for %" PRId64 " s without "
+                "a fault, after %" PRIu64 " tasks and %d steps of rounds: "
+                "see client%d.log\n",
+                i, c->size.drain_ms / 1000, atomic_load(&c->control->queued[i]),
+                atomic_load(&c->control->round_steps[i]), i);
+}
+
+/* Clients may take as long as the machine needs. They are stuck if the faults are
+ * over, and none of them moves for as long as the drain may take. */
 static void campaign_load(struct campaign *c)
 {
-    int64_t shown_ms = 0, now_ms = mono_ms(), end_ms;
+    int64_t shown_ms = 0, now_ms = mono_ms(), moved_ms = now_ms, progress = 0;
     int more = 1;
     campaign_phase(c, 0);
     c->begun_ms = c->nemesis.begun_ms = now_ms;
     c->control->begun_us = now_ms * 1000;
-    end_ms = now_ms + 3 * c->size.length_ms + c->size.drain_ms;
-    while (!interrupted && now_ms < end_ms && !c->nemesis.is_over &&
-           (more || fleet_clients_left(&c->fleet) > 0)) {
+    while (!interrupted && now_ms < moved_ms + c->size.drain_ms &&
+           !c->nemesis.is_over && (more || fleet_clients_left(&c->fleet) > 0)) {
+        int had_faults = more;
         fleet_tick(&c->fleet, now_ms);
         more = nemesis_tick(&c->nemesis, now_ms);
         if (now_ms > shown_ms + 250) {
@@ -295,7 +320,12 @@ static void campaign_load(struct campaign *c)
         }
         pause_ms(5);
         now_ms = mono_ms();
+        int64_t before = progress;
+        progress = campaign_progress(c);
+        moved_ms = had_faults || progress > before ? now_ms : moved_ms;
     }
+    if (now_ms >= moved_ms + c->size.drain_ms)
+        campaign_show_stuck(c);
     if (fleet_clients_left(&c->fleet) > 0) {
         fprintf(stderr, "torture: %d clients did not end\n",
                 fleet_clients_left(&c->fleet));
@@ -390,7 +420,6 @@ static void campaign_dump(struct campaign *c)
     char path[300];
     snprintf(path, sizeof(path), "%s/history", c->dir);
     history_open(&h, path, ACTOR_DUMP);
-    node_be_patient(nemesis_primary(&c->nemesis));
     int64_t most = (c->size.tasks + c->size.clients - 1) / c->size.clients;
     if (dump_all(nemesis_primary(&c->nemesis), &h, c->control, most, &c->dump) <
         0)

@@ -28,6 +28,14 @@ static void worker_on_signal(int number)
         stint_worker_stop(w);
 }
 
+/* The runner starts us with SIGTERM blocked. */
+static void worker_take_signals(void)
+{
+    sigset_t none;
+    sigemptyset(&none);
+    pthread_sigmask(SIG_SETMASK, &none, NULL);
+}
+
 static void worker_log(enum stint_log_level level, const char *line, void *arg)
 {
     (void)arg;
@@ -42,6 +50,7 @@ static int worker_alone(const struct stint_worker_options *o,
     if (w == NULL)
         return -1;
     signalled_worker = w;
+    worker_take_signals();
     int rc = stint_worker_run(w, err);
     signalled_worker = NULL;
     tape_leave(rc == 0 ? OUTCOME_OK : OUTCOME_REFUSED);
@@ -56,6 +65,7 @@ static int worker_supervised(const struct stint_worker_options *o,
     if (s == NULL)
         return -1;
     signalled_supervisor = s;
+    worker_take_signals();
     int rc = stint_supervisor_run(s, err);
     signalled_supervisor = NULL;
     stint_supervisor_free(s);
