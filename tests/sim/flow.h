@@ -79,7 +79,6 @@ struct flow_task {
     /* Of a child: */
     struct sim_task *caller;
     int64_t life;     /* of the caller, when it called */
-    int64_t call;     /* the number of its call */
     int is_cared_for; /* the caller was under way in that life at the last look */
     int is_left;      /* the caller has completed, and so has let go of it */
     int may_stop;     /* the caller has been over at some time */

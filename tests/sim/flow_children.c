@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bounds.h"
 #include "err.h"
 #include "sim_client.h"
 
@@ -43,8 +42,6 @@ void flow_child_queued(struct sim *s, struct sim_task *t, const char *rules)
     snprintf(id, sizeof(id), "%.*s", (int)strcspn(word, "@"), word);
     t->flow.caller = sim_task_find(s, id);
     t->flow.life = strtoll(strchr(word, '@') + 1, NULL, 10);
-    word += strcspn(word, ". ");
-    t->flow.call = *word == '.' ? strtoll(word + 1, NULL, 10) : 0;
     t->flow.is_cared_for = 1;
     t->acked = 1;
     if (!s->ends_quietly && t->n_lives == 1)
@@ -66,19 +63,25 @@ static int has_caller(const struct sim_task *t)
            sim_limits_value(caller->text, " life=") == t->flow.life;
 }
 
-static int is_abandoned(const struct sim_task *t)
+/* Returns the step that has called the task, or NULL if the caller has forgotten it. */
+static const struct flow_step *call_of(const struct sim *s,
+                                       const struct sim_task *t)
 {
-    return !has_caller(t) || has_status(t->flow.caller, "STOPPED") ||
-           has_status(t->flow.caller, "EXPIRED");
+    const struct flow_journal *j = &t->flow.caller->steps.journal;
+    const struct flow_call *call = s->flows.calls;
+    while (t >= call->children + call->n)
+        call++;
+    for (int i = 0; i < j->n; i++)
+        if (j->steps[i].value == call->key)
+            return &j->steps[i];
+    return NULL;
 }
 
-/* Has the last requeue from a step cut the task's call out of the journal? */
-static int is_forgotten(const struct sim_task *t)
+static int is_abandoned(const struct sim *s, const struct sim_task *t)
 {
-    const char *text = t->flow.caller->text;
-    return t->flow.call / JOURNAL_STEPS_MAX <
-               sim_limits_value(text, " cuts=") &&
-           t->flow.call % JOURNAL_STEPS_MAX >= sim_limits_value(text, " cut=");
+    return !has_caller(t) || call_of(s, t) == NULL ||
+           has_status(t->flow.caller, "STOPPED") ||
+           has_status(t->flow.caller, "EXPIRED");
 }
 
 static int is_needed(const struct sim_task *t)
@@ -136,12 +139,12 @@ static void stop_check(struct sim *s, const struct sim_call_view *c,
 {
     struct flow_task *f = &t->flow;
     const struct sim_task *caller = f->caller;
-    int is_over = is_abandoned(t);
+    int is_over = is_abandoned(s, t);
     /* A run that has completed leaves its children alone. */
     int has_completed = caller->changed == s->n_calls &&
                         caller->rec.times_run > caller->before.times_run;
     /* A child that comes after its caller has completed is stopped, too. */
-    f->may_stop |= is_over || !is_needed(t) || is_forgotten(t);
+    f->may_stop |= is_over || !is_needed(t);
     f->must_stop = is_over && (f->must_stop || f->is_cared_for) &&
                    !has_completed && !t->options.detached && t->ended == NULL &&
                    !t->rec.stopping;
@@ -163,14 +166,9 @@ static void stop_check(struct sim *s, const struct sim_call_view *c,
 /* Does an open call of the task's caller have it as a child? */
 static int is_awaited(const struct sim *s, const struct sim_task *t)
 {
-    const struct flow_journal *j = &t->flow.caller->steps.journal;
-    const struct flow_call *call = s->flows.calls;
-    while (t >= call->children + call->n)
-        call++;
-    for (int i = 0; i < j->n; i++)
-        if (j->steps[i].value == call->key && j->steps[i].status == FLOW_OPEN)
-            return is_needed(t) && !t->flow.is_left;
-    return 0;
+    const struct flow_step *step = call_of(s, t);
+    return step != NULL && step->status == FLOW_OPEN && is_needed(t) &&
+           !t->flow.is_left;
 }
 
 int flow_child_lingers(const struct sim *s, const struct sim_task *t)

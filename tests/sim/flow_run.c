@@ -339,8 +339,12 @@ static json_t *call_do(struct flow *f, const struct line *l, json_t *step)
     int n_open = 0, n_failed = 0;
     if (has_status(step, "REQUEUED"))
         children_requeue(f, &call);
-    if (step_send(f, STEP_OP_CALL, l->name, "", key, NULL) == NULL ||
-        children_queue(f, l, &call) < 0)
+    if (step_send(f, STEP_OP_CALL, l->name, "", key, NULL) == NULL)
+        return NULL;
+    if (dice_chance(&f->c->dice,
+                    40)) /* as if its client could not reach Redis */
+        return step_send(f, STEP_OP_JOIN, l->name, "", 0, open);
+    if (children_queue(f, l, &call) < 0)
         return NULL;
     for (int i = 0; i < call.n; i++) {
         const struct sim_task *t = &call.children[i];
