@@ -67,6 +67,8 @@ void reaper_init(struct reaper *r, struct script_caller *caller,
 void reaper_add_group(struct reaper *r, const char *text, size_t len);
 /* Returns how many parts a group has, as far as the reaper knows. */
 int reaper_parts_of(const struct reaper *r, const char *group);
+/* Has the groups and their parts read again when they are one period old. */
+void reaper_list_soon(struct reaper *r);
 /* Returns the name of the i-th group or part; NULL: there are not so many. */
 const char *reaper_group_name(const struct reaper *r, int i);
 /* Does what is due; returns the next deadline (mono ms). */

@@ -178,6 +178,12 @@ static void list_send(struct reaper *r)
     args_close(&a);
 }
 
+void reaper_list_soon(struct reaper *r)
+{
+    if (r->list_mono_ms > r->list_begun_mono_ms + r->period_ms)
+        r->list_mono_ms = r->list_begun_mono_ms + r->period_ms;
+}
+
 int64_t reaper_list(struct reaper *r, int64_t now_ms)
 {
     if (!r->listing && now_ms >= r->list_mono_ms) {

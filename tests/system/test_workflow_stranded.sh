@@ -32,6 +32,7 @@ doctor_says() {
 child='[a-z]+/[0-9a-f-]+'
 
 s group still --pause
+s group shrunk --parts 4
 worker w --group main --group still
 strand off '{"function": "nothing", "disabled": true}'
 until_true 20 "a disabled child" says off "it waits for $child, which is disabled"
@@ -58,6 +59,15 @@ equal "and Node.js" "$reasons" "$(node why.mjs "${ids[@]}")"
 
 s stop-task off unknown paused unserved member owner
 doctor_says "workflow main/circle is stranded.*in turn waits"
+
+# The worker still believes in four parts. A wait in the wrong one would end at once.
+s group shrunk --parts 1
+s queue-task spreads --id parts --args '[[{"function": "echo", "group": "shrunk"}], ""]'
+awaits_all() {
+    [ "$(redis-cli -s "${STINT_URL#unix://}" KEYS '{stint:shrunk}:children:*' | grep -c .)" = 8 ]
+}
+until_true 20 "a workflow awaits its children in the parts that there are now" awaits_all
+s stop-task parts
 
 exits "a signal for GROUP/ID" 0 "$STINT" signal main/circle --name go
 equal "is kept" "main/circle KEPT" "$out"

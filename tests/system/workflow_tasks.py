@@ -17,3 +17,16 @@ def calls(child: dict[str, object]) -> None:
 @stint.task
 def calls_owner() -> None:
     stint.current_run().call("call", {"function": "nothing", "unique": "key"})
+
+
+@stint.task
+def echo(word: str) -> str:
+    return word
+
+
+@stint.task
+def spreads(children: list[dict[str, object]], last: str) -> list[object]:
+    """Maps each kind of child over eight words, and then waits for a signal."""
+    run = stint.current_run()
+    words = ["".join(run.map("map", child, "abcdefgh")) for child in children]
+    return [*words, run.wait_for("go"), last]

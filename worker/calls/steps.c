@@ -95,12 +95,13 @@ static void on_step(const struct redisReply *reply, const struct stint_err *err,
 
 /* Turns each GROUP/ID into PART/ID, so that a child needs to know no parts. If
  * our number of parts is old, the workflow finds nothing to wait for, and asks
- * again in its next run. */
-static char *children_place(const struct worker *w, const char *at)
+ * again at once. So we have that number read again soon. */
+static char *children_place(struct worker *w, const char *at)
 {
     struct buf all;
     const char *child;
     size_t len;
+    reaper_list_soon(&w->reaper);
     buf_init(&all, FRAME_BYTES_MAX);
     while ((child = journal_child_next(&at, &len)) != NULL) {
         char ref[TASK_REF_CAP], part[STINT_NAME_LEN + 1];
@@ -130,7 +131,10 @@ static void args_add_step(struct args *a, const struct step_call *call,
 void call_step(struct worker *w, struct step_call *call)
 {
     const struct held *h = call->caller->held;
-    char *placed = call->ask.op == STEP_OP_JOIN && call->ask.children != NULL
+    /* The name of a part 0 is that of its group, so only the detail tells that
+     * the child has named parts. */
+    char *placed = call->ask.op == STEP_OP_JOIN && call->ask.children != NULL &&
+                           strncmp(call->ask.detail, "parts", 5) != 0
                        ? children_place(w, call->ask.children)
                        : NULL;
     struct args a;

@@ -189,7 +189,7 @@ export class Children {
     async #waitFor(left) {
         if (left.length === 0)
             return;
-        await this.#journal.ask('join', this.#name, '', '', left.slice(-BATCH_TASKS_MAX));
+        await this.#journal.ask('join', this.#name, 'parts', '', left.slice(-BATCH_TASKS_MAX));
         throw WAITS;
     }
 

@@ -312,7 +312,7 @@ class Children:
     async def _wait_for(self, left: list[str]) -> None:
         """A later run looks at the children before the last 250."""
         if left:
-            await self._journal.ask(self._manner, "join", self._name,
+            await self._journal.ask(self._manner, "join", self._name, "parts",
                                     children=left[-BATCH_TASKS_MAX:])
             raise Waits
 

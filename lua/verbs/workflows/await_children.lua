@@ -9,7 +9,7 @@
 --   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
 --                   in the record that the worker was given.
 --   ARGV[5] name    The name of a call.
---   ARGV[6] detail  Empty.
+--   ARGV[6] detail  It is ignored.
 --   ARGV[7] value   Empty.
 --   ARGV[8] child   `PART/ID` of a task. A call may name up to 250. With none, no sleep or wait
 --                   for a signal delays the next run.
