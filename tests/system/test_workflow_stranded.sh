@@ -40,7 +40,7 @@ doctor_says "workflow main/off is stranded.*which is disabled"
 strand unknown '{"function": "nosuch"}'
 strand paused '{"function": "nothing", "group": "still"}'
 strand unserved '{"function": "nothing", "group": "nowhere"}'
-strand circle '{"function": "nothing", "group": "still", "depends_on": ["main/circle"]}'
+strand circle '{"function": "nothing", "depends_on": ["main/circle"]}'
 strand member '{"function": "nothing", "after_batch": "b"}' --batch b
 strand owner '{"function": "calls_owner"}' --unique key
 until_true 20 "an unknown function" says unknown ".* waits for a worker that can run it"
