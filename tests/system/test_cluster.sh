@@ -211,6 +211,32 @@ ended "$wide" 20
 equal "its worker leaves" 0 "$ended_status"
 fsck_clean
 
+# ---- A workflow whose children are at other primaries -------------------------
+
+cat >"$tmp/flows.json" <<END
+{"tasks": {"*": {"child": ["/usr/bin/python3", "-B", "-m", "stint", "workflow_tasks"],
+ "setenv": {"PYTHONPATH": "$here/../../client/python:$here"}}}}
+END
+flows_drain() {
+    exits "$1" 0 "$STINT" worker --config "$tmp/flows.json" --concurrency 1 \
+        --heartbeat "$heartbeat" --drain --group flows --group wide
+}
+children='[{"function": "echo", "group": "wide"}]'
+"$STINT" queue-task spreads --id flow --group flows --args "[$children, \"old\"]" \
+    >/dev/null || fail "flow"
+flows_drain "a workflow maps over all parts"
+broker edits
+contains "it is edited while it waits" '"changed":true' "$(curl -s -X PATCH \
+    -H 'Content-Type: application/json' -d "{\"args\": [$children, \"new\"]}" \
+    "$url/api/v1/tasks/flow")"
+kill_hard "$broker_pid"
+"$STINT" signal flows/flow --name go >/dev/null || fail "signal"
+flows_drain "it goes on"
+contains "with its new arguments" '"result":["abcdefgh",true,"new"]' \
+    "$("$STINT" task-status flow --json --output)"
+equal "and its old children" 8 "$("$STINT" list --function echo --group wide --json | grep -c .)"
+fsck_clean
+
 # ---- A primary is away -------------------------------------------------------
 
 tasks 200 k 20 "${groups[@]}" | queue
