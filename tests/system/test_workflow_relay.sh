@@ -28,6 +28,16 @@ ends COMPLETED f
 equal "wrong frames are refused, and the run goes on" \
     "COMPLETED$(printf ' INVALID%.0s' 1 2 3 4 5 6 7) WAITING" "$(of f 't["result"]')"
 
+s queue-task frames --id b --args '[
+  {"op": "complete", "brief": true, "name": "a", "value": {"result": 1}},
+  {"op": "complete", "brief": true, "name": "a", "value": {"result": 1}},
+  {"op": "complete", "brief": true, "name": "a", "value": {"result": 2}},
+  {"op": "fail", "name": "b", "detail": "0", "value": {"error": "x"}},
+  {"op": "complete", "brief": true, "name": "b", "value": {"error": "x"}}]'
+ends COMPLETED b
+equal "an answer is brief only if the step has completed with the value sent" \
+    "stored stored COMPLETED FAILED FAILED" "$(of b 't["result"]')"
+
 s queue-task hasty --id h --args '[600]'
 ends COMPLETED h
 equal "a report waits for the steps of its run" True \

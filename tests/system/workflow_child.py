@@ -232,7 +232,10 @@ def frames(run, *asked):
     answers = sorted(
         (run.hear() for _ in asked), key=lambda answer: answer["n"]
     )
-    return " ".join(a.get("code") or a["step"]["status"] for a in answers)
+    return " ".join(
+        "stored" if a.get("stored") else a.get("code") or a["step"]["status"]
+        for a in answers
+    )
 
 
 def hasty(run, count):

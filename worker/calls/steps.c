@@ -61,6 +61,17 @@ static void step_failed(struct worker *w, struct step_call *call,
     step_list_add(&steps->failed, call);
 }
 
+/* Is the step COMPLETED with the value that the call has sent? */
+static int is_stored(const struct redisReply *reply)
+{
+    struct journal_head head;
+    size_t len, value_len;
+    const char *text = reply_str(reply, 2, &len);
+    (void)reply_str(reply, 3, &value_len);
+    return value_len == 0 && journal_head_read(&head, text, len) == 0 &&
+           strcmp(head.status, "COMPLETED") == 0;
+}
+
 static void step_heard(struct worker *w, struct step_call *call,
                        const struct redisReply *reply)
 {
@@ -69,6 +80,8 @@ static void step_heard(struct worker *w, struct step_call *call,
     int is_awaited = step_call_is_awaited(call);
     if (is_awaited && strcmp(reply_str(reply, 1, &len), "STALE") == 0)
         held_drop(w, h);
+    else if (is_awaited && call->ask.is_brief && is_stored(reply))
+        check((call->answer = strdup("{\"stored\":true}")) != NULL);
     else if (is_awaited)
         call->answer = step_answer_write(w, h, call->ask.op, reply);
     if (call->answer != NULL && call->caller->replicas > 0)

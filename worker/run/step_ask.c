@@ -135,6 +135,10 @@ int step_ask_read(struct step_ask *ask, const char *json, struct stint_err *err)
         return err_set(err, STINT_INVALID,
                        "step: detail must be a text of at most %d bytes",
                        STEP_DETAIL_LEN);
+    size_t len;
+    const char *brief = frame_value(json, "brief", &len);
+    ask->is_brief =
+        ask->op == STEP_OP_COMPLETE && brief != NULL && *brief == 't';
     ask->value = frame_value(json, "value", &ask->value_len);
     if (ask->value == NULL)
         ask->value_len = 0;

@@ -25,6 +25,7 @@ enum step_op {
 struct step_ask {
     int64_t n; /* the answer repeats it; -1: the frame has none */
     enum step_op op;
+    int is_brief; /* the answer may be "stored" */
     char name[STINT_STEP_NAME_LEN + 1];
     char detail[STEP_DETAIL_LEN + 1];
     const char *value; /* a checked JSON object, borrowed; NULL: none */

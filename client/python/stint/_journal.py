@@ -173,6 +173,16 @@ class Journal:
                            if step["status"] == "FAILED")
         self.is_loaded = True
 
+    async def complete(self, manner: Manner, name: str, ms: int,
+                       result: str) -> Step | None:
+        """Stores the JSON of a step's result. Returns the step as it stands,
+        or None if it has that result now."""
+        answer = await self._exchange(manner, (
+            f'"op":"complete","brief":true,"name":{encode_basestring(name)},'
+            f'"detail":"{ms} seen={self.seen[name]}",'
+            f'"value":{{"result":{result}}}'))
+        return None if "stored" in answer else self._step_of(name, answer)
+
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",
                   value: str = "", children: Sequence[str] = ()) -> Step:
         """Returns the step as it stands after the operation. `value` is the
@@ -188,6 +198,9 @@ class Journal:
         answer = await self._exchange(manner, members)
         if op == "call":
             self.callers[name] = answer["caller"]
+        return self._step_of(name, answer)
+
+    def _step_of(self, name: str, answer: dict[str, Any]) -> Step:
         step: Step = answer["step"]
         if step["status"] == "FAILED":
             self.failed[name] = step["index"]

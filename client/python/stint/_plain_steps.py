@@ -25,6 +25,10 @@ def _needs_worker(name: str, what: str) -> Trouble:
 
 
 class _Forgetful(Journal):
+    async def complete(self, manner: Manner, name: str, ms: int,
+                       result: str) -> None:
+        pass
+
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",
                   value: str = "", children: Sequence[str] = ()) -> Step:
         if op in ("sleep", "signal"):

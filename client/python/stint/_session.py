@@ -174,7 +174,7 @@ class Session:
             self._on_stepped([decode(answer)])
 
     def _is_served_here(self, run: Run) -> bool:
-        return (self._may_read_here() and not run._overlaps
+        return (self._threads is None and not run._overlaps
                 and threading.get_ident() == self._server)
 
     def _ask_here(self, run: Run, send: Callable[[], None],

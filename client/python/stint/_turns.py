@@ -17,16 +17,16 @@ SETTLE_TURNS = 8  # of the loop, for an outcome to pass through gather and such
 class Turns:
     """The branches that wait for their turn on one event loop."""
 
-    def __init__(self, is_fresh: bool) -> None:
+    def __init__(self, loop: asyncio.AbstractEventLoop, is_fresh: bool) -> None:
         """is_fresh: no step is replayed, so the first outcome need not wait."""
-        self._is_fresh = is_fresh
+        self._loop, self._is_fresh = loop, is_fresh
         self._waiting: list[tuple[float, int, asyncio.Future[None]]] = []
         self._numbers = itertools.count()
         self._last: object = None  # the asyncio task that had the last turn
 
     def is_mine(self) -> bool:
         """Tells whether the caller may go on without waiting for a turn."""
-        task = asyncio.current_task()
+        task = asyncio.current_task(self._loop)
         if self._is_fresh:
             self._is_fresh, self._last = False, task
         return not self._waiting and task is self._last
@@ -36,7 +36,7 @@ class Turns:
         None, it waits until all those have had theirs."""
         if self.is_mine():
             return
-        loop = asyncio.get_running_loop()
+        loop = self._loop
         if not self._waiting:
             loop.call_soon(self._give, SETTLE_TURNS)
         turn = loop.create_future()
@@ -53,4 +53,4 @@ class Turns:
                 turn.set_result(None)
                 delay = SETTLE_TURNS
         if self._waiting:
-            asyncio.get_running_loop().call_soon(self._give, max(delay - 1, 0))
+            self._loop.call_soon(self._give, max(delay - 1, 0))

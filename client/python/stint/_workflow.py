@@ -167,7 +167,7 @@ class Workflow:
     async def _in_turn(self, name: str, work: Work) -> Any:
         loop, stored = asyncio.get_running_loop(), self.journal.steps.get(name)
         turns = self._turns.get(loop) or self._turns.setdefault(
-            loop, Turns(self._is_fresh))
+            loop, Turns(loop, self._is_fresh))
         if stored and stored["status"] in ("COMPLETED", "FAILED"):
             await turns.take(stored)
             return await work(AWAITING, name)
@@ -366,13 +366,13 @@ class Workflow:
             except asyncio.CancelledError:
                 self._note_cancel(name)
                 raise
-            took = "%d" % ((time.monotonic() - start) * 1000)
+            ms = int((time.monotonic() - start) * 1000)
             if cause is not None:
-                step = await self._fail(manner, name, took, cause)
+                step = await self._fail(manner, name, str(ms), cause)
             else:
-                step = await self.journal.ask(manner, "complete", name, took,
-                                              '{"result":%s}' % text)
-                if step["status"] == "COMPLETED" and "result" not in step:
+                step = await self.journal.complete(manner, name, ms, text)
+                if step is None or (step["status"] == "COMPLETED"
+                                    and "result" not in step):
                     return value
         if step["status"] == "FAILED":
             raise StepFailed(name, step["error"],
