@@ -98,9 +98,10 @@ function steps.restart(w, id, r)
 end
 
 -- Lets a workflow that was declared anew during this run keep its steps, as it does between two
--- runs. It starts over only if it has got other arguments, or if this run ends it.
+-- runs. It starts over only if it has got other arguments, or if this run ends it. A unique task
+-- cannot be declared, so its renew_at says that it was replaced.
 function steps.outlast_declaration(r)
-    if r.restart_at and not r.has_outdated_state then
+    if r.restart_at and not r.has_outdated_state and not r.unique then
         r.renew_at = nil
     end
 end

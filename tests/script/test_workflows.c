@@ -375,6 +375,17 @@ TEST(test_it_gets_other_arguments_while_it_runs)
     TAKES("a");
 }
 
+TEST(test_it_stores_a_step_after_it_was_replaced)
+{
+    flow_start("unique=u");
+    EXPECT("0 REPLACED id a", "queue_task", "0", "b", "f", "+0", "",
+           "unique=u dup=2", "{\"args\":[2]}");
+    DONE("x");
+    sleep_a_second();
+    REDIS("0", "EXISTS " JOURNAL);
+    TAKES("a");
+}
+
 TEST(test_it_is_replaced_while_it_waits_for_children)
 {
     for (int pauses = 0; pauses < 2; pauses++) {
