@@ -31,9 +31,12 @@ void act_requeue_from_step(struct sim_client *c)
     const struct sim_task *t = c->tasks[0];
     struct stint_err err = {0};
     char name[FLOW_NAME_CAP];
-    if (t->rec.steps == 0)
+    const struct flow_journal *j = &t->steps.journal;
+    if (j->n == 0)
         return;
-    flow_step_name(c->sim, t, (int)dice_random(&c->dice, 3), name);
+    /* Redis must refuse the name of a part. */
+    snprintf(name, sizeof(name), "%s",
+             j->steps[dice_random(&c->dice, (uint64_t)j->n)].name);
     while (stint_requeue_from_step(&c->s, sim_groups[t->named], t->id, name, 0,
                                    on_requeued, NULL, &err) < 0 &&
            sim_client_again(c, &err))

@@ -110,9 +110,6 @@ struct flow_plan {
 
 /* flow_run.c */
 int flow_is_drawn(const struct sim *s, const struct sim_task *t);
-/* Writes the name of the step at that place in the task's function. */
-void flow_step_name(const struct sim *s, const struct sim_task *t, int at,
-                    char name[static FLOW_NAME_CAP]);
 /* Calls the function, which ends the run with sim_run_finish. */
 void flow_run_start(struct sim *s, struct sim_run *r);
 void flow_run_stepped(struct executor *e, struct run *run, int64_t n,

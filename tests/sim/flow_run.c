@@ -27,6 +27,7 @@ struct line {
     int64_t ms;     /* of a sleep, or a deadline; -1: there is none */
     int n_children; /* of a call */
     int is_caught;  /* the function goes on if the step fails */
+    int is_shaky;   /* the step fails more often than not */
     int branch;
 };
 
@@ -94,17 +95,12 @@ static struct source source_draw(const struct sim *s, const struct sim_task *t)
     }
     fn.n = (int)dice_between(&dice, 2, FLOW_STEPS_MAX);
     uint64_t n_branches = dice_chance(&dice, 500) ? FLOW_BRANCHES_MAX : 1;
-    for (int i = 0; i < FLOW_STEPS_MAX; i++)
+    for (int i = 0; i < FLOW_STEPS_MAX; i++) {
         fn.lines[i].branch = (int)dice_random(&dice, n_branches);
+        fn.lines[i].is_shaky = n_branches > 1 && dice_chance(&dice, 500);
+    }
     fn.is_race = dice_chance(&dice, 200);
     return fn;
-}
-
-void flow_step_name(const struct sim *s, const struct sim_task *t, int at,
-                    char name[static FLOW_NAME_CAP])
-{
-    struct source fn = source_draw(s, t);
-    strcpy(name, fn.lines[at].name);
 }
 
 /* ---- Asking the worker --------------------------------------------------- */
@@ -229,7 +225,7 @@ static json_t *step_do(struct flow *f, const struct line *l)
     uint64_t *dice = &f->c->dice;
     int64_t value = dice_between(dice, 1, 1000000);
     sim_client_sleep(f->c, 0, dice_chance(dice, 800) ? 20 : 1500);
-    if (dice_chance(dice, 750))
+    if (dice_chance(dice, l->is_shaky ? 250 : 750))
         return step_send(f, STEP_OP_COMPLETE, l->name, "1", value, NULL);
     return step_send(f, STEP_OP_FAIL, l->name,
                      dice_chance(dice, 200) ? "1 never" : "1", value, NULL);
