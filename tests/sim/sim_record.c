@@ -342,7 +342,9 @@ void sim_check_fate(struct sim *s, const struct sim_call_view *c,
     if (r == NULL)
         sim_fail(s, "%s was held under a fence that nobody gave", t->id);
     struct sim_life *life = r->life;
-    if (strcmp(c->verb, "report") == 0) {
+    if (before->status[0] == 'A' && t->flow.stopped == s->n_calls) {
+        r->fate = FATE_OTHER; /* The call has ended its caller. */
+    } else if (strcmp(c->verb, "report") == 0) {
         r->fate = FATE_REPORTED;
     } else if (strcmp(c->verb, "recover") == 0) {
         r->fate = FATE_RECOVERED;
