@@ -45,6 +45,7 @@ class Site:
         self.notes.touch()
         self.redis = redis.Redis(unix_socket_path=f"{folder}/redis.sock")
         self.server, self.workers = None, []
+        self.n_started = 0
 
     def start(self, *words, **options):
         with open(self.folder / "log", "a") as log:
@@ -65,14 +66,24 @@ class Site:
             time.sleep(0.05)
 
     def start_worker(self):
+        self.n_started += 1
         self.workers.append(self.start(
             self.program, "worker", "--url", self.url, "--python",
             "workflow_shop", "--group", "main,shipping", "--processes", "1",
-            "--threads", "8", "--heartbeat", "0.5", cwd=HERE,
+            "--threads", "8", "--heartbeat", "0.5", "--name",
+            "w%04d" % self.n_started, cwd=HERE,
             env=dict(os.environ, SHOP_NOTES=str(self.notes),
                      STINT_PYTHON=sys.executable)))
 
+    def wait_for_start(self, worker):
+        line = "status=ACTIVE worker=" + worker.args[-1]
+        while line not in (self.folder / "log").read_text():
+            expect(worker.poll() is None, "a worker does not start")
+            time.sleep(0.05)
+
     def restart_redis(self):
+        for worker in self.workers:  # one that finds no Redis at its start exits
+            self.wait_for_start(worker)
         self.server.kill()
         self.server.wait()
         self.start_redis()
