@@ -50,7 +50,8 @@ release() {
 }
 
 head -c 4096 /dev/zero >clock
-LD_PRELOAD=$CLOCK_SHIM STINT_TEST_CLOCK=$tmp/clock release old 1 other alone
+ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$CLOCK_SHIM \
+    STINT_TEST_CLOCK=$tmp/clock release old 1 other alone
 old=$worker_pid
 release foreign 2 other shared
 until_true 10 "a module of the same name with other functions" logged foreign \
