@@ -106,12 +106,16 @@ static int removal_freed(const struct sim *s, const struct sim_removal *r,
 
 void sim_removal_taken(struct sim *s, const struct sim_task *t)
 {
-    for (const struct sim_removal *r = s->removals; r != NULL; r = r->next)
+    for (struct sim_removal *r = s->removals; r != NULL; r = r->next) {
         if (t->of == NULL && removal_freed(s, r, t))
             sim_fail(s,
                      "%s is to be removed with those it depends on, but "
                      "runs",
                      t->id);
+        /* Its parents have ended by themselves, so it may run again, too. */
+        if (t->of == NULL)
+            r->tasks[t - s->tasks].waited = 0;
+    }
 }
 
 void sim_removal_sends(struct sim *s, struct sim_removal *r, int argc,
