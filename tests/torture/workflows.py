@@ -82,7 +82,7 @@ class Site:
             time.sleep(0.05)
 
     def restart_redis(self):
-        for worker in self.workers:  # one that finds no Redis at its start exits
+        for worker in self.workers:  # without Redis, a new one exits
             self.wait_for_start(worker)
         self.server.kill()
         self.server.wait()
