@@ -13,6 +13,7 @@ import weakref
 from types import FrameType
 from typing import Any
 
+from ._leftovers import is_watched
 from ._run import Run
 
 PATIENCE_S = 5.0  # a task that is outside for longer may be a service
@@ -29,6 +30,12 @@ def _waiter(task: asyncio.Task[Any]) -> Any:
     """Returns the future that a task awaits. asyncio has no public name for
     it."""
     return getattr(task, "_fut_waiter", None)
+
+
+def _stops_its_loop(task: asyncio.Task[Any]) -> bool:
+    """Does `asyncio.run` or `run_until_complete` wait for the task?"""
+    return any("run_until_complete" in getattr(fn, "__qualname__", "")
+               for fn, _ in getattr(task, "_callbacks", None) or ())
 
 
 def _innermost(task: asyncio.Task[Any]) -> FrameType | None:
@@ -75,16 +82,22 @@ class Branches:
         self._is_watching = False
 
     def _main(self) -> asyncio.Task[Any] | None:
-        """Returns the task that awaits the function, if this loop has it."""
+        """Returns the task that awaits the function. If a `def` turns the loop
+        itself, that is the task whose end stops the loop."""
         task = None if self._run._main is None else self._run._main()
-        return task if (task is not None and not task.done() and task.get_loop()
-                        is asyncio.get_running_loop()) else None
+        if (task is not None and not task.done()
+                and task.get_loop() is asyncio.get_running_loop()):
+            return task
+        return next(filter(_stops_its_loop, asyncio.all_tasks()), None)
 
-    def _outside(self, main: asyncio.Task[Any]) -> asyncio.Task[Any] | None:
-        started = (one() for one in self._run._started.copy())
-        tasks = {main, *(one for one in started
-                         if isinstance(one, asyncio.Task) and not one.done()
-                         and one not in self.of_steps)}
+    def _outside(self, main: asyncio.Task[Any] | None
+                 ) -> asyncio.Task[Any] | None:
+        started = ([one() for one in self._run._started.copy()]
+                   if is_watched(asyncio.get_running_loop())
+                   else asyncio.all_tasks())
+        tasks = {one for one in (main, *started)
+                 if isinstance(one, asyncio.Task) and not one.done()
+                 and one not in self.of_steps}
         return next((one for one in tasks - self.waiting
                      if _is_outside(one, tasks)), None)
 
@@ -93,7 +106,7 @@ class Branches:
         now, main = time.monotonic(), self._main()
         if now < self._next_look:
             return True
-        outside = main and self._outside(main)
+        outside = self._outside(main)
         if outside is None:
             return False
         if n_steps != self._n_steps:

@@ -41,6 +41,9 @@ _is_submitting = contextvars.ContextVar("stint.submitting", default=False)
 # The asyncio tasks that runs have started. Later runs may depend on them.
 _tasks: weakref.WeakSet[asyncio.Task[Any]] = weakref.WeakSet()
 
+# The loops whose tasks are noted.
+_loops: weakref.WeakSet[asyncio.AbstractEventLoop] = weakref.WeakSet()
+
 
 def _note(run: Run | None, started: object) -> None:
     if run is not None and run._is_in_function:
@@ -164,11 +167,19 @@ def watch_tasks(loop: asyncio.AbstractEventLoop) -> Callable[[], None]:
         return task
 
     def undo() -> None:
+        _loops.discard(loop)
         if loop.get_task_factory() is make:
             loop.set_task_factory(plain)
 
     loop.set_task_factory(make)
+    _loops.add(loop)
     return undo
+
+
+def is_watched(loop: asyncio.AbstractEventLoop) -> bool:
+    """Tells if the runs know their tasks on this loop. They do not on a loop
+    that a `def` has started."""
+    return loop in _loops
 
 
 def is_one_broken(run: Run) -> bool:

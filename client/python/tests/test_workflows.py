@@ -611,7 +611,14 @@ class AtOnce(Case):
                 await asyncio.gather(run.wait_for("x"), run.step("a", int, "?"))
             await ask(run)
 
-        for fn in gathers, waits_aside, asks_aside, abandons:
+        def has_its_own_loop(run):
+            asyncio.run(gathers(run))
+
+        def has_one_and_asks_aside(run):
+            asyncio.run(asks_aside(run))
+
+        for fn in (gathers, waits_aside, asks_aside, abandons, has_its_own_loop,
+                   has_one_and_asks_aside):
             with self.subTest(fn.__name__):
                 done.clear()
                 job = self.queue(fn)
@@ -643,6 +650,8 @@ class AtOnce(Case):
                 self.assertEqual(job.get(), [2, None])
             self.assertEqual("outside a step" in self.output(job), is_bare)
             self.assertNotIn("caught", self.output(job))
+        job = self.queue(lambda run: asyncio.run(reads(run, False)))
+        self.assertEqual(job.get(), [2, None])
 
     @mock.patch("stint._branches.PATIENCE_S", 1000)
     def test_a_pause_waits_for_a_clean_up_but_not_for_a_service_of_a_step(self):
