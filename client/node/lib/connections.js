@@ -50,6 +50,12 @@ export function connectionsWatch(ownSocket) {
     wrap(Worker.prototype, 'postMessage');
 }
 
+/** Is it the connection to the worker?
+ * @param {object} socket */
+export function isOwnSocket(socket) {
+    return ownSockets.has(socket);
+}
+
 export function connectionsUnwatch() {
     isWatching = false;
     calling.disable();

@@ -9,6 +9,7 @@ import {failureFrame, isError, isFinal, markFinal} from './failure.js';
 import {RESULT_BYTES_MAX} from './generated.js';
 import {hooksAround} from './hooks.cjs';
 import {jsonWrite} from './json.js';
+import {handlerNote} from './outside.js';
 import {registry} from './registry.cjs';
 import {Run} from './run.js';
 import {argsRead, Mismatch, travelled, valueWrite} from './schema.cjs';
@@ -124,6 +125,7 @@ async function answerEach(definition, all) {
 
 /** @param {Definition} definition @param {Run} run */
 function answerOne({handler, schemas}, run) {
+    handlerNote(run);
     if (schemas)
         return argsRead(schemas, run.task.args ?? []).then(
             (args) => handler(run, ...(run.args = args)), mismatchThrow);

@@ -4,6 +4,7 @@ import {Cancelled} from './errors.js';
 import {markFinal, markUnrun} from './failure.js';
 import {textClean} from './frames.js';
 import {Journal} from './journal.js';
+import {endNote, workflowNote} from './outside.js';
 import {stateFrame} from './step_value.js';
 import {Steps} from './steps.js';
 import {Workflow} from './workflow.js';
@@ -173,6 +174,8 @@ export class Run {
         if (this.#steps !== undefined)
             return this.#steps;
         this.#stepsCheck();
+        if (!this.#isOver)
+            workflowNote(this);
         const journal = new Journal(this.runId, (text) => this.#isOver || this.#send(text));
         const flow = new Workflow(this, journal, (outcome) => {
             if (outcome.isPause)
@@ -263,6 +266,7 @@ export class Run {
         run.runs.forEach(Run.close);
         run.#progressSend();
         run.#isOver = true;
+        endNote(run);
         clearTimeout(run.#timer);
         Run.saved(run, Infinity, false);
     }

@@ -5,7 +5,6 @@
 //
 // When the run ends at a step, the promise of that step never settles. So no `catch` and no
 // `finally` of the handler sees a pause.
-import {AsyncLocalStorage} from 'node:async_hooks';
 import {createHash} from 'node:crypto';
 
 import {StepFailed, StintError} from './errors.js';
@@ -13,6 +12,7 @@ import {failureFrame, isFinal, markFinal} from './failure.js';
 import {RESULT_BYTES_MAX, STEP_NAME_BYTES_MAX} from './generated.js';
 import {Trouble, WAITS} from './journal.js';
 import {HALVES, jsonRead, jsonWrite} from './json.js';
+import {hasTime, inside, isFileBusy, isOutside, LOOK_MS, PATIENCE_MS} from './outside.js';
 import {registry} from './registry.cjs';
 import {valueRead, valueWrite} from './schema.cjs';
 import {Turns} from './turns.js';
@@ -23,12 +23,8 @@ import {Turns} from './turns.js';
 const METHODS = {step: 'run.step', sleep: 'run.sleep', signal: 'run.waitFor',
                  call: 'run.call or run.map'};
 const {nextTick} = process, {setTimeout, clearTimeout} = globalThis; // before a test fakes them
-const FILE_LOOKS = 200, FILE_LOOK_MS = 5; // how long a pause waits for files
+const FILE_LOOKS = 200; // how long a pause waits for files
 const STRAYS_MIN = 3;
-
-/** The step whose function the calling code belongs to.
- * @type {AsyncLocalStorage<{flow: Workflow, name: string}>} */
-const inside = new AsyncLocalStorage();
 
 /** tests/vectors/step_keys.json has examples.
  * @param {Record<string, any>} task @param {string} name */
@@ -67,13 +63,6 @@ export async function storedText(schema, value) {
     }
 }
 
-/** A branch may be reading a file or importing a module. Node.js does not tell whose request
- * that is, nor of anything else that a branch awaits. */
-function isFileBusy() {
-    return /** @type {any} */ (process).getActiveResourcesInfo?.()
-        .some((kind) => /^(FSReq|CloseReq)/.test(kind));
-}
-
 // The promise of a step. It notes whether the handler has awaited it.
 class StepPromise extends Promise {
     isAwaited = false;
@@ -110,7 +99,7 @@ export class Workflow {
     #warnsIfLate = false; // the run has paused, and the handler has not gone on since
     /** @type {Map<StepPromise, StepFailed>} the steps that have failed */
     #failures = new Map();
-    #fileTimer;
+    #lookTimer;
     #turns = new Turns();
     #seen = 0; // see Journal.seen
 
@@ -185,7 +174,7 @@ export class Workflow {
         if (stored !== undefined && stored.kind !== kind)
             throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
                 METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
-        return work(name);
+        return kind === 'call' ? inside.run({flow: this, name}, work, name) : work(name);
     }
 
     /** Is told that the handler gets the outcome of a step. After the handler has ended, a
@@ -229,18 +218,34 @@ export class Workflow {
     // microtask has asked for comes when no microtask is left.
     #endSoon() {
         if (this.#nBusy === 0 && (this.#wait ?? this.#trouble ?? this.#outcome) !== undefined)
-            Promise.resolve().then(() => nextTick(() => this.#endIfIdle(FILE_LOOKS)));
+            Promise.resolve().then(() => nextTick(() => this.#endIfIdle(0)));
     }
 
-    /** @param {number} nLooks how often it may still wait for files */
+    /** @param {number} nLooks how often it has waited for branches since the last step */
     #endIfIdle(nLooks) {
-        clearTimeout(this.#fileTimer);
-        if (this.#nBusy > 0)
+        clearTimeout(this.#lookTimer);
+        if (this.#nBusy > 0 || this.#isOver)
             return;
-        if (nLooks > 0 && (this.#trouble ?? this.#outcome) === undefined && isFileBusy())
-            this.#fileTimer = setTimeout(() => this.#endIfIdle(nLooks - 1), FILE_LOOK_MS);
+        if (this.#mayGoOn(nLooks)) // The timer must not count as the handler's.
+            this.#lookTimer = inside.run({flow: this, name: this.#wait.name}, setTimeout,
+                                         () => this.#endIfIdle(nLooks + 1), LOOK_MS);
         else
             this.#endNow();
+    }
+
+    /** Tells whether the pause has to wait for a branch that may be outside a step.
+     * @param {number} nLooks */
+    #mayGoOn(nLooks) {
+        const {run} = this;
+        if ((this.#trouble ?? this.#outcome) !== undefined || run.isCancelled)
+            return false;
+        if (!isOutside(run))
+            return nLooks < FILE_LOOKS && isFileBusy();
+        if (nLooks * LOOK_MS < PATIENCE_MS && hasTime(run))
+            return true;
+        run.log(`stint: ${run.function} pauses although something that it has started outside ` +
+                'a step is still under way. Move that into a step.\n');
+        return false;
     }
 
     /** Returns what counts for a handler that has ended. A failure that it has not awaited

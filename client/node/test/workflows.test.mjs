@@ -2,10 +2,14 @@
 // Workflows within testing(). client/python/tests/test_workflows.py has the same cases, and
 // workflow_worker.test.mjs those that need a real worker.
 import assert from 'node:assert/strict';
+import {execFile} from 'node:child_process';
+import {once} from 'node:events';
 import {readFile} from 'node:fs/promises';
+import {createServer} from 'node:http';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
+import {promisify} from 'node:util';
 
 import required from '../index.cjs';
 import {around, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError, task,
@@ -352,6 +356,43 @@ scenario('the pause waits for a branch that reads a file or imports a module', a
     })()]));
     await t.run();
     assert.deepEqual(done, ['ask']);
+});
+
+scenario('the pause waits for a branch that awaits a timer, a server or a program', async () => {
+    const server = createServer((_, response) => setTimeout(() => response.end('hello'), 100));
+    await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+    const get = async () => (await fetch(`http://127.0.0.1:${server.address().port}`)).text();
+    // The second request finds an open connection.
+    for (const outside of [() => sleep(30), () => new Promise((go) => setTimeout(go, 30)), get, get,
+                           () => promisify(execFile)('sleep', ['0.05'])]) {
+        const ask = (run) => outside().then(() => run.step('ask', () => note('ask')));
+        for (const fn of [(run) => Promise.all([run.waitFor('w'), ask(run)]),
+                          (run) => Promise.all([ask(run), run.waitFor('w')])]) {
+            done.length = 0;
+            const job = await queue(fn);
+            await t.run();
+            assert.deepEqual([done, await outputOf(job)], [['ask'], ''], String(outside));
+        }
+    }
+    server.close().closeAllConnections();
+});
+
+scenario('the pause waits for no service, and not until the timeout', async () => {
+    const timers = [];
+    let job = await queue(async (run) => {
+        timers.push(setInterval(() => {}, 10), setTimeout(note, 60000, 'long'));
+        await run.step('a', () => void timers.push(setTimeout(note, 4000, 'of a step')));
+        await run.waitFor('w');
+    });
+    await t.run();
+    assert.deepEqual([done, await outputOf(job)], [[], '']);
+    job = await queue((run) => {
+        timers.push(setTimeout(note, 4000, 'late'));
+        return run.waitFor('w');
+    }, {timeout: 1});
+    await t.run();
+    timers.forEach(clearTimeout);
+    assert.match(await outputOf(job), /pauses although .* outside a step/);
 });
 
 scenario('a step that has failed may be awaited later, but not never', async () => {
