@@ -84,6 +84,13 @@ function workflows.pause(w, id, r, _, now)
     return is_endless and now + workflows.NO_DEADLINE_MS or math.max(due, now)
 end
 
+-- Returns a true value if the workflow has paused for called tasks, alone or beside other waits. Its
+-- r.next may still lie ahead, because a change of many tasks postpones it.
+function workflows.waits_for_call(base, id, r)
+    local step = r.awaits and journal.at(base, id, r, r.waits_at)
+    return r.listens or step and step.kind == 'call'
+end
+
 -- Returns the name of the signal that would wake the workflow now, or a false value.
 function workflows.awaited_signal(base, id, r, now)
     local step = r.awaits == steps.SIGNAL and journal.at(base, id, r, r.waits_at)

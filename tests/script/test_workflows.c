@@ -481,6 +481,18 @@ TEST(test_a_call_holds_up_no_retry)
     TAKES("a");
 }
 
+TEST(test_a_requeue_forgets_that_a_bulk_stop_has_postponed_it)
+{
+    flow_start("");
+    flow_queue("main", "k", flow_call("k"));
+    join("main", "k");
+    PAUSES();
+    EXPECT("OK", "postpone_task", "a", "9000000000000", "doom");
+    EXPECT("STOPPED", "stop_task", "a");
+    REQUEUES("0");
+    TAKES("a");
+}
+
 TEST(test_a_requeued_sleeper_hears_of_its_parents)
 {
     flow_start("");

@@ -247,7 +247,7 @@ return function(KEYS, ARGV)
     if not r.start_time then -- Then r.next stands for it, and is about to change.
         queued.keep(id, r)
     end
-    if r.listens then -- The workflow has to requeue its called tasks, and joins them anew then.
+    if workflows.waits_for_call(base, id, r) then -- It has to requeue its called tasks.
         r.next, r.listens = now, nil
     end
     moves.requeue(w, id, r, r.awaits and math.max(r.next, now) or now, task, now_us % 1000)
