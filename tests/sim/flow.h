@@ -80,7 +80,7 @@ struct flow_task {
     struct sim_task *caller;
     int64_t life;     /* of the caller, when it called */
     int is_cared_for; /* the caller was under way in that life at the last look */
-    int is_left;      /* the caller has completed, and so has let go of it */
+    int is_left;      /* the caller has let go of it */
     int may_stop;     /* the caller has been over at some time */
     int must_stop;    /* and the stop has yet to come */
     unsigned stopped; /* number of the call that stopped it for its caller */
