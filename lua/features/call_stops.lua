@@ -24,8 +24,9 @@ local call_stops = {}
 -- or was requeued after its announcement at the time `at`. Returns the work that this has taken.
 function call_stops.stop(w, id, from, life, at, now)
     local r = records.decode(redis.call('HGET', w.base .. keys.STATE, id) or '')
+    -- A requeued task is in its caller's set twice, so this call may have stopped it already.
     if not callers.is_called_by(r, from, life) or r.detached or records.ENDED[r.status]
-        or tonumber(at) < tonumber(r.called_at or 0) then
+        or w.gone[id] or tonumber(at) < tonumber(r.called_at or 0) then
         return 1
     end
     local task = r.parked and redis.call('HGET', w.base .. keys.TASK, id)

@@ -519,6 +519,18 @@ TEST(test_a_requeue_lets_a_sleeper_look_after_its_calls)
     TAKES("a");
 }
 
+TEST(test_a_child_that_was_requeued_before_its_time_is_stopped_once)
+{
+    flow_start("");
+    flow_queue("main", "k", flow_call("k"));
+    flow_run("main", "k", "FAILED");
+    rules_now -= 500;
+    EXPECT("OK", "requeue_task", "k", "0");
+    PAUSES();
+    EXPECT("STOPPED", "stop_task", "a");
+    REDIS("2", "HGET {stint:main}:ended STOPPED");
+}
+
 TEST(test_a_child_that_others_share_is_not_stopped)
 {
     flow_start("");
