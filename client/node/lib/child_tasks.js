@@ -5,7 +5,7 @@ import {cut, markUnrun} from './failure.js';
 import {ERROR_BYTES_MAX} from './generated.js';
 import {Trouble} from './journal.js';
 import {groupOf} from './names.cjs';
-import {parentPlace} from './parents.js';
+import {deliver, parentPlace} from './parents.js';
 import {sealReady} from './seal.js';
 import {hasEnded, isThere, outcomeRead, reasonOf, stateRead} from './status.js';
 
@@ -78,6 +78,22 @@ export async function statusesRead(groups, refs) {
         }
     }
     return found;
+}
+
+/** Returns the same for the children of a requeued workflow. First it lets the stops arrive that
+ * the workflow has sent to other parts, because later they would fail its step.
+ * @param {Groups} groups @param {import('./run.js').Run} run @param {string[]} refs */
+export async function statusesAfterStops(groups, run, refs) {
+    await groups.refresh(run.groupName);
+    const statuses = await statusesRead(groups, refs), part = groups.route(run.groupName, run.id);
+    if ([...statuses].every(([ref, status]) => hasEnded(status) || ref.startsWith(`${part}/`)))
+        return statuses;
+    const {caller} = groups;
+    for (let losses; losses !== caller.connection.losses;) { // an interruption cuts it short
+        losses = caller.connection.losses;
+        await deliver(caller, part, false);
+    }
+    return statusesRead(groups, refs);
 }
 
 /** @param {string} id @param {string} group @param {string} status @param {string} error

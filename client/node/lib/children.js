@@ -7,13 +7,14 @@
 // NAME#ids1, ... and NAME#results0, ...
 //
 // If Redis refuses some children, the step waits for the others. Then it tries the rest again,
-// and fails if that is refused while no child is under way.
+// and fails if that is refused while no child is under way. It also waits for the owner of a
+// unique key that is being stopped.
 import {createHash} from 'node:crypto';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {RETRIED} from './caller.js';
-import {failureMake, outcomesRead, refsPlaced, REOPENED, statusesRead, tasksFind,
-        tasksQueue} from './child_tasks.js';
+import {failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfterStops, statusesRead,
+        tasksFind, tasksQueue} from './child_tasks.js';
 import {ChildFailed, Refused, StepFailed} from './errors.js';
 import {cut, markFinal} from './failure.js';
 import {BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} from './generated.js';
@@ -33,6 +34,7 @@ import {decoded, stepKey} from './workflow.js';
 /** @typedef {import('./journal.js').Step} Step */
 
 const FULL = ['OOM', 'MISCONF'], FULL_MS = 1000;
+const LEAVING = /^task (\S+): it is being stopped$/;
 
 /** What run.call is given.
  * @typedef {object} Callee
@@ -162,7 +164,7 @@ export class Children {
             part.length < Math.min(BATCH_TASKS_MAX, this.#count - k * BATCH_TASKS_MAX) ? [] : part);
         const isRequeued = this.#stored?.status === 'REQUEUED';
         if (isRequeued) {
-            const there = await this.#requeue(groups, parts.flat());
+            const there = await this.#requeue(groups, await this.#allRefs(parts));
             for (const [k, chunk] of chunks.entries()) // a child that is gone is queued anew
                 chunks[k] = refsPlaced(groups, chunk).map((ref, i) =>
                     there.has(ref) ? chunk[i] : '');
@@ -174,6 +176,9 @@ export class Children {
             if (!isWhole(chunk))
                 chunks[k] = await this.#queue(client, groups, tasks, k, chunk);
         const refs = chunks.flat().filter(Boolean);
+        const owner = LEAVING.exec(this.#refusal?.errors.unique ?? '')?.[1];
+        if (owner !== undefined)
+            await this.#waitFor(refsPlaced(groups, [`${this.#group}/${owner}`]));
         if (this.#refusal && refs.length === 0)
             throw this.#refusal;
         const left = this.#stored === undefined // they have just been queued
@@ -182,6 +187,19 @@ export class Children {
                 hasEnded(status) ? [] : [ref]);
         await this.#waitFor(left);
         return this.#collect(groups, chunks);
+    }
+
+    get #group() {
+        return groupOf(this.#callee.options) ?? 'main';
+    }
+
+    /** Returns GROUP/ID of all children that may exist. A run may have ended after it had queued
+     * a chunk, and before it had stored the ids.
+     * @param {string[][]} parts */
+    async #allRefs(parts) {
+        const k = parts.findIndex((part) => part.length === 0);
+        const unstored = k < 0 ? [] : this.#chunk(await this.#tasksMake(), k);
+        return [...parts.flat(), ...unstored.map(({id}) => `${this.#group}/${id}`)];
     }
 
     /** A later run looks at the children before the last 250.
@@ -197,7 +215,7 @@ export class Children {
      * PART/ID of those that are still there.
      * @param {import('./groups.js').Groups} groups @param {string[]} refs */
     async #requeue(groups, refs) {
-        const statuses = [...await statusesRead(groups, refs)];
+        const statuses = [...await statusesAfterStops(groups, this.#run, refs)];
         const failed = statuses.flatMap(([ref, status]) =>
             hasEnded(status) && status !== 'COMPLETED' ? [ref] : []);
         // The mark stays until the workflow is requeued again.
@@ -226,20 +244,26 @@ export class Children {
         return `${this.#key.slice(0, 20)}-${i}`;
     }
 
+    /** Returns the tasks of the kth chunk, with their ids.
+     * @param {Record<string, any>[]} tasks @param {number} k */
+    #chunk(tasks, k) {
+        const first = k * BATCH_TASKS_MAX;
+        return tasks.slice(first, first + BATCH_TASKS_MAX).map((task, i) => {
+            const id = this.#childId(first + i);
+            if (!task.unique && !task.unique_for)
+                return {...task, id};
+            const {unique} = taskMake(task, 0, keysLoad()).options;
+            return {...task, unique, id: idJoin(`${id}-0000`, unique)}; // in its part
+        });
+    }
+
     /** Queues the tasks of the kth chunk for which `known` has no id. Returns GROUP/ID of all,
      * with '' for those that were refused.
      * @param {Client} client @param {import('./groups.js').Groups} groups
      * @param {Record<string, any>[]} tasks @param {number} k @param {string[]} known */
     async #queue(client, groups, tasks, k, known) {
-        const first = k * BATCH_TASKS_MAX, caller = this.#journal.callers.get(this.#name);
-        const chunk = tasks.slice(first, first + BATCH_TASKS_MAX);
-        const missing = chunk.map((task, i) => {
-            const id = this.#childId(first + i);
-            if (!task.unique && !task.unique_for)
-                return {...task, caller, id};
-            const {unique} = taskMake(task, 0, keysLoad()).options;
-            return {...task, caller, unique, id: idJoin(`${id}-0000`, unique)}; // in its part
-        }).filter((_, i) => !known[i]);
+        const chunk = this.#chunk(tasks, k), caller = this.#journal.callers.get(this.#name);
+        const missing = chunk.flatMap((task, i) => known[i] ? [] : [{...task, caller}]);
         let queued;
         try {
             if (this.#refusal === undefined)
@@ -265,8 +289,8 @@ export class Children {
     async #outcomes(groups, chunk, k) {
         const read = await outcomesRead(groups, chunk.filter(Boolean));
         return chunk.map((ref, i) => ref ? read.shift() : failureMake(
-            this.#childId(k * BATCH_TASKS_MAX + i), groupOf(this.#callee.options) ?? 'main',
-            'REFUSED', this.#refusal.message, 'Refused'));
+            this.#childId(k * BATCH_TASKS_MAX + i), this.#group, 'REFUSED',
+            this.#refusal.message, 'Refused'));
     }
 
     /** Stores the outcomes, and ends the step.

@@ -8,6 +8,8 @@ import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {Client, startWorker, task} from '../index.js';
+import {GROUPS} from '../lib/names.cjs';
+import {deliver} from '../lib/parents.js';
 import {libraries, Server, STINT} from './server.mjs';
 
 const TASKS = `
@@ -36,6 +38,7 @@ task('hangs', (run, file) => run.step('hang', () => {
     note(file, 'hangs');
     return sleep(1e6, null, {signal: run.signal});
 }).catch(() => run.step('late', () => note(file, 'late'))));
+task('far', (run) => run.call('c', double.options({group: 'far'}), 3));
 task('many', async (run, nSteps, nChildren) => {
     const numbers = (length) => Array.from({length}, (_, i) => i);
     const steps = await Promise.all(numbers(nSteps).map((i) => run.step('add', () => i)));
@@ -73,6 +76,20 @@ test('workflows through a worker', {skip}, async (context) => {
     assert.equal((await end(id)).status, 'STOPPED');
     assert.deepEqual([readFileSync(file('hangs'), 'utf8'), await client.taskSteps(id)],
                      ['hangs ', []]);
+    // A requeue does not overtake the stop of a child in another group.
+    const far = await client.queueTask('far');
+    const untilPaused = async () => {
+        while (['REQUEUED', undefined].includes((await client.taskSteps(far))[0]?.status) ||
+               (await client.taskStatus(far)).status === 'RUNNING')
+            await sleep(10);
+    };
+    await untilPaused();
+    await client.stopTask(far);
+    await client.requeueTask(far);
+    await untilPaused();
+    await deliver((await client[GROUPS]()).caller, 'main'); // as a heartbeat does sooner or later
+    server.worker('--node', file('tasks.mjs'), '--group', 'far', '--concurrency', '1');
+    assert.equal((await end(far)).result, 6);
     const sizes = process.env.MANY ? [9000, 10000] : [1000, 260];
     const {result, error} = await end(await client.queueTask('many', sizes, {timeout: 500}));
     assert.deepEqual(result, sizes.map((length, k) =>

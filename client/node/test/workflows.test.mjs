@@ -546,6 +546,35 @@ scenario('a requeue waits for a child that is being stopped', async () => {
     assert.equal(await job.result(), 2);
 });
 
+scenario('a call waits for the owner of a key that is being stopped', async () => {
+    const job = await queue(async (run) => {
+        if (run.args.length === 0)
+            return run.call('c', flow.options({unique: 'k'}), true);
+        if (done.push('run') === 1) {
+            await job.stop();
+            await t.client.requeueTask(job.id, {fromStep: 'c'});
+            await t.run(); // the workflow runs while this run goes on
+        }
+        return done.length;
+    });
+    assert.equal(await job.result(), 2);
+});
+
+scenario('a requeue finds children whose ids are not stored', async (context) => {
+    const {ask} = Journal.prototype;
+    context.mock.method(Journal.prototype, 'ask', async function (op, ...more) {
+        if (op === 'part' && done.push('part') === 1) {
+            await job.stop();
+            this.check();
+        }
+        return ask.call(this, op, ...more);
+    });
+    const job = await queue((run) => run.map('m', double, [1, 2]));
+    assert.equal((await failureOf(job)).status, 'STOPPED');
+    await t.client.requeueTask(job.id);
+    assert.deepEqual(await job.result(), [2, 4]);
+});
+
 scenario('children are queued once if a run ends halfway', async (context) => {
     const {ask} = Journal.prototype, failures = [new Trouble(new Error('lost'))];
     context.mock.method(Journal.prototype, 'ask', function (op, ...more) {

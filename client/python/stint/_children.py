@@ -7,11 +7,13 @@ queueing queues nothing twice. Lists that are too long for one step are stored
 in its parts: NAME#ids0, NAME#ids1, ... and NAME#results0, ...
 
 If Redis refuses some children, the step waits for the others. Then it tries the
-rest again, and fails if that is refused while no child is under way."""
+rest again, and fails if that is refused while no child is under way. It also
+waits for the owner of a unique key that is being stopped."""
 from __future__ import annotations
 
 import hashlib
 import json
+import re
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import cached_property, partial
 from typing import Any, NoReturn
@@ -22,8 +24,10 @@ from ._errors import ChildFailed, Error, Refused, StepFailed, Unreachable
 from ._generated import BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX
 from ._journal import Manner, Step, Trouble
 from ._link import Link
+from ._parents import deliver
 from ._registry import Handler
 from ._requeue import requeue_all
+from ._script import Failed
 from ._seal import keys_load
 from ._signature import Arguments, Signature
 from ._task import defaults_read, unique_key
@@ -32,6 +36,7 @@ from ._workflow import Waits, Workflow, decoded, step_key
 
 FULL_S = 1.0
 _FULL = ("OOM", "MISCONF")
+_LEAVING = re.compile(r"task (\S+): it is being stopped")
 _ANYTHING = Signature(None)
 
 Call = tuple[Sequence[Any], Mapping[str, Any]]
@@ -137,13 +142,31 @@ def _statuses(link: Link, refs: list[str]) -> dict[str, str]:
     return found
 
 
-def _requeue(client: Client, refs: list[str], mark: str) -> list[str]:
-    """Requeues those that have not completed. Returns PART/ID of those that
-    have to end first."""
-    statuses = _statuses(client._link, refs).items()
+def _stops_deliver(link: Link, part: str) -> None:
+    """Lets the stops arrive that a workflow in this part has sent before it was
+    requeued. Later they would fail its step."""
+    losses = None
+    while losses != link.deadline.losses:  # an interruption cuts it short
+        losses = link.deadline.losses
+        try:
+            deliver(link, part, answers=False)
+        except Failed as why:
+            raise why.as_error() from why.__cause__
+
+
+def _requeue(client: Client, own: str, refs: list[str], mark: str) -> list[str]:
+    """Requeues those children of the workflow `own` that have not completed.
+    Returns PART/ID of those that have to end first."""
+    link, statuses = client._link, _statuses(client._link, refs).items()
+    link.refresh(own.split("/")[0])
+    part = link.route(*own.split("/"))
+    if any(status not in _status.ENDED and not ref.startswith(part + "/")
+           for ref, status in statuses):
+        _stops_deliver(link, part)
+        statuses = _statuses(link, refs).items()
     failed = [ref for ref, status in statuses
               if status in _status.ENDED and status != "COMPLETED"]
-    requeue_all(client._link, failed, False, mark=mark)
+    requeue_all(link, failed, False, mark=mark)
     return [ref for ref, status in statuses if status == "STOPPING"]
 
 
@@ -228,6 +251,7 @@ class Children:
         self._key: str = (self._stored.get("key")
                           or step_key(flow.run.task, name))
         self._count: int = self._stored.get("count", len(calls))
+        self._own = "%s/%s" % (flow.run.group, flow.run.id)
         self._refusal: Refused | None = None  # then no more are queued
 
     async def do(self) -> Any:
@@ -280,8 +304,10 @@ class Children:
             for k in range(-(-self._count // BATCH_TASKS_MAX))]
         is_requeued = self._stored.get("status") == "REQUEUED"
         if is_requeued:
-            await self._wait_for(await self._with_client(partial(
-                _requeue, refs=sum(chunks, []), mark=self._mark())))
+            await self._wait_for(await self._with_client(
+                lambda client: _requeue(
+                    client, self._own, self._all_refs(client._link, chunks),
+                    self._mark())))
         for k, chunk in enumerate(chunks):  # a refusal leaves a part short
             if k * BATCH_TASKS_MAX + len(chunk) < min(
                     (k + 1) * BATCH_TASKS_MAX, self._count):
@@ -300,6 +326,11 @@ class Children:
             if not (chunk and all(chunk)):
                 chunk[:] = await self._queue(k, chunk)
         refs = sum(chunks, [])
+        if self._refusal and (owner := _LEAVING.fullmatch(
+                self._refusal.errors.get("unique", ""))):
+            await self._wait_for([await self._with_client(
+                lambda client: _placed(
+                    client._link, "%s/%s" % (self._callee.group, owner[1])))])
         if self._refusal and not any(refs):
             raise self._refusal
         await self._wait_for(await self._with_client(
@@ -308,6 +339,15 @@ class Children:
             return await self._collect(refs)
         except Waits:
             await self._again()
+
+    def _all_refs(self, link: Link, chunks: list[list[str]]) -> list[str]:
+        """Returns GROUP/ID of all children that may exist. A run may have ended
+        after it had queued a chunk, and before it had stored the ids."""
+        refs = sum(chunks, [])
+        if [] in chunks:
+            refs += ["%s/%s" % (self._callee.group, task["id"])
+                     for task in self._tasks(link, chunks.index([]))]
+        return refs
 
     async def _wait_for(self, left: list[str]) -> None:
         """A later run looks at the children before the last 250."""
@@ -336,18 +376,23 @@ class Children:
     def _child_id(self, i: int) -> str:
         return "%s-%d" % (self._key[:20], i)
 
+    def _tasks(self, link: Link, k: int) -> list[dict[str, Any]]:
+        """Returns the options of the children of the kth chunk."""
+        first = k * BATCH_TASKS_MAX
+        return [self._callee.task(link, self._child_id(i), call)
+                for i, call in enumerate(
+                    self._arguments[first:first + BATCH_TASKS_MAX], first)]
+
     async def _queue(self, k: int, stored: list[str]) -> list[str]:
         """Queues the children of the kth chunk for which `stored` has no id.
         Returns GROUP/ID of all, with "" for those that were refused."""
         first, callee = k * BATCH_TASKS_MAX, self._callee
-        calls = self._arguments[first:first + BATCH_TASKS_MAX]
-        known = stored or [""] * len(calls)
+        known = stored or [""] * min(BATCH_TASKS_MAX, self._count - first)
 
         def queue(client: Client) -> list[str]:
-            tasks = [dict(callee.task(client._link, self._child_id(i), call),
-                          caller=self._journal.callers[self._name])
-                     for i, call in enumerate(calls, first)
-                     if not known[i - first]]
+            tasks = [dict(task, caller=self._journal.callers[self._name])
+                     for task, ref in zip(self._tasks(client._link, k), known)
+                     if not ref]
             if self._refusal is None:
                 try:
                     return _queue(client, callee.group, tasks,
@@ -358,9 +403,8 @@ class Children:
 
         queued = iter(await self._with_client(queue))
         refs = [ref or next(queued) for ref in known]
-        own = "%s/%s" % (self._run.group, self._run.id)
-        if own in refs:
-            refs = ["" if ref == own else ref for ref in refs]
+        if self._own in refs:
+            refs = ["" if ref == self._own else ref for ref in refs]
             self._refusal = Refused({
                 "unique": "the workflow itself owns this key, so it would wait "
                           "for itself"})

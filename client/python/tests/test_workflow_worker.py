@@ -12,6 +12,7 @@ from unittest import mock
 
 import stint
 import workflow_tasks
+from stint._parents import deliver
 from test_child import Driver
 from test_client import PROGRAM, WithServer
 
@@ -46,6 +47,13 @@ class Workflows(WithServer):
 
     def result(self, job):
         return job.get(600)
+
+    def until_paused(self, job):
+        until = time.monotonic() + 100
+        while ([step["status"] for step in self.client.task_steps(job.id)]
+               in ([], ["REQUEUED"]) or job.status()["status"] == "RUNNING"):
+            self.assertLess(time.monotonic(), until)
+            time.sleep(0.01)
 
     def every_kind(self, *functions):
         for function in functions:
@@ -104,6 +112,17 @@ class Workflows(WithServer):
         self.assertEqual(self.client.task_steps(job.id), [])
         self.assertRaisesRegex(stint.TaskFailed, "without collect", self.result,
                                self.job("collects"))
+
+    def test_a_requeue_does_not_overtake_the_stop_of_a_far_child(self):
+        self.worker()
+        job = self.job("calls", {"function": "double", "group": "far"}, 3)
+        self.until_paused(job)
+        self.client.stop_task(job.id)
+        self.client.requeue_task(job.id)
+        self.until_paused(job)
+        deliver(self.client._link, "main")  # as a heartbeat does
+        self.worker("--group", "far")
+        self.assertEqual(self.result(job), 6)
 
     def test_many_steps_and_children(self):
         self.worker()

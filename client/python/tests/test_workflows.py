@@ -872,6 +872,35 @@ class Children(Case):
         self.assertEqual([run["status"] for run in self.runs(
             stint.Job(*self.children(job)))], ["STOPPED", "COMPLETED"])
 
+    def test_a_call_waits_for_the_owner_of_a_key_that_is_being_stopped(self):
+        def parent_and_child(run, *is_child):
+            if not is_child:
+                return run.call("c", flow.options(unique="k"), True)
+            if len(done) == 0:
+                note("stopped")
+                self.client.stop_task(job.id)
+                self.client.requeue_task(job.id, from_step="c")
+                self.t.run()  # the workflow runs while this run goes on
+            return "anew"
+
+        job = self.queue(parent_and_child)
+        self.assertEqual(job.get(), "anew")
+
+    def test_a_requeue_finds_children_whose_ids_are_not_stored(self):
+        ask = stint._journal.Journal.ask
+
+        async def stops(journal, manner, op, *args, **named):
+            if op == "part" and note("part") and done == ["part"]:
+                self.client.stop_task(job.id)
+                journal.check()
+            return await ask(journal, manner, op, *args, **named)
+
+        with mock.patch.object(stint._journal.Journal, "ask", stops):
+            job = self.queue(lambda run: run.map("m", double, [1, 2]))
+            self.assertEqual(self.failure(job).status, "STOPPED")
+            self.client.requeue_task(job.id)
+            self.assertEqual(job.get(), [2, 4])
+
     def test_children_are_queued_once_if_a_run_ends_halfway(self):
         ask, failures = stint._journal.Journal.ask, [OSError("lost")]
 
