@@ -151,8 +151,8 @@ static void stop_check(struct sim *s, const struct sim_call_view *c,
     /* That holds even if the caller is requeued from a later step. */
     f->is_left |= has_caller(t) && !is_needed(t);
     /* A child that is requeued while its caller is over runs by itself. */
-    f->is_left |= is_over && t->changed == s->n_calls &&
-                  t->rec.again != t->before.again;
+    f->is_left |=
+        is_over && t->changed == s->n_calls && t->rec.again != t->before.again;
     f->is_cared_for = !is_over && !f->is_left;
     if (s->back_at_ms != 0) /* Messages may tell of what Redis has forgotten. */
         return;
