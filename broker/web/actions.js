@@ -109,9 +109,10 @@ async function ask(action, what, sure, many = 1, offer = null) {
         const more = [offer && h('p', null, h('label', {class: 'check'}, also,
             `Also requeue ${offer}`)),
         h('label', {class: 'check'}, reset,
-            'Start counting anew: no runs, no failures, no crashes')];
+            'Start over: count anew, forget any saved state, and repeat all steps of a workflow')];
         const yes = await confirm(`Requeue ${what}?`,
-            'Goes back to QUEUED and runs again.', verb, {more});
+            'Goes back to QUEUED and runs again. A workflow goes on where it has stopped, but a '
+            + 'COMPLETED one repeats all its steps.', verb, {more});
         return yes ? {reset: reset.checked, dependents: also.checked || undefined} : null;
     }
     if (!warning && !sure) return {};

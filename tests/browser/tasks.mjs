@@ -64,7 +64,8 @@ export async function oneTask() {
     await page.locator('.head .STOPPED').waitFor();
     equal('it was stopped', 'STOPPED', await status(id));
     await use(page.getByRole('button', {name: 'Requeue'}));
-    await use(page.getByLabel('Start counting anew'));
+    await page.locator('dialog').getByText('a COMPLETED one repeats all its steps').waitFor();
+    await use(page.getByLabel('repeat all steps of a workflow'));
     await answer(page, 'Requeue');
     await page.locator('.head .RUNNING').waitFor();
     ok('it was requeued');
