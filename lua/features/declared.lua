@@ -187,6 +187,9 @@ function declared.change_waiting(w, id, r, task, new, now)
         limits.free_slots(w, id, r)
     end
     declared.take_over(w, id, r, new)
+    if new.is_restarted and tonumber(r.start_time) > now then
+        steps.put_off(r)
+    end
     if r.status == 'ASSIGNED' then -- Its worker learns of this when it tries to start the task.
         r.token = '-'
     end

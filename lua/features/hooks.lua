@@ -70,8 +70,12 @@ end
 -- Applies what a declaration has changed during the task's run. Returns when the task is due.
 local function follow_declaration(w, id, r, due)
     if r.moved_due then -- A declaration has changed the task's times during its run.
-        if due < tonumber(r.start_time) then -- Not even a retry runs before the new start.
+        local start_time = tonumber(r.start_time)
+        local may_wake = r.has_paused and (r.awaits == steps.SIGNAL or r.listens)
+        -- Not even a retry runs before the new start.
+        if due < start_time or may_wake and r.stop < start_time then
             due = tonumber(r.moved_due)
+            steps.put_off(r)
             if r.limits then
                 limits.free_slots(w, id, r)
             end

@@ -97,6 +97,14 @@ function steps.restart(w, id, r)
     end
 end
 
+-- Called when a workflow that has paused gets a start_time in the future. Then neither a signal nor
+-- the end of a called task wakes it. Its next run finds both.
+function steps.put_off(r)
+    if r.waits_at and r.awaits then
+        r.awaits, r.listens = steps.TIME, nil
+    end
+end
+
 -- Lets a workflow that was declared anew during this run keep its steps, as it does between two
 -- runs. It starts over only if it has got other arguments, or if this run ends it. A unique task
 -- cannot be declared, so its renew_at says that it was replaced.

@@ -131,4 +131,59 @@ TEST(test_names_and_the_number_of_kept_signals)
     REDIS("0", "EXISTS {stint:main}:step:a");
 }
 
+TEST(test_other_signals_do_not_keep_out_the_one_that_it_needs)
+{
+    flow_start("");
+    STEP_OK("await_signal", "go", "", "");
+    PAUSES();
+    rules_is_quick = 1;
+    for (int i = 0; i < 200; i++)
+        EXPECT("KEPT go", "signal_task", "a", rules_text("%d", i), "{}",
+               rules_text("n%d", i < 100 ? 0 : i));
+    rules_is_quick = 0;
+    EXPECT_START("-STATE it keeps", "signal_task", "a", "k", "{}", "new");
+    SENDS("WOKEN", "go", "data");
+    EXPECT_START("-STATE it keeps", "signal_task", "a", "k", "{}", "go");
+    TAKES("a");
+    STEP_IS("0 signal COMPLETED 1 +0 +0 0 go data", "await_signal", "go", "",
+            "");
+}
+
+static void edit_to_start_in_a_second(void)
+{
+    const char *version = rules_text("%.40s", ASK("edit_task", "a"));
+    EXPECT("CHANGED", "edit_task", "a", version, "1", "1", "+1000", "", "",
+           "f {}");
+}
+
+TEST(test_neither_a_signal_nor_a_child_wakes_it_before_a_new_start_time)
+{
+    flow_start("");
+    flow_queue("main", "k", flow_call("c"));
+    STEP_OK("await_children", "c", "", "", "main/k");
+    STEP_OK("await_signal", "go", "", "");
+    PAUSES();
+    edit_to_start_in_a_second();
+    SENDS("KEPT", "go", "data");
+    flow_run("main", "k", "COMPLETED");
+    DUE_IN(1000);
+    flow_wait(1000);
+    TAKES("a");
+    STEP_IS("1 signal COMPLETED 1 +0 +1000 0 go data", "await_signal", "go", "",
+            "");
+}
+
+TEST(test_nor_if_that_time_was_declared_during_its_run)
+{
+    EXPECT("", "queue_task", "0", "a", "f", "+0", "", "repeats=0 declare=+0",
+           "{}");
+    TAKES("a");
+    STEP_OK("await_signal", "go", "", "");
+    EXPECT("0 REPLACED id a", "queue_task", "0", "a", "f", "+1000", "",
+           "repeats=0 declare=+1000", "{}");
+    PAUSES();
+    SENDS("KEPT", "go", "data");
+    DUE_IN(1000);
+}
+
 RULES_MAIN()

@@ -38,7 +38,15 @@ local find, sub = string.find, string.sub
 -- A task remembers the keys of its last signals, each as the first digits of its SHA1.
 local KEYS_KEPT, DIGITS = 200, 16
 
--- Returns an error reply if the task cannot take the signal.
+-- Returns true if the task has room for the signal. Signals for which nobody waits must not keep
+-- out the one that the task needs, now or at its next wait.
+local function has_room(base, id, r, name, wakes)
+    local kept = steps.unheard(r) + (r.named_kept or 0)
+    return wakes or kept < steps.SIGNALS_MAX
+        or name and kept < 2 * steps.SIGNALS_MAX and not signals.has(base, id, r, {name = name})
+end
+
+-- Returns an error reply if the task takes no such signal.
 local function check_receiver(r, task, data)
     if ENDED[r.status] or r.status == 'BROKEN' then
         return redis.error_reply('STATE it is ' .. r.status)
@@ -47,20 +55,16 @@ local function check_receiver(r, task, data)
     elseif payloads.seal_of(task, #payloads.function_of(task) + 2)
         and not payloads.seal_of(data) then
         return redis.error_reply('STATE it is encrypted: a signal needs STINT_KEY_FILE')
-    elseif steps.unheard(r) + (r.named_kept or 0) >= steps.SIGNALS_MAX then
-        return redis.error_reply('STATE it keeps ' .. num(steps.SIGNALS_MAX) .. ' signals already')
     end
 end
 
--- Stores a signal without a name. Returns true if it ends the task's wait.
-local function add_unnamed(w, id, r, data)
+-- Stores a signal without a name.
+local function add_unnamed(w, id, r, data, wakes)
     r.signals_sent = num(tonumber(r.signals_sent or 0) + 1)
     put(w, 'HSET', steps.key(w.base, id), r.signals_sent, data)
-    if r.awaits == steps.SIGNAL and not r.waits_at then
+    if wakes then
         steps.hear(r)
-        return true
     end
-    return false
 end
 
 return function(KEYS, ARGV)
@@ -88,17 +92,21 @@ return function(KEYS, ARGV)
     if refusal then
         return refusal
     end
+    local awaited = workflows.awaited_signal(base, id, r, now)
+    local wakes = name and name == awaited
+        or not name and r.awaits == steps.SIGNAL and not r.waits_at
+    if not has_room(base, id, r, name, wakes) then
+        return redis.error_reply('STATE it keeps ' .. num(steps.SIGNALS_MAX) .. ' signals already')
+    end
 
-    local w, awaited = hooks.writer(base, 'signal_task'), workflows.awaited_signal(base, id, r, now)
+    local w = hooks.writer(base, 'signal_task')
     steps.note_signal_key(r, data)
     put(w, 'HSET', hash, 'keys', sub(entry .. seen, 1, KEYS_KEPT * #entry))
-    local wakes
     if name then
         signals.keep(w, id, r, name, data, now)
-        wakes = name == awaited
         r.awaits = wakes and steps.TIME or r.awaits
     else
-        wakes = add_unnamed(w, id, r, data)
+        add_unnamed(w, id, r, data, wakes)
     end
     local old_set = placement.set_of(base, r, task)
     -- A record names only one encryption key, in r.seal. If the signal wakes the task, store the
