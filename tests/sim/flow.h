@@ -55,6 +55,7 @@ struct flow_waits {
     int is_misplaced; /* the worker has named a child in a wrong part */
     int has_paused;   /* so the waits count */
     int is_wakable;   /* it has paused for a signal */
+    int is_put_off;   /* it has got a start_time in the future since */
     int is_woken;     /* it has been due since the pause */
 };
 
@@ -133,6 +134,8 @@ void flow_waits_note(struct sim_task *t, const struct flow_step *step,
 void flow_waits_join(struct sim_task *t, struct sim_task *child);
 /* Returns when a workflow whose pause was accepted is due. */
 int64_t flow_waits_paused(const struct sim *s, struct sim_task *t);
+/* The workflow has got a start_time in the future. */
+void flow_waits_put_off(struct sim_task *t);
 /* Follows a named signal. Returns 1 if it wakes the workflow. */
 int flow_waits_signalled(struct sim_task *t, int64_t now_ms);
 /* Has the end of a child made the workflow due before its sleep or wait is over? */

@@ -4,6 +4,7 @@
  *   children do. Only its first wait for a signal can wake it.
  * - If one call waits and nothing else, it goes on when all of its children have
  *   ended, and no sooner. Otherwise the end of any child makes it due.
+ * - Nothing wakes it before a new start_time.
  * - Only a pause waits for children. A retry or a lost run does not. */
 #include <string.h>
 
@@ -76,7 +77,14 @@ static int are_enough(const struct flow_waits *w, unsigned ended)
     return w->has_branches ? ended != 0 : ended == (1u << w->n_joined) - 1;
 }
 
-int64_t flow_waits_paused(const struct sim *s, struct sim_task *t)
+void flow_waits_put_off(struct sim_task *t)
+{
+    struct flow_waits *w = &t->steps.journal.waits;
+    w->is_wakable = 0;
+    w->is_put_off = 1;
+}
+
+static int64_t pause_due(const struct sim *s, struct sim_task *t)
 {
     struct flow_waits *w = &t->steps.journal.waits;
     const struct flow_step *step = step_at(t);
@@ -97,6 +105,18 @@ int64_t flow_waits_paused(const struct sim *s, struct sim_task *t)
     int is_endless =
         step->until_ms == 0 && w->due_ms > now_ms + NO_DEADLINE_MS / 2;
     return is_endless ? now_ms + NO_DEADLINE_MS : w->due_ms;
+}
+
+int64_t flow_waits_paused(const struct sim *s, struct sim_task *t)
+{
+    const struct flow_waits *w = &t->steps.journal.waits;
+    int64_t due_ms = pause_due(s, t);
+    if (t->moved_ms == 0 || t->begin_ms <= sim_redis_ms(s))
+        return due_ms;
+    if (w->is_wakable || (w->n_joined > 0 && t->rec.next_ms == t->moved_ms))
+        due_ms = t->moved_ms;
+    flow_waits_put_off(t);
+    return due_ms;
 }
 
 int flow_waits_signalled(struct sim_task *t, int64_t now_ms)
@@ -142,7 +162,7 @@ void flow_waits_changed(struct sim *s, const struct sim_call_view *c,
         t->steps.journal.waits = (struct flow_waits){0};
     wait_move(c, t, sim_redis_ms(s));
     if (t->before.awaits == AWAITS_SIGNAL && t->rec.awaits == AWAITS_TIME &&
-        t->rec.next_ms > sim_redis_ms(s))
+        t->rec.next_ms > sim_redis_ms(s) && !t->steps.journal.waits.is_put_off)
         sim_fail(s, "%s has its signal, but is not due: %s", t->id, t->text);
 }
 
@@ -150,7 +170,7 @@ void flow_waits_look(struct sim *s, struct sim_task *t)
 {
     struct flow_waits *w = &t->steps.journal.waits;
     w->ended |= ended_now(w);
-    w->is_woken |= t->ended != NULL;
+    w->is_woken |= t->ended != NULL || (w->is_put_off && !t->rec.joins);
     if (!t->exists || t->rec.status[0] != 'Q')
         return;
     if (t->rec.joins && (!w->has_paused || w->due_ms != 0))

@@ -122,6 +122,9 @@ static void model_change(struct sim *s, struct sim_task *t,
     t->turn = 0;
     if (is_restarted)
         t->begin_ms = rule_get(a[2], "begin=", sim_check_time(s, a[0]));
+    if (is_restarted && t->rec.status[0] == 'Q' &&
+        t->begin_ms > sim_redis_ms(s))
+        flow_waits_put_off(t);
 }
 
 static void model_revive(struct sim *s, struct sim_task *t)
