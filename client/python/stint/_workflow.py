@@ -18,7 +18,7 @@ from contextvars import ContextVar
 from functools import cached_property
 from typing import Any
 
-from . import _json, _outcome
+from . import _hooks, _json, _outcome
 from ._branches import POLL_S, Branches
 from ._errors import Error, StepFailed
 from ._generated import RESULT_BYTES_MAX, STEP_NAME_BYTES_MAX
@@ -82,6 +82,7 @@ class Workflow:
         self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
         self._turns: dict[asyncio.AbstractEventLoop, Turns] = {}
         self._seen = 0  # see Journal.seen
+        self._has_noted_transaction = False
         self._has_ended = self._has_returned = False  # the function
 
     # ---- What all kinds of steps share --------------------------------------
@@ -93,10 +94,20 @@ class Workflow:
         if self._pause is not None:
             self._pause.note_step()
         name = self._counted(given)
+        if _hooks.transaction_checks and not self._has_noted_transaction:
+            self._note_transaction(name)
         if not (self._is_async() if is_async is None else is_async):
             return finish(self._do(BLOCKING, kind, name, work))
         made = self._unbegun[name] = self._do(AWAITING, kind, name, work)
         return made
+
+    def _note_transaction(self, name: str) -> None:
+        if any(is_open() for is_open in _hooks.transaction_checks):
+            self._has_noted_transaction = True
+            self.run.log("stint: step %s is inside a transaction. A pause or a "
+                         "failure rolls back what steps have written, and they "
+                         "do not run again. Open the transaction within the "
+                         "step." % name)
 
     def _is_async(self) -> bool:
         return asyncio._get_running_loop() is not None

@@ -17,7 +17,8 @@ from datetime import datetime, timedelta
 
 import django
 from django.core import checks
-from django.test import override_settings
+from django.db import transaction
+from django.test import TestCase, override_settings
 from django.utils import timezone
 from test_client import PROGRAM, Server
 
@@ -182,6 +183,26 @@ class Running(unittest.TestCase):
         result = ended(jobs.sleeps.using(timeout=0.1).enqueue())
         self.assertEqual([e.exception_class for e in result.errors],
                          [TimeoutError])
+
+
+class Transactions(unittest.TestCase):
+    def output(self, is_around_steps):
+        job = jobs.transacts.delay(is_around_steps)
+        job.get(WAIT_S)
+        return client.task_status(job.id, output=True)["output"] or ""
+
+    def test_steps_inside_a_transaction_get_one_warning(self):
+        self.assertEqual(re.findall(r"step (\w+) is inside a transaction",
+                                    self.output(True)), ["write"])
+        self.assertEqual(self.output(False), "")
+
+
+class InTheTransactionOfATest(TestCase):
+    def test_only_the_workflows_own_transaction_counts(self):
+        (is_open,) = stint._hooks.transaction_checks
+        self.assertFalse(is_open())
+        with transaction.atomic():
+            self.assertTrue(is_open())
 
 
 class Waiting(unittest.TestCase):

@@ -17,5 +17,7 @@ TASKS = {
         "url": os.environ["JOBS_URL"], "retry_failed": 1, "retry_delay": 0}},
     "any": {**OURS, "QUEUES": []},
     "now": {"BACKEND": PACKAGE + ".backends.immediate.ImmediateBackend"}}
+DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3",
+                         "NAME": ":memory:"}}
 ROOT_URLCONF = "jobs.urls"
 TIME_ZONE = "Europe/Rome"
