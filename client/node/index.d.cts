@@ -1238,8 +1238,8 @@ export interface Testing {
     advance(to: number | Date | string): Promise<number>;
     /** Moves the clock and runs nothing. A task may call it to time out. */
     skip(to: number | Date | string): void;
-    /** Ends the test, and gives all clients their Redis back. */
-    close(): void;
+    /** Ends the test: calls the stop hooks, and then gives all clients their Redis back. */
+    close(): Promise<void>;
 }
 
 /** Gives all clients a queue in memory instead of Redis, until close() or the

@@ -7,7 +7,9 @@ import {Client} from './client.js';
 import {current} from './current.cjs';
 import {setDefaultClient} from './default_client.cjs';
 import {StintError} from './errors.js';
+import {traceback} from './failure.js';
 import {Held} from './held.js';
+import {hooksStart, hooksStop} from './hooks.cjs';
 import {invoke} from './invoke.js';
 import {jsonRead} from './json.js';
 import {memory, serverMake} from './memory.js';
@@ -23,7 +25,7 @@ const RUNS_MAX = 20000; // at one instant, as in <stint/testing.h>
 const JUMPS_MAX = 1000;
 const DORMANT_MS = 5 * 365 * 86400000;
 
-const within = new AsyncLocalStorage(); // the Held whose handler runs
+const within = new AsyncLocalStorage(); // the Held whose handler runs, or the starting Worker
 
 /** Calls a handler as a child does, and returns the last frame.
  * @param {Run[]} runs several are those of one call */
@@ -40,13 +42,40 @@ export class Worker {
     #held = new Set();
     /** @type {Promise<unknown>} */
     #turn = Promise.resolve();
+    /** @type {'new' | 'starting' | 'started'} */
+    #phase = 'new';
 
     /** @param {import('./memory.js').Call} call @param {boolean} isEager
-     * @param {() => void} close */
+     * @param {() => Promise<void>} close */
     constructor(call, isEager, close) {
         this.#call = call;
         this.#isEager = isEager;
         this.close = close;
+    }
+
+    // Calls the start hooks. They may define tasks, so no task is taken before.
+    async #start() {
+        this.#phase = 'starting';
+        try {
+            await within.run(this, hooksStart);
+            this.#phase = 'started';
+        } catch (err) {
+            this.#phase = 'new';
+            throw err;
+        }
+    }
+
+    /** Calls the stop hooks. Returns null if there is none to call. */
+    stop() {
+        return this.#phase === 'started' && registry.hooks.onStop.length > 0
+            ? hooksStop((err) => process.stderr.write(`stint: onStop: ${traceback(err)}\n`))
+            : null;
+    }
+
+    // Is the caller a task or a start hook? It has the turn already.
+    #hasTurn() {
+        const caller = within.getStore();
+        return this.#held.has(caller) || (caller === this && this.#phase === 'starting');
     }
 
     /** @param {string[][]} taken */
@@ -72,6 +101,8 @@ export class Worker {
     /** @param {number} untilMs @param {() => boolean} goesOn */
     async #work(untilMs, goesOn) {
         await sealReady();
+        if (this.#phase === 'new')
+            await this.#start();
         let n = 0;
         for (let nBefore = 0, nJumps = 0; goesOn();) {
             if (n - nBefore > RUNS_MAX)
@@ -97,7 +128,7 @@ export class Worker {
     /** Callers take turns, but a task may wait for others.
      * @param {number} untilMs */
     work(untilMs, goesOn = () => true) {
-        if (this.#held.has(within.getStore()))
+        if (this.#hasTurn())
             return this.#work(untilMs, goesOn);
         const done = this.#turn.then(() => this.#work(untilMs, goesOn));
         this.#turn = done.catch(() => {}); // the caller hears of it
@@ -114,7 +145,7 @@ export class Worker {
     }
 
     async queued() {
-        if (this.#isEager && !this.#held.has(within.getStore()))
+        if (this.#isEager && !this.#hasTurn())
             await this.work(0);
     }
 
@@ -157,19 +188,25 @@ export async function testing(options = {}) {
     const server = await serverMake();
     const clock = () => server.call('CLOCK');
     server.call('CLOCK', startMs);
-    memory.active?.close();
+    while (memory.active)
+        await memory.active.close();
+    let closing;
     const chosen = setDefaultClient(null);
     const worker = new Worker(server.call, Boolean(options.eager), close);
     memory.active = worker;
     const client = new Client();
     setDefaultClient(chosen ?? client);
 
-    function close() {
-        if (memory.active !== worker)
-            return;
+    function release() {
         memory.active = null;
         setDefaultClient(chosen);
         server.close();
+    }
+
+    // The stop hooks still have the queue in memory. Without any, the test ends at once.
+    function close() {
+        closing ??= worker.stop()?.then(release) ?? Promise.resolve(release());
+        return closing;
     }
 
     return {

@@ -7,7 +7,7 @@ import net from 'node:net';
 import test from 'node:test';
 
 import required from '../index.cjs';
-import {Client, NoRetry, Retry, task, testing} from '../index.js';
+import {Client, NoRetry, onStart, onStop, Retry, task, testing} from '../index.js';
 
 const read = (path) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 let body;
@@ -107,4 +107,32 @@ test('collect', async () => {
 test('the manual', async () => {
     const [, code] = /```js\n(.*?)```/s.exec(read('docs/guides/testing.md'));
     await new play.constructor('assert', 'task', 'testing', code)(assert, task, testing);
+});
+
+test('each test calls the start hooks before its first run, and the stop hooks', async (c) => {
+    const calls = [];
+    c.after(onStart(async () => {
+        await echo.delay(0); // an eager queue does not wait for itself
+        calls.push('start');
+    }));
+    c.after(onStop(async () => calls.push(await (await echo.delay('stop')).result())));
+    body = () => void calls.push('run');
+    await (await testing()).close();
+    assert.deepEqual(calls, []);
+    await testing({eager: true}); // the next one ends it
+    await act.delay();
+    await act.delay();
+    const t = await testing();
+    await (await act.delay()).result();
+    await t.close();
+    await t.close();
+    assert.deepEqual(calls, ['start', 'run', 'run', 'stop', 'start', 'run', 'stop']);
+});
+
+test('a start hook that fails lets no task run', async (c) => {
+    c.after(onStart(() => { throw new Error('no db'); }));
+    const t = await testing(), job = await echo.delay(1);
+    await assert.rejects(t.run(), /no db/);
+    await assert.rejects(job.result(), /no db/);
+    await t.close();
 });
