@@ -8,6 +8,7 @@
 #include "err.h"
 #include "held/gathering.h"
 #include "held/held.h"
+#include "run/result.h"
 #include "task/task_run_text.h"
 #include "text/json_text.h"
 
@@ -216,16 +217,20 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
     if (h->is_lost) {
         held_free(w, h);
     } else {
+        char told[RESULT_UNRUN_CAP];
         if (result->is_displaced && !h->is_released)
             log_warn(w->log, log_event("release"), log_text("id", h->run.id),
                      log_text("function", h->run.function),
                      log_text("text", "the process that it shared has ended, "
                                       "or another run may have failed it"));
         if (result->is_unrun && !h->is_released)
-            log_warn(w->log, log_event("release"), log_text("id", h->run.id),
-                     log_text("function", h->run.function),
-                     log_text("error", h->run.is_secret ? NULL : result->error),
-                     log_text("text", "it did not reach its function"));
+            log_warn(
+                w->log, log_event("release"), log_text("id", h->run.id),
+                log_text("function", h->run.function),
+                log_text("error", h->run.is_secret
+                                      ? result_unrun_public(result->error, told)
+                                      : result->error),
+                log_text("text", "it did not reach its function"));
         if (result->is_unrun && !h->is_released)
             snprintf(h->release, sizeof(h->release), "%s unrun",
                      h->record.ticket);

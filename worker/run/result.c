@@ -81,3 +81,19 @@ struct run_result result_of_failed(const struct json_t *frame,
     result.signal = number > 0 && number < NSIG ? (int)number : 0;
     return result;
 }
+
+const char *result_unrun_public(const char *error,
+                                char text[static RESULT_UNRUN_CAP])
+{
+    char key[20];
+    int len = 0;
+    const char *at = error ? strstr(error, "encrypted with key ") : NULL;
+    if (at == NULL ||
+        sscanf(at, "encrypted with key %19[0-9], which STINT_KEY_FILE lacks%n",
+               key, &len) != 1 ||
+        len == 0)
+        return NULL;
+    snprintf(text, RESULT_UNRUN_CAP,
+             "a run needs key %s, which STINT_KEY_FILE lacks", key);
+    return text;
+}

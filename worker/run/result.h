@@ -17,4 +17,11 @@ struct run_result result_of_done(const char *json,
 struct run_result result_of_failed(const struct json_t *frame,
                                    char error[static ERROR_BYTES_MAX + 1]);
 
+enum { RESULT_UNRUN_CAP = 96 };
+
+/* Returns what a log may say of the error of an unrun task that is encrypted.
+ * That is the key that the child lacks, if the error names one, or else NULL. */
+const char *result_unrun_public(const char *error,
+                                char text[static RESULT_UNRUN_CAP]);
+
 #endif

@@ -13,6 +13,7 @@
 #include "run/again.h"
 #include "run/base/proc_file.h"
 #include "run/collection.h"
+#include "run/result.h"
 #include "text/json_plain.h"
 #include "text/log.h"
 #include "time/clock.h"
@@ -547,7 +548,10 @@ static void place_hear_unrun(struct place *p, const struct pool_run *e,
                              const json_t *frame)
 {
     const char *why = json_string_value(json_object_get(frame, "error"));
-    if (why == NULL || e->run->is_secret)
+    char told[RESULT_UNRUN_CAP];
+    if (e->run->is_secret)
+        why = result_unrun_public(why, told);
+    if (why == NULL)
         why = "a run did not reach it";
     pool_pause(p->pool, e->run->function, why);
     place_retire(p, NULL);
