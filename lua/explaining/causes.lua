@@ -1,6 +1,7 @@
 -- Says in a word what holds one task, for a client that follows parents and called tasks to the
 -- first cause of a wait. Each word has a phrase in schema/reasons.toml. This file writes nothing.
 local keys = require 'base.keys'
+local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local records = require 'base.records'
 local batches = require 'features.batches'
@@ -15,8 +16,9 @@ local PARENTS_MAX = 20
 -- cause is heavier if it is less likely to end by itself.
 local WEIGHTS = {
     cause_parents = 0, cause_ended = 1, cause_running = 2, cause_worker = 3, cause_batch = 4,
-    cause_time = 5, cause_limit = 6, cause_signal = 7, cause_breaker = 8, cause_no_worker = 9,
-    cause_function = 10, cause_paused = 11, cause_disabled = 12,
+    cause_time = 5, cause_retry = 6, cause_limit = 7, cause_signal = 8, cause_breaker = 9,
+    cause_no_worker = 10, cause_function = 11, cause_key = 11, cause_zone = 11, cause_paused = 12,
+    cause_disabled = 13,
 }
 
 local causes = {}
@@ -30,10 +32,22 @@ local function cause_of_due(t, r)
         return 'cause_no_worker'
     elseif r.parked == breaker.HELD or b and b.is_open then
         return 'cause_breaker'
+    elseif r.parked and r.zone_was_missing then
+        return 'cause_zone'
+    elseif r.parked and r.seal then
+        return 'cause_key', r.seal
     elseif r.parked then
         return 'cause_function'
     end
     return limits.line_of(r) and 'cause_limit' or 'cause_worker'
+end
+
+local function cause_of_later(r)
+    local failures = tonumber(r.times_failed or 0) - tonumber(r.earlier_failures or 0)
+    if failures > 0 and not r.awaits then
+        return 'cause_retry', num(failures)
+    end
+    return r.awaits == steps.SIGNAL and 'cause_signal' or 'cause_time'
 end
 
 local function cause_of(t, r, has_parent_tasks)
@@ -46,21 +60,21 @@ local function cause_of(t, r, has_parent_tasks)
     elseif r.open_parents then
         return has_parent_tasks and 'cause_parents' or 'cause_batch'
     elseif r.next > t.now then
-        return r.awaits == steps.SIGNAL and 'cause_signal' or 'cause_time'
+        return cause_of_later(r)
     end
     return cause_of_due(t, r)
 end
 
 -- Takes a task from facts.of_task(). Returns the word for what holds it, the weight of that
--- word, and PART/ID of some tasks that it waits for.
+-- word, PART/ID of some tasks that it waits for, and the {detail} of the word's phrase.
 function causes.of_task(t)
     local parents = {}
     for _, ref in ipairs(facts.parents(t, PARENTS_MAX)) do
         parents[#parents + 1] = not string.find(ref, '/@', 1, true) and ref or nil
     end
     table.sort(parents)
-    local cause = cause_of(t, t.r or records.fresh(t.due or 0), #parents > 0)
-    return cause, WEIGHTS[cause], parents
+    local cause, detail = cause_of(t, t.r or records.fresh(t.due or 0), #parents > 0)
+    return cause, WEIGHTS[cause], parents, detail or ''
 end
 
 -- Returns the name of the batch for which the task still waits, or ''.

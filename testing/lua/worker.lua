@@ -201,6 +201,13 @@ function commands.TAKE(fns, collecting, seals)
     return {taken, due < math.huge and due}
 end
 
+-- Renews the worker's lease on all groups, so that `why` finds it alive.
+function commands.BEAT()
+    for _, base in ipairs(bases) do
+        call('heartbeat', base, WORKER, LEASE_MS, '0')
+    end
+end
+
 -- Returns 1 if there is such a task, and it has not ended. group '': in any.
 function commands.OPEN(group, id)
     for _, base in ipairs(bases) do

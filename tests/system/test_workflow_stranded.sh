@@ -43,21 +43,30 @@ strand unserved '{"function": "nothing", "group": "nowhere"}'
 strand circle '{"function": "nothing", "depends_on": ["main/circle"]}'
 strand member '{"function": "nothing", "after_batch": "b"}' --batch b
 strand owner '{"function": "calls_owner"}' --unique key
-until_true 20 "an unknown function" says unknown ".* waits for a worker that can run it"
+until_true 20 "an unknown function" says unknown ".* waits for a worker that knows function nosuch\."
 until_true 20 "a paused group" says paused ".* is in a paused group"
 until_true 20 "a group without a worker" says unserved ".* without an active worker"
 until_true 20 "depends_on" says circle "$child waits for main/circle, which in turn waits"
 until_true 20 "after_batch" says member "$child waits for batch b, which in turn waits"
 until_true 20 "a unique key" says owner "$child waits for main/owner, which in turn waits"
+# The child of owner is a workflow, too.
+doctor_says "workflow main/off is stranded, and 7 more .such as main/.*which is disabled"
+strand failing '{"function": "echo", "retry_failed": 5, "retry_delay": 3600}'
+until_true 20 "a failure" says failing \
+    ".* has failed 1 time, and waits for its retry. The last run of that task failed: .*word"
+key=$(STINT_KEY_FILE=keys "$STINT" key add)
+STINT_KEY_FILE=keys s queue-task nothing --id sealed
+strand locked '{"function": "nothing", "depends_on": ["main/sealed"]}'
+until_true 20 "a key" says locked ".* knows function nothing and has key $key\."
 
-ids=(off unknown paused unserved circle member owner)
+ids=(failing locked off unknown paused unserved circle member owner)
 reasons=$(for id in "${ids[@]}"; do "$STINT" why "$id" --json; done | python3 -c '
 import json, sys
 print(json.dumps([json.loads(line)["reason"] for line in sys.stdin], separators=(",", ":")))')
 equal "Python says the same" "$reasons" "$(/usr/bin/python3 -B why.py "${ids[@]}")"
 equal "and Node.js" "$reasons" "$(node why.mjs "${ids[@]}")"
 
-s stop-task off unknown paused unserved member owner
+s stop-task failing locked sealed off unknown paused unserved member owner
 doctor_says "workflow main/circle is stranded.*in turn waits"
 
 # The worker still believes in four parts. A wait in the wrong one would end at once.
@@ -74,6 +83,19 @@ equal "is kept" "main/circle KEPT" "$out"
 exits "a signal for another group" 1 "$STINT" signal still/circle --name go
 exits "the graph of GROUP/ID" 0 "$STINT" graph main/circle
 contains "its steps" WAITING "$("$STINT" task-status main/circle)"
+
+# The worker of a child has a newer key than that of the workflow.
+cp -p keys old.keys
+key=$(STINT_KEY_FILE=keys "$STINT" key add)
+STINT_KEY_FILE=keys s key use "$key"
+STINT_KEY_FILE=old.keys worker old --group old
+STINT_KEY_FILE=keys worker new --group new
+STINT_KEY_FILE=old.keys s queue-task spreads --id rotated --group old \
+    --args '[[{"function": "echo", "group": "new"}], ""]'
+lack="a run needs key $key, which STINT_KEY_FILE lacks"
+until_true 20 "the log names the key" grep -q "$lack.*it did not reach its function" old.log
+until_true 20 "and so does the trouble" grep -q "it cannot run spreads: $lack" old.log
+s stop-task old/rotated
 
 s stop-task "$(of circle 'steps["call"]["children"][0]')"
 ends FAILED circle

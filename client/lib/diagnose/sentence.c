@@ -8,7 +8,7 @@
 #include "look/first_cause.h"
 #include "text/time_text.h"
 
-enum { PLACEHOLDER_CAP = 64 };
+enum { PLACEHOLDER_CAP = 64, PHRASE_CAP = STINT_NAME_LEN + 128 };
 
 static const char *sentence_find(const char *name)
 {
@@ -106,10 +106,13 @@ int sentence_write(char *text, size_t cap, const char *name,
 
 int sentence_write_cause(char *text, size_t cap, const struct first_cause *c)
 {
-    char between[24];
+    char between[24], cause[PHRASE_CAP] = "";
+    const struct sentence_value of_cause[] = {
+        {"fn", c->function}, {"detail", c->detail}, {NULL, NULL}};
+    sentence_write(cause, sizeof(cause), c->phrase, of_cause);
     snprintf(between, sizeof(between), "%d", c->depth - 2);
     const struct sentence_value values[] = {
-        {"first", c->first},  {"parent", c->parent},   {"cause", c->phrase},
+        {"first", c->first},  {"parent", c->parent},   {"cause", cause},
         {"between", between}, {"awaited", c->awaited}, {NULL, NULL}};
     return sentence_write(text, cap,
                           *c->awaited != '\0' ? c->phrase

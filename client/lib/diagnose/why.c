@@ -218,16 +218,22 @@ static void parents_describe(stint *s, const char *refs,
     }
 }
 
+/* Writes the end of a sentence: a full stop, or a colon and the reason. */
+static void outcome_write(char outcome[static REASON_CAP], const char *reason)
+{
+    size_t len = strlen(reason);
+    int has_stop = len > 0 && strchr(".!?\n", reason[len - 1]) != NULL;
+    snprintf(outcome, REASON_CAP, "%s%s%s", len > 0 ? ": " : "", reason,
+             has_stop ? "" : ".");
+}
+
 static int outcome_read(struct explaining *e, struct stint_err *err)
 {
     struct stint_status *t =
         stint_task_status(e->s, e->group, e->id, STINT_WITH_OUTPUT, err);
     if (t == NULL)
         return -1;
-    size_t len = strlen(t->reason);
-    int has_stop = len > 0 && strchr(".!?\n", t->reason[len - 1]) != NULL;
-    snprintf(e->outcome, sizeof(e->outcome), "%s%s%s", len > 0 ? ": " : "",
-             t->reason, has_stop ? "" : ".");
+    outcome_write(e->outcome, t->reason);
     stint_status_free(t);
     return 0;
 }
@@ -262,6 +268,25 @@ static int reason_write(const struct explaining *e,
     return sentence_write(text, REASON_CAP, reply_str(reason, 0, &len), values);
 }
 
+/* Appends the error of the task GROUP/ID, if it can be read. */
+static void failure_write(stint *s, const char *ref,
+                          char text[static REASON_CAP])
+{
+    struct stint_err ignored = {0};
+    char outcome[REASON_CAP];
+    const struct sentence_value values[] = {{"outcome", outcome}, {NULL, NULL}};
+    struct stint_status *t =
+        stint_task_status(s, NULL, ref, STINT_WITH_OUTPUT, &ignored);
+    if (t == NULL)
+        return;
+    if (t->error != NULL && *t->error != '\0' &&
+        sentence_append(text, REASON_CAP, " ") == 0) {
+        outcome_write(outcome, t->error);
+        sentence_write(text, REASON_CAP, "caused_by_failure", values);
+    }
+    stint_status_free(t);
+}
+
 /* Appends the sentence about the first cause. A parent that is running needs
  * none, because the reason before has said so. */
 static int cause_write(const struct explaining *e, char text[static REASON_CAP],
@@ -275,6 +300,8 @@ static int cause_write(const struct explaining *e, char text[static REASON_CAP],
         return 0;
     if (sentence_append(text, REASON_CAP, " ") == 0)
         sentence_write_cause(text, REASON_CAP, &c);
+    if (strcmp(c.phrase, "cause_retry") == 0)
+        failure_write(e->s, c.first, text);
     return 0;
 }
 

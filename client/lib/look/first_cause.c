@@ -40,13 +40,17 @@ static int seen_add(struct search_for_cause *q, const char *ref)
 }
 
 static void cause_keep(struct first_cause *c, const struct way *at,
-                       const char *phrase, int64_t weight)
+                       const char *phrase, int64_t weight,
+                       const struct redisReply *r)
 {
+    size_t len;
     if (at->depth == 0 || (c->weight > 0 && c->weight >= weight))
         return;
     c->depth = at->depth;
     c->weight = weight;
     snprintf(c->phrase, sizeof(c->phrase), "%s", phrase);
+    snprintf(c->function, sizeof(c->function), "%s", reply_str(r, 6, &len));
+    snprintf(c->detail, sizeof(c->detail), "%s", reply_str(r, 7, &len));
     snprintf(c->first, sizeof(c->first), "%s", at->ref);
     while (at->depth > 1)
         at = at->from;
@@ -71,7 +75,7 @@ static int circle_keep(struct first_cause *c, const struct way *at,
             continue;
         cause_keep(c, at,
                    is_task ? "caused_by_circle" : "caused_by_batch_circle",
-                   INT64_MAX);
+                   INT64_MAX, r);
         snprintf(c->awaited, sizeof(c->awaited), "%s",
                  is_task ? t->ref : batch);
         if (is_task)
@@ -107,7 +111,7 @@ static int task_look(struct search_for_cause *q, const char *ref,
     }
     const struct way at = {ref, reply_str(r, 5, &len), from,
                            from != NULL ? from->depth + 1 : 0};
-    cause_keep(q->found, &at, reply_str(r, 1, &len), reply_i64(r, 2));
+    cause_keep(q->found, &at, reply_str(r, 1, &len), reply_i64(r, 2), r);
     if (circle_keep(q->found, &at, r))
         q->n_seen = LOOKS_MAX + 1; /* no cause is heavier */
     const struct redisReply *parents = reply_at(r, 3);

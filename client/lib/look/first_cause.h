@@ -13,6 +13,8 @@ struct first_cause {
     char first[CAUSE_REF_CAP];  /* GROUP/ID of the task that is the cause */
     char parent[CAUSE_REF_CAP]; /* GROUP/ID of the parent that leads to it */
     char phrase[32];            /* its name in schema/reasons.toml */
+    char function[STINT_NAME_LEN + 1],
+        detail[24]; /* the values of the phrase */
     int64_t weight;
     /* If `first` closes a circle, `phrase` names a whole sentence. This is then
      * GROUP/ID or the batch that `first` waits for. Otherwise it is empty. */

@@ -13,9 +13,10 @@ const shown = (ref) => ref.replace(/^[^/]*/, groupOfPart);
  * `awaited` is the task or batch for which it waits, and `phrase` names a whole sentence.
  * @param {import('./caller.js').Caller} caller
  * @param {string} first PART/ID of the task
- * @returns {Promise<{path: string[], phrase: string, awaited?: string}>} */
+ * @returns {Promise<{path: string[], phrase: string, awaited?: string, fn?: string,
+ *                    detail?: string}>} `fn` and `detail` are the values of the phrase */
 export async function firstCause(caller, first) {
-    let found = {path: [], phrase: '', weight: 0};
+    let found = {path: [], phrase: '', fn: '', detail: '', weight: 0};
     const seen = new Set(), stack = [{ref: first, before: []}];
     while (stack.length > 0 && seen.size <= LOOKS_MAX) {
         const {ref, before} = stack.pop(), [part, id] = ref.split('/');
@@ -23,7 +24,7 @@ export async function firstCause(caller, first) {
             continue;
         seen.add(ref);
         const reply = await caller.call('why', part, [id, 'cause']).catch(() => []);
-        const [, phrase, weight, parents, awaited, batch] = reply;
+        const [, phrase, weight, parents, awaited, batch, fn, detail] = reply;
         if (!Array.isArray(parents))
             break; // each further call might wait as long
         const way = [...before, {ref, batch}], path = way.slice(1).map((one) => shown(one.ref));
@@ -34,7 +35,7 @@ export async function firstCause(caller, first) {
                 return {path, phrase: 'caused_by_batch_circle', awaited};
         }
         if (path.length > 0 && (found.weight === 0 || Number(weight) > found.weight))
-            found = {path, phrase, weight: Number(weight)};
+            found = {path, phrase, fn, detail, weight: Number(weight)};
         for (const parent of parents.reverse())
             stack.push({ref: parent, before: way});
     }

@@ -144,6 +144,14 @@ export class Worker {
         return reply;
     }
 
+    /** Answers `why` for this worker, which has no record.
+     * @param {string} group */
+    described(group) {
+        this.#call('BEAT');
+        return {name: 'testing', status: 'ACTIVE', groups: group, concurrency: 1, busy: 0,
+                functions: [...registry.tasks.keys()].join(','), troubles: []};
+    }
+
     async queued() {
         if (this.#isEager && !this.#hasTurn())
             await this.work(0);

@@ -4,6 +4,7 @@
 // sentences of schema/reasons.toml.
 import {StintError} from './errors.js';
 import {firstCause} from './first_cause.js';
+import {memory} from './memory.js';
 import {groupOfPart} from './parts.js';
 import {SENTENCES} from './sentences.js';
 import {hasEnded, stateRead} from './status.js';
@@ -87,15 +88,28 @@ function fleetRead(fleet, group, fn, holder) {
 
 /** Returns a blank and the sentence about the first cause, if there is more to say than
  * that a parent is running.
+ * @param {object} client
  * @param {Caller} caller
  * @param {string} ref PART/ID */
-async function causeText(caller, ref) {
-    const {path, phrase, awaited} = await firstCause(caller, ref);
+async function causeText(client, caller, ref) {
+    const {path, phrase, awaited, fn, detail} = await firstCause(caller, ref);
     if (path.length === 0 || (path.length === 1 && phrase === 'cause_running'))
         return '';
     const name = ['parent', 'grandparent', 'ancestor'][Math.min(path.length, 3) - 1];
     return ` ${sentence(awaited ? phrase : `caused_by_${name}`, {
-        parent: path[0], first: path.at(-1), between: path.length - 2, cause: phrase, awaited})}`;
+        parent: path[0], first: path.at(-1), between: path.length - 2, awaited,
+        cause: sentence(phrase, {fn, detail})})}${
+        phrase === 'cause_retry' ? await failureText(client, path.at(-1)) : ''}`;
+}
+
+/** Returns a blank and the sentence about the error of a task, if it can be read.
+ * @param {object} client
+ * @param {string} ref GROUP/ID */
+async function failureText(client, ref) {
+    const [group, id] = ref.split('/');
+    const task = await client.taskStatus(id, {group, output: true}).catch(() => null);
+    return task?.error
+        ? ` ${sentence('caused_by_failure', {outcome: outcomeText(task.error)})}` : '';
 }
 
 /** Ends the sentence about an ended task.
@@ -115,7 +129,8 @@ export async function whyRead(client, caller, part, id) {
     const group = groupOfPart(part), known = {group, outcome: ''};
     let reply = await ask([]);
     if (reply[1] === 'FLEET') {
-        const {facts, trouble} = fleetRead(await client.workers(), group, reply[2], reply[3]);
+        const fleet = memory.active ? [memory.active.described(group)] : await client.workers();
+        const {facts, trouble} = fleetRead(fleet, group, reply[2], reply[3]);
         Object.assign(known, trouble);
         reply = await ask(facts);
     }
@@ -127,7 +142,8 @@ export async function whyRead(client, caller, part, id) {
         known.outcome = outcomeText((await client.taskStatus(id, {group})).reason);
     const sentences = await Promise.all(reasons.map(async (reason) =>
         await reasonText(client, caller, reason, known) +
-        (/_(parents|children)$/.test(reason[0]) ? await causeText(caller, `${part}/${id}`) : '')));
+        (/_(parents|children)$/.test(reason[0])
+            ? await causeText(client, caller, `${part}/${id}`) : '')));
     return {id, status, reason: sentences.join(' '), ahead: ahead ? Number(ahead) : null,
             about_s: ended ? Math.round(ahead * 600 / ended) / 10 : null};
 }

@@ -136,3 +136,10 @@ test('a start hook that fails lets no task run', async (c) => {
     await assert.rejects(job.result(), /no db/);
     await t.close();
 });
+
+test('why knows the worker of the test', async () => {
+    const t = await testing(), why = async (id) => (await t.client.why(id)).reason;
+    assert.equal(await why((await echo.delay(1)).id), 'It is due and the next in line.');
+    assert.match(await why(await t.client.queueTask('nosuch')), /knows function nosuch/);
+    await t.close();
+});

@@ -394,7 +394,8 @@ class Client:
         def look() -> dict[str, Any]:
             return explain(
                 self._link, self._locate(group, id), id,
-                lambda found: self.task_status(id, group=found)["reason"])
+                lambda found, one: self.task_status(one, group=found,
+                                                    output=True))
 
         got: dict[str, Any] = self._looking(group, look)
         return got

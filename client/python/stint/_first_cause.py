@@ -22,6 +22,9 @@ class Cause(NamedTuple):
     phrase: str
     #: The task or batch with which the last task closes a circle, if it does.
     awaited: str = ""
+    #: The values of the phrase.
+    function: str = ""
+    detail: str = ""
 
 
 def _shown(ref: str) -> str:
@@ -39,7 +42,7 @@ def first_cause(link: Link, part: str, id: str) -> Cause:
             continue
         seen.add(ref)
         try:
-            _, phrase, weight, parents, awaited, batch = link.call(
+            _, phrase, weight, parents, awaited, batch, *values = link.call(
                 "why", *ref.split("/", 1), "cause")
         except Error:
             break  # each further call might wait as long
@@ -51,6 +54,6 @@ def first_cause(link: Link, part: str, id: str) -> Cause:
             if awaited and awaited == its_batch:
                 return Cause(path, "caused_by_batch_circle", awaited)
         if path and (heaviest == 0 or int(weight) > heaviest):
-            found, heaviest = Cause(path, phrase), int(weight)
+            found, heaviest = Cause(path, phrase, "", *values[:2]), int(weight)
         stack += [(parent, way) for parent in reversed(parents)]
     return found

@@ -233,6 +233,11 @@ class Testing:
             one.check()
         return reply
 
+    def _knows(self, function: str) -> bool:
+        """Answers `why` for the test's worker, which has no record."""
+        self._server.call("BEAT")
+        return function in handlers
+
     def _queued(self) -> None:
         if self._is_eager and not self._held:
             self.run()

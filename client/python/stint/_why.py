@@ -8,6 +8,7 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from . import _memory
 from ._batches import Batch
 from ._errors import Error, NotFound
 from ._first_cause import first_cause
@@ -18,6 +19,9 @@ from ._status import ENDED, State
 from ._text import span, time_write
 
 _PLACEHOLDER = re.compile(r"\{(\w+):?([^}]*)\}")
+
+# Takes a group and an id. Returns the status of that task, with its output.
+StatusOf = Callable[[str, str], Mapping[str, Any]]
 
 
 def _parent(link: Link, ref: str) -> str:
@@ -65,6 +69,9 @@ def _fleet_read(link: Link, group: str, function: str,
                 holder: str) -> tuple[list[Any], dict[str, str]]:
     """Returns what the script asks about the workers, and the values for the
     sentence about a trouble."""
+    if _memory.active:
+        n = int(_memory.active._knows(function))
+        return [n, n, n, 0, 0, ""], {}
     fleet = workers(link)
     serving = [w for w in fleet if w["status"] != "DEAD"
                and group in w["groups"].split(",")]
@@ -86,21 +93,34 @@ def _outcome(reason: str) -> str:
     return (reason and ": " + reason) + stop
 
 
-def _cause(link: Link, part: str, id: str) -> list[str]:
+def _failure(link: Link, ref: str, status_of: StatusOf) -> list[str]:
+    """Returns the sentence about the error of GROUP/ID, if it can be read."""
+    try:
+        error = status_of(*ref.split("/"))["error"]
+    except Error:
+        return []
+    return [_sentence(link, "caused_by_failure", {"outcome": _outcome(error)})
+            ] if error else []
+
+
+def _cause(link: Link, part: str, id: str, status_of: StatusOf) -> list[str]:
     """Returns the sentence about the first cause, if there is more to say than
     that a parent is running."""
-    path, phrase, awaited = first_cause(link, part, id)
+    path, phrase, awaited, function, detail = first_cause(link, part, id)
     if not path or (len(path) == 1 and phrase == "cause_running"):
         return []
     name = ("parent", "grandparent", "ancestor")[min(len(path), 3) - 1]
-    return [_sentence(link, phrase if awaited else "caused_by_" + name, {
+    cause = _sentence(link, phrase, {"fn": function, "detail": detail})
+    told = [_sentence(link, phrase if awaited else "caused_by_" + name, {
         "parent": path[0], "first": path[-1], "between": len(path) - 2,
-        "cause": phrase, "awaited": awaited})]
+        "cause": cause, "awaited": awaited})]
+    if phrase == "cause_retry":
+        told += _failure(link, path[-1], status_of)
+    return told
 
 
 def explain(link: Link, part: str, id: str,
-            reason_of: Callable[[str], str]) -> dict[str, Any]:
-    """reason_of(group) returns the `reason` in the task's status."""
+            status_of: StatusOf) -> dict[str, Any]:
     group = part.partition("~")[0]
     known = {"group": group}
     try:
@@ -116,13 +136,13 @@ def explain(link: Link, part: str, id: str,
         raise Error("Stint's functions in Redis give no reasons: run stint "
                     "library load", "PROTOCOL")
     if status in ENDED:
-        known["outcome"] = _outcome(reason_of(group))
+        known["outcome"] = _outcome(status_of(group, id)["reason"])
     sentences = []
     for name, *pairs in reasons:
         values = {**dict(zip(pairs[::2], pairs[1::2])), **known}
         sentences.append(_sentence(link, name, values))
         if name.endswith(("_parents", "_children")):
-            sentences += _cause(link, part, id)
+            sentences += _cause(link, part, id, status_of)
     text = " ".join(sentences)
     about_s = round(int(ahead) * 60 / int(ended), 1) if ended else None
     return {"id": id, "status": status, "reason": text,

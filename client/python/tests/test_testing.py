@@ -178,6 +178,13 @@ class Applications(unittest.TestCase):
         with stint.testing() as t:
             self.assertEqual(asyncio.run(main()), [0, 1, 2])
 
+    def test_why_knows_the_worker_of_the_test(self):
+        with stint.testing() as t:
+            self.assertEqual(t.client.why(echo.delay(1).id)["reason"],
+                             "It is due and the next in line.")
+            self.assertIn("knows function nosuch",
+                          t.client.why(t.client.queue_task("nosuch"))["reason"])
+
     def test_the_manual_with_pytest(self):
         shop = example("docs/guides/workflows.md", "def fulfil")
         helpers = shop[:shop.index("@task(retry_failed")]

@@ -20,7 +20,7 @@
 --   ARGV[10] dead     The name of the task's worker if it is dead. Otherwise it is empty.
 -- Reply: <now_us> FLEET <function> <worker>
 --    or: <now_us> <status> <ahead> <ended> <reasons>
---    or: <now_us> <cause> <weight> <parents> <awaited> <batch>
+--    or: <now_us> <cause> <weight> <parents> <awaited> <batch> <function> <detail>
 --    or: <now_us> <record> <task> <due> <ahead> <ended> <workers> <resting> <parents> <paused>
 --        [<limit> <lack> <place> <room> <other> <doing> [<unset>]]
 --   function  The name of a task's function.
@@ -38,6 +38,8 @@
 --   parents   `PART/ID` of up to 20 parents that the task waits for.
 --   awaited   The batch for which the task waits, or empty.
 --   batch     The batch of which the task is a member, or empty.
+--   detail    The value that the phrase of the cause needs: a number of failures, or the id of a
+--             key. It may be empty.
 --   record    A task's state record. It is empty if the task has none, because it has no rules
 --             and is still as it was queued.
 --   task      The function, and `{}` after a blank. It is empty if there is no such task, and `-`
@@ -110,9 +112,9 @@ return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV, base)
     local t = facts.of_task(base, id, now)
     if ARGV[4] == 'cause' then
-        local cause, weight, parents = causes.of_task(t)
+        local cause, weight, parents, detail = causes.of_task(t)
         return {num(now_us), cause, num(weight), parents, causes.awaited_batch(t),
-                t.r and t.r.batch or ''}
+                t.r and t.r.batch or '', exists(t) and payloads.function_of(t.task) or '', detail}
     elseif ARGV[4] ~= 'reasons' then
         return reply_with_facts(t, now_us)
     elseif not exists(t) then
