@@ -15,7 +15,7 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {RETRIED} from './caller.js';
 import {failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfterStops, statusesRead,
         tasksFind, tasksQueue} from './child_tasks.js';
-import {ChildFailed, Refused, StepFailed} from './errors.js';
+import {ChildFailed, Refused, StepFailed, StintError} from './errors.js';
 import {cut, markFinal} from './failure.js';
 import {BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} from './generated.js';
 import {Trouble, WAITS} from './journal.js';
@@ -111,6 +111,10 @@ export class Children {
 
     /** @param {() => Client} clientGet */
     async do(clientGet) {
+        if (this.#stored !== undefined && (this.#stored.map ?? false) !== this.#isMap)
+            throw new Trouble(markFinal(new StintError('INVALID', `step ${this.#name} was stored ` +
+                `by run.${this.#isMap ? 'call' : 'map'}, and is used by run.${
+                    this.#isMap ? 'map' : 'call'}: give it another name`)));
         const step = ['COMPLETED', 'FAILED'].includes(this.#stored?.status) ? this.#stored
             : await this.#goOn(clientGet).catch((err) => this.#onError(err));
         if (!step.parts && step.status === 'FAILED')
@@ -145,8 +149,14 @@ export class Children {
     }
 
     #open() {
-        return this.#journal.ask('call', this.#name, '',
-                                 JSON.stringify({key: this.#key, count: this.#count}));
+        return this.#store('call', '', JSON.stringify({key: this.#key, count: this.#count}));
+    }
+
+    /** Each value of the step says whether it is a map.
+     * @param {string} op @param {string} detail @param {string} value the JSON of an object */
+    #store(op, detail, value) {
+        return this.#journal.ask(op, this.#name, detail,
+                                 this.#isMap ? `${value.slice(0, -1)},"map":true}` : value);
     }
 
     /** @param {string} what @param {number} k */
@@ -312,14 +322,13 @@ export class Children {
             }
         if (failures.length === 0 && parts === 0) {
             const results = page.map(([one]) => one), text = results.map(jsonWrite).join(',');
-            return {result: this.#isMap ? results : results[0], ...await this.#journal.ask(
-                'complete', this.#name, '0', `{"result":${this.#isMap ? `[${text}]` : text}}`)};
+            return {result: this.#isMap ? results : results[0], ...await this.#store(
+                'complete', '0', `{"result":${this.#isMap ? `[${text}]` : text}}`)};
         }
         await this.#pageStore(parts++, page);
         return failures.length > 0
             ? this.#fail(ChildFailed.summary(failures, this.#count), failures[0].error_class, parts)
-            : {parts,
-               ...await this.#journal.ask('complete', this.#name, '0', `{"parts":${parts}}`)};
+            : {parts, ...await this.#store('complete', '0', `{"parts":${parts}}`)};
     }
 
     /** @param {number} k @param {Outcome[]} outcomes */
@@ -336,7 +345,6 @@ export class Children {
     async #fail(error, errorClass, parts) {
         const value = {error: cut(error, ERROR_BYTES_MAX), error_class: errorClass, parts,
                        key: this.#key, count: this.#count};
-        return {...value,
-                ...await this.#journal.ask('fail', this.#name, '0 never', JSON.stringify(value))};
+        return {...value, ...await this.#store('fail', '0 never', JSON.stringify(value))};
     }
 }

@@ -546,6 +546,15 @@ scenario('a requeue waits for a child that is being stopped', async () => {
     assert.equal(await job.result(), 2);
 });
 
+scenario('a call cannot become a map, nor a map a call', async () => {
+    for (const toMap of [false, true]) {
+        done.length = 0;
+        const job = await queue((run) =>
+            toMap === done.length > 0 ? run.map('x', double, [1]) : run.call('x', double, 1));
+        assert.match((await failureOf(job)).error, /stored by run.(call|map), and is used by/);
+    }
+});
+
 scenario('a call waits for the owner of a key that is being stopped', async () => {
     const job = await queue(async (run) => {
         if (run.args.length === 0)

@@ -252,10 +252,17 @@ class Children:
                           or step_key(flow.run.task, name))
         self._count: int = self._stored.get("count", len(calls))
         self._own = "%s/%s" % (flow.run.group, flow.run.id)
+        self._kind = {"map": True} if is_map else {}  # part of each value
         self._refusal: Refused | None = None  # then no more are queued
 
     async def do(self) -> Any:
         step = self._stored
+        if step and step.get("map", False) != self._is_map:
+            raise Trouble(Error(
+                "step %s was stored by run.%s, and is used by run.%s: give it "
+                "another name" % (self._name, "call" if self._is_map else "map",
+                                  "map" if self._is_map else "call"),
+                "INVALID"))
         if step.get("status") not in ("COMPLETED", "FAILED"):
             try:
                 step = await self._go_on()
@@ -321,7 +328,7 @@ class Children:
             self._arguments  # noqa: B018  (a wrong one stores nothing)
         if is_requeued or not self._stored or not is_whole:
             await self._journal.ask(self._manner, "call", self._name, "", _text(
-                {"key": self._key, "count": self._count}))
+                {"key": self._key, "count": self._count, **self._kind}))
         for k, chunk in enumerate(chunks):
             if not (chunk and all(chunk)):
                 chunk[:] = await self._queue(k, chunk)
@@ -467,4 +474,4 @@ class Children:
             value.update(key=self._key, count=self._count)
         return {**value, **await self._journal.ask(
             self._manner, op, self._name, "0 never" if op == "fail" else "0",
-            _text(value))}
+            _text({**value, **self._kind}))}

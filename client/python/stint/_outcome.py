@@ -71,7 +71,16 @@ def _is_one_of(e: BaseException, kinds: Errors) -> bool:
         _is_one_of(one, kinds) for one in getattr(e, "exceptions", ())))
 
 
+def _leaves(e: BaseException) -> list[BaseException]:
+    if isinstance(e, getattr(builtins, "BaseExceptionGroup", ())):
+        return [leaf for one in getattr(e, "exceptions", ())
+                for leaf in _leaves(one)]
+    return [e]
+
+
 def failed(e: BaseException, retry_on: Errors | None = None) -> Frame:
+    if all(isinstance(one, StepFailed) for one in _leaves(e)):
+        e = _leaves(e)[0]  # the group of a TaskGroup would hide it
     path = "%s.%s" % (type(e).__module__, type(e).__qualname__)
     out: Frame = {"type": "failed",
                   "error": clean(_error_of(e), ERROR_BYTES_MAX),

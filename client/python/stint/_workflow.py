@@ -67,6 +67,12 @@ def decoded(codec: Codec, name: str, data: Any) -> Any:
                                 % (name, why))) from None
 
 
+def _may_be_cancelled() -> bool:
+    """Has somebody cancelled the current task? Python 3.10 does not tell."""
+    cancelling = getattr(asyncio.current_task(), "cancelling", None)
+    return cancelling is None or cancelling() > 0
+
+
 class Workflow:
     def __init__(self, run: Run) -> None:
         self.run, self.journal = run, Journal(run)
@@ -360,6 +366,12 @@ class Workflow:
             if e.code is None or e.code == 0:
                 return None
             raise RuntimeError("it has called sys.exit(%r)" % (e.code,)) from e
+        except asyncio.CancelledError as e:
+            self.journal.check()
+            if manner.is_async and _may_be_cancelled():
+                raise
+            raise RuntimeError("it has awaited something that was "
+                               "cancelled") from e
         finally:
             _inside.reset(token)
 

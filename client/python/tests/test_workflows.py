@@ -872,6 +872,33 @@ class Children(Case):
         self.assertEqual([run["status"] for run in self.runs(
             stint.Job(*self.children(job)))], ["STOPPED", "COMPLETED"])
 
+    def test_a_call_cannot_become_a_map_nor_a_map_a_call(self):
+        def flips(run, to_map):
+            if to_map == bool(done):
+                run.map("x", double, [1])
+            else:
+                run.call("x", double, 1)
+
+        for to_map in False, True:
+            done.clear()
+            self.assertRegex(str(self.failure(self.queue(flips, to_map))),
+                             "stored by run.(call|map), and is used by")
+
+    @unittest.skipIf(sys.version_info < (3, 11), "asyncio is too old")
+    def test_a_step_fails_if_what_it_awaits_is_cancelled(self):
+        async def orphaned():
+            other = asyncio.ensure_future(asyncio.sleep(1000))
+            other.cancel()
+            await other
+
+        async def grouped(run):
+            async with asyncio.TaskGroup() as group:
+                group.create_task(run.step("a", orphaned))
+
+        job = self.queue(grouped)
+        self.assertRegex(self.failure(job).error, "^step a failed.* cancelled")
+        self.assertEqual(self.steps(job), ["a FAILED"])
+
     def test_a_call_waits_for_the_owner_of_a_key_that_is_being_stopped(self):
         def parent_and_child(run, *is_child):
             if not is_child:
