@@ -18,8 +18,8 @@ fields.KEYS = {
     'callrest', 'detached', 'called', 'freed', 'gone', 'blame', 'match', 'of', 'acted',
     'sigkey', 'again', 'born', 'onward', 'past', 'late', 'limits', 'slot', 'keeps',
     'unique', 'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew',
-    'batch', 'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'skip', 'dropped',
-    'owner', 'arrives', 'move', 'leaves', 'began', 'failing', 'trials'
+    'batch', 'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'continued', 'skip',
+    'dropped', 'owner', 'arrives', 'move', 'leaves', 'began', 'failing', 'trials'
 }
 
 -- The names, in the same order.
@@ -45,8 +45,8 @@ fields.NAMES = {
     'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
     'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
     'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at', 'owed_since',
-    'stops_run', 'dropped_due', 'owner', 'arrives_from', 'move_generation',
-    'leaves_for', 'first_failure', 'was_failing', 'failed_trials'
+    'continued_since', 'stops_run', 'dropped_due', 'owner', 'arrives_from',
+    'move_generation', 'leaves_for', 'first_failure', 'was_failing', 'failed_trials'
 }
 
 -- The keys of the fields that the shortcuts in fast/ can handle.

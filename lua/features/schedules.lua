@@ -49,7 +49,8 @@ function schedules.score_of(r)
     elseif r.disabled or ENDED[r.status] and not is_failing(r) then
         return num(NEVER)
     end
-    return is_failing(r) and '0' or num(min(r.next, tonumber(r.owed_since or NEVER)))
+    local since = tonumber(r.owed_since or r.continued_since or NEVER)
+    return is_failing(r) and '0' or num(min(r.next, since))
 end
 
 -- Returns the median duration of the recent successful runs in ms, or nil if there are none.
@@ -79,7 +80,8 @@ end
 -- pause before its first try was, but at most a day, unless its runs usually take longer. One that
 -- has never succeeded gets no such time after it has failed a few times.
 local function is_overdue(r, task, now)
-    local since = tonumber(r.owed_since or r.status == 'RUNNING' and r.start or now)
+    local since = tonumber(r.owed_since or r.continued_since
+                           or r.status == 'RUNNING' and r.start or now)
     local pause = r.succeeded_at and since - tonumber(r.succeeded_at)
         or tonumber(r.times_failed or 0) >= FIRST_TRIES and 0 or planned_pause(r, task)
     local usual = schedules.usual_duration(r) or 0

@@ -26,6 +26,7 @@ local payloads = require 'base.payloads'
 local records = require 'base.records'
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local recent = require 'task.recent'
 local series = require 'task.series'
 local journal = require 'features.journal'
 
@@ -64,6 +65,7 @@ end
 
 -- Deletes the state, the signals and the journal, because the task is deleted or starts over.
 function steps.drop(w, id, r)
+    r.continued_since = nil
     if r.step_count or r.life then
         journal.drop(w, id, r)
     end
@@ -90,7 +92,7 @@ end
 -- Makes the next run begin at the first step, without a state or a journal. A QUEUED task must
 -- have left its set, because this ends its wait for the tasks that it has called.
 function steps.restart(w, id, r)
-    r.awaits = nil
+    r.awaits, r.continued_since = nil, nil
     steps.forget_state(w, id, r)
     if r.step_count or r.life then
         journal.drop(w, id, r)
@@ -200,6 +202,9 @@ function steps.continue(w, id, r, result, report, now, turn, pause)
         r.has_state, r.seal = '1', r.seal or payloads.seal_of(report, from)
     end
     r.start_time, r.stop = r.start_time or num(r.next), now
+    if recent.is_schedule(r) then
+        r.continued_since = r.continued_since or num(r.start)
+    end
     local due = is_replaced and now or (pause or begin_wait)(w, id, r, result, now)
     if r.stopping then
         r.next = due

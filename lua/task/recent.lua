@@ -8,6 +8,7 @@
 --   succeeded_at  when the last successful run ended
 --   owed_since    when the first run after that success began, if that run did not succeed. For a
 --                 trial of a breaker, it is when that run was due
+--   continued_since  when the current run began, if it has paused or continued since
 --   first_failure  the digest of the last error, and when and in which release it first came
 --
 -- Workers refuse a record with a field of over 150 bytes. So an entry has at most seven.
@@ -52,13 +53,16 @@ end
 -- Notes that the current run of a schedule has ended with `status`.
 function recent.note(r, status, now, is_retried)
     local entries = recent.entries(r.recent_runs)
-    table.insert(entries, 1, recent.entry(status, now - r.start, is_retried))
+    local goes_on = is_retried or status == 'LOST'
+    local start = math.min(tonumber(r.continued_since or r.start), r.start)
+    r.continued_since = goes_on and r.continued_since or nil
+    table.insert(entries, 1, recent.entry(status, now - (goes_on and r.start or start), is_retried))
     r.is_first_noted = not r.recent_runs -- see schedules.on_save
     r.recent_runs = table.concat(entries, '', 1, math.min(#entries, recent.MOST))
     if status == 'COMPLETED' then
         r.succeeded_at, r.owed_since = num(now), nil
     else
-        r.owed_since = r.owed_since or num(r.start)
+        r.owed_since = r.owed_since or num(start)
     end
 end
 

@@ -82,6 +82,22 @@ TEST(test_a_run_that_hangs_makes_its_schedule_overdue)
     assert_string_equal(health("1"), "0  overdue COMPLETED:0:0");
 }
 
+TEST(test_so_does_one_that_waits_for_longer_than_usual)
+{
+    rules_queue("a", HOURLY);
+    run(0, "COMPLETED", "");
+    run(0, "CONTINUED !1800000", "0:");
+    run(0, "CONTINUED !signal5400000", "0:");
+    rules_now += 30 * MINUTE;
+    assert_string_equal(health("1"), "none");
+    rules_now += 1;
+    assert_non_null(strstr(health("1"), "overdue"));
+    EXPECT_START("-STATE its run waits", "stop_run", "a");
+    run(0, "COMPLETED", "");
+    assert_string_equal(health("1"), "none");
+    assert_non_null(strstr(health("0"), "COMPLETED:7200000"));
+}
+
 TEST(test_endless_retries_make_a_schedule_overdue)
 {
     rules_queue("a", HOURLY " retry=-1 delay=2400000");

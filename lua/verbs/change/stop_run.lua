@@ -34,6 +34,9 @@ return function(KEYS, ARGV)
         return refusal
     elseif mark and r.action_mark == mark then
         return {num(now_us), 'AGAIN'}
+    elseif r.status == 'QUEUED' and r.awaits and recent.is_schedule(r) then
+        return redis.error_reply('STATE its run waits between two steps: to end that run, stop the '
+            .. 'schedule and resume it')
     elseif r.status ~= 'RUNNING' then
         return redis.error_reply('STATE no run is under way: it is ' .. r.status)
     end
