@@ -39,7 +39,8 @@ end
 local function report(run, status, advice, payload)
     local r, match = run.record, ''
     if r.cron then
-        local after = r.missed == '1' and (r.planned or r.next) or math.max(clock, r.next)
+        local after = r.missed == '1' and (r.planned or r.next)
+            or r.dropped == r.next and r.next or math.max(clock, r.next)
         match = cron_next(run.json, digits(math.max(after, (r.begin or 0) - 1)))
     end
     call('report', run.base, WORKER, run.id, r.ticket,
@@ -138,7 +139,9 @@ local function assign(taken, base, how, names)
         local r = record_read(reply[i + 1])
         local run = {base = base, id = reply[i], record = r, n_saves = 0}
         run.fn, run.json = string.match(reply[i + 2], '^(%S+) (.*)$')
-        if r.missed == '2' and not r.planned and clock - r.next > MISSED_MS then
+        if r.dropped == r.next then
+            report(run, 'STOPPED', ' !missed', '{"error":"skipped, because it was stopped"}')
+        elseif r.missed == '2' and not r.planned and clock - r.next > MISSED_MS then
             report(run, 'STOPPED', ' !missed', '{"error":"missed: it is over a minute late"}')
         else
             local name = n_tokens .. '.' .. i

@@ -899,6 +899,18 @@ class Children(Case):
         self.assertRegex(self.failure(job).error, "^step a failed.* cancelled")
         self.assertEqual(self.steps(job), ["a FAILED"])
 
+    def test_a_schedule_that_is_resumed_has_no_extra_run(self):
+        job = self.queue(lambda run: [run.step("a", note, "a"),
+                                      run.sleep("s", 7200)],
+                         cronline="0 3 * * *")
+        self.t.advance(4 * 3600)
+        self.client.stop_task(job.id)
+        self.client.resume_task(job.id)
+        self.t.advance(3600)
+        self.assertEqual(done, ["a"])
+        self.t.advance(86400)
+        self.assertEqual(done, ["a", "a"])
+
     def test_a_call_waits_for_the_owner_of_a_key_that_is_being_stopped(self):
         def parent_and_child(run, *is_child):
             if not is_child:
