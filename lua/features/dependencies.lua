@@ -225,7 +225,7 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
     put(w, 'SREM', key, from)
     local left = tonumber(r.open_parents) - 1
     if r.joins and r.waits_at and r.status == 'RUNNING' then
-        r.wait_until = num(now) -- Its pause must not wait for other steps.
+        r.wait_until = '0' -- Its pause must not wait for other steps.
     elseif r.status == 'QUEUED' and dependencies.wakes_early(r) then
         put(w, 'UNLINK', key)
         left = 0

@@ -38,8 +38,8 @@ workflows.NO_DEADLINE_MS = 315576000000
 
 local RANK = {call = 1, sleep = 2, signal = 3}
 
--- Notes that the current run has to wait at `step` until the time `due`. For a call, `due` is nil
--- unless one of its tasks has ended.
+-- Notes that the current run has to wait at `step` until the time `due`. For a call, `due` is nil,
+-- or 0 if one of its tasks has ended.
 function workflows.note_wait(w, id, r, step, due)
     local is_first = due and due < tonumber(r.wait_until or math.huge)
     local other = journal.at(w.base, id, r, r.waits_at)

@@ -146,4 +146,32 @@ TEST(test_without_children_no_other_wait_delays_the_next_run)
     TAKES("a");
 }
 
+/* Lets the workflow wait for a signal, too, and pause after the clock has gone
+ * back. */
+static void goes_on_after_a_jump(void)
+{
+    STEP_OK("await_signal", "w", "", "");
+    rules_now -= 500;
+    PAUSES();
+    DUE_IN(0);
+}
+
+TEST(test_a_child_ends_before_the_join_and_the_clock_goes_back)
+{
+    flow_start("");
+    flow_queue("main", "k", flow_call("c"));
+    flow_run("main", "k", "COMPLETED");
+    STEP_OK("await_children", "c", "", "", "main/k");
+    goes_on_after_a_jump();
+}
+
+TEST(test_a_child_ends_after_the_join_and_the_clock_goes_back)
+{
+    flow_start("");
+    flow_queue("main", "k", flow_call("c"));
+    STEP_OK("await_children", "c", "", "", "main/k");
+    flow_run("main", "k", "COMPLETED");
+    goes_on_after_a_jump();
+}
+
 RULES_MAIN()

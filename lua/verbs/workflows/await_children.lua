@@ -94,7 +94,7 @@ function verb.apply(c)
         r.has_many_parents = nil
     end
     r.waiting_since = r.open_parents and r.waiting_since
-    workflows.note_wait(w, c.id, r, c.step, (#open < n_new or not c.children[1]) and c.now or nil)
+    workflows.note_wait(w, c.id, r, c.step, (#open < n_new or not c.children[1]) and 0 or nil)
 end
 
 return function(KEYS, ARGV)
