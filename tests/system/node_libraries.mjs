@@ -220,6 +220,7 @@ test('the manual\'s hooks and schema', async (t) => {
         import {z} from 'zod';
         const tenants = new AsyncLocalStorage(), seen = [];
         const durations = {observe: (name) => seen.push(name, tenants.getStore())};
+        const database = {connect: () => seen.push('connect'), end: () => seen.push('end')};
         ${hooks}
         tenants.enterWith('acme');
         ${schemas}
@@ -227,5 +228,6 @@ test('the manual\'s hooks and schema', async (t) => {
     const queue = await testing();
     t.after(() => queue.close());
     const {seen, when} = await import(`${process.cwd()}/manual.mjs`);
-    assert.deepEqual([seen, when instanceof Date], [['remind', 'acme'], true]);
+    await queue.close();
+    assert.deepEqual([seen, when instanceof Date], [['connect', 'remind', 'acme', 'end'], true]);
 });
