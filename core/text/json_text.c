@@ -167,8 +167,8 @@ static size_t number_shorten(char *to, const char *number, size_t len)
     return strlen(text);
 }
 
-/* What jansson has written, with short numbers. `to` has room for a sixteenth
- * more: 36028797018963968.0 becomes 3.602879701896397e16. */
+/* What jansson has written, with short numbers. `to` has room for an eighth
+ * more: 16666666666650152.0 becomes 1.6666666666650152e16. */
 static size_t numbers_shorten(char *to, const char *json, size_t len)
 {
     const char *end = json + len, *from = json, *at = json;
@@ -193,7 +193,7 @@ char *json_write(const json_t *v, size_t flags)
 {
     char small[2048], *all = small;
     size_t len = json_dumpb(v, small, sizeof(small), flags);
-    char *text = len > 0 ? malloc(len + len / 16 + 1) : NULL;
+    char *text = len > 0 ? malloc(len + len / 8 + 1) : NULL;
     if (text != NULL && len > sizeof(small)) {
         all = malloc(len);
         if (all == NULL || json_dumpb(v, all, len, flags) != len) {

@@ -83,17 +83,17 @@ TEST(only_numbers_are_written_anew)
                   JSON_ENCODE_ANY | JSON_REAL_PRECISION(3), "0.123");
 }
 
-/* The text grows by a character for each of these. */
+/* The text grows by two characters for each of these. */
 TEST(many_numbers_have_room)
 {
     for (size_t n = 1; n < 400; n += 7) {
         json_t *all = json_array();
-        size_t one = strlen("3.602879701896397e16,");
+        size_t one = strlen("1.6666666666650152e16,");
         for (size_t i = 0; i < n; i++)
-            json_array_append_new(all, json_real(36028797018963968));
+            json_array_append_new(all, json_real(16666666666650152));
         char *text = json_write(all, JSON_COMPACT);
         assert_int_equal(strlen(text), n * one + 1);
-        assert_memory_equal(text + 1, "3.602879701896397e16", one - 1);
+        assert_memory_equal(text + 1, "1.6666666666650152e16", one - 1);
         assert_string_equal(text + n * one - 3, "e16]");
         free(text);
         json_decref(all);
