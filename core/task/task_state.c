@@ -200,7 +200,8 @@ int task_state_decode(struct task_state *st, const char *text, size_t len)
 
 int64_t task_attempt(const struct task_state *st)
 {
-    return st->times_failed - st->times_past + 1;
+    /* Unsigned, because a damaged record may hold any numbers. */
+    return (int64_t)((uint64_t)st->times_failed - (uint64_t)st->times_past + 1);
 }
 
 /* ---- For a run ---------------------------------------------------------- */

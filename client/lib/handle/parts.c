@@ -212,7 +212,7 @@ static int groups_read(struct stint *s, struct groups *g, struct stint_err *err)
             return -1;
         int failed = 0;
         size_t len, n = (size_t)reply_i64(r, 3);
-        for (size_t i = 0; !failed && i < n; i++) {
+        for (size_t i = 0; !failed && i < n && 4 + i < reply_n(r); i++) {
             const char *text = reply_str(r, 4 + i, &len);
             failed = groups_add(s, g, text, len);
         }
