@@ -191,6 +191,18 @@ static int key_is_known(const char *key)
                                       sizeof(of_rounds) / sizeof(*of_rounds)));
 }
 
+/* The key :written lives for a second after somebody has waited for replicas. */
+static int key_is_leaving(struct node *node, const char *key)
+{
+    if (fnmatch("*}:written", key, 0) != 0)
+        return 0;
+    struct redisReply *r = node_command(node, "PTTL %s", key);
+    int is_leaving = r != NULL && r->type == REDIS_REPLY_INTEGER &&
+                     r->integer != -1 && r->integer <= 1000;
+    freeReplyObject(r);
+    return is_leaving;
+}
+
 static int dump_keys(struct node *node, struct dump *d)
 {
     char cursor[32] = "0";
@@ -203,7 +215,7 @@ static int dump_keys(struct node *node, struct dump *d)
         snprintf(cursor, sizeof(cursor), "%s", r->element[0]->str);
         for (size_t i = 0; i < r->element[1]->elements; i++) {
             const char *key = r->element[1]->element[i]->str;
-            if (key_is_known(key))
+            if (key_is_known(key) || key_is_leaving(node, key))
                 continue;
             if (d->n_strange++ < 10)
                 fprintf(stderr, "torture: a key without an owner: %s\n", key);
