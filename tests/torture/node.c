@@ -74,7 +74,7 @@ static int node_configure(const struct node *n)
             n->port, n->dir, n->dir, n->dir,
             n->level > 1 ? "always" : "everysec");
     if (n->wants_replica)
-        fprintf(f, "min-replicas-to-write 1\nmin-replicas-max-lag 10\n");
+        fprintf(f, "min-replicas-to-write 1\nmin-replicas-max-lag 2\n");
     if (n->replica_of > 0)
         fprintf(f, "replicaof 127.0.0.1 %d\n", n->replica_of);
     return fclose(f);

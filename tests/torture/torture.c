@@ -300,8 +300,8 @@ static void campaign_show_stuck(const struct campaign *c)
                 atomic_load(&c->control->round_steps[i]), i);
 }
 
-/* Clients may take as long as the machine needs. They are stuck if the faults are
- * over, and none of them moves for as long as the drain may take. */
+/* Clients have three times the campaign's length, and the time of the drain. They
+ * are stuck sooner if the faults are over, and none moves for the time of the drain. */
 static void campaign_load(struct campaign *c)
 {
     int64_t shown_ms = 0, now_ms = mono_ms(), moved_ms = now_ms, progress = 0;
@@ -309,8 +309,10 @@ static void campaign_load(struct campaign *c)
     campaign_phase(c, 0);
     c->begun_ms = c->nemesis.begun_ms = now_ms;
     c->control->begun_us = now_ms * 1000;
-    while (!interrupted && now_ms < moved_ms + c->size.drain_ms &&
-           !c->nemesis.is_over && (more || fleet_clients_left(&c->fleet) > 0)) {
+    int64_t end_ms = now_ms + 3 * c->size.length_ms + c->size.drain_ms;
+    while (!interrupted && now_ms < end_ms &&
+           now_ms < moved_ms + c->size.drain_ms && !c->nemesis.is_over &&
+           (more || fleet_clients_left(&c->fleet) > 0)) {
         int had_faults = more;
         fleet_tick(&c->fleet, now_ms);
         more = nemesis_tick(&c->nemesis, now_ms);
