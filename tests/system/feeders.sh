@@ -30,7 +30,8 @@ feeders_start() {
     for name; do
         case $name in
         py | cluster | sentinel)
-            "$python" -c 'import redis' 2>/dev/null || continue
+            "$python" -c 'import redis' 2>/dev/null ||
+                { skip "python3-redis is not installed" && continue; }
             file=("$python" "$here/feed.py")
             ;;
         *)

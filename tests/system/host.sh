@@ -39,9 +39,6 @@ redis-server() { # to be ended with the test
 }
 
 redis=
-redis_is_up() {
-    redis-cli -s "$sys/run/redis/redis.sock" PING 2>&1 | grep -q 'PONG\|NOAUTH'
-}
 redis_service() { # start, stop or restart
     if [ -n "$redis" ]; then
         kill "$redis"
@@ -51,11 +48,8 @@ redis_service() { # start, stop or restart
     [ "$1" != stop ] || return 0
     to_sys <"$sys/etc/redis/redis.conf" >"$tmp/redis.conf"
     chmod 0644 "$tmp/redis.conf"
-    "${as_redis[@]}" redis-server "$tmp/redis.conf" --daemonize no \
-        >>"$tmp/redis.log" 2>&1 </dev/null &
-    redis=$!
-    pids+=("$redis")
-    until_true 20 "Redis starts" redis_is_up
+    local redis_command=("${as_redis[@]}" redis-server)
+    start_redis "$sys/run/redis/redis.sock" "$tmp/redis.conf"
 }
 declare -A units # their pids
 # unit_start UNIT: as its file says, until it is ready

@@ -128,6 +128,48 @@ forget() {
     pids=("${kept[@]+"${kept[@]}"}")
 }
 
+# reserve_port: sets $port to a TCP port that no other test gets. A process keeps
+# it bound without listening, so a server can start and restart on it.
+reserve_port() {
+    read -r port < <(exec python3 -Sc 'import signal, socket
+s = socket.socket()
+s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+s.bind(("127.0.0.1", 0))
+print(s.getsockname()[1], flush=True)
+signal.pause()') || fail "no free port"
+    pids+=($!)
+}
+
+# start_redis SOCKET [FILE] [options of redis-server]: starts a server, and waits
+# until it answers on that unix socket. Its pid goes to $redis. FILE has to name
+# the socket. Without FILE, the data lie beside the socket, and the server has no
+# port and saves nothing. To run it in another way, set $redis_command.
+redis_command=(redis-server)
+start_redis() {
+    launch_redis "$@"
+    until_true 20 "Redis answers" redis_has_started "$1"
+}
+
+# launch_redis: like start_redis, but does not wait.
+launch_redis() {
+    local socket=$1 name=${1#"$tmp"/}
+    shift
+    if [[ ${1:---} == --* ]]; then
+        mkdir -p "${socket%/*}"
+        set -- --port 0 --bind 127.0.0.1 --unixsocket "$socket" \
+            --dir "${socket%/*}" --save '' "$@"
+    fi
+    (exec "${redis_command[@]}" "$@" --daemonize no) \
+        >>"$tmp/redis-${name//\//-}.log" 2>&1 </dev/null &
+    redis=$!
+    pids+=("$redis")
+}
+
+redis_has_started() {
+    ! gone "$redis" || fail "Redis has ended"
+    [[ $(redis-cli -s "$1" PING 2>&1) =~ ^(PONG|NOAUTH) ]]
+}
+
 # kill_hard PID: kill -9 and reap
 kill_hard() {
     kill -KILL "$1" || fail "no process $1"
@@ -200,6 +242,24 @@ mark_is_gone() {
 
 mark_is_there() {
     ! mark_is_gone "$1"
+}
+
+# skip REASON: says that the test leaves a part out.
+skip() {
+    echo "skipped: $*"
+}
+
+# skip_all REASON: ends a test that cannot run here.
+skip_all() {
+    skip "$@"
+    exit 77
+}
+
+# have PROGRAM: true if it is installed. Otherwise it reports a skip.
+have() {
+    command -v "$1" >/dev/null && return
+    skip "$1 is not installed"
+    return 1
 }
 
 passed() {

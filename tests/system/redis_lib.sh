@@ -13,10 +13,7 @@ redis_answers() {
 }
 # redis_up [arguments of redis-server]: on the data there is
 redis_up() {
-    redis-server --port 0 --unixsocket "$tmp/r/s" --dir "${dir:-$tmp/r}" \
-        --save '' --appendonly yes "$@" >>"$tmp/redis.log" 2>&1 &
-    redis=$!
-    pids+=("$redis")
+    launch_redis "$tmp/r/s" --dir "${dir:-$tmp/r}" --appendonly yes "$@"
 }
 redis_wait() {
     until_true 20 "Redis answers" redis_answers

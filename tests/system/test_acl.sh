@@ -46,13 +46,6 @@ contains "is named as such" "stint-monitor has what nothing needs: +slowlog|get"
 # ---- A Redis with these users ------------------------------------------------
 
 socket=$tmp/s
-server() { # ACLFILE
-    redis-server --port 0 --unixsocket "$socket" --dir "$tmp" --save '' \
-        --aclfile "$1" >"$tmp/redis.out" 2>&1 &
-    redis=$!
-    pids+=("$redis")
-    until_true 5 "Redis runs" test -S "$socket"
-}
 as() { # USER COMMAND...
     local user=$1
     shift
@@ -68,7 +61,7 @@ url_of() {
 roles="stint-deploy stint-client stint-durable stint-worker stint-broker
     stint-monitor stint-admin"
 
-server "$deploy/users.acl"
+start_redis "$socket" --aclfile "$deploy/users.acl"
 contains "without passwords nobody gets in" WRONGPASS \
     "$(redis-cli -s "$socket" --user stint-admin --pass '' PING 2>&1)"
 kill_hard "$redis"
@@ -79,7 +72,7 @@ equal "its files are for the owner only" "600 600 700" "$(cd "$tmp" &&
 cp "$tmp/users/users.acl" "$tmp/first.acl"
 "$deploy/users" "$tmp/users" || fail "deploy/users again"
 exits "again: the same passwords" 0 cmp "$tmp/first.acl" "$tmp/users/users.acl"
-server "$tmp/users/users.acl"
+start_redis "$socket" --aclfile "$tmp/users/users.acl"
 contains "the default user is off" NOAUTH \
     "$(redis-cli -s "$socket" PING 2>&1)"
 

@@ -115,25 +115,13 @@ holds "script calls and waits are not inside of scripts" \
 clean
 
 # By TCP, with a password and a database of its own.
-port=0
-for try in 1 2 3 4 5; do
-    port=$((20000 + RANDOM % 20000))
-    redis-server --bind 127.0.0.1 --port $port --requirepass 'p@ss/w' \
-        --save '' --dir "$tmp" >"$tmp/tcp.log" 2>&1 &
-    pids+=("$!")
-    for _ in $(seq 50); do
-        answer=$(REDISCLI_AUTH='p@ss/w' redis-cli -p $port ping 2>/dev/null)
-        [ "$answer" = PONG ] || ! kill -0 "${pids[-1]}" 2>/dev/null && break
-        sleep 0.05
-    done
-    [ "$answer" = PONG ] && break
-    [ "$try" -lt 5 ] || fail "no Redis on a port"
-done
+reserve_port
+start_redis "$tmp/tcp/s" --port "$port" --requirepass 'p@ss/w'
 bench drain --tasks $n --ceiling --rounds 1 \
     --url "redis://:p%40ss%2Fw@127.0.0.1:$port/3"
 has ratio
 equal "nothing is left there" "" \
-    "$(REDISCLI_AUTH='p@ss/w' redis-cli -p $port -n 3 keys '*' | grep -v '}:format$')"
+    "$(REDISCLI_AUTH='p@ss/w' redis-cli -p "$port" -n 3 keys '*' | grep -v '}:format$')"
 
 exits "of a cluster" 2 \
     "$STINT" bench drain --ceiling --url redis+cluster://127.0.0.1:1

@@ -9,10 +9,7 @@ deploy=$here/../../deploy
 cd "$tmp" || exit 1
 
 "$deploy/users" users || fail "deploy/users"
-redis-server --port 0 --unixsocket "$tmp/s" --dir "$tmp" --save '' \
-    --aclfile "$tmp/users/users.acl" >redis.out 2>&1 </dev/null &
-pids+=("$!")
-until_true 5 "Redis runs" test -S s
+start_redis "$tmp/s" --aclfile "$tmp/users/users.acl"
 url_of() { # USER
     echo "unix://$1:$(awk -v u="$1" '$1 == u { print $2 }' users/passwords)@$tmp/s"
 }

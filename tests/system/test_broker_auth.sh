@@ -100,9 +100,7 @@ kill_hard "${pids[-1]}"
 
 # ---- TLS ---------------------------------------------------------------------
 
-if ! command -v openssl >/dev/null; then
-    passed
-fi
+have openssl || passed
 openssl req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out certificate.pem \
     -days 2 -subj /CN=localhost -addext subjectAltName=IP:127.0.0.1 \
     2>/dev/null || fail "openssl req"
@@ -111,6 +109,7 @@ chmod 604 key.pem
 "$STINT" broker --listen 127.0.0.1:0 --tls-certificate certificate.pem \
     --tls-key key.pem >/dev/null 2>tls.log </dev/null
 if logs tls "built without TLS"; then
+    skip "the broker was built without TLS"
     passed
 fi
 logs tls "chmod 600" || fail "a key that others may read: $(cat tls.log)"

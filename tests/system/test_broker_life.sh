@@ -9,12 +9,8 @@ ulimit -n 4096 2>/dev/null
 
 # ---- Redis -------------------------------------------------------------------
 
-redis-server --port 0 --unixsocket "$tmp/r.sock" --dir "$tmp" --save '' \
-    --daemonize no >redis.log 2>&1 </dev/null &
-redis=$!
-pids+=("$redis")
+start_redis "$tmp/r.sock"
 export STINT_URL=unix://$tmp/r.sock
-until_true 10 "Redis is there" redis-cli -s r.sock ping
 # status PATH WANTED: within 12 s
 status() {
     [ "$(curl -s -o answer -w '%{http_code}' --max-time 12 "$url$1")" = "$2" ]
@@ -30,10 +26,7 @@ contains "without Redis" "urn:stint:redis-unreachable" "$(cat answer)"
 curl -s -o waited -w '%{http_code}' --max-time 15 "$url/api/v1/groups" \
     >waited.status &
 waiter=$!
-redis-server --port 0 --unixsocket "$tmp/r.sock" --dir "$tmp" --save '' \
-    --daemonize no >>redis.log 2>&1 </dev/null &
-redis=$!
-pids+=("$redis")
+start_redis "$tmp/r.sock"
 wait "$waiter"
 equal "a call over a restart" 200 "$(cat waited.status)"
 

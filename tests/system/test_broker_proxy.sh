@@ -6,11 +6,8 @@
 . "$(dirname "$0")/broker.sh"
 cd "$tmp" || exit 1
 
-redis-server --port 0 --unixsocket "$tmp/r.sock" --dir "$tmp" --save '' \
-    --daemonize no >redis.log 2>&1 </dev/null &
-pids+=("$!")
+start_redis "$tmp/r.sock"
 export STINT_URL=unix://$tmp/r.sock
-until_true 10 "Redis is there" redis-cli -s r.sock ping
 
 for wrong in --base-path=stint --base-path=/a/../b --trusted-proxy=127.0.0.1/33 \
     '--allow-origin=*' --allow-origin=https://a.example/ --proxy-role=ann=root \

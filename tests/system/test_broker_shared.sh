@@ -7,11 +7,8 @@
 here=$(cd "$(dirname "$0")" && pwd)
 cd "$tmp" || exit 1
 
-redis-server --port 0 --unixsocket "$tmp/r.sock" --dir "$tmp" --save '' \
-    --daemonize no >redis.log 2>&1 </dev/null &
-pids+=("$!")
+start_redis "$tmp/r.sock"
 export STINT_URL=unix://$tmp/r.sock
-until_true 10 "Redis is there" redis-cli -s r.sock ping
 broker shared
 "$STINT" queue-task --group-name g --id a f >/dev/null || fail "queue-task"
 

@@ -63,8 +63,8 @@ by_node() {
     node act.mjs "$@"
 }
 ways=(cli http)
-[ -x /usr/bin/python3 ] && ways+=(python)
-command -v node >/dev/null && ways+=(node)
+have /usr/bin/python3 && ways+=(python)
+have node && ways+=(node)
 
 # ---- Tasks that run just then ----------------------------------------------------
 

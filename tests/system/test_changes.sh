@@ -187,10 +187,10 @@ a cycle: it would wait for its own batch $2
     equal "a key in its order, and then the callback" \
         "t0 t7 t2 t9 t4 t11 t6 t1 t8 t3 t10 t5 then kid" "$(grep -v '^c' ran | xargs)"
 }
-if [ -x /usr/bin/python3 ]; then
+if have /usr/bin/python3; then
     PYTHONPATH=$root/client/python try_package python py /usr/bin/python3 -B changes.py
 fi
-if command -v node >/dev/null; then
+if have node; then
     try_package node js node changes.mjs
 fi
 equal "the declared task was not queued again" COMPLETED "$(field status job)"

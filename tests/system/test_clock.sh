@@ -14,16 +14,9 @@ clock() {
 
 # redis CLOCK: the server, with its data, on a host with that clock
 redis() {
-    mkdir -p "$tmp/data"
-    LD_PRELOAD=$CLOCK_SHIM STINT_TEST_CLOCK=$tmp/$1.clock redis-server \
-        --port 0 --unixsocket "$tmp/redis.sock" --dir "$tmp/data" --save '' \
-        --appendonly yes >>"$tmp/redis.log" 2>&1 </dev/null &
-    redis=$!
-    pids+=("$redis")
-    until_true 10 "Redis by the clock $1" answers
-}
-answers() {
-    [ "$(redis-cli -s "$tmp/redis.sock" ping 2>&1)" = PONG ]
+    local redis_command=(env "LD_PRELOAD=$CLOCK_SHIM"
+        "STINT_TEST_CLOCK=$tmp/$1.clock" redis-server)
+    start_redis "$tmp/redis.sock" --appendonly yes
 }
 redis_time() {
     redis-cli -s "$tmp/redis.sock" time | head -n 1

@@ -66,9 +66,9 @@ END
 declare -A how=([exec]='"exec": ["bash", "tasks.sh"]'
     [thread]='"module": "'$NOOP_MODULE'"'
     [process]='"module": "'$NOOP_MODULE'", "isolation": "process"')
-[ -x /usr/bin/python3 ] && how[python]='"child": ["/usr/bin/python3", "-Bm",
+have /usr/bin/python3 && how[python]='"child": ["/usr/bin/python3", "-Bm",
     "stint", "tasks"], "setenv": {"PYTHONPATH": "'$root/client/python'"}'
-command -v node >/dev/null && how[node]='"child": ["node", "tasks.mjs"]'
+have node && how[node]='"child": ["node", "tasks.mjs"]'
 
 configure() { # KIND TASKS WAIT [ENTRIES]
     echo "{\"concurrency\": 1, \"tasks\": {\"many\": {${how[$1]},

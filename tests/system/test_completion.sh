@@ -148,7 +148,7 @@ if command -v zsh >/dev/null 2>&1; then
     }
     check_shell zsh
 else
-    echo "no zsh here: not tried"
+    skip "zsh is not installed"
 fi
 
 # ---- fish ------------------------------------------------------------------
@@ -163,6 +163,6 @@ if command -v fish >/dev/null 2>&1; then
     }
     check_shell fish
 else
-    echo "no fish here: not tried"
+    skip "fish is not installed"
 fi
 passed

@@ -55,7 +55,7 @@ if [ -e /usr/share/zoneinfo ]; then
     contains "in UTC" '"times":["2026-07-01T22:00:00.000Z"]' "$out"
     contains "and local" '"local_times":["2026-07-02T00:00:00+02:00"]' "$out"
 else
-    echo "skipped: no database of time zones here"
+    skip "no database of time zones here"
 fi
 export TZDIR=$tmp/none
 next_is "UTC without a database" "2026-01-02T00:00:00Z" '@daily' --count 1 \

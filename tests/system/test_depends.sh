@@ -65,7 +65,7 @@ contains "a parent" '"id":"right","group_name":"side","function":"number",'`
 exits "graph for Graphviz" 0 "$STINT" graph top --dot
 contains "an edge" '"main/top" -> "side/right";' "$out"
 equal "six edges" 6 "$(grep -c -e '->' "$tmp/out")"
-if command -v dot >/dev/null; then
+if have dot; then
     dot -Tsvg <"$tmp/out" >/dev/null || fail "dot refuses it"
     ok "Graphviz reads it"
 fi

@@ -18,7 +18,7 @@ if [ -n "$python" ]; then
         fail "$(cat "$tmp/check.log")"
     ok "$(cat "$tmp/check.log")"
 else
-    echo "no python3-yaml here: the files are not read"
+    skip "no python3-yaml here: the files are not read"
 fi
 
 # ---- Prometheus --------------------------------------------------------------
@@ -36,7 +36,7 @@ if command -v promtool >/dev/null 2>&1; then
         exits "the dashboard's expressions" 0 promtool check rules \
             "$tmp/expressions.yaml"
 else
-    echo "no promtool here: the rules are not tried"
+    skip "no promtool here: the rules are not tried"
 fi
 # Each metric is one that is documented.
 if [ -f "$docs/metrics.md" ]; then

@@ -5,20 +5,11 @@
 . "$(dirname "$0")/lib.sh"
 
 socket=$tmp/doctor.sock
-mkdir -p "$tmp/redis"
-redis-server --port 0 --unixsocket "$socket" --dir "$tmp/redis" --save '' \
-    --bind 127.0.0.1 --hash-max-listpack-entries 32 \
-    >"$tmp/redis.log" 2>&1 &
-pids+=($!)
-redis=$!
+start_redis "$socket" --hash-max-listpack-entries 32
 export STINT_URL=unix://$socket
 cli() {
     redis-cli -s "$socket" "$@"
 }
-answers() {
-    cli PING >/dev/null 2>&1
-}
-until_true 10 "Redis answers" answers
 set_to() {
     [ "$(cli CONFIG SET "$@")" = OK ] || fail "CONFIG SET $*"
 }
@@ -57,7 +48,7 @@ finds "idle connections are closed" 0 'warning +settings +timeout is 5'
 set_to timeout 0
 finds "settings" 0 'ok +settings'
 set_to bind '* -::*'
-port=$((20000 + RANDOM % 12000))
+reserve_port
 set_to port "$port"
 finds "an open door" 1 'fault +access +everybody'
 cli ACL SETUSER default '>secret' >/dev/null
@@ -77,6 +68,8 @@ if command -v openssl >/dev/null &&
     set_to tls-auth-clients yes
     finds "which asks for certificates" 0 'ok +access .*certificate'
     set_to tls-port 0
+else
+    skip "openssl is missing, or Redis has no TLS"
 fi
 finds "no port at all" 0 'ok +access .*this host only'
 

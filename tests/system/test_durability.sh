@@ -4,22 +4,9 @@
 # is missing; reached where it is, also with a replica; and told when it is not.
 . "$(dirname "$0")/lib.sh"
 
-primary=$tmp/primary.sock
-replica=$tmp/replica.sock
-start_redis() { # NAME SOCKET [options]
-    local name=$1 socket=$2
-    shift 2
-    mkdir -p "$tmp/$name"
-    redis-server --port 0 --unixsocket "$socket" --dir "$tmp/$name" \
-        --save '' "$@" >"$tmp/$name.log" 2>&1 &
-    redis_of=$!
-    pids+=("$redis_of")
-    until_true 10 "$name answers" answers "$socket"
-}
-answers() {
-    redis-cli -s "$1" PING >/dev/null 2>&1
-}
-start_redis primary "$primary" --appendonly yes
+primary=$tmp/primary/s
+replica=$tmp/replica/s
+start_redis "$primary" --appendonly yes
 export STINT_URL=unix://$primary
 set_to() {
     redis-cli -s "$primary" CONFIG SET "$1" "$2" >/dev/null
@@ -42,19 +29,12 @@ exits "nonsense" 2 "$STINT" queue-task f --durability replicas=none
 contains "what it may be" "replicas=N" "$errout"
 
 # A replica over a local port of its own.
-port=$((20000 + RANDOM % 12000))
-while (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do
-    port=$((port + 1))
-done
-kill "$redis_of"
-wait "$redis_of" 2>/dev/null
-redis-server --port "$port" --bind 127.0.0.1 --unixsocket "$primary" \
-    --dir "$tmp/primary" --save '' --appendonly yes --appendfsync always \
-    --min-replicas-to-write 1 --repl-diskless-sync-delay 0 \
-    >>"$tmp/primary.log" 2>&1 &
-pids+=($!)
-until_true 10 "the primary answers" answers "$primary"
-start_redis replica "$replica" --replicaof 127.0.0.1 "$port"
+reserve_port
+kill "$redis"
+ended "$redis" 10
+start_redis "$primary" --port "$port" --appendonly yes --appendfsync always \
+    --min-replicas-to-write 1 --repl-diskless-sync-delay 0
+start_redis "$replica" --replicaof 127.0.0.1 "$port"
 is_synced() {
     redis-cli -s "$primary" INFO replication | grep -q 'state=online'
 }

@@ -4,15 +4,8 @@
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/broker.sh"
 
-mkdir "$tmp/redis"
-redis-server --port 0 --unixsocket "$tmp/redis.sock" --dir "$tmp/redis" \
-    --save '' --rename-command FCALL '' --rename-command FCALL_RO '' \
-    --rename-command FUNCTION '' >"$tmp/redis.log" 2>&1 &
-pids+=($!)
-answers() {
-    redis-cli -s "$tmp/redis.sock" PING >/dev/null 2>&1
-}
-until_true 10 "Redis answers" answers
+start_redis "$tmp/redis.sock" --rename-command FCALL '' \
+    --rename-command FCALL_RO '' --rename-command FUNCTION ''
 export STINT_URL=unix://$tmp/redis.sock
 cat >"$tmp/worker.json" <<END
 {"concurrency": 4,

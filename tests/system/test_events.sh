@@ -6,14 +6,7 @@
 cat >"$tmp/worker.json" <<'END'
 {"groups": ["main"], "tasks": {"yes": {"exec": ["true"]}}}
 END
-redis() {
-    redis-server --port 0 --unixsocket "$tmp/s" --dir "$tmp" --appendonly yes \
-        >>"$tmp/redis.log" 2>&1 </dev/null &
-    redis=$!
-    pids+=("$redis")
-    until_true 5 "Redis runs" redis-cli -s "$tmp/s" ping
-}
-redis >/dev/null
+start_redis "$tmp/s" --appendonly yes
 export STINT_URL=unix://$tmp/s
 exits "a task" 0 "$STINT" queue-task yes --id before
 exits "no events" 0 "$STINT" events
@@ -46,7 +39,7 @@ until_true 5 "they were followed" \
     eval '[ "$(grep -c "report  *COMPLETED" "$tmp/followed")" -eq 3 ]'
 kill_hard "$redis"
 sleep 0.3
-redis >/dev/null
+start_redis "$tmp/s" --appendonly yes
 exits "after a restart" 0 "$STINT" queue-task yes --id three
 until_true 10 "it goes on" grep -q 'queue_task .*three' "$tmp/followed"
 equal "none twice" "" "$(sort "$tmp/followed" | uniq -d)"

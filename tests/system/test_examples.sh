@@ -89,7 +89,7 @@ if /usr/bin/python3 -c 'import redis' 2>/dev/null; then
         /usr/bin/python3 queue_one.py "$tmp/text"
     stop "Python's worker"
 else
-    echo "# no python3-redis: its example is skipped"
+    skip "python3-redis is not installed"
 fi
 if command -v node >/dev/null && [ -d /usr/share/nodejs/redis ]; then
     cd "$tmp/examples/node" || fail "node"
@@ -100,7 +100,7 @@ if command -v node >/dev/null && [ -d /usr/share/nodejs/redis ]; then
     works "Node.js" 'COMPLETED "three"' node queue_one.mjs "$tmp/text"
     stop "Node.js's worker"
 else
-    echo "# no node-redis: its example is skipped"
+    skip "node-redis is not installed"
 fi
 unset STINT_URL
 

@@ -4,9 +4,7 @@
 # general path. fast_paths.py makes the calls.
 . "$(dirname "$0")/lib.sh"
 
-redis-server --port 0 --unixsocket "$tmp/redis.sock" --dir "$tmp" --save '' >"$tmp/redis.log" &
-pids+=($!)
-until_true 60 "Redis answers" redis-cli -s "$tmp/redis.sock" PING
+start_redis "$tmp/redis.sock"
 exits "both paths agree" 0 python3 -B "$here/fast_paths.py" "$tmp/redis.sock" \
     "$(dirname "$STINT")/lua/library.lua" "${SEEDS:-12}"
 echo "$out"

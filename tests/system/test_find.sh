@@ -107,7 +107,7 @@ equal "all" 6 "$("$STINT" stats --json --group main | json_field disabled)"
 exits "enable" 0 "$STINT" enable-task --matching --tag m --yes
 exits "delete" 0 "$STINT" delete-task --matching --id m --yes
 finds "they are gone" "" --tag m
-if command -v script >/dev/null; then
+if have script; then
     asked() { # ANSWER
         script -qec "$STINT delete-task --matching --id held" /dev/null \
             <<<"$1" >"$tmp/asked" 2>&1

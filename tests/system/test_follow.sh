@@ -118,7 +118,7 @@ if command -v script >/dev/null &&
     contains "why nothing moves" "0/1 0%  No live worker of group main knows" \
         "$(terminal "'$STINT' wait unknown --timeout 4.5")"
 else
-    echo "skipped: no terminal to be had here"
+    skip "no terminal to be had here"
     echo 10% 40% 70% >bar
 fi
 exits "no bar without one" 0 "$STINT" wait bar

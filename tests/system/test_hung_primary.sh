@@ -7,44 +7,43 @@
 . "$(dirname "$0")/lib.sh"
 . "$here/feeders.sh"
 
-port=$((20000 + RANDOM % 10000))
-start() { # NUMBER OPTIONS...: it listens on port + NUMBER
-    mkdir -p "$tmp/redis$1"
-    redis-server --port $((port + $1)) --bind 127.0.0.1 --save '' \
-        --dir "$tmp/redis$1" --repl-diskless-sync-delay 0 \
-        --replica-lazy-flush no "${@:2}" \
-        >"$tmp/redis$1.log" 2>&1 &
-    pids+=("$!")
+ports=()
+for _ in 0 1 2; do
+    reserve_port
+    ports+=("$port")
+done
+start() { # NUMBER OPTIONS...
+    start_redis "$tmp/redis$1/s" --port "${ports[$1]}" \
+        --repl-diskless-sync-delay 0 --replica-lazy-flush no "${@:2}"
 }
 cli() { # NUMBER COMMAND...
-    timeout 5 redis-cli -p $((port + $1)) "${@:2}" 2>/dev/null
+    timeout 5 redis-cli -p "${ports[$1]}" "${@:2}" 2>/dev/null
 }
 start 0
-primary_pid=$!
-start 1 --replicaof 127.0.0.1 "$port"
+primary_pid=$redis
+start 1 --replicaof 127.0.0.1 "${ports[0]}"
 # has PATTERN NUMBER COMMAND...
 has() {
     [ "$(cli "${@:2}" | grep -c "$1")" -gt 0 ]
 }
 until_true 20 "a replica follows" has state=online 0 INFO replication
 cat >"$tmp/sentinel.conf" <<CONF
-port $((port + 2))
+port ${ports[2]}
 bind 127.0.0.1
 dir $tmp
-sentinel monitor orders 127.0.0.1 $port 1
+unixsocket $tmp/sentinel.sock
+sentinel monitor orders 127.0.0.1 ${ports[0]} 1
 sentinel down-after-milliseconds orders 1000
 CONF
-redis-server "$tmp/sentinel.conf" --sentinel >"$tmp/sentinel.log" 2>&1 &
-pids+=("$!")
+start_redis "$tmp/sentinel.sock" "$tmp/sentinel.conf" --sentinel
 until_true 20 "the sentinel knows both" has ^127.0.0.1: 2 SENTINEL REPLICAS orders
 
 # The first one is not there.
-export STINT_URL="redis+sentinel://127.0.0.1:1,127.0.0.1:$((port + 2))/orders"
+export STINT_URL="redis+sentinel://127.0.0.1:1,127.0.0.1:${ports[2]}/orders"
 load_library
 feeders_start main 10 py sentinel node redis ioredis
 if [ "${#feeder_names[@]}" -eq 0 ]; then
-    echo "skipped: neither redis-py nor a library for Node.js is here"
-    exit 0
+    skip_all "neither redis-py nor a library for Node.js is here"
 fi
 feeders_go_on
 

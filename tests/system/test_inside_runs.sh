@@ -7,16 +7,10 @@
 repo=$(cd "$here/../.." && pwd)
 chmod 755 "$tmp"
 
-redis-server --port 0 --unixsocket "$tmp/r.sock" --unixsocketperm 777 \
-    --dir "$tmp" --save '' --requirepass canary-7f3a >"$tmp/redis.log" 2>&1 &
-pids+=($!)
+start_redis "$tmp/r.sock" --unixsocketperm 777 --requirepass canary-7f3a
 admin() {
     redis-cli -s "$tmp/r.sock" --no-auth-warning -a "$@" 2>/dev/null
 }
-answers() {
-    [ "$(admin canary-7f3a PING)" = PONG ]
-}
-until_true 10 "Redis answers" answers
 
 mkdir "$tmp/bin"
 printf '#!/bin/sh\necho "found: $*"\n' >"$tmp/bin/only-there"
@@ -113,6 +107,8 @@ if /usr/bin/python3 -c 'import redis' 2>/dev/null; then
     client wait j || fail "a child: $(client task-status j --output)"
     client wait by-child >/dev/null || fail "its task"
     ok "a child is found so, too, and its client queues"
+else
+    skip "python3-redis is not installed"
 fi
 
 # ---- The end ----------------------------------------------------------------
@@ -153,6 +149,8 @@ if [ "$(id -u)" = 0 ]; then
     }
     tries=0
     until_true 10 "with today's password" friend_queues
+else
+    skip "only root can run tasks as another user"
 fi
 kill "$worker_pid"
 ended "$worker_pid" 20

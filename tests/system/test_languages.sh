@@ -35,11 +35,11 @@ python='"child": ["/usr/bin/python3", "-m", "stint", "tasks"], "processes": 2,
   "PYTHONDONTWRITEBYTECODE": "1"}'
 node='"child": ["node", "'$tmp'/tasks.mjs"], "processes": 2'
 tasks=
-if [ -x /usr/bin/python3 ]; then
+if have /usr/bin/python3; then
     functions+=(python)
     tasks+=", \"python\": {$python}, \"python_stays\": {$python}"
 fi
-if command -v node >/dev/null; then
+if have node; then
     functions+=(node)
     tasks+=", \"node\": {$node}, \"node_stays\": {$node}"
 fi

@@ -136,7 +136,7 @@ equal "in a cgroup or, where there is none, without" COMPLETED \
 is_gone_now "its daemons are gone" "$base.4"
 case $(text output b) in
 */stint-run-"$two"-*) ok "it had a cgroup of its own" ;;
-*) echo "no cgroup v2 may be written here: not tested" ;;
+*) skip "no cgroup v2 may be written here" ;;
 esac
 find /sys/fs/cgroup -maxdepth 4 -name "stint-run-$two-*" 2>/dev/null |
     grep -q . && fail "a cgroup is left"
@@ -166,7 +166,7 @@ looks() {
         "$(sed 's/.*) //' "$at/stat" | cut -d' ' -f17)"
     case $(cat "$at/cgroup") in
     *0::*/stint-run-"$stay"-*) ok "$1: a cgroup of its own" ;;
-    *) echo "no cgroup v2 may be written here: not tested" ;;
+    *) skip "no cgroup v2 may be written here" ;;
     esac
 }
 run pid p --group-name stay --args "[\"$base.7\"]"
@@ -209,7 +209,7 @@ END
     kill_hard "$three"
     until_true 8 "a killed worker leaves none" mark_is_gone "$base.6"
 else
-    echo "not root: no other user is tried"
+    skip "only root can run tasks as another user"
 fi
 
 # ---- Refused when the worker starts ------------------------------------------

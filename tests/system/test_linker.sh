@@ -32,9 +32,7 @@ refused() {
 r() {
     redis-cli -s "$tmp/redis.sock" "$@"
 }
-redis-server --port 0 --unixsocket "$tmp/redis.sock" --dir "$tmp" --save '' >"$tmp/redis.log" &
-pids+=($!)
-until_true 60 "Redis answers" r PING
+start_redis "$tmp/redis.sock"
 
 begin
 equal "the library loads" stint "$(sh "$lua/join" | r -x FUNCTION LOAD)"

@@ -13,12 +13,12 @@ case "$(grep '^STINT_SANITIZE:' "$(dirname "$STINT")/CMakeCache.txt")" in
 esac
 
 for page in stint.1 libstint.3 stint-worker.json.5; do
-    if command -v mandoc >/dev/null 2>&1; then
+    if have mandoc; then
         mandoc -T lint -W warning "$docs/$page" >"$tmp/lint" ||
             fail "mandoc: $(cat "$tmp/lint")"
         ok "$page: mandoc has no warnings"
     fi
-    if command -v groff >/dev/null 2>&1; then
+    if have groff; then
         groff -mdoc -ww -Tutf8 "$docs/$page" 2>"$tmp/lint" >/dev/null
         equal "$page: nor has groff" "" "$(cat "$tmp/lint")"
     fi

@@ -6,11 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 export STINT_URL=unix://$tmp/s
 
-redis-server --port 0 --unixsocket "$tmp/s" --dir "$tmp" --save '' \
-    >"$tmp/redis.out" 2>&1 &
-redis=$!
-pids+=("$redis")
-until_true 5 "Redis runs" test -S "$tmp/s"
+start_redis "$tmp/s"
 cat >"$tmp/worker.json" <<END
 {"concurrency": 4, "tasks": {"sleep_ms": {"module": "$NOOP_MODULE"},
  "a/b.c:d": {"exec": ["false"]}}}
@@ -80,7 +76,7 @@ if command -v promtool >/dev/null; then
         fail "promtool: $(cat "$tmp/lint")"
     equal "promtool has nothing to say" "" "$(cat "$tmp/lint")"
 else
-    ok "promtool (Debian: prometheus) is not here: SKIPPED"
+    skip "promtool is not installed"
 fi
 
 # ---- OpenMetrics ----------------------------------------------------------------

@@ -12,10 +12,7 @@ case "$(grep '^STINT_SANITIZE:' "$build/CMakeCache.txt")" in
     ;;
 esac
 for program in dpkg-deb dpkg-shlibdeps file; do
-    command -v "$program" >/dev/null 2>&1 || {
-        echo "not tried: no $program here"
-        exit 0
-    }
+    command -v "$program" >/dev/null 2>&1 || skip_all "$program is not installed"
 done
 
 cpack --config "$build/CPackConfig.cmake" -B "$tmp/packages" \
@@ -169,6 +166,8 @@ if /usr/bin/python3 -c 'import redis' 2>/dev/null; then
 import importlib.metadata, stint
 stint.Client().queue_task("f", id=importlib.metadata.version("stint-queue"))'
     equal "and queues" QUEUED "$(field status "$version")"
+else
+    skip "python3-redis is not installed"
 fi
 if command -v node >/dev/null && [ -d /usr/share/nodejs/redis ]; then
     exits "Node.js finds node-stint" 0 \
@@ -176,6 +175,8 @@ if command -v node >/dev/null && [ -d /usr/share/nodejs/redis ]; then
 const client = new (require("stint").Client)();
 client.queueTask("f", [], {id: "node"}).then(() => client.close());'
     equal "and queues, too" QUEUED "$(field status node)"
+else
+    skip "node-redis is not installed"
 fi
 unset STINT_URL
 . "$usr/share/bash-completion/completions/stint"

@@ -45,6 +45,8 @@ if ((cores > 1)); then
     touch go3
     ends COMPLETED blocks b2 b3 b4 b5
     leave
+else
+    skip "a second process needs a second core"
 fi
 
 # Frames and reports gather while runs are quick. None stays behind.

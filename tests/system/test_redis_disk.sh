@@ -221,6 +221,6 @@ if mount -t tmpfs -o size=3m tmpfs "$dir" 2>/dev/null; then
     redis_kill
     umount "$dir"
 else
-    echo "skipped: 26 and 27 need a tmpfs, and so root"
+    skip "26 and 27 need a tmpfs, and so root"
 fi
 passed

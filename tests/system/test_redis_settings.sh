@@ -8,11 +8,7 @@
 
 write_worker
 # ---- 23, 39
-redis-server --port 0 --unixsocket "$tmp/r/s" --dir "$tmp/r" --save '' \
-    --maxmemory-policy allkeys-random >"$tmp/redis.log" 2>&1 &
-redis=$!
-pids+=("$redis")
-redis_wait
+start_redis "$tmp/r/s" --maxmemory-policy allkeys-random
 worker warned --drain
 ended "$worker_pid" 20
 contains "39: an eviction policy is named" \
@@ -86,15 +82,13 @@ redis_kill
 
 # ---- 33, 34: level 3: what was confirmed is on the replica that is promoted
 rm -rf "$tmp/r/appendonlydir"
-mkdir "$tmp/r2"
-port=$((20000 + RANDOM % 12000))
-redis_up --appendfsync always --port "$port" --bind 127.0.0.1 \
+reserve_port
+redis_up --appendfsync always --port "$port" --repl-diskless-sync-delay 0 \
     --min-replicas-to-write 1 --min-replicas-max-lag 2
 redis_wait
-redis-server --port 0 --unixsocket "$tmp/r2/s" --dir "$tmp/r2" --save '' \
-    --appendonly yes --appendfsync always --replicaof 127.0.0.1 "$port" \
-    >"$tmp/replica.log" 2>&1 &
-pids+=("$!")
+primary=$redis
+start_redis "$tmp/r2/s" --appendonly yes --appendfsync always \
+    --replicaof 127.0.0.1 "$port"
 in_step() {
     R INFO replication | grep -q "state=online"
 }
@@ -114,7 +108,7 @@ done
 [ "$acked" -ge 39 ] || fail "33: only $acked confirmed"
 [ "$acked" -le 40 ] || fail "33: $acked was confirmed by nobody"
 ok "33: $acked were confirmed"
-redis_kill
+kill_hard "$primary"
 export STINT_URL=unix://$tmp/r2/s
 worker w2
 until_true 30 "33: all that was confirmed runs" completed "$acked"

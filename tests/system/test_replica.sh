@@ -5,20 +5,9 @@
 # on when it is the primary again, also if it lags behind meanwhile.
 . "$(dirname "$0")/lib.sh"
 
-server() { # NAME [options]
-    local name=$1
-    shift
-    redis-server --port 0 --unixsocket "$tmp/$name.sock" --dir "$tmp" \
-        --save '' --appendonly no "$@" >"$tmp/$name.out" 2>&1 &
-    pids+=("$!")
-    until_true 5 "$name runs" test -S "$tmp/$name.sock"
-}
-port=$((22000 + RANDOM % 8000))
-while (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do
-    port=$((port + 1))
-done
-server one --port "$port" --bind 127.0.0.1
-server two
+reserve_port
+start_redis "$tmp/one.sock" --port "$port" --repl-diskless-sync-delay 0
+start_redis "$tmp/two.sock"
 at() { # NAME COMMAND...
     local name=$1
     shift

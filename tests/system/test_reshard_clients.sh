@@ -16,8 +16,7 @@ seq 3000 | sed "s/.*/{\"function\":\"f\",\"group_name\":\"$group\",\"id\":\"old-
 "$STINT" queue-task --file "$tmp/old.jsonl" >/dev/null || fail "queueing"
 feeders_start "$group" 30 py cluster node redis ioredis
 if [ "${#feeder_names[@]}" -eq 0 ]; then
-    echo "skipped: neither redis-py nor a library for Node.js is here"
-    exit 0
+    skip_all "neither redis-py nor a library for Node.js is here"
 fi
 feeders_go_on
 

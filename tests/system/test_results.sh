@@ -8,7 +8,7 @@
 root=$here/../..
 adding=() # children that add their parents' results
 tasks=
-if [ -x /usr/bin/python3 ]; then
+if have /usr/bin/python3; then
     cat >"$tmp/tasks.py" <<'PYTHON'
 from stint import current_run, task
 
@@ -26,7 +26,7 @@ PYTHON
     adding+=(python)
     tasks+=", \"python\": {$child}, \"python_order\": {$child}"
 fi
-if command -v node >/dev/null; then
+if have node; then
     cat >"$tmp/tasks.mjs" <<NODE
 import {serve, task} from '$root/client/node/index.js';
 task('node', (run) => Object.values(run.parents).reduce(

@@ -6,17 +6,11 @@
 # the catalogue, threat S15.
 . "$(dirname "$0")/lib.sh"
 
-redis-server --port 0 --unixsocket "$tmp/redis.sock" --dir "$tmp" --save '' \
-    --appendonly yes >"$tmp/redis.log" 2>&1 &
-pids+=("$!")
+start_redis "$tmp/redis.sock" --appendonly yes
 admin() {
     timeout 5 redis-cli -s "$tmp/redis.sock" --user root --pass canary-root \
         --no-auth-warning "$@" 2>/dev/null
 }
-plain_answers() {
-    [ "$(redis-cli -s "$tmp/redis.sock" PING 2>/dev/null)" = PONG ]
-}
-until_true 10 "Redis answers" plain_answers
 redis-cli -s "$tmp/redis.sock" ACL SETUSER root on '>canary-root' '~*' '&*' \
     +@all >/dev/null
 admin ACL SETUSER alice on '>canary-one' '~*' '&*' +@all >/dev/null

@@ -8,26 +8,19 @@
 . "$(dirname "$0")/lib.sh"
 rounds=${SENTINEL_ROUNDS:-1}
 
-base=$((20000 + RANDOM % 10000))
-port_is_taken() {
-    (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null
-}
-for i in 0 1 2 3 4 5; do
-    if port_is_taken $((base + i)); then base=$((base + 100)); fi
+ports=() # three of servers, and three of sentinels
+for _ in 0 1 2 3 4 5; do
+    reserve_port
+    ports+=("$port")
 done
 redis_pids=()
 
-start_redis() { # NUMBER [options]
-    local n=$1
-    shift
-    mkdir -p "$tmp/redis$n"
-    redis-server --port $((base + n)) --bind 127.0.0.1 --dir "$tmp/redis$n" \
-        --save '' --appendonly yes --appendfsync always --replica-lazy-flush no \
+start_node() { # NUMBER [options]
+    start_redis "$tmp/redis$1/s" --port "${ports[$1]}" \
+        --appendonly yes --appendfsync always --replica-lazy-flush no \
         --min-replicas-to-write 2 --repl-diskless-sync-delay 0 \
-        --requirepass rosebud --masterauth rosebud "$@" \
-        >>"$tmp/redis$n.log" 2>&1 &
-    redis_pids[n]=$!
-    pids+=("$!")
+        --requirepass rosebud --masterauth rosebud "${@:2}"
+    redis_pids[$1]=$redis
 }
 # cli PORT COMMAND...
 cli() {
@@ -39,47 +32,43 @@ sentinel() {
     timeout 5 redis-cli -h 127.0.0.1 -p "$1" --user asker --pass guess --no-auth-warning \
         "${@:2}" 2>/dev/null
 }
-answers() {
-    [ "$(cli "$1" PING)" = PONG ]
-}
 has_replicas() { # NUMBER
-    cli $((base + primary)) INFO replication | grep -c 'state=online' |
+    cli "${ports[primary]}" INFO replication | grep -c 'state=online' |
         grep -qx "$1"
 }
 
-start_redis 0
-start_redis 1 --replicaof 127.0.0.1 "$base"
-start_redis 2 --replicaof 127.0.0.1 "$base"
+start_node 0
+start_node 1 --replicaof 127.0.0.1 "${ports[0]}"
+start_node 2 --replicaof 127.0.0.1 "${ports[0]}"
 primary=0
 until_true 10 "two replicas follow" has_replicas 2
 for i in 3 4 5; do
     cat >"$tmp/sentinel$i.conf" <<CONF
-port $((base + i))
+port ${ports[i]}
 bind 127.0.0.1
 dir $tmp
+unixsocket $tmp/sentinel$i.sock
 requirepass unused
 user asker on >guess +@all
 user default off
 sentinel sentinel-user asker
 sentinel sentinel-pass guess
-sentinel monitor orders 127.0.0.1 $base 2
+sentinel monitor orders 127.0.0.1 ${ports[0]} 2
 sentinel auth-pass orders rosebud
 sentinel down-after-milliseconds orders 1000
 sentinel failover-timeout orders 3000
 CONF
-    redis-server "$tmp/sentinel$i.conf" --sentinel \
-        >"$tmp/sentinel$i.log" 2>&1 &
-    pids+=("$!")
+    start_redis "$tmp/sentinel$i.sock" "$tmp/sentinel$i.conf" --sentinel
 done
 sentinels_agree() {
-    sentinel $((base + 3)) SENTINEL CKQUORUM orders | grep -q 'OK 3 usable' &&
-        [ "$(sentinel $((base + 3)) SENTINEL REPLICAS orders |
+    sentinel "${ports[3]}" SENTINEL CKQUORUM orders | grep -q 'OK 3 usable' &&
+        [ "$(sentinel "${ports[3]}" SENTINEL REPLICAS orders |
             grep -c '^127.0.0.1:')" -eq 2 ]
 }
 until_true 20 "three sentinels agree" sentinels_agree
 
 # The first of them is not there: the next one is asked.
-STINT_URL="redis+sentinel://:rosebud@127.0.0.1:1,127.0.0.1:$((base + 3)),127.0.0.1:$((base + 4)),127.0.0.1:$((base + 5))/orders?sentinel_user=asker&sentinel_password=guess"
+STINT_URL="redis+sentinel://:rosebud@127.0.0.1:1,127.0.0.1:${ports[3]},127.0.0.1:${ports[4]},127.0.0.1:${ports[5]}/orders?sentinel_user=asker&sentinel_password=guess"
 export STINT_URL
 exits "a name that sentinels do not know" 3 \
     "$STINT" stats --url "${STINT_URL/orders/others}"
@@ -123,16 +112,19 @@ needs_replicas() { # NUMBER
     local i
     for i in 0 1 2; do
         equal "redis$i asks for $1" OK \
-            "$(cli $((base + i)) CONFIG SET min-replicas-to-write "$1")"
+            "$(cli "${ports[i]}" CONFIG SET min-replicas-to-write "$1")"
     done
 }
 is_at() {
     local at
-    at=$(sentinel $((base + 4)) SENTINEL GET-MASTER-ADDR-BY-NAME orders |
+    at=$(sentinel "${ports[4]}" SENTINEL GET-MASTER-ADDR-BY-NAME orders |
         tail -n 1)
-    [ "$at" != $((base + primary)) ] &&
-        [ "$(cli "$at" ROLE | head -n 1)" = master ] &&
-        next=$((at - base))
+    [ "$at" != "${ports[primary]}" ] &&
+        [ "$(cli "$at" ROLE | head -n 1)" = master ] || return
+    for next in 0 1 2; do
+        [ "${ports[next]}" != "$at" ] || return 0
+    done
+    return 1
 }
 until_true 20 "tasks are acknowledged" has_more 10
 
@@ -140,7 +132,7 @@ for round in $(seq "$rounds"); do
     until_true 60 "round $round: sentinels are well" sentinels_agree
     before=$(acknowledged)
     equal "failover is begun" OK \
-        "$(sentinel $((base + 3)) SENTINEL FAILOVER orders)"
+        "$(sentinel "${ports[3]}" SENTINEL FAILOVER orders)"
     until_true 20 "another is the primary" is_at
     primary=$next
     until_true 60 "clients go on" has_more $((before + 10))
@@ -159,7 +151,7 @@ for round in $(seq "$rounds"); do
     until_true 30 "clients go on" has_more $((before + 10))
     until_true 20 "the worker goes on" completes
     ok "all go on within $(($(date +%s%3N) - killed_ms)) ms of the kill"
-    start_redis "$dead"
+    start_node "$dead"
     [ "$round" -lt "$rounds" ] || break
     until_true 60 "the old primary follows" has_replicas 2
     needs_replicas 2

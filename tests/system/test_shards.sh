@@ -19,11 +19,8 @@ blocked() {
 }
 
 # The node needs a port for its bus. No other node ever connects to it.
-port=$(python3 -c 'import socket
-s = socket.socket()
-s.bind(("127.0.0.1", 0))
-print(s.getsockname()[1])')
-redis_up --cluster-enabled yes --bind 127.0.0.1 --cluster-port "$port" \
+reserve_port
+redis_up --cluster-enabled yes --cluster-port "$port" \
     --rename-command CLUSTER HIDDEN
 redis_wait
 R HIDDEN ADDSLOTSRANGE 0 16383 >/dev/null

@@ -10,12 +10,7 @@ heartbeat=3 # no lease ends on a busy machine
 
 export STINT_URL=unix://$tmp/redis.sock STINT_SPOOL=$tmp/spool
 redis() {
-    redis-server --port 0 --unixsocket "$tmp/redis.sock" --save "" \
-        --appendonly yes --dir "$tmp" >>"$tmp/redis.log" 2>&1 </dev/null &
-    redis=$!
-    pids+=("$redis")
-    until_true 10 "Redis is there" redis-cli -s "$tmp/redis.sock" ping \
-        >/dev/null
+    start_redis "$tmp/redis.sock" --appendonly yes
 }
 no_redis() {
     kill_hard "$redis"
@@ -117,6 +112,8 @@ if mkdir "$tmp/small" && mount -t tmpfs -o size=64k,mode=700 none \
     [ "$acked" -gt 5 ] && [ "$acked" -lt 100 ] || fail "no full disk: $acked"
     contains "a full disk is an error" "No space left" "$(cat "$tmp/errout")"
     equal "and keeps what was said to be kept" "$acked" "$kept"
+else
+    skip "a full disk needs a tmpfs, and so root"
 fi
 
 # ---- Redis is back ------------------------------------------------------------

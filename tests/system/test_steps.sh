@@ -47,12 +47,12 @@ serve();
 END
 functions=(program steps_thread steps_process)
 tasks=
-if [ -x /usr/bin/python3 ]; then
+if have /usr/bin/python3; then
     functions+=(python)
     tasks+='"python": {"child": ["/usr/bin/python3", "-m", "stint", "tasks"],
                        "processes": 1},'
 fi
-if command -v node >/dev/null; then
+if have node; then
     functions+=(node)
     tasks+='"node": {"child": ["node", "tasks.mjs"], "processes": 1},'
 fi

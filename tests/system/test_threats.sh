@@ -5,18 +5,7 @@
 # not leave their place; files that others may write to are refused.
 . "$(dirname "$0")/lib.sh"
 
-start_redis() {
-    redis-server --port 0 --unixsocket "$tmp/r.sock" --unixsocketperm 600 \
-        --dir "$tmp" --save '' --requirepass canary-7f3a \
-        >"$tmp/redis.log" 2>&1 &
-    pids+=($!)
-}
-answers() {
-    redis-cli -s "$tmp/r.sock" -a canary-7f3a --no-auth-warning PING \
-        >/dev/null 2>&1
-}
-start_redis
-until_true 10 "Redis answers" answers
+start_redis "$tmp/r.sock" --unixsocketperm 600 --requirepass canary-7f3a
 # In the environment, as SECURITY.md asks: arguments are for all to see.
 export STINT_URL=unix://:canary-7f3a@$tmp/r.sock
 

@@ -5,6 +5,7 @@
 # server (redis-server). Row 61 of the catalogue, threat S25.
 . "$(dirname "$0")/lib.sh"
 server=${SERVER:-redis-server}
+redis_command=("$server")
 unset STINT_TLS_CA STINT_TLS_CERT STINT_TLS_KEY STINT_TLS_NAME STINT_TLS_VERIFY \
     STINT_TLS_FINGERPRINT
 cd "$tmp" || exit 1
@@ -39,28 +40,20 @@ mkdir cas && cp ours.crt cas && openssl rehash cas >/dev/null 2>&1
 
 # ---- Servers -----------------------------------------------------------------
 
-base=$((20000 + RANDOM % 10000))
-next_port=$base
 # serve NAME CERTIFICATE [options]: its port to $port, its pid to $served
 serve() {
     local name=$1 cert=$2
     shift 2
-    port=$next_port
-    next_port=$((next_port + 1))
+    reserve_port
     serve_at "$name" "$cert" "$port" "$@"
 }
 serve_at() {
     local name=$1 cert=$2 at=$3
     shift 3
-    mkdir -p "dir-$name"
-    "$server" --port 0 --tls-port "$at" --bind 127.0.0.1 \
-        --dir "$tmp/dir-$name" --save '' --appendonly yes \
+    start_redis "$tmp/dir-$name/s" --tls-port "$at" --appendonly yes \
         --tls-cert-file "$tmp/$cert.crt" --tls-key-file "$tmp/$cert.key" \
-        --tls-ca-cert-file "$tmp/ours.crt" --tls-auth-clients no \
-        "$@" >>"$name.log" 2>&1 &
-    served=$!
-    pids+=("$served")
-    until_true 10 "$name listens" listens "$at"
+        --tls-ca-cert-file "$tmp/ours.crt" --tls-auth-clients no "$@"
+    served=$redis
 }
 listens() {
     (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null
@@ -126,22 +119,20 @@ exits "as a service prints it" 0 \
     "$STINT" stats --url "valkeys${self#rediss}?ssl_cert_reqs=none"
 
 # A plain server: never without TLS, and not for ever.
-"$server" --port "$next_port" --bind 127.0.0.1 --dir "$tmp" --save '' \
-    >plain.log 2>&1 &
-pids+=("$!")
-until_true 10 "a plain server listens" listens "$next_port"
-refused "a plain server" "speak TLS" "rediss://localhost:$next_port?$ca"
+reserve_port
+start_redis "$tmp/plain/s" --port "$port"
+redis-cli -s plain/s CONFIG RESETSTAT >/dev/null
+refused "a plain server" "speak TLS" "rediss://localhost:$port?$ca"
 equal "  nothing was sent in the clear" 0 \
-    "$(timeout 5 "${server%server}cli" -p "$next_port" INFO commandstats | grep -c 'auth\|ping')"
-next_port=$((next_port + 1))
+    "$(redis-cli -s plain/s INFO commandstats | grep -c 'auth\|ping')"
 
 # TLS 1.1 is too old.
-openssl s_server -accept "$next_port" -cert good.crt -key good.key -tls1_1 \
+reserve_port
+openssl s_server -accept "127.0.0.1:$port" -cert good.crt -key good.key -tls1_1 \
     -cipher 'ALL:@SECLEVEL=0' -quiet >old.log 2>&1 &
 pids+=("$!")
-sleep 1
-refused "TLS 1.1" "no TLS with Redis" "rediss://localhost:$next_port?$ca"
-next_port=$((next_port + 1))
+until_true 10 "an old server listens" listens "$port"
+refused "TLS 1.1" "no TLS with Redis" "rediss://localhost:$port?$ca"
 
 # ---- Certificates of clients ---------------------------------------------------
 
@@ -183,6 +174,8 @@ within() { # ID SCRIPT
 within program "cd / && $STINT queue-task sh --args '[\\\"true\\\"]'"
 if /usr/bin/python3 -c 'import redis' 2>/dev/null; then
     within python-client "/usr/bin/python3 $tmp/client.py"
+else
+    skip "python3-redis is not installed"
 fi
 kill "$worker_pid"
 ended "$worker_pid" 10
@@ -240,9 +233,10 @@ until_true 20 "and goes on with a good one" comes_back
 # ---- A cluster, and sentinels ---------------------------------------------------
 
 # Both announce an address, which the certificate does not have.
+reserve_port
 serve cluster named --cluster-enabled yes --tls-cluster yes \
     --tls-replication yes --cluster-announce-ip 127.0.0.1 \
-    --cluster-port $((next_port + 5))
+    --cluster-port "$port"
 timeout 5 "${server%server}cli" -h localhost -p "$port" --tls --cacert ours.crt \
     CLUSTER ADDSLOTSRANGE 0 16383 >/dev/null || fail "slots"
 cluster="rediss+cluster://localhost:$port?$ca"
@@ -254,23 +248,24 @@ exits "by another authority it does not" 3 \
     "$STINT" stats --url "rediss+cluster://localhost:$port?tls_ca=$tmp/theirs.crt"
 
 serve primary named
+primary=$port
+reserve_port
 cat >sentinel.conf <<END
 port 0
-tls-port $next_port
+tls-port $port
 bind 127.0.0.1
 dir $tmp
+unixsocket $tmp/sentinel.sock
 tls-cert-file $tmp/good.crt
 tls-key-file $tmp/good.key
 tls-ca-cert-file $tmp/ours.crt
 tls-auth-clients no
 tls-replication yes
-sentinel monitor orders 127.0.0.1 $port 1
+sentinel monitor orders 127.0.0.1 $primary 1
 END
-"$server" sentinel.conf --sentinel >sentinel.log 2>&1 &
-pids+=("$!")
-until_true 10 "a sentinel listens" listens "$next_port"
+start_redis "$tmp/sentinel.sock" "$tmp/sentinel.conf" --sentinel
 exits "rediss+sentinel:// works" 0 \
-    "$STINT" stats --url "rediss+sentinel://localhost:$next_port/orders?$ca"
+    "$STINT" stats --url "rediss+sentinel://localhost:$port/orders?$ca"
 exits "by another authority it does not" 3 "$STINT" stats \
-    --url "rediss+sentinel://localhost:$next_port/orders?tls_ca=$tmp/theirs.crt"
+    --url "rediss+sentinel://localhost:$port/orders?tls_ca=$tmp/theirs.crt"
 passed

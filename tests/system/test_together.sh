@@ -125,14 +125,14 @@ serve();
 END
 languages=()
 tasks='"none": {"exec": ["true"]}'
-if command -v python3 >/dev/null; then
+if have python3; then
     languages+=(python)
     tasks+=", \"python\": {\"child\": [\"python3\", \"-m\", \"stint\", \"tasks\"],
       \"cwd\": \"$tmp\", \"processes\": 1, \"setenv\": {
       \"PYTHONPATH\": \"$here/../../client/python\",
       \"PYTHONDONTWRITEBYTECODE\": \"1\"}}"
 fi
-if command -v node >/dev/null; then
+if have node; then
     languages+=(node)
     tasks+=", \"node\": {\"child\": [\"node\", \"$tmp/tasks.mjs\"], \"processes\": 1}"
 fi

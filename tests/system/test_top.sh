@@ -40,14 +40,11 @@ equal "or 40" 0 "$(grep -c '.\{41\}' "$tmp/out")"
 case $(ldd "$STINT") in
 *ncursesw*) ;;
 *)
-    echo "built without ncurses: the screen is not tested"
+    skip "built without ncurses: the screen is not tested"
     passed
     ;;
 esac
-command -v tmux >/dev/null 2>&1 || {
-    echo "no tmux here: the screen is not tested"
-    passed
-}
+have tmux || passed
 
 # ---- A terminal --------------------------------------------------------------
 T() {

@@ -23,7 +23,7 @@ if [ -n "$(command -v systemd-analyze)" ]; then
         ok "$unit is closed: $level"
     done
 else
-    echo "systemd-analyze is not here: the units are not checked"
+    skip "systemd-analyze is not here: the units are not checked"
 fi
 # Without a service manager: the options at least are ones that there are.
 line=$(sed -n 's|^ExecStart=/usr/bin/stint ||p' \
@@ -72,13 +72,7 @@ echo 'user default on nopass ~* &* +@all' >"$tmp/redis/users.acl"
 sed "s|/var/lib/redis|$tmp/redis|; s|/run/redis|$tmp/redis|
      s|/etc/redis|$tmp/redis|" "$deploy/redis/redis.conf" >"$tmp/redis/redis.conf"
 grep -v '^#' "$tmp/redis/redis.conf" | grep -q 'tls' && fail "TLS is on"
-redis-server "$tmp/redis/redis.conf" >"$tmp/redis.log" 2>&1 </dev/null &
-redis=$!
-pids+=("$redis")
-answers() {
-    redis-cli -s "$tmp/redis/redis.sock" PING >/dev/null 2>&1
-}
-until_true 10 "Redis starts with redis.conf" answers
+start_redis "$tmp/redis/redis.sock" "$tmp/redis/redis.conf"
 export STINT_URL=unix://$tmp/redis/redis.sock
 cp "$deploy/systemd/stint-worker.json" "$tmp/worker.json"
 chmod 0640 "$tmp/worker.json"
@@ -93,7 +87,7 @@ ok "nothing is wrong with it"
 kill "$worker_pid"
 ended "$worker_pid" 10
 
-if [ -n "$(command -v logrotate)" ]; then
+if have logrotate; then
     # The user need not be here, and the files are ours.
     sed "/^ *su /d; s|/var/log/stint|$tmp|" "$deploy/logrotate/stint" \
         >"$tmp/logrotate"

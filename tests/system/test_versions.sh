@@ -9,16 +9,10 @@
 
 export STINT_URL=unix://$tmp/redis.sock
 library=$(dirname "$STINT")/lua/library.lua
-redis-server --port 0 --unixsocket "$tmp/redis.sock" --save "" --dir "$tmp" \
-    >>"$tmp/redis.log" 2>&1 </dev/null &
-pids+=("$!")
+start_redis "$tmp/redis.sock"
 r() {
     redis-cli -s "$tmp/redis.sock" "$@" 2>&1
 }
-is_there() {
-    [ "$(r ping)" = PONG ]
-}
-until_true 10 "Redis is there" is_there
 # load SED: our library, changed
 load() {
     sed "$1" "$library" >"$tmp/library.lua"

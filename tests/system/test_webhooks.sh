@@ -9,10 +9,7 @@
 secret=0123456789abcdef-secret
 cd "$tmp" || exit 1
 
-redis-server --port 0 --unixsocket "$tmp/s" --dir "$tmp" --save '' \
-    >"$tmp/redis.log" 2>&1 </dev/null &
-pids+=("$!")
-until_true 5 "Redis runs" test -S "$tmp/s"
+start_redis "$tmp/s"
 export STINT_URL=unix://$tmp/s
 printf '%s\n' "$secret" >secret
 chmod 600 secret
@@ -37,7 +34,7 @@ hooks=$(hook h "http://127.0.0.1:$(cat plain/port)/hook?x=1")
 
 # A CA of our own, and a receiver whose certificate is for its address only.
 with_tls=
-if command -v openssl >/dev/null; then
+if have openssl; then
     openssl req -x509 -newkey rsa:2048 -nodes -keyout ca.key -out ca.pem \
         -days 2 -subj '/CN=Test CA' 2>/dev/null &&
         openssl req -newkey rsa:2048 -nodes -keyout tls.key -out tls.csr \
@@ -47,7 +44,7 @@ if command -v openssl >/dev/null; then
             2>/dev/null || fail "openssl"
     exits "is https there?" 2 "$STINT" broker --listen nowhere --config <(
         echo '{"webhooks":[{"name":"x","url":"https://h/"}]}')
-    case $errout in *libevent_openssl*) ;; *) with_tls=1 ;; esac
+    case $errout in *libevent_openssl*) skip "the broker was built without TLS" ;; *) with_tls=1 ;; esac
 fi
 if [ -n "$with_tls" ]; then
     receiver tls tls.pem tls.key

@@ -6,11 +6,8 @@
 . "$here/redis_lib.sh"
 . "$here/workflow_lib.sh"
 
-port=$((20000 + RANDOM % 12000))
-while (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do
-    port=$((port + 1))
-done
-redis_up --port "$port" --bind 127.0.0.1 --appendonly no --repl-diskless-sync-delay 0
+reserve_port
+redis_up --port "$port" --appendonly no --repl-diskless-sync-delay 0
 redis_wait
 worker w --shutdown 0.01 --grace 100
 
@@ -73,10 +70,7 @@ exits "no replica has the task" 3 \
     "$STINT" queue-task gated --id d --args '["g"]' --durability replicas=1
 until_true 20 "nor its step" grep -q 'event=durability id=d' w.log
 equal "so the run waits" RUNNING "$(field status d)"
-mkdir replica
-redis-server --port 0 --unixsocket "$tmp/replica/s" --dir "$tmp/replica" --save '' \
-    --replicaof 127.0.0.1 "$port" >replica.log 2>&1 &
-pids+=($!)
+start_redis "$tmp/replica/s" --replicaof 127.0.0.1 "$port"
 ends COMPLETED d
 equal "until a replica has it" behind "$(did d)"
 
