@@ -165,6 +165,13 @@ def count_refused(links, least):
     return len(told)
 
 
+def has_room(url):
+    try:
+        return ask(url, "GET", "/healthz").status == 200
+    except ConnectionError:
+        return False
+
+
 def crowd(url, pid):
     """88 connections too many."""
     links = []
@@ -175,7 +182,9 @@ def crowd(url, pid):
     check("they take little", rss_mib(pid) < 150, rss_mib(pid))
     for link in links:
         link.close()
-    time.sleep(0.6)
+    end = time.monotonic() + 120
+    while not has_room(url) and time.monotonic() < end:
+        time.sleep(0.1)
     equal("then there is room again", 200, ask(url, "GET", "/healthz").status)
 
 

@@ -81,8 +81,11 @@ def main():
           told.count(200) in (998, 999), told)
     for link in many:
         link.close()
-    time.sleep(0.5)
-    equal("then others may", 200, status_of(follow(url, path).recv(4096)))
+    end = time.monotonic() + 120
+    while (status := status_of(follow(url, path).recv(4096))) == 503 and \
+            time.monotonic() < end:
+        time.sleep(0.1)
+    equal("then others may", 200, status)
     # Redis is asked for all of them together; the last one hears it, too.
     queue(stint, "--group-name", "one", "--id", "d", "f")
     equal("and go on", ["d"], [e[2]["id"] for e in hear(again, 1)])

@@ -25,7 +25,14 @@ END
         worker "w$i" --heartbeat 600
     done
     until_true 30 "$1 idle workers wait" blocked $((2 * $1))
-    sleep 1 # the heartbeats and looks of their start
+    until_true 30 "the calls of their start are over" no_call_comes
+}
+
+no_call_comes() {
+    local before
+    before=$(ask_redis info commandstats | grep fcall)
+    sleep 1
+    [ "$before" = "$(ask_redis info commandstats | grep fcall)" ]
 }
 
 calls_begin() {

@@ -14,7 +14,9 @@ unset STINT_URL STINT_KEY_FILE
 mkdir "$STINT_HOME"
 pids=()     # processes of ours still to be ended
 checks=0
-heartbeat=0.5 # of workers; a lease is three of them
+# A lease lasts 1.9 heartbeats, so none ends on a machine that stalls. A test that
+# cannot wait for so slow a reaper uses start_reaper and lose_worker.
+heartbeat=20
 
 cluster_options=() # of deploy/cluster
 # In a Redis that is not the embedded one: where users may not load it, somebody
@@ -175,6 +177,51 @@ kill_hard() {
     kill -KILL "$1" || fail "no process $1"
     wait "$1" 2>/dev/null
     forget "$1"
+}
+
+# test_redis COMMAND...: asks the Redis of STINT_URL, or else the embedded one.
+test_redis() {
+    local url=${STINT_URL:-unix://$STINT_HOME/redis/redis.sock}
+    redis-cli -s "${url#unix://}" "$@"
+}
+
+# start_reaper: starts a broker that does the reaper's duties every second. It
+# holds no task, so its short lease does no harm. Whoever else has become the
+# reaper would keep it out, so that key is deleted.
+start_reaper() {
+    STINT_HEARTBEAT=0.5 "$STINT" broker --listen 127.0.0.1:0 >/dev/null \
+        2>>"$tmp/reaper.log" </dev/null &
+    reaper_pid=$!
+    pids+=("$reaper_pid")
+    while ! gone "$reaper_pid"; do
+        reaper_leads
+        sleep 2
+    done >/dev/null 2>&1 &
+    pids+=($!)
+    until_true 10 "a reaper leads" reaper_leads
+}
+
+reaper_leads() {
+    [[ $(test_redis GET '{stint}:leader' 2>&1) == "duties.$reaper_pid."* ]] && return
+    test_redis DEL '{stint}:leader' >/dev/null 2>&1
+    return 1
+}
+
+# lose_worker PID: kills a worker, and ends its leases at once. After kill_hard,
+# new tasks would still be handed to it.
+lose_worker() {
+    local name
+    name=$("$STINT" workers --json | grep "\"pid\": *$1[,}]" | json_field name) ||
+        fail "process $1 is no worker"
+    kill_hard "$1"
+    test_redis EVAL '
+        local time = redis.call("TIME")
+        local now_ms = time[1] * 1000 + math.floor(time[2] / 1000)
+        for _, kind in ipairs({"workers", "resting", "leases"}) do
+            for _, key in ipairs(redis.call("KEYS", "{stint*}:" .. kind)) do
+                redis.pcall("ZADD", key, "XX", now_ms - 1, ARGV[1])
+            end
+        end' 0 "$name" >/dev/null
 }
 
 # ended PID SECONDS: waits for our child; its exit status to $ended_status

@@ -8,7 +8,6 @@ unset VIRTUAL_ENV
 export NOTES=$tmp/notes.log
 : >"$NOTES"
 cp "$here/pool_child.py" stint.py
-heartbeat=3 # no lease ends on a busy machine
 
 # serve NAME [options]: a worker in the background; its pid to $worker_pid, its
 # log to NAME.log and its standard output to NAME.out

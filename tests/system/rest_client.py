@@ -52,7 +52,7 @@ class Client:
     def send(self, method, target, body=None, headers=None):
         if self.link is None:
             self.link = http.client.HTTPConnection(self.host, self.port,
-                                                   timeout=20)
+                                                   timeout=120)
         try:
             self.link.request(method, target, body, headers or {})
             r = self.link.getresponse()
@@ -68,7 +68,7 @@ class Client:
     def raw(self, data, shut=True):
         """Bytes as they are, and all that comes until the other side ends."""
         with socket.create_connection((self.host, self.port),
-                                      timeout=15) as s:
+                                      timeout=120) as s:
             s.sendall(data)
             if shut:
                 s.shutdown(socket.SHUT_WR)

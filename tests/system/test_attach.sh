@@ -51,12 +51,13 @@ equal "the application outlives the worker" "0 0" \
 equal "all ran in it" "$app" "$(awk '/^run/ {print $3}' "$NOTES" | sort -u)"
 equal "the task went back" QUEUED "$(field status held)"
 
-start two
+start two --heartbeat 1
 until_true 10 "it runs again" noted "run held" 2
 kill_hard "$app"
 until_true 10 "the worker ends with its application" gone "$(last_note worker)"
 forget "$(last_note worker)"
 touch never
+start_reaper
 serve three --python x
 ends COMPLETED held
 equal "whose task has not failed" 0 "$(field times_failed held)"

@@ -6,7 +6,6 @@
 . "$(dirname "$0")/lib.sh"
 . "$here/broker.sh"
 cd "$tmp" || exit 1
-heartbeat=10
 
 cat >worker.json <<'END'
 {"concurrency": 4, "tasks": {"stay": {"exec": ["sleep", "3600"]}, "broken": {"exec": ["false"]},

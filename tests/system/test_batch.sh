@@ -30,14 +30,15 @@ contains "why" "batch b (open until somebody closes it; 0 of 21" "$("$STINT" why
 contains "closed" '"status":"closed","total":21,"pending":21' "$(counts b --close)"
 exits "only runs add now" 1 "$STINT" queue-task note --batch b
 contains "it says why" "batch is closed" "$errout"
+start_reaper
 worker w1
 until_true 30 "a member adds one" has_status RUNNING added
-kill_hard "$worker_pid"
+lose_worker "$worker_pid"
 equal "the callback waits" QUEUED "$(field status last)"
 touch "$tmp/go"
 worker w2
 exits "follow" 0 "$STINT" batch b --follow
-exits "the callback runs" 0 "$STINT" wait last --timeout 30
+exits "the callback runs" 0 "$STINT" wait last --timeout 120
 equal "once, and last" last "$(sed -n '/last/,$p' "$tmp/log")"
 contains "counts" '"status":"ended","total":22,"pending":0,"completed":22' "$(counts b)"
 
@@ -72,23 +73,23 @@ END
 exits "fsck" 1 "$STINT" fsck
 contains "finds it" "batch lost: counts 1 tasks that have not ended, and there are 0" "$out"
 exits "repair" 0 "$STINT" fsck --repair
-exits "the batch ends" 0 "$STINT" wait behind --timeout 30
+exits "the batch ends" 0 "$STINT" wait behind --timeout 120
 
 # A worker that drains stays for a callback.
 queue hold --args '["late"]' --batch d --group-name side
 queue need --after-batch d --group-name alone --id drained
 counts d --close >/dev/null
 sed 's/"main", "wide", "side"/"alone"/' -i "$tmp/worker.json"
-worker w3 --drain
+worker w3 --drain --heartbeat 0.5
 sleep 2 # longer than it stays for what nobody runs
 touch "$tmp/late"
-exits "it runs there" 0 "$STINT" wait drained --timeout 30
+exits "it runs there" 0 "$STINT" wait drained --timeout 120
 
 queue need --batch u --unique=u --id member --group-name idle
 counts u --close >/dev/null
 echo '{"tasks": {"need": {"exec": ["false"]}}, "groups": ["idle"]}' >"$tmp/worker.json"
 worker w4 --drain
-exits "the member fails" 1 "$STINT" wait member --timeout 30
+exits "the member fails" 1 "$STINT" wait member --timeout 120
 queue nobody --unique=u --group-name idle
 exits "a member cannot be requeued" 1 "$STINT" batch u --requeue --json
 contains "the counts are shown" '"failed":1' "$out"

@@ -35,8 +35,8 @@ exits "queueing" 0 "$STINT" queue-task --file tasks
 worker w1
 until_true 30 "three of each part fail, the rest is held" shows '^call +open +24 '
 "$STINT" queue-task other --id other >/dev/null
-exits "other functions run" 0 "$STINT" wait other --timeout 30
-kill_hard "$worker_pid"
+exits "other functions run" 0 "$STINT" wait other --timeout 120
+lose_worker "$worker_pid"
 "$STINT" queue-task call --id last >/dev/null
 contains "why" "The breaker of call has been open" "$("$STINT" why last)"
 exits "a misspelt function" 0 "$STINT" group main --close-breaker cal
@@ -48,6 +48,7 @@ equal "Python" "open" "$(python 'print(*[b["state"] for b in c.breakers()["funct
 fsck_clean
 
 touch up
+start_reaper
 worker w2
 all_have_run() { [ "$(count_status COMPLETED)" = 26 ]; }
 until_true 90 "no held task is lost" all_have_run

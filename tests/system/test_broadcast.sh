@@ -35,6 +35,8 @@ three_workers() {
     [ "$("$STINT" stats --json | json_field workers)" = 3 ]
 }
 
+start_reaper
+
 # Without a worker it waits.
 queue who --id early --broadcast --args '["0"]'
 sleep 0.3
@@ -113,7 +115,7 @@ runs_again() {
 }
 until_true 5 "five runs it" sh -c \
     '"$0" task-status series --runs | grep -q "^worker .*five"' "$STINT"
-kill_hard "$five"
+lose_worker "$five"
 until_true 10 "its run is LOST" lost_run
 rm hold
 until_true 10 "the series goes on" runs_again "$(field times_run series)"

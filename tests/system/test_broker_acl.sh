@@ -18,14 +18,15 @@ exits "the library" 0 "$STINT" library load --url "$(url_of stint-deploy)"
 cat >worker.json <<END
 {"concurrency": 2, "tasks": {"sleep_ms": {"module": "$NOOP_MODULE"}}}
 END
-worker w --url "$(url_of stint-worker)"
+# The broker becomes the reaper when this worker's lease has ended.
+worker w --heartbeat 0.5 --url "$(url_of stint-worker)"
 w=$worker_pid
 broker b --url "$(url_of stint-broker)" --log json --log-level debug
 
 # asks STATUS METHOD PATH [BODY]: the answer to $answer
 asks() {
     local got
-    got=$(curl -s -o answer -w '%{http_code}' --max-time 20 -X "$2" "$url$3" \
+    got=$(curl -s -o answer -w '%{http_code}' --max-time 120 -X "$2" "$url$3" \
         ${4:+-H 'Content-Type: application/json' -d "$4"})
     answer=$(cat answer)
     [ "$got" = "$1" ] || fail "$2 $3: wanted $1, got $got: $answer
@@ -35,7 +36,7 @@ $(tail -n 3 b.log)"
 api=/api/v1
 
 asks 201 POST $api/tasks '{"function":"sleep_ms","args":[1],"id":"one"}'
-asks 200 GET "$api/tasks/one/wait?timeout=10"
+asks 200 GET "$api/tasks/one/wait?timeout=60"
 contains "the worker ran it" '"COMPLETED"' "$answer"
 asks 201 POST $api/tasks \
     '{"function":"nobody","id":"two","tags":["t"],"start_time":"+1h"}'
@@ -81,7 +82,7 @@ kill_hard "$w"
 asks 201 POST $api/tasks \
     '{"function":"f","id":"late","start_time":"+0.2s","stop_time":"+0.5s"}'
 is_expired() {
-    curl -s --max-time 60 "$url$api/tasks/late" | grep -q '"EXPIRED"'
+    curl -s --max-time 120 "$url$api/tasks/late" | grep -q '"EXPIRED"'
 }
 until_true 20 "the broker does the duties" is_expired
 kill -TERM "$broker_pid"

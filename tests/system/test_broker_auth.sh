@@ -101,7 +101,8 @@ kill_hard "${pids[-1]}"
 # ---- TLS ---------------------------------------------------------------------
 
 have openssl || passed
-openssl req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out certificate.pem \
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 \
+    -nodes -keyout key.pem -out certificate.pem \
     -days 2 -subj /CN=localhost -addext subjectAltName=IP:127.0.0.1 \
     2>/dev/null || fail "openssl req"
 cp good users

@@ -11,9 +11,9 @@ ulimit -n 4096 2>/dev/null
 
 start_redis "$tmp/r.sock"
 export STINT_URL=unix://$tmp/r.sock
-# status PATH WANTED: within 12 s
+# status PATH WANTED
 status() {
-    [ "$(curl -s -o answer -w '%{http_code}' --max-time 12 "$url$1")" = "$2" ]
+    [ "$(curl -s -o answer -w '%{http_code}' --max-time 120 "$url$1")" = "$2" ]
 }
 broker first
 until_true 10 "it answers" status /api/v1/groups 200
@@ -23,7 +23,7 @@ ok "it lives without Redis"
 status /api/v1/groups 503 || fail "groups without Redis: $(cat answer)"
 contains "without Redis" "urn:stint:redis-unreachable" "$(cat answer)"
 # Calls that wait are not lost when it comes back, and others do not wait.
-curl -s -o waited -w '%{http_code}' --max-time 15 "$url/api/v1/groups" \
+curl -s -o waited -w '%{http_code}' --max-time 120 "$url/api/v1/groups" \
     >waited.status &
 waiter=$!
 start_redis "$tmp/r.sock"

@@ -18,7 +18,7 @@ ask() {
     for ((i = 0; i < $1; i++)); do
         urls+=(-o answer "$url$2")
     done
-    curl -s -D heads --max-time 10 "${urls[@]}" </dev/null || fail "GET $2"
+    curl -s -D heads --max-time 120 "${urls[@]}" </dev/null || fail "GET $2"
     equal "200, all of them" "$1" "$(grep -c '^HTTP/1.1 200' heads)"
 }
 scripts() {

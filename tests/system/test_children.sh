@@ -121,10 +121,11 @@ until_true 10 "a child is busy" has_status RUNNING busy
 until_true 10 "a C function, too" has_status RUNNING asleep
 mapfile -t pids_below < <(below "$one")
 [ "${#pids_below[@]}" -ge 7 ] || fail "only ${#pids_below[@]} processes"
-kill_hard "$one"
+lose_worker "$one"
 until_true 8 "a killed worker leaves no process" all_gone "${pids_below[@]}"
 until_true 8 "and no child" mark_is_gone "$mark"
 
+start_reaper
 worker two
 two=$worker_pid
 until_true 20 "another worker takes them" has_status RUNNING asleep

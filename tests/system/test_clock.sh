@@ -6,6 +6,8 @@
 . "$(dirname "$0")/lib.sh"
 : "${CLOCK_SHIM:?CLOCK_SHIM is the path of the library with the wrong clock}"
 
+heartbeat=1 # Runs outlast a lease, so this test needs a quiet machine.
+
 # clock NAME SECONDS: it is so much ahead
 clock() {
     [ -e "$tmp/$1.clock" ] || head -c 4096 /dev/zero >"$tmp/$1.clock"
@@ -102,7 +104,7 @@ clock one 0
 redis one
 export STINT_URL=unix://$tmp/redis.sock
 
-# Hosts with wrong clocks: leases of 1.5 s, runs of 2 s, tasks that wait.
+# Hosts with wrong clocks: leases of 1.9 s, runs of 2 s, tasks that wait.
 skewed ahead 7200
 ahead=$worker_pid
 skewed behind -7200

@@ -101,7 +101,6 @@ leave() {
     equal "the worker leaves" 0 "$ended_status"
 }
 serial=0 stay='stay,"sync_output":0.1,"timeout":1000'
-heartbeat=30 # no lease ends on a busy machine
 
 for kind in "${!how[@]}"; do
     more=", \"noop\": {${how[$kind]}, \"collect\": {\"tasks\": 2}}"
@@ -212,11 +211,12 @@ equal "a shutdown ends the wait" "COMPLETED 1" "$(ends)"
 
 configure exec 3 60
 queue many ok ok
-heartbeat=0.5 worker dies
+worker dies
 until_true 10 "two tasks wait" has_status RUNNING "${ids[1]}"
-kill_hard "$worker_pid"
+lose_worker "$worker_pid"
+start_reaper
 configure exec 1 0
-heartbeat=0.5 worker heir
+worker heir
 equal "tasks of a lost worker run elsewhere" "COMPLETED 1 COMPLETED 1" "$(ends)"
 leave
 

@@ -21,7 +21,7 @@ queue() {
         fail "queueing $*"
 }
 
-worker one --heartbeat 600 --grace 5 --concurrency 4
+worker one --heartbeat 600 --grace 0.2 --concurrency 4
 
 # A whole process group dies.
 queue family --id family --args "[\"$tmp/family\"]"
@@ -44,9 +44,6 @@ queue stubborn --id stubborn --args "[\"$tmp/stubborn\"]" --retry-failed 3 \
 until_true 10 "stubborn runs" test -s "$tmp/stubborn.pid"
 exits "stop it" 0 "$STINT" stop-task stubborn --json
 equal "told as JSON" '{"id":"stubborn","status":"STOPPING","error":null}' "$out"
-equal "it is being stopped" "being stopped" "$(field reason stubborn)"
-exits "stopping it twice is fine" 0 "$STINT" stop-task stubborn
-until_true 10 "it ignores SIGTERM" test -e "$tmp/stubborn.term"
 until_true 10 "stubborn is STOPPED" has_status STOPPED stubborn
 until_true 2 "its process is gone" gone "$(cat "$tmp/stubborn.pid")"
 contains "by SIGKILL" '"signal":9' \
@@ -126,7 +123,11 @@ until_true 10 "it runs" test -s "$tmp/lost.pid"
 holder=$two
 [[ $(field worker lost) == two.* ]] || holder=$worker_pid
 exits "stop it" 0 "$STINT" stop-task lost
-kill_hard "$holder"
+equal "it is being stopped" "being stopped" "$(field reason lost)"
+exits "stopping it twice is fine" 0 "$STINT" stop-task lost
+until_true 10 "it ignores SIGTERM" test -e "$tmp/lost.term"
+lose_worker "$holder"
+start_reaper
 until_true 10 "it is STOPPED" has_status STOPPED lost
 exits "its runs" 0 "$STINT" task-status lost --runs --json
 equal "one run" 1 "$(grep -o '"run_id"' <<<"$out" | grep -c .)"

@@ -41,7 +41,7 @@ contains "other options do not" '"changed":true' "$(edit '{"timezone":null}')"
 contains "the new zone" 02-29T05:00 "$(field next_run_time job)"
 equal "all else stays" "job unchanged" "$(declare_as '0 5 29 2 *')"
 contains "no cronline" '"changed":true' "$(edit '{"cronline":null}')"
-exits "then it runs once" 0 "$STINT" wait job --timeout 30
+exits "then it runs once" 0 "$STINT" wait job --timeout 120
 
 printf '%s\n' id,function,cronline a,f,@yearly b,f,@yearly >tasks.csv
 equal "a file" "a created b created" "$("$STINT" queue-task --file tasks.csv --replace | xargs)"

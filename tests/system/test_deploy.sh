@@ -95,7 +95,7 @@ until_true 10 "the worker of compose.yaml comes in" \
 
 # The health of a container: its worker is known by its host.
 PATH=$(dirname "$STINT"):$PATH
-exits "healthy: the worker" 0 "$deploy/docker/stint-healthy" worker
+until_true 10 "healthy: the worker" "$deploy/docker/stint-healthy" worker
 exits "nothing to say of others" 0 "$deploy/docker/stint-healthy" cron
 kill_hard "$worker_pid"
 until_true 30 "a dead one is not healthy" \

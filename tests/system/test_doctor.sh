@@ -59,7 +59,8 @@ set_to port 0
 
 # With port 0 there may be one for TLS.
 if command -v openssl >/dev/null &&
-    openssl req -x509 -newkey rsa:2048 -nodes -keyout "$tmp/key.pem" \
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 \
+        -nodes -keyout "$tmp/key.pem" \
         -out "$tmp/cert.pem" -days 2 -subj /CN=redis 2>/dev/null &&
     cli CONFIG SET tls-cert-file "$tmp/cert.pem" tls-key-file "$tmp/key.pem" \
         tls-ca-cert-file "$tmp/cert.pem" tls-auth-clients no \
@@ -100,7 +101,7 @@ served() {
 until_true 10 "it has a worker" served
 finds "a paused group" 0 'warning +groups +group asleep is paused, with 1 tasks'
 exits "it is resumed" 0 "$STINT" group asleep --resume
-kill_hard "$worker_pid"
+lose_worker "$worker_pid"
 death_seen() {
     "$STINT" doctor | grep -qE '^warning +workers +.*w2.* has died'
 }

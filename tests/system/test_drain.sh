@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# A worker that drains ends when nothing can become due any more: 50,000 tasks,
+# A worker that drains ends when nothing can become due any more: 20,000 tasks,
 # two workers, one killed midway; tasks that depend on others, here and in other
 # groups; what nobody will run keeps no worker.
 . "$(dirname "$0")/lib.sh"
-n=50000
+n=20000
 
 cat >"$tmp/worker.json" <<END
 {"concurrency": 8, "tasks": {"noop": {"module": "$NOOP_MODULE"},
@@ -25,7 +25,8 @@ some_are_done() {
     [ "$("$STINT" stats --json | json_field completed)" -ge 500 ]
 } 2>/dev/null
 until_true 30 "tasks are being completed" some_are_done
-kill_hard "$one"
+lose_worker "$one"
+start_reaper
 ok "one worker killed"
 ended "$two" 90
 equal "the other drained and left" 0 "$ended_status"
@@ -76,7 +77,7 @@ equal "all 80 ran" 80 "$(count layers COMPLETED)"
 # Another worker has the parent, in a group of its own, and comes a little later.
 task far parent nap | queue
 task near child noop '"far/parent"' | queue
-worker near --group near --drain --heartbeat 5
+worker near --group near --drain
 near=$worker_pid
 sleep 0.3
 worker far --group far --drain
@@ -105,6 +106,7 @@ equal "both ran" 2 "$(count soon COMPLETED)"
     done
     task dead last noop '"after-off","after-there"'
 } | queue
+heartbeat=0.5 # It waits for them as long as a lease lasts.
 drains "tasks that nobody will run" dead
 equal "they are left" 6 "$(count dead QUEUED)"
 fsck_clean

@@ -24,6 +24,7 @@ sent() { grep -qs "$1" received; }
 export STINT_KEY_FILE=$tmp/keys
 exits "a key" 0 "$STINT" key add
 equal "no failure, no row" "" "$("$STINT" errors)"
+start_reaper
 worker w
 fails pay "card 17 declined"
 fails pay "card 4242 declined" --group other

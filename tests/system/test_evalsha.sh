@@ -19,7 +19,7 @@ echo '{"function":"noop","id":"all","broadcast":true}' >>"$tmp/tasks"
 "$STINT" queue-task --file "$tmp/tasks" >"$tmp/ids" || fail "queueing"
 cached=$(redis-cli -s "$tmp/redis.sock" INFO memory | grep -oP 'cached_scripts:\K\d+')
 [ "$cached" -le 8 ] || fail "queueing has loaded $cached scripts"
-worker w1
+worker w1 --heartbeat 2 # Its reaper is tested, too.
 for text in "$(dirname "$STINT")"/lua/*.lua; do
     [ "${text##*/}" = library.lua ] ||
         redis-cli -s "$tmp/redis.sock" -x SCRIPT LOAD <"$text" |
@@ -59,7 +59,7 @@ equal "Node.js lists it" old "$(STINT_LIBRARY=$library NODE_PATH=/usr/share/node
     console.log((await client.schedules())[0].id);
     await client.close();")"
 cli SCRIPT FLUSH >/dev/null
-worker w2
+worker w2 --heartbeat 2
 until_true 90 "after SCRIPT FLUSH, the reaper searches again" is_listed
 
 # In a large group, the broker says that its list is not complete, and still alerts.

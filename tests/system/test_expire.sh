@@ -16,7 +16,7 @@ queue hello --id past --stop-time -60s
 queue hello --id unserved --stop-time +2s
 queued=$(date +%s%N)
 queue hello --id future --start-time +3s
-worker one --group other # serves nobody's tasks, but reaps
+worker one --group other --heartbeat 0.5 # serves nobody's tasks, but reaps
 until_true 15 "stop_time in the past: EXPIRED" has_status EXPIRED past
 until_true 15 "nobody ran it in time: EXPIRED" has_status EXPIRED unserved
 kill -TERM "$worker_pid"
@@ -33,9 +33,14 @@ equal "past never ran" 0 "$(field times_run past)"
 
 exits "wait for an expired task" 1 "$STINT" wait past --timeout 120
 # A running task is never aborted by its stop_time.
-queue nap --id running --args '["3"]' --stop-time +2s
-"$STINT" wait running --timeout 120 >/dev/null 2>"$tmp/wait.log" ||
-    fail "the run was aborted"
+for seconds in 1 4 16 64; do # A busy machine may not start it in time.
+    queue nap --id "n$seconds" --args "[\"$seconds.5\"]" --stop-time "+${seconds}s" \
+        --timeout 900
+    "$STINT" wait "n$seconds" --timeout 200 >/dev/null 2>"$tmp/wait.log" && break
+    equal "it has not started" "EXPIRED 0" \
+        "$(field status "n$seconds") $("$STINT" task-status "n$seconds" --runs --json | grep -c run_id)"
+done
+has_status COMPLETED "n$seconds" || fail "the task never ran"
 ok "stop_time does not abort a run"
 # Lateness of a scheduled task on an idle worker.
 queue hello --id soon --start-time +1s

@@ -16,7 +16,7 @@ limited() {
     shift 2
     # The limits are the process's: Redis is there already, with its own.
     ulimit -S -n "$soft" && ulimit -H -n "$hard" &&
-        exec "$STINT" worker --config "$tmp/worker.json" --heartbeat 3 \
+        exec "$STINT" worker --config "$tmp/worker.json" --heartbeat "$heartbeat" \
             --name "$@"
 }
 "$STINT" stats >/dev/null || fail "no Redis"

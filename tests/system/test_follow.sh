@@ -3,7 +3,6 @@
 # Output while a task runs: --sync-output, task-status --follow, wait's bar.
 . "$(dirname "$0")/lib.sh"
 cd "$tmp" || fail "no directory"
-heartbeat=3 # no lease ends on a busy machine
 
 # "sh shown TEXT FILE" holds a task until the file has the text.
 echo 'until grep -qs "$1" "$2"; do sleep 0.1; done' >shown

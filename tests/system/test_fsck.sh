@@ -3,7 +3,6 @@
 # stint fsck --repair: mends what was broken by hand, names what it cannot mend,
 # and may be repeated while a fleet is at work, which does not notice.
 . "$(dirname "$0")/lib.sh"
-heartbeat=3 # no lease ends on a busy machine
 
 cat >"$tmp/worker.json" <<END
 {"concurrency": 8,

@@ -54,7 +54,7 @@ seq 1100 | sed 's/.*/{"function":"nap","group_name":"many&"}/' |
 exits "a parent" 0 "$STINT" queue-task nap --id parent --group-name late1
 exits "its child" 0 "$STINT" queue-task nap --id child --group-name late2 \
     --depends-on late1/parent
-worker w2
+worker w2 --heartbeat 0.5
 exits "found by its id alone" 0 "$STINT" stop-task parent
 until_true 10 "the child hears of it" has_status FAILED child
 equal "all groups are listed" 1105 "$("$STINT" stats --json | grep -c .)"

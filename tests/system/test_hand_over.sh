@@ -18,7 +18,7 @@ offers() {
 hand_to() {
     local name=$1 signal=$2
     shift 2
-    worker "$name" --concurrency 1
+    worker "$name" --concurrency 1 --heartbeat 0.5
     until_true 10 "$name offers its slot" offers "$name"
     kill "-$signal" "$worker_pid"
     [ "$signal" = STOP ] || until_true 10 "Redis sees it go" blocked 0
@@ -39,6 +39,7 @@ sleep 1.5 # by its own clock, too, the frozen worker's lease is over
 now_ms=$(date +%s%3N)
 ask_redis zadd '{stint:main}:workers' "$now_ms" "$dead" "$now_ms" "$full" >/dev/null
 
+start_reaper
 worker well
 exits "both complete" 0 "$STINT" wait dead frozen
 kill -CONT "$frozen"

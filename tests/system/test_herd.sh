@@ -16,6 +16,7 @@ for n in 1 2 3; do
     calls_begin
     "$STINT" queue-task noop >/dev/null || fail "queueing"
     until_true 10 "task $n is done" completed $n
+    until_true 10 "all wait again" blocked 60
     sleep 0.5
     calls_end
     equal "queue_task" 1 "$(calls queue_task)"

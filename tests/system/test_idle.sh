@@ -20,6 +20,7 @@ is_done() {
     [ "$(ask_redis hget '{stint:main}:ended' COMPLETED)" = 1 ]
 }
 until_true 10 "a scheduled task is done" is_done
+until_true 10 "all wait again" blocked 60
 sleep 1
 calls_end
 equal "queue_task" 1 "$(calls queue_task)"

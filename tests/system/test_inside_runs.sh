@@ -113,6 +113,9 @@ fi
 
 # ---- The end ----------------------------------------------------------------
 
+client disable --worker w1 >/dev/null # No task is handed to it when it is dead.
+rests() { [[ $(client workers) == *DISABLED* ]]; }
+until_true 10 "the worker rests" rests
 kill_hard "$worker_pid"
 is_gone() { [ ! -e "$secrets" ]; }
 until_true 10 "no secret outlives a worker that was killed" is_gone
@@ -130,7 +133,7 @@ END
 fi
 cd "$tmp" || exit 1
 STINT_URL="unix://$tmp/r.sock?namespace=of.ours" STINT_PASSWORD_FILE=password \
-    worker w2
+    worker "w2-$$" --heartbeat 1 # Each heartbeat reads the password again.
 run k sh "cd / && $STINT queue-task sh --id by-file"
 contains "a file with a relative path" "by-file" "$out"
 if [ "$(id -u)" = 0 ]; then
@@ -154,6 +157,6 @@ else
 fi
 kill "$worker_pid"
 ended "$worker_pid" 20
-left=$(find /dev/shm "${TMPDIR:-/tmp}" -maxdepth 1 -name 'stint-w2.*' 2>/dev/null)
+left=$(find /dev/shm "${TMPDIR:-/tmp}" -maxdepth 1 -name "stint-w2-$$.*" 2>/dev/null)
 equal "nothing is left" "" "$left"
 passed

@@ -69,7 +69,7 @@ cp keys both
 mv without keys
 kill -TERM "$worker_pid"
 ended "$worker_pid" 20
-worker w2
+worker w2 --heartbeat 2 # Heartbeats read the keys again.
 s signal saved --data 1
 until_true 20 "doctor names a key that was deleted too early" blames_key
 cp keys without

@@ -6,6 +6,7 @@
 seed=${SEED:-$$}
 RANDOM=$seed
 n=1000
+heartbeat=0.5 # A lease that ends early is like one more kill.
 echo "seed $seed"
 
 mkdir "$tmp/ran"

@@ -32,7 +32,7 @@ w1=$worker_pid
 worker w2
 w2=$worker_pid
 mapfile -t ids <"$tmp/ids"
-exits "all run" 0 "$STINT" wait "${ids[@]}" --timeout 60
+exits "all run" 0 "$STINT" wait "${ids[@]}" --timeout 120
 equal "never over a limit" 3 "$(most)"
 equal "strictly in order with --running 1" "$(seq 20)" "$(cat "$tmp/order")"
 
@@ -46,7 +46,7 @@ seq 40 | awk '{printf "{\"function\":\"note\",\"args\":[%d],\"limits\":[\"one/k\
 : >"$tmp/order"
 "$STINT" queue-task --file "$tmp/tasks" >"$tmp/ids" || fail "queueing"
 mapfile -t ids <"$tmp/ids"
-exits "all run beside it" 0 "$STINT" wait "${ids[@]}" --timeout 60
+exits "all run beside it" 0 "$STINT" wait "${ids[@]}" --timeout 120
 equal "in order, whatever else they name" "$(seq 40)" "$(cat "$tmp/order")"
 
 # A worker that is killed frees its slot.
@@ -58,10 +58,11 @@ contains "why tells of the limit" \
     "waits for limit one/dead: the most tasks that it allows are running. Task held keeps a slot, and is running." \
     "$("$STINT" why behind)"
 case $(field worker held) in
-w1*) kill_hard "$w1" ;;
-*) kill_hard "$w2" ;;
+w1*) lose_worker "$w1" ;;
+*) lose_worker "$w2" ;;
 esac
-exits "a worker that dies frees its slot" 0 "$STINT" wait behind --timeout 30
+start_reaper
+exits "a worker that dies frees its slot" 0 "$STINT" wait behind --timeout 120
 equal "nothing is set" "" "$("$STINT" limit one --delete --json |
     grep -v '"running":null')"
 exits "a limit that is none" 2 "$STINT" limit 'a b' --running 1

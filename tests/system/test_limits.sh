@@ -105,7 +105,7 @@ is_gone_now "they are, once it is stopped" "$base.2"
 
 run daemons lost --args "[\"$base.3\", \"900\"]"
 until_true 10 "daemons run again" mark_is_there "$base.3"
-kill_hard "$one"
+lose_worker "$one"
 until_true 8 "a killed worker leaves none" mark_is_gone "$base.3"
 "$STINT" delete-task lost >/dev/null 2>&1
 

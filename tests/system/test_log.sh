@@ -3,7 +3,6 @@
 # The worker's log: a line an event, as text or JSON; nothing of what tasks are
 # given or say is in it.
 . "$(dirname "$0")/lib.sh"
-heartbeat=3 # no lease ends on a busy machine
 
 cat >"$tmp/worker.json" <<'END'
 {"tasks": {

@@ -23,7 +23,7 @@ exits "with a key they are too many" 2 "$STINT" worker --config "$tmp/worker.jso
 contains "the error names that limit" "1 encryption key serves at most 1152" "$errout"
 
 configure 1152
-worker keyed
+worker keyed --heartbeat 2 # Heartbeats read the keys again.
 exits "an encrypted task is queued" 0 "$STINT" queue-task f1152 --id sealed
 until_true 10 "it runs" has_status COMPLETED sealed
 exits "a second key is made" 0 "$STINT" key add

@@ -25,7 +25,7 @@ get() {
 import sys, urllib.error, urllib.request
 request = urllib.request.Request(sys.argv[1], headers={"Accept": sys.argv[2]})
 try:
-    answer = urllib.request.urlopen(request, timeout=10)
+    answer = urllib.request.urlopen(request, timeout=120)
 except urllib.error.HTTPError as e:
     answer = e
 with open(sys.argv[3], "wb") as f:

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Workers of a group that serve one name from different modules name both.
 . "$(dirname "$0")/pool_lib.sh"
-heartbeat=0.5
+heartbeat=0.5 # Heartbeats compare the modules. These workers get no task.
 
 # service NAME MODULE [options]
 service() {

@@ -22,6 +22,9 @@ senders = open(path + ".from", "w", buffering=1)
 print("listening", file=out)
 while True:
     text, about, _, _ = s.recvmsg(4096, socket.CMSG_SPACE(12))
+    if text == b"MARK":
+        open(path + ".mark", "w").close()
+        continue
     print(struct.unpack("3i", about[0][2])[0], file=senders)
     print(text.decode().replace("\n", " "), file=out)
 END
@@ -36,6 +39,13 @@ times() {
     [ "$(grep -c "$1" "$said")" -ge "$2" ]
 }
 
+# has_read_all ADDRESS: waits until the manager has noted all that was sent.
+has_read_all() {
+    rm -f "$said.mark"
+    python3 -c 'import socket, sys
+socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(b"MARK", sys.argv[1].replace("@", "\0"))' "$1"
+    until_true 10 "the manager has read all" test -e "$said.mark"
+}
 # systemd hears the main process only.
 from_main() {
     equal "all came from the main process" "$1" "$(sort -u "$said.from")"
@@ -62,6 +72,7 @@ for how in "$tmp/notify" "@stint-test-$$" "$tmp/notify-2 --supervise"; do
     [ -z "$option" ] || turns=$(pgrep -P "$w")
     kill -STOP "$turns"
     sleep 0.3
+    has_read_all "$address"
     n=$(grep -c WATCHDOG "$said")
     sleep 0.6
     equal "a worker that stands still is silent" "$n" \
@@ -105,6 +116,7 @@ for line in '0123456789abcdefghij read' broken; do # taken, and refused
 done
 kill -STOP "$b"
 sleep 0.3
+has_read_all "$tmp/notify-broker"
 n=$(grep -c WATCHDOG "$said")
 sleep 0.6
 equal "one that stands still is silent" "$n" "$(grep -c WATCHDOG "$said")"

@@ -4,7 +4,6 @@
 # its end, its timeout, and with a killed worker. With keep_background a
 # successful run may leave some behind, which the worker's end does not touch.
 . "$(dirname "$0")/lib.sh"
-heartbeat=3 # no lease ends on a busy machine
 
 # Lengths of sleep that nobody else uses mark our processes.
 base=$((100000 + $$ % 100000))
@@ -26,7 +25,12 @@ both_are_there() {
     --timeout 1 >/dev/null 2>>"$tmp/queue.log" || fail "queueing"
 worker one --concurrency 2
 one=$worker_pid
-until_true 10 "the children have started" test -e "$tmp/spread"
+has_spread() { # On a busy machine its timeout may come first.
+    [ -e "$tmp/spread" ] && return
+    "$STINT" requeue-task timed >/dev/null 2>&1
+    return 1
+}
+until_true 10 "the children have started" has_spread
 "$STINT" wait timed --timeout 120 >/dev/null 2>"$tmp/wait.log"
 equal "the task timed out" TIMEOUT "$(field status timed)"
 until_true 8 "nothing is left of its child" mark_is_gone "$base.1"

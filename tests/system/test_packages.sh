@@ -7,8 +7,7 @@
 build=$(dirname "$STINT")
 case "$(grep '^STINT_SANITIZE:' "$build/CMakeCache.txt")" in
 *=?*)
-    echo "not tried: this is no build for packages"
-    exit 0
+    skip_all "a build with sanitizers makes no packages"
     ;;
 esac
 for program in dpkg-deb dpkg-shlibdeps file; do

@@ -135,7 +135,7 @@ contains "graph" "q2" "$("$STINT" graph after --group-name main)"
 for i in 1 2 4 5; do
     "$STINT" stop-task "n$i" >/dev/null || fail "n$i"
 done
-"$STINT" worker --config "$tmp/programs.json" --name w1 --heartbeat 0.5 \
+"$STINT" worker --config "$tmp/programs.json" --name w1 --heartbeat "$heartbeat" \
     >>"$tmp/w1.log" 2>&1 </dev/null &
 w1=$!
 pids+=("$w1")
@@ -174,11 +174,12 @@ all_run() {
     [ "$(count_status RUNNING)" = 4 ]
 }
 until_true 10 "four run" all_run
-"$STINT" worker --config "$tmp/programs.json" --name w2 --heartbeat 0.5 \
+"$STINT" worker --config "$tmp/programs.json" --name w2 --heartbeat "$heartbeat" \
     >>"$tmp/w2.log" 2>&1 </dev/null &
 w2=$!
 pids+=("$w2")
-kill_hard "$w1"
+lose_worker "$w1"
+start_reaper
 touch "$tmp/go"
 timeout 150 "$STINT" wait d1 d2 d3 d4 >/dev/null || fail "a dead worker's"
 equal "its tasks run elsewhere" 4 "$("$STINT" list --json --limit 0 \
@@ -189,6 +190,7 @@ contains "lost once" LOST "$("$STINT" task-status d1 --runs --json)"
 
 kill -TERM "$w2"
 ended "$w2" 10
+kill_hard "$reaper_pid"
 cat >"$tmp/one.json" <<END
 {"concurrency": 1, "tasks": {"short": {"exec": ["sh", "-c",
   "echo \$0 >>$tmp/order; sleep 0.01", "{args.0}"]}}}
@@ -202,7 +204,7 @@ enough() {
     images=$(head -n 60 "$tmp/order" | grep -c images)
     [ $((main + images)) -ge 60 ]
 }
-"$STINT" worker --config "$tmp/one.json" --name w3 --heartbeat 0.5 \
+"$STINT" worker --config "$tmp/one.json" --name w3 --heartbeat "$heartbeat" \
     --group main --group images >>"$tmp/w3.log" 2>&1 </dev/null &
 w3=$!
 pids+=("$w3")

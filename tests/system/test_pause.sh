@@ -18,11 +18,12 @@ END
     >/dev/null 2>>"$tmp/queue.log" || fail "queueing"
 "$STINT" queue-task late --id late --args "[\"$tmp/b\"]" --timeout 900 \
     >/dev/null 2>>"$tmp/queue.log" || fail "queueing"
-worker first --concurrency 2
+worker first --concurrency 2 --heartbeat 0.5
 first=$worker_pid
 until_true 10 "the tasks run" test -s "$tmp/a/pid" -a -s "$tmp/b/pid"
 child=$(cat "$tmp/a/pid")
 kill -STOP "$first"
+start_reaper
 worker second --concurrency 2
 "$STINT" wait long late --timeout 120 >/dev/null 2>"$tmp/wait.log" ||
     fail "not COMPLETED elsewhere"

@@ -13,7 +13,7 @@ for i in 1 2 3 4; do
     "$STINT" queue-task touch --id "r$i" --args "[\"$tmp/mark$i\"]" \
         --timeout 900 >/dev/null 2>>"$tmp/queue.log" || fail "queueing r$i"
 done
-worker first --concurrency 2 --prefetch 2
+worker first --concurrency 2 --prefetch 2 --heartbeat 1
 first=$worker_pid
 count() {
     [ "$(count_status "$1")" -eq "$2" ]
@@ -26,6 +26,7 @@ worker second --concurrency 4
 until_true 10 "the second is there" sh -c \
     '"$0" workers | grep -q "^second"' "$STINT"
 kill_hard "$first"
+start_reaper
 
 "$STINT" wait r1 r2 r3 r4 --timeout 120 >/dev/null 2>"$tmp/wait.log" ||
     fail "not all are COMPLETED"
@@ -55,7 +56,7 @@ until_true 10 "six run" count RUNNING 6
 worker fourth --concurrency 20
 until_true 10 "the fourth is there" sh -c \
     '"$0" workers | grep -q "^fourth"' "$STINT"
-kill_hard "$third"
+lose_worker "$third"
 at_the_fourth() {
     local i
     for i in 1 2 3 4 5 6; do

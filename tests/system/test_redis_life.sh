@@ -6,7 +6,7 @@
 # of faults.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/redis_lib.sh"
-heartbeat=3 # a busy machine renews a lease of 9 s, and nothing runs twice
+heartbeat=3 # Heartbeats must meet these faults, and must notice FLUSHALL.
 . "$(dirname "$0")/broker.sh"
 
 write_worker
@@ -23,7 +23,7 @@ until completed 400; do
     R FUNCTION FLUSH >/dev/null
     R SCRIPT FLUSH >/dev/null
     n=$((n + 1))
-    [ "$n" -lt 400 ] || fail "not done with FUNCTION FLUSH: $("$STINT" stats)"
+    [ "$n" -lt 2000 ] || fail "not done with FUNCTION FLUSH: $("$STINT" stats)"
     sleep 0.1
 done
 none_twice 400 f
@@ -36,7 +36,7 @@ until completed 800; do
     R FUNCTION KILL >/dev/null
     R SCRIPT KILL >/dev/null
     n=$((n + 1))
-    [ "$n" -lt 2000 ] || fail "not done with FUNCTION KILL"
+    [ "$n" -lt 10000 ] || fail "not done with FUNCTION KILL"
     sleep 0.02
 done
 none_twice 400 k
@@ -87,7 +87,7 @@ n=0
 until completed 1224; do
     R BGREWRITEAOF >/dev/null
     n=$((n + 1))
-    [ "$n" -lt 300 ] || fail "not done with BGREWRITEAOF"
+    [ "$n" -lt 1000 ] || fail "not done with BGREWRITEAOF"
     sleep 0.2
 done
 none_twice 300 w

@@ -99,7 +99,7 @@ for i in $(seq 60); do
         R CONFIG SET min-replicas-to-write 0 >/dev/null
         redis-cli -s "$tmp/r2/s" REPLICAOF NO ONE >/dev/null
     fi
-    seconds=3 # of those that nobody will confirm
+    seconds=1 # of those that nobody will confirm
     [ "$i" -ge 40 ] || seconds=$patience
     timeout "$seconds" "$STINT" queue-task note --id "q$i" --durability 3 \
         >/dev/null 2>&1 && acked=$i

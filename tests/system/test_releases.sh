@@ -7,7 +7,6 @@ cat >"$tmp/worker.json" <<'END'
 {"tasks": {"fine": {"exec": ["true"]}, "fails": {"exec": ["sh", "-c", "echo $0 >&2; exit 1", "{args}"]},
  "release": {"exec": ["sh", "-c", "echo \\\"$STINT_RELEASE\\\" >&3"]}}}
 END
-heartbeat=10
 
 # pick EXPRESSION: prints it for each line of JSON, which it calls o.
 pick() {

@@ -4,7 +4,6 @@
 # twice, however often it comes; a broken file changes nothing.
 . "$(dirname "$0")/lib.sh"
 cd "$tmp" || fail "no directory"
-heartbeat=3 # no lease ends on a busy machine
 
 CHILD_HELPER=${CHILD_HELPER:-$(dirname "$NOOP_MODULE")/child_helper}
 module="{\"module\": \"$NOOP_MODULE\"}"

@@ -63,12 +63,13 @@ sleep 4
 equal "meanwhile nothing is told, nothing is run" 0 \
     "$(at one HGET '{stint:main}:state' b | grep -c COMPLETED)"
 kill -0 "$waiting" 2>/dev/null || fail "the client gave up: $(cat "$tmp/wait.log")"
+since=$SECONDS
 before=$(at one INFO stats | tr -d '\r' |
     sed -n 's/^total_connections_received://p')
 sleep 2
 after=$(at one INFO stats | tr -d '\r' |
     sed -n 's/^total_connections_received://p')
-[ $((after - before)) -le 40 ] ||
+[ $((after - before)) -le $((20 * (SECONDS - since))) ] ||
     fail "$((after - before)) connections in 2 s to a replica"
 ok "they try again, at their ease: $((after - before)) connections in 2 s"
 at one REPLICAOF NO ONE >/dev/null

@@ -24,6 +24,7 @@ quietly queue-task step --id charge --group-name z --disabled
 quietly queue-task step --id ship --group-name z --depends-on charge
 quietly queue-task step --id bill --group-name a --depends-on ship
 quietly queue-task step --id mail --group-name a --depends-on bill
+start_reaper
 worker w --group a,z
 all_fail
 quietly requeue-task --matching --status FAILED,STOPPED --yes

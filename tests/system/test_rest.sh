@@ -18,6 +18,7 @@ END
 cat >"$tmp/value.sh" <<'END'
 echo '{"password":"p","n":[1,{"token":2}]}' >&$STINT_RESULT_FD
 END
+start_reaper
 worker one
 worker two
 "$STINT" broker --listen 127.0.0.1:0 --hide token,password \

@@ -165,7 +165,9 @@ queue number one --args '[21]' --result-ttl 1 --disabled
 queue double late --depends-on one --disabled
 exits "the parent may run" 0 "$STINT" enable-task one
 completed one # or it is gone already
-sleep 2
+start_reaper
+has_no_result() { [ "$(field result one --output 2>/dev/null)" != 21 ]; }
+until_true 10 "its result goes" has_no_result
 exits "and then its child" 0 "$STINT" enable-task late
 fails late "$gone"
 

@@ -42,7 +42,7 @@ ended "$worker_pid" 10
 # From a file, which the environment names.
 echo canary-one >"$tmp/password"
 export STINT_PASSWORD_FILE=$tmp/password STINT_URL=unix://alice@$tmp/redis.sock
-worker w
+worker w --heartbeat 0.5 # Its heartbeats meet the refusals.
 completes() {
     local id
     id=$("$STINT" queue-task f 2>/dev/null) &&

@@ -170,7 +170,7 @@ row_a_task_kills_its_workers() {
     cp gates.json worker.json
 }
 row_a_worker_is_DEAD() {
-    gate_at_other
+    heartbeat=2 gate_at_other
     kill_hard "$worker_pid"
     until_true 20 "it is DEAD" eval 'stint workers | grep "other.*DEAD"'
     let_through
@@ -257,7 +257,6 @@ row_a_release_was_bad() {
     becomes COMPLETED
 }
 row_a_worker_must_leave() {
-    heartbeat=30 # its lease must not move the tasks
     gate_at_other
     follow 'stint terminate' 0
     let_through

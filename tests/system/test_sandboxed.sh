@@ -3,7 +3,6 @@
 # A worker goes on without pidfds and without being a subreaper. It warns once,
 # and what a run leaves behind still dies with the run, or with the worker.
 . "$(dirname "$0")/lib.sh"
-heartbeat=3
 SANDBOX=${SANDBOX:-$(dirname "$STINT")/tests/sandbox}
 
 # Lengths of sleep that nobody else uses mark our processes.

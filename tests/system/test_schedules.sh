@@ -114,7 +114,7 @@ contains "is warned of" "also a task of the group quiet" "$errout"
 # ---- The time that a run stands for -----------------------------------------
 exits "two days" 0 "$STINT" queue-task day --id days --cronline @daily --missed all --repeats 2 \
     --start-time 2020-02-28T00:00:00Z --retry-failed 1 --retry-delay 0.01
-exits "are made up for" 0 "$STINT" wait days --timeout 60
+exits "are made up for" 0 "$STINT" wait days --timeout 120
 equal "each run and its retry know their day" "2 2020-02-28T00:00:00.000Z 2 2020-02-29T00:00:00.000Z" \
     "$(uniq -c days | xargs)"
 
@@ -141,8 +141,9 @@ exits "a cronline" 0 "$STINT" queue-task once --id lost --cronline '0 3 29 2 *'
 exits "is run" 0 "$STINT" run-now lost
 until_true 30 "its run has begun" test -s once
 kill_hard "$broker_pid" # Nobody recovers the run before it is stopped.
-kill_hard "$w1"
+lose_worker "$w1"
 exits "stop the run" 0 "$STINT" stop-run lost
+start_reaper
 worker w2
 is_skipped() { [[ $(row lost) == *" STOPPED "*-02-29* ]]; }
 until_true 30 "the next run is planned" is_skipped

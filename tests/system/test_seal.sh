@@ -54,7 +54,7 @@ until_true 10 "a worker without the key leaves it" shows "has key $first" a
 contains "why names the key" "with key $first" "$("$STINT" why a)"
 fsck_clean
 cp keys keys.worker
-STINT_KEY_FILE=keys.worker worker keyed
+STINT_KEY_FILE=keys.worker worker keyed --heartbeat 2 # Heartbeats read the keys again.
 keyed=$worker_pid
 exits "one with the key runs it" 0 "$STINT" wait a
 queue b heir --depends-on a

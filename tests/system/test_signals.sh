@@ -7,6 +7,7 @@
 # 86 and 88 of the catalogue of faults.
 #   N=100000 tests/system/test_signals.sh      many more children
 . "$(dirname "$0")/lib.sh"
+cd "$tmp" || fail "no directory"
 n=${N:-1500}
 
 mkdir "$tmp/ran"
@@ -16,7 +17,7 @@ cat >"$tmp/worker.json" <<END
                    "{args.0}"]},
  "fds": {"exec": ["sh", "-c", "exec ls -l /proc/self/fd"]},
  "sleep": {"exec": ["sleep", "{args.0}"]},
- "sleep_ms": {"module": "$NOOP_MODULE"}}}
+ "many": {"module": "$NOOP_MODULE"}}}
 END
 # queued N PREFIX FUNCTION ARGS
 queued() {
@@ -69,10 +70,24 @@ fds_as_before() {
 }
 until_true 5 "it has no more descriptors than before" fds_as_before
 
-# Leases of 1.5 s; functions that hold every slot for longer.
-queued 8 b sleep_ms '[3500]'
-sleep 2.5
-contains "the worker's heart beats meanwhile" ACTIVE "$("$STINT" workers)"
+# Functions hold every slot for longer than a lease, until there is a file "go".
+kill -TERM "$one"
+ended "$one" 10
+worker two --heartbeat 0.5
+queued 8 b many '["hang"],"timeout":900'
+all_run() {
+    [ "$(count_status RUNNING)" = 8 ]
+}
+until_true 10 "eight block" all_run
+lease_end_ms() {
+    test_redis ZRANGE '{stint:main}:workers' -1 -1 WITHSCORES | tail -n 1
+}
+first_end_ms=$(lease_end_ms)
+is_renewed() {
+    [ "$(lease_end_ms)" -gt $((first_end_ms + 2000)) ]
+}
+until_true 10 "the worker's heart beats meanwhile" is_renewed
+touch go
 done_all b
 for i in 1 2 3 4 5 6 7 8; do
     [ "$(field times_run b$i)" = 1 ] || fail "b$i ran twice"
@@ -83,10 +98,11 @@ done
 ok "and nobody takes them for lost"
 
 # Again and again.
+kill -TERM "$worker_pid"
+ended "$worker_pid" 10
+worker three
+one=$worker_pid
 queued 12 t sleep '["600"]'
-all_run() {
-    [ "$(count_status RUNNING)" = 8 ]
-}
 until_true 10 "eight run" all_run
 for i in $(seq 30); do
     kill -TERM "$one" 2>/dev/null

@@ -6,7 +6,6 @@
 # size limit: an error and no lie.
 # shellcheck disable=SC2317 # functions are called by until_true
 . "$(dirname "$0")/lib.sh"
-heartbeat=3 # no lease ends on a busy machine
 
 export STINT_URL=unix://$tmp/redis.sock STINT_SPOOL=$tmp/spool
 redis() {

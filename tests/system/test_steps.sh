@@ -79,7 +79,8 @@ for f in "${functions[@]}"; do
     queue "$f" "$f" --args '[500000]' --timeout 600
     until_true 20 "$f saves" has_state 1 "$f"
 done
-kill_hard "$worker_pid"
+lose_worker "$worker_pid"
+start_reaper
 worker second
 for f in "${functions[@]}"; do
     until_true 20 "$f goes on from there" has_state 4 "$f"
@@ -119,7 +120,7 @@ contains "has no steps" "collect does not go" "$(field reason collected)"
 queue script asleep --group-name night \
     --args '["echo {\\\"signal\\\":true} >&3; exit 75"]'
 exits "a drain does not wait for a signal" 0 \
-    timeout 60 "$STINT" worker --config worker.json --group night --drain
+    timeout 120 "$STINT" worker --config worker.json --group night --drain
 equal "the task does" "waits for a signal" "$(field reason asleep)"
 
 queue script last --args '["echo save 7 >&3; exit 1"]'

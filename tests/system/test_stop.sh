@@ -3,7 +3,6 @@
 # SIGTERM: the worker finishes what runs, releases what waits, exits 0. A second
 # SIGTERM releases all at once.
 . "$(dirname "$0")/lib.sh"
-heartbeat=3 # no lease ends on a busy machine
 
 cat >"$tmp/worker.json" <<'END'
 {"tasks": {"nap": {"exec": ["sh", "-c",

@@ -12,15 +12,16 @@ cd "$tmp" || exit 1
 
 # ---- Certificates ------------------------------------------------------------
 
+new_key=(-newkey ec -pkeyopt ec_paramgen_curve:prime256v1) # RSA takes seconds
 authority() { # NAME
-    openssl req -x509 -newkey rsa:2048 -nodes -keyout "$1.key" -out "$1.crt" \
+    openssl req -x509 "${new_key[@]}" -nodes -keyout "$1.key" -out "$1.crt" \
         -days 30 -subj "/CN=Authority $1" 2>/dev/null || fail "openssl req"
 }
 certificate() { # NAME AUTHORITY SUBJECT-ALT-NAME [options]
     local name=$1 by=$2 san=$3
     shift 3
     [ $# -gt 0 ] || set -- -days 30
-    openssl req -newkey rsa:2048 -nodes -keyout "$name.key" -out "$name.csr" \
+    openssl req "${new_key[@]}" -nodes -keyout "$name.key" -out "$name.csr" \
         -subj "/CN=$name" 2>/dev/null &&
         openssl x509 -req -in "$name.csr" -CA "$by.crt" -CAkey "$by.key" \
             -CAcreateserial -out "$name.crt" "$@" \
@@ -203,7 +204,7 @@ head -c 700000 /dev/zero | tr '\0' x >payload
 } >tasks
 "$STINT" queue-task --file tasks >ids 2>queue.log || fail "$(cat queue.log)"
 exits "a task of 700 kB and 200 outputs of 60 kB pass" 0 \
-    bash -c 'timeout 60 "$STINT" wait - <ids'
+    bash -c 'timeout 120 "$STINT" wait - <ids'
 fsck_clean
 # More than the sockets hold, to a server that takes nothing for a while.
 for _ in $(seq 20); do head -n 1 tasks; done >large

@@ -5,7 +5,6 @@
 # its attempt; what succeeds in time is COMPLETED; what failed by itself, was
 # stopped or timed out stays what it is. A SIGHUP to all fails nothing.
 . "$(dirname "$0")/lib.sh"
-heartbeat=3 # no lease ends on a busy machine
 
 # Each says in a file of its name that it runs. "status" handles the signal and
 # exits with a status of its own.

@@ -76,7 +76,7 @@ touch "$tmp/hang"
 python3 "$here/swallow.py" "$tmp/r/proxy" "$tmp/r/s" "$tmp/hang" &
 pids+=($!)
 until_true 10 "the proxy listens" test -S "$tmp/r/proxy"
-worker hung --url "unix://$tmp/r/proxy"
+worker hung --heartbeat 1 --url "unix://$tmp/r/proxy"
 until_true 20 "it is there" prints hung "$STINT" workers
 exits "a task that it is not woken for" 0 "$STINT" queue-task noop --wait
 exits "and another" 0 "$STINT" queue-task noop --wait --start-time +1s

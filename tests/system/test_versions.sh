@@ -42,7 +42,7 @@ load "$newer"
 queue newer 200
 worker old
 exits "one that is there is waited for" 0 "$STINT" wait newer-1 newer-200 \
-    --timeout 20
+    --timeout 120
 equal "the newer library stays" 7 "$(loaded)"
 until_true 20 "all of it runs" all_completed 200
 

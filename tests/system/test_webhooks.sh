@@ -35,9 +35,11 @@ hooks=$(hook h "http://127.0.0.1:$(cat plain/port)/hook?x=1")
 # A CA of our own, and a receiver whose certificate is for its address only.
 with_tls=
 if have openssl; then
-    openssl req -x509 -newkey rsa:2048 -nodes -keyout ca.key -out ca.pem \
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 \
+        -nodes -keyout ca.key -out ca.pem \
         -days 2 -subj '/CN=Test CA' 2>/dev/null &&
-        openssl req -newkey rsa:2048 -nodes -keyout tls.key -out tls.csr \
+        openssl req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 \
+        -nodes -keyout tls.key -out tls.csr \
             -subj /CN=receiver 2>/dev/null &&
         openssl x509 -req -in tls.csr -CA ca.pem -CAkey ca.key -CAcreateserial \
             -out tls.pem -days 2 -extfile <(echo subjectAltName=IP:127.0.0.1) \

@@ -28,10 +28,10 @@ says() {
 # Before there is a worker.
 queue nap --id due --args '["0"]'
 why "no worker" "QUEUED: No live worker serves group main." due
-queue nap --id later --start-time +100s
-why "not due" "It is due in 9" later
-queue nap --id never --start-time +100s --stop-time +50s
-why "stop_time comes first" "Its stop_time comes first: it will expire in 4" \
+queue nap --id later --start-time +630m
+why "not due" "It is due in 10 h" later
+queue nap --id never --start-time +630m --stop-time +330m
+why "stop_time comes first" "Its stop_time comes first: it will expire in 5 h" \
     never
 queue nap --id off --disabled
 why "disabled" "It is disabled until somebody enables it." off
@@ -39,7 +39,7 @@ queue nap --id child --depends-on off,later
 why "waits for two" "It waits for main/" child
 why "their statuses" "(QUEUED)" child
 for i in 1 2 3 4 5 6; do
-    queue nap --id "p$i" --start-time +100s
+    queue nap --id "p$i" --start-time +630m
 done
 queue nap --id many --depends-on p1,p2,p3,p4,p5,p6 --depends-on off
 why "waits for many" "… and 2 more." many
@@ -51,7 +51,7 @@ contains "it is named" nobody "$errout"
 exits "no id" 2 "$STINT" why
 
 # With a worker.
-worker one --concurrency 1 --prefetch 1 --grace 600
+worker one --concurrency 1 --prefetch 1 --grace 600 --heartbeat 2 # Heartbeats tell its load.
 "$STINT" wait due --timeout 120 >/dev/null 2>&1 || fail "due did not run"
 why "it is COMPLETED" "COMPLETED: It ended COMPLETED" due
 queue strange --id strange
@@ -60,11 +60,11 @@ why "nobody knows the function" \
 sleep 0.3
 why "nor when it is parked" \
     "No live worker of group main knows function strange." strange
-queue fail --id retried --retry-failed 3 --retry-delay 60
+queue fail --id retried --retry-failed 3 --retry-delay 3500
 until_true 10 "it fails once" \
     says "Retry 1 of 3" retried
 why "retries" "Retry 1 of 3 is due in 5" retried
-queue nap --id repeated --repeats 2 --period 60 --args '["0"]'
+queue nap --id repeated --repeats 2 --period 3500 --args '["0"]'
 until_true 10 "it runs once" \
     says "Its next run is due in 5" repeated
 queue fail --id failed
@@ -97,7 +97,7 @@ why "stopping" "It is being stopped." running
 "$STINT" disable --all >/dev/null || fail "disable"
 until_true 3 "all disabled" \
     says "The only worker of group main is disabled or about to leave." q5
-kill_hard "$worker_pid"
+lose_worker "$worker_pid"
 until_true 10 "the worker is dead" \
     says "No live worker serves group main." q5
 why "of the one that ran" "no sign of life" running

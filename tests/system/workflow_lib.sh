@@ -2,7 +2,6 @@
 # shellcheck shell=bash
 # For tests of workflows that workflow_child.py runs. Sourced behind lib.sh.
 cd "$tmp" || fail "no directory"
-heartbeat=60 # no lease ends while a test holds Redis up
 cat >worker.json <<END
 {"concurrency": 1, "tasks": {"*": {"child": ["python3", "$here/workflow_child.py"]}}}
 END
