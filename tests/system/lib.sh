@@ -169,7 +169,7 @@ launch_redis() {
 
 redis_has_started() {
     ! gone "$redis" || fail "Redis has ended"
-    [[ $(redis-cli -s "$1" PING 2>&1) =~ ^(PONG|NOAUTH) ]]
+    [[ $(redis-cli -s "$1" PING 2>&1) =~ PONG|NOAUTH ]]
 }
 
 # kill_hard PID: kill -9 and reap
