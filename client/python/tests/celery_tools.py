@@ -6,7 +6,6 @@ import os
 import pathlib
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -16,6 +15,7 @@ import unittest
 import redis
 from celery.exceptions import TaskRevokedError
 from celery.result import AsyncResult
+from redis_server import Server, reserve_port
 
 import stint
 
@@ -27,23 +27,12 @@ ENDED = ("COMPLETED", "FAILED", "TIMEOUT", "STOPPED", "EXPIRED")
 
 
 def _start_redis():
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
-    server = subprocess.Popen(
-        ["redis-server", "--bind", "127.0.0.1", "--port", str(port), "--save",
-         "", "--dir", FOLDER], stdout=subprocess.DEVNULL)
+    port = reserve_port()
     atexit.register(shutil.rmtree, FOLDER)
-    atexit.register(server.wait)
-    atexit.register(server.terminate)
+    atexit.register(Server("--port", port).close)
     # Results that are collected later would keep trying to reach the server.
     atexit.register(delattr, AsyncResult, "__del__")
-    while True:
-        try:
-            socket.create_connection(("127.0.0.1", port)).close()
-            return "redis://127.0.0.1:%d/3" % port
-        except OSError:
-            assert server.poll() is None
-            time.sleep(0.02)
+    return "redis://127.0.0.1:%d/3" % port
 
 
 URL = os.environ["BROKER"] = _start_redis()

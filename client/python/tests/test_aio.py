@@ -1,22 +1,15 @@
 # SPDX-License-Identifier: MIT
 """stint.aio against real servers."""
 import asyncio
-import os
 import socket
-import subprocess
 import time
 from unittest import mock
 
 import redis.asyncio
 import stint
+from redis_server import Server, reserve_port
 from stint import _aio_pools
-from test_client import Server, WithServer
-
-
-def port_free():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return str(s.getsockname()[1])
+from test_client import WithServer
 
 
 class Aio(WithServer):
@@ -71,27 +64,22 @@ class Aio(WithServer):
             self.assertRaises(stint.Unreachable, asyncio.run, c.stats())
 
     def tcp(self, *options):
-        port = port_free()
-        server = Server("--bind", "127.0.0.1", "--port", port, *options)
+        port = str(reserve_port())
+        server = Server("--port", port, *options)
         self.addCleanup(server.close)
         return server, port
 
     def test_cluster(self):
         server, port = self.tcp("--cluster-enabled", "yes",
-                                "--cluster-port", port_free())
+                                "--cluster-port", reserve_port())
         server.redis.execute_command("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
         while b":ok" not in server.redis.execute_command("CLUSTER", "INFO"):
             time.sleep(0.1)
         asyncio.run(self.use("redis+cluster://127.0.0.1:" + port))
 
     def test_sentinel(self):
-        (server, port), own = self.tcp(), port_free()
-        path = os.path.join(server.dir.name, "sentinel.conf")
-        with open(path, "w") as f:
-            f.write("bind 127.0.0.1\nport %s\nsentinel monitor m 127.0.0.1 %s 1"
-                    % (own, port))
-        sentinel = subprocess.Popen(["redis-server", path, "--sentinel"],
-                                    stdout=subprocess.DEVNULL)
-        self.addCleanup(sentinel.wait)
-        self.addCleanup(sentinel.kill)
+        (_, port), own = self.tcp(), reserve_port()
+        sentinel = Server("--sentinel", settings=(
+            f"port {own}\nsentinel monitor m 127.0.0.1 {port} 1"))
+        self.addCleanup(sentinel.close)
         asyncio.run(self.use("redis+sentinel://127.0.0.1:%s/m" % own))

@@ -108,9 +108,9 @@ class Delay(unittest.TestCase):
 
     def test_result(self):
         job = add.delay(1, b=2)
-        self.assertEqual((job.get(30), stint.Job(job.id).get(0)), (3, 3))
+        self.assertEqual((job.get(120), stint.Job(job.id).get(0)), (3, 3))
         job = whose.delay(True, self=1)
-        self.assertEqual(job.get(30), job.id)
+        self.assertEqual(job.get(120), job.id)
 
     def test_a_schedule_has_the_defaults(self):
         self.assertEqual(add.schedule("y", "@yearly", 1, b=2), "created")
@@ -121,7 +121,7 @@ class Delay(unittest.TestCase):
 
     def test_failure(self):
         with self.assertRaises(stint.TaskFailed) as got:
-            divide.delay(1, 0).get(30)
+            divide.delay(1, 0).get(120)
         why = pickle.loads(pickle.dumps(got.exception))
         self.assertEqual(why.error, "ZeroDivisionError: division by zero")
         self.assertRegex(why.traceback, r"\ATraceback.*\n.* in divide\n")

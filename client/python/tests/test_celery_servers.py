@@ -1,36 +1,20 @@
 # SPDX-License-Identifier: MIT
 """A broker behind TLS, one behind a sentinel, and one that restarts. The
 notes stay in the plain Redis of the other tests."""
-import socket
 import subprocess
 
 import celery
 import redis
 from celery_tools import FOLDER, URL, WAIT_S, Case, flush, shop
+from redis_server import Server, reserve_port
 
 import stint
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        return free.getsockname()[1]
-
-
 class Servers(Case):
-    def serve(self, port, settings, *words):
-        file = FOLDER / ("%d.conf" % port)
-        file.write_text("bind 127.0.0.1\n" + settings)
-        server = subprocess.Popen(["redis-server", file, *words], cwd=FOLDER,
-                                  stdout=subprocess.DEVNULL)
-        self.addCleanup(server.wait)
-        self.addCleanup(server.kill)
-
-        def listens():
-            self.assertIsNone(server.poll())
-            with socket.socket() as probe:
-                return probe.connect_ex(("127.0.0.1", port)) == 0
-
-        self.until(listens)
+    def serve(self, settings, *words):
+        server = Server(*words, settings=settings)
+        self.addCleanup(server.close)
         return server
 
     def use(self, stint_url, **settings):
@@ -57,10 +41,10 @@ class Servers(Case):
 
     def test_runs_that_end_while_redis_is_away_wait_for_it(self):
         flush()
-        port = free_port()
+        port = reserve_port()
         url = "redis://127.0.0.1:%d/0" % port
-        settings = f"port {port}\ndbfilename {port}.rdb\nsave 3600 1\n"
-        server = self.serve(port, settings)
+        settings = f"port {port}\nsave 3600 1\n"
+        server = self.serve(settings)
         app = celery.Celery(broker=url, set_as_current=False)
         app.conf.broker_transport = "stint.celery:Transport"
         self.addCleanup(app.close)
@@ -76,13 +60,13 @@ class Servers(Case):
             "broker_url": url, "result_backend": url,
             "broker_transport_options": {"max_retries": 0}}))
         self.until(lambda: all(map(self.runs, held)))
-        server.terminate()
-        server.wait()
+        server.process.terminate()
+        server.process.wait()
         shop.note("gate")
         self.until(lambda: all(any(
             "ForkPoolWorker-%d]" % n in line and "waits for Redis" in line
             for line in worker.log().splitlines()) for n in (1, 2, 3)))
-        self.serve(port, settings)
+        server.start()
         self.addCleanup(worker.end)  # before its Redis
         with stint.Client(url) as client:
             self.assertEqual(
@@ -93,13 +77,13 @@ class Servers(Case):
         self.assertEqual([self.runs(one) for one in held], [2, 1, 1])
 
     def test_tls(self):
-        port, key, certificate = free_port(), FOLDER / "key", FOLDER / "crt"
+        port, key, certificate = reserve_port(), FOLDER / "key", FOLDER / "crt"
         subprocess.run(
             ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes",
              "-keyout", key, "-out", certificate, "-subj", "/CN=redis",
              "-addext", "subjectAltName=IP:127.0.0.1"],
             check=True, capture_output=True)
-        self.serve(port, f"port 0\ntls-port {port}\nrequirepass p@ss\n"
+        self.serve(f"port 0\ntls-port {port}\nrequirepass p@ss\n"
                    f"tls-cert-file {certificate}\ntls-key-file {key}\n"
                    f"tls-ca-cert-file {certificate}\n")
         server = f"rediss://:p%40ss@127.0.0.1:{port}/2"
@@ -109,10 +93,10 @@ class Servers(Case):
                  f"{certificate}&ssl_certfile={certificate}&ssl_keyfile={key}")
 
     def test_sentinel(self):
-        port = free_port()
-        self.serve(port, f"port {port}\nrequirepass one\n")
-        own = free_port()
-        self.serve(own, f"port {own}\nrequirepass two\n"
+        port = reserve_port()
+        self.serve(f"port {port}\nrequirepass one\n")
+        own = reserve_port()
+        self.serve(f"port {own}\nrequirepass two\n"
                    f"sentinel monitor m 127.0.0.1 {port} 1\n"
                    "sentinel auth-pass m one\n", "--sentinel")
         self.use(f"redis://:one@127.0.0.1:{port}/2?namespace=shop_stint",

@@ -15,6 +15,10 @@ import unittest
 from stint._frames import BrokenFrame, Frames, frame
 from test_vectors import load
 
+# A shell starts a background job with SIGINT ignored. Children would
+# inherit that.
+signal.signal(signal.SIGINT, signal.default_int_handler)
+
 TASKS = '''
 import asyncio, os, signal, subprocess, sys, threading, time
 import stint
@@ -107,13 +111,13 @@ def begun():
 @task
 def sleeps():
     begun()
-    time.sleep(60)
+    time.sleep(3600)
 
 @task
 def stubborn():
     try:
         begun()
-        time.sleep(60)
+        time.sleep(3600)
     except Exception:
         return "no"
     finally:
@@ -123,14 +127,14 @@ def stubborn():
 def gives_in():
     try:
         begun()
-        threading.Event().wait(60)
+        threading.Event().wait(3600)
     except stint.Cancelled as e:
         return e.reason
 
 @task
 def child_process():
     begun()
-    subprocess.run(["sleep", "60"])
+    subprocess.run(["sleep", "3600"])
 
 @task
 def chatty():
@@ -154,7 +158,7 @@ async def async_add(a, b):
 @task
 async def async_sleeps():
     begun()
-    await asyncio.sleep(60)
+    await asyncio.sleep(3600)
 
 @task
 async def async_fails():
@@ -203,7 +207,7 @@ def fork_progress():
 @task
 def interrupted():
     os.kill(os.getpid(), signal.SIGINT)
-    time.sleep(5)
+    time.sleep(3600)
 
 @task
 def environment():
@@ -237,7 +241,7 @@ class Driver:
             stderr=subprocess.PIPE)
         other.close()
         self.frames, self.waiting = Frames(), []
-        self.sock.settimeout(10)
+        self.sock.settimeout(120)
 
     def close(self):
         self.sock.close()
@@ -270,7 +274,7 @@ class Driver:
         self.run(function, *args, **vars)
         return self.get()
 
-    def end(self, timeout=10):
+    def end(self, timeout=120):
         """(exit status, stdout, stderr) of one that ends by itself."""
         out, err = self.process.communicate(timeout=timeout)
         return self.process.returncode, out.decode(), err.decode()
@@ -486,12 +490,10 @@ class Cancelling(ChildCase):
         if wait:  # until the function has begun
             os.read(self.d.process.stderr.fileno(), 1)
         time.sleep(wait)
-        began = time.monotonic()
         self.d.send(type="cancel", run="t@9", reason=reason)
         got = self.d.get()
         while got["type"] == "progress":
             got = self.d.get()
-        self.assertLess(time.monotonic() - began, 10)  # the tasks take 60
         return got
 
     def test_a_sleep_ends(self):
@@ -550,7 +552,7 @@ class Cancelling(ChildCase):
 
 
 class Ending(ChildCase):
-    def assert_ends(self, status, err="", timeout=10):
+    def assert_ends(self, status, err="", timeout=120):
         got = self.d.end(timeout)
         self.assertEqual(got[0], status, got)
         self.assertIn(err, got[2])

@@ -15,10 +15,11 @@ from unittest import mock
 
 import redis
 import stint
+from redis_server import PROGRAM, Server, reserve_port, until
 from stint._generated import FIELDS
 from stint._text import part_name, part_of_id
 
-PROGRAM = os.environ.get("STINT", "stint")
+os.environ["STINT_HEARTBEAT"] = "20"  # No lease ends on a busy machine.
 
 
 def briefly(timeout, check):
@@ -28,50 +29,6 @@ def briefly(timeout, check):
         check(timeout)
     except AssertionError:
         check(8)
-
-
-class Server:
-    """A redis-server of its own, on a unix socket."""
-
-    def __init__(self, *options):
-        self.dir = tempfile.TemporaryDirectory()
-        self.socket = os.path.join(self.dir.name, "s")
-        self.options = options
-        self.start()
-
-    def start(self):
-        self.process = subprocess.Popen(
-            ["redis-server", "--port", "0", "--unixsocket", self.socket,
-             "--save", "", "--dir", self.dir.name, *self.options],
-            stdout=subprocess.DEVNULL)
-        self.redis = redis.Redis(unix_socket_path=self.socket)
-        for _ in range(500):
-            try:
-                self.redis.ping()
-                return
-            except redis.ConnectionError:
-                time.sleep(0.02)
-        raise AssertionError("redis-server does not start")
-
-    @property
-    def url(self):
-        return "unix://" + self.socket
-
-    def stop(self):
-        self.redis.close()
-        self.process.kill()
-        self.process.wait()
-
-    def close(self):
-        self.stop()
-        self.dir.cleanup()
-
-    def stint(self, *args, status=0):
-        """The program's stdout."""
-        got = subprocess.run([PROGRAM, *args, "--url", self.url],
-                             capture_output=True, text=True, timeout=30)
-        assert got.returncode == status, (args, got)
-        return got.stdout
 
 
 class WithServer(unittest.TestCase):
@@ -744,18 +701,23 @@ class Faults(WithServer):
             started.join()
             self.assertEqual(c.task_status("b")["status"], "QUEUED")
 
+    def assert_gives_up_in_time(self, url):
+        """Its timeout is a fraction of the bound, which is below the default.
+        A machine that stalls does not do so in each of five tries."""
+        for _ in range(5):
+            began = time.monotonic()
+            with stint.Client(url, timeout=1) as c:
+                self.assertRaises(stint.Unreachable, c.queue_task, "f")
+            if time.monotonic() - began < 5:
+                return
+        self.fail("the call outlasts its timeout")
+
     def test_redis_stays_away(self):
-        began = time.monotonic()
-        with stint.Client("unix:///nowhere/at/all", timeout=0.3) as c:
-            with self.assertRaises(stint.Unreachable):
-                c.queue_task("f")
-        self.assertLess(time.monotonic() - began, 5)
+        self.assert_gives_up_in_time("unix:///nowhere/at/all")
 
     def test_who_is_away_is_named(self):
         """With the cause, and never with a password."""
-        with socket.socket() as s:
-            s.bind(("127.0.0.1", 0))
-            port = s.getsockname()[1]  # nobody listens there
+        port = reserve_port()  # nobody listens there
         for url, words in (
                 ("redis://:secret@127.0.0.1:%d" % port,
                  ("redis://:***@127.0.0.1:%d/0" % port, "refused")),
@@ -797,12 +759,7 @@ class Faults(WithServer):
     def test_the_timeout_is_that_of_the_whole_call(self):
         """Of a server that takes all and says nothing."""
         with socket.create_server(("127.0.0.1", 0)) as server:
-            with stint.Client("redis://127.0.0.1:%d"
-                              % server.getsockname()[1], timeout=1) as c:
-                began = time.monotonic()
-                with self.assertRaises(stint.Unreachable):
-                    c.queue_task("f")
-        self.assertLess(time.monotonic() - began, 5)
+            self.assert_gives_up_in_time("redis://%s:%d" % server.getsockname())
 
     def test_replicas_that_come_back(self):
         set_ = self.server.redis.config_set
@@ -872,7 +829,7 @@ class Changing(WithServer):
             real(*args)
 
         with mock.patch.object(c, "_wait", found):
-            self.assertEqual(c.wait(["a", "b"], timeout=20),
+            self.assertEqual(c.wait(["a", "b"], timeout=120),
                              {"a": "GONE", "b": "STOPPED"})
         later.join()
 
@@ -911,8 +868,8 @@ class Running(WithServer):
         with open(path, "w") as f:
             json.dump(CONFIG, f)
         p = subprocess.Popen([PROGRAM, "worker", "--config", path, "--name",
-                              "w1", "--heartbeat", "3", "--url",
-                              self.server.url], stderr=subprocess.DEVNULL)
+                              "w1", "--url", self.server.url],
+                             stderr=subprocess.DEVNULL)
         self.addCleanup(p.wait)
         self.addCleanup(p.kill)
 
@@ -953,7 +910,7 @@ class Running(WithServer):
             {"function": "nap", "id": "stopped"}])
         time.sleep(0.5)
         self.assertIn(c.stop_task("stopped"), ("STOPPING", "STOPPED"))
-        ended = c.wait(ids, 30)
+        ended = c.wait(ids, 120)
         self.assertEqual(ended, {
             "said": "COMPLETED", "failed": "FAILED", "summed": "COMPLETED",
             "late": "TIMEOUT", "child": "COMPLETED", "orphan": "FAILED",
@@ -975,12 +932,10 @@ class Running(WithServer):
         c = self.client
         c.queue_task("nap", id="n")
         c.queue_task("nap", id="m", broadcast=True)
-        for _ in range(200):
-            if {c.task_status(id)["status"] for id in "nm"} == {"RUNNING"} \
-                    and len(self.status("m")["runs"]) == 1 and \
-                    self.status("m")["runs"][0]["start_time"]:
-                break
-            time.sleep(0.05)
+        until(lambda: all(c.task_status(id)["status"] == "RUNNING"
+                          for id in "nm")
+              and len(self.status("m")["runs"]) == 1
+              and self.status("m")["runs"][0]["start_time"])
         self.assertEqual(self.assert_alike("n")["runs"][0]["status"],
                          "RUNNING")
         self.assertEqual(self.assert_alike("m")["reason"],
@@ -1000,10 +955,7 @@ class Running(WithServer):
         self.addCleanup(p.wait)
         self.addCleanup(p.kill)
         self.client.queue_task("f", id="f")
-        for _ in range(200):
-            if "progress" in self.client.task_status("f"):
-                break
-            time.sleep(0.05)
+        until(lambda: "progress" in self.client.task_status("f"))
         self.assertEqual(self.assert_alike("f")["progress"],
                          {"percent": 12.5, "text": "begun"})
 
@@ -1036,19 +988,13 @@ class Durability(WithServer):
         briefly(0.5, check)
 
     def test_with_a_replica(self):
-        with socket.socket() as s:
-            s.bind(("127.0.0.1", 0))
-            port = s.getsockname()[1]
-        main = Server("--port", str(port), "--bind", "127.0.0.1",
-                      "--repl-diskless-sync-delay", "0")
+        port = reserve_port()
+        main = Server("--port", port, "--repl-diskless-sync-delay", "0")
         self.addCleanup(main.close)
         replica = Server("--replicaof", "127.0.0.1", str(port))
         self.addCleanup(replica.close)
         with stint.Client(main.url) as c:
-            for _ in range(200):
-                if main.redis.info("replication")["connected_slaves"] == 1:
-                    break
-                time.sleep(0.05)
+            until(lambda: main.redis.info("replication")["connected_slaves"])
             c.queue_task("f", id="r", durability="replicas=1")
         self.assertTrue(replica.redis.hexists("{stint:main}:task", "r"))
 

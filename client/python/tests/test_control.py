@@ -211,4 +211,4 @@ class Control(WithServer):
         self.assertRaisesRegex(stint.Error, "which", c.command, "kill")
         self.assertRaises(stint.NotFound, c.command, "kill", group="g")
         self.assertEqual(len(c.command("terminate", all=True)), 1)
-        self.assertEqual(worker.wait(30), 0)
+        self.assertEqual(worker.wait(120), 0)

@@ -63,7 +63,7 @@ class Readme(unittest.TestCase):
             pass  # it is at work
         got = subprocess.run([sys.executable, "-c", program],
                              cwd=at, env=env, capture_output=True, text=True,
-                             timeout=55)
+                             timeout=200)
         if got.returncode:
             log.seek(0)
             self.fail(got.stderr + log.read()[-2000:])

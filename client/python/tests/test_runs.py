@@ -66,7 +66,7 @@ async def inner(run):
     try:
         if run.context.get("hang"):
             begun()
-            await asyncio.sleep(60)
+            await asyncio.sleep(3600)
         yield
     finally:
         await asyncio.sleep(0.001)
@@ -142,7 +142,7 @@ def spins():
 async def async_spins():
     try:
         begun()
-        await asyncio.sleep(60)
+        await asyncio.sleep(3600)
     finally:
         seen.append("finally")
 
@@ -172,13 +172,13 @@ async def count_loops():
 
 @task
 async def in_thread():
-    await asyncio.to_thread(lambda: (begun(), time.sleep(60)))
+    await asyncio.to_thread(lambda: (begun(), time.sleep(3600)))
 
 @task
 async def leaves_task():
     async def sibling():
         try:
-            await asyncio.sleep(60)
+            await asyncio.sleep(3600)
         finally:
             seen.append("sibling ends")
             os.write(1, b"the sibling ends\\n")
@@ -240,7 +240,7 @@ meeting = threading.Barrier(8)
 
 @task
 def meets():
-    meeting.wait(30)
+    meeting.wait(120)
     return threading.active_count()
 
 @task
@@ -262,7 +262,6 @@ class Case(unittest.TestCase):
         d = Driver(files={"tasks.py": TASKS},
                    options=dict(cls.options, grace=2))
         cls.addClassCleanup(d.close)
-        d.sock.settimeout(60)
         cls.hello = d.get()
         return d
 
@@ -480,7 +479,6 @@ class Modules(unittest.TestCase):
                              textwrap.dedent(text)
                              for name, text in files.items()}, program)
         self.addCleanup(d.close)
-        d.sock.settimeout(60)
         return d
 
     def fails(self, d):

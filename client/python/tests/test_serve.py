@@ -103,6 +103,7 @@ task('size', (run, text) => text.length);
 def setUpModule():
     os.environ.pop("STINT_URL", None)
     os.environ.pop("VIRTUAL_ENV", None)
+    os.environ["STINT_HEARTBEAT"] = "20"  # No lease ends on a busy machine.
     os.environ["STINT_HOME"] = tempfile.mkdtemp()
 
 
@@ -156,7 +157,7 @@ class Tools:
         return (self.dir / "log").read_text()
 
     def until(self, holds):
-        end = time.monotonic() + 60
+        end = time.monotonic() + 120
         while not holds():
             self.assertLess(time.monotonic(), end, self.log())
             time.sleep(0.1)

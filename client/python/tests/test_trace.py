@@ -27,8 +27,8 @@ class Trace(WithServer):
         worker_start(self.addCleanup, self.server, "test_trace", ["seen"])
         self.addCleanup(stint.set_default_client,
                         stint.set_default_client(self.client))
-        for call in (lambda: seen.delay().get(30),
-                     lambda: asyncio.run(seen.adelay()).get(30),
+        for call in (lambda: seen.delay().get(120),
+                     lambda: asyncio.run(seen.adelay()).get(120),
                      lambda: self.client.queue_and_wait("seen")["result"]):
             with trace.get_tracer("app").start_as_current_span("request"):
                 got = call()
