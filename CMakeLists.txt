@@ -5,7 +5,8 @@
 # linked from them with hidden symbols, and the tests link the same objects and
 # so see everything. This file makes the targets, and each folder adds its own
 # files to them. docs/architecture.md says who may include whom.
-# Options: BUILD_TESTING, STINT_SANITIZE, STINT_MAINTAINER (of packages).
+# Options: BUILD_TESTING, STINT_SANITIZE, STINT_MAINTAINER (of packages),
+# STINT_COMMIT (for source that git does not know).
 #
 # A project that takes this one in, by add_subdirectory or FetchContent, gets the
 # library as stint::stint. Whatever concerns a whole build is that project's: so
@@ -151,11 +152,9 @@ set_target_properties(stint PROPERTIES LINKER_LANGUAGE C)
 if(NOT STINT_SANITIZE)
   target_link_options(stint PRIVATE -Wl,--no-undefined)
 endif()
-if(PROJECT_VERSION_MAJOR EQUAL 0)
-  set(stint_soversion 0.${PROJECT_VERSION_MINOR})
-else()
-  set(stint_soversion ${PROJECT_VERSION_MAJOR})
-endif()
+# The soname does not follow the version. It changes only when the ABI breaks,
+# because every program that is linked against the library asks for this name.
+set(stint_soversion 0.1)
 set_target_properties(stint PROPERTIES
   VERSION ${PROJECT_VERSION} SOVERSION ${stint_soversion})
 
@@ -282,6 +281,7 @@ target_link_libraries(stint-cli PRIVATE
   stint_build m)
 target_include_directories(stint-cli PRIVATE client/cli)
 add_subdirectory(client/cli)
+include(cmake/commit.cmake)
 if(ncursesw_FOUND)
   # Not its flags: they define another _XOPEN_SOURCE.
   target_include_directories(stint-cli SYSTEM PRIVATE

@@ -3,6 +3,7 @@
 target_sources(stint-cli PRIVATE
   launcher.c
   main.c
+  version.c
   word_distance.c)
 
 add_subdirectory(bench)

@@ -9,6 +9,7 @@
 
 #include "change_commands.h"
 #include "launcher.h"
+#include "version.h"
 #include "word_distance.h"
 
 #define COMMAND(word, name, help)                                              \
@@ -76,7 +77,7 @@ static void help_print(FILE *to)
     for (size_t i = 0; i < COMMANDS; i++)
         fprintf(to, "  %-12s  %s\n", commands[i].name, commands[i].help);
     fputs("\n  stint COMMAND --help   about one command\n"
-          "  stint --version        the version\n\n"
+          "  stint version          the version and the commit\n\n"
           "The exit status is 0 on success, 1 if something failed or does not\n"
           "exist, 2 for wrong usage or refused input, and 3 if Redis cannot\n"
           "be reached.\n",
@@ -187,10 +188,8 @@ static int command_run(int argc, char **argv)
         help_print(stdout);
         return EXIT_DONE;
     }
-    if (!strcmp(name, "--version")) {
-        printf("stint %s\n", stint_version());
-        return EXIT_DONE;
-    }
+    if (!strcmp(name, "--version"))
+        return version_run(argc - 1, argv + 1);
     if (!strcmp(name, "help"))
         return help_run(argc - 2, argv + 2);
     if (!strcmp(name, "workers") && argc > 2 && is_for_workers(argv[2])) {

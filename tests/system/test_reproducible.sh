@@ -15,6 +15,7 @@ mkdir -p "$tmp/some/where"
 { cmake -S "$tmp/some/where" -B "$tmp/out" -DBUILD_TESTING=OFF \
     -G "$(cached CMAKE_GENERATOR | cut -d= -f2)" \
     "$(cached CMAKE_C_COMPILER)" "$(cached CMAKE_C_FLAGS)" \
+    -DSTINT_COMMIT="$("$STINT" version | sed -n '/unknown/!s/^commit //p')" \
     "$(cached CMAKE_BUILD_TYPE)" &&
     cmake --build "$tmp/out" -j "$(nproc)" --target stint-cli --target stint; } \
     >"$tmp/build.log" 2>&1 || fail "the build: $(tail -n 20 "$tmp/build.log")"

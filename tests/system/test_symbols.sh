@@ -19,8 +19,8 @@ fi
 
 missing=$(LC_ALL=C comm -13 "$tmp/exported" "$list" | xargs)
 [ -z "$missing" ] || fail "in client/stint.sym, but not exported: $missing
-Programs that use them break. If that is meant: a new SONAME (the version in
-client/include/stint/base.h), then tests/system/test_symbols.sh --write"
+Programs that use them break. If that is meant: a new SONAME (stint_soversion in
+CMakeLists.txt), then tests/system/test_symbols.sh --write"
 ok "all of client/stint.sym is exported"
 added=$(LC_ALL=C comm -23 "$tmp/exported" "$list" | xargs)
 [ -z "$added" ] || fail "exported, but not in client/stint.sym: $added

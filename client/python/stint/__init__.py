@@ -17,7 +17,7 @@ from ._run import Again, Cancelled, NoRetry, Retry, Run, current_run
 from ._testing import Testing, testing
 from ._worker import Worker
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "NotFound", "Options", "Refused", "Retry", "Run", "StateError",
            "TaskFailed", "TaskFunction", "Unreachable", "WaitTimeout",
