@@ -13,6 +13,7 @@ import socket
 import sys
 
 CALLS_OF_EACH = 4
+YEAR_MS = 365 * 86400 * 1000
 
 
 class ReplyError(Exception):
@@ -75,8 +76,11 @@ WRITERS = {
 
 def dump(r):
     for key in sorted(r("KEYS", "*")):
-        if r("PTTL", key) < 0:  # the others are gone by then
+        left_ms = r("PTTL", key)
+        if left_ms == -1 or left_ms > YEAR_MS:  # the others are gone by then
             yield to_line(WRITERS[r("TYPE", key)](r, key))
+        if left_ms > YEAR_MS:
+            yield to_line([b"PEXPIREAT", key, b"%d" % r("PEXPIRETIME", key)])
 
 
 def load(r, where):
@@ -112,6 +116,8 @@ def monitored(path):
 def save(r, where, log):
     with open(where + "/data", "w") as f:
         f.writelines(line + "\n" for line in dump(r))
+    if log is None:
+        return
     s, us = r("TIME")
     ms = b"%d" % (int(s) * 1000 + int(us) // 1000)
     functions = set()
@@ -179,7 +185,7 @@ def check(r, where):
 def main():
     r, verb, where = Redis(sys.argv[1]), sys.argv[2], sys.argv[3]
     if verb == "save":
-        save(r, where, sys.argv[4])
+        save(r, where, sys.argv[4] if len(sys.argv) > 4 else None)
     elif verb == "load":
         load(r, where)
     elif verb == "answers":
