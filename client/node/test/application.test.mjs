@@ -10,11 +10,10 @@ import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {Client} from '../index.js';
-import {STINT, Server, libraries} from './server.mjs';
+import {STINT, Server} from './server.mjs';
 
 const server = await new Server().start();
 test.after(() => server.stop());
-const skip = Object.keys((await libraries(server)).found).length === 0;
 const at = (name) => path.join(server.folder, name);
 
 writeFileSync(at('tasks.mjs'), `
@@ -109,7 +108,7 @@ function served(t, ...flags) {
     return {...all, worker};
 }
 
-test('one bad run of 100 costs the others nothing', {skip}, async (t) => {
+test('one bad run of 100 costs the others nothing', async (t) => {
     const {client, ended, end, running, gate, worker} = served(t, '--grace', '0.5');
     const ids = await client.queueTasks(Array(98).fill(
         {function: 'hold', args: [gate], timeout: 600}));
@@ -143,10 +142,10 @@ async function blocksBeside(t, isLate) {
     assert.equal((await ended(blocks)).status, 'TIMEOUT');
 }
 
-test('a run that blocks the event loop costs the others no attempt', {skip}, (t) =>
+test('a run that blocks the event loop costs the others no attempt', (t) =>
     Promise.all([blocksBeside(t, false), blocksBeside(t, true)]));
 
-test('programs end with their run, and effects do not repeat', {skip}, async (t) => {
+test('programs end with their run, and effects do not repeat', async (t) => {
     const {end, gate} = served(t, '--grace', '0.5');
     const again = {retry_failed: 2, retry_delay: 0.01};
     const {status, runs} = await end('program', [gate], {...again, timeout: 1});
@@ -155,14 +154,14 @@ test('programs end with their run, and effects do not repeat', {skip}, async (t)
     assert.equal((await end('nan', [], again)).runs.length, 1);
 });
 
-test('settings of a function need no file', {skip}, async (t) => {
+test('settings of a function need no file', async (t) => {
     const {client, ended, end} = served(t);
     assert.notEqual((await end('once')).result, (await end('once')).result);
     for (const id of await client.queueTasks(Array(5).fill({function: 'many'})))
         assert.equal((await ended(id)).result, 5);
 });
 
-test('a worker takes only the runs that it can start', {skip}, async (t) => {
+test('a worker takes only the runs that it can start', async (t) => {
     const {client, end, running, gate} = served(t);
     await end('pid');
     const ids = await client.queueTasks(Array(10).fill({function: 'alone', args: [gate]}));
@@ -182,7 +181,7 @@ function application(t, options = {}, more = '') {
     onStop(() => console.log('stop'));
     const worker = await startWorker(${JSON.stringify({
         concurrency: 10, program: STINT, url: server.url, namespace: all.namespace,
-        heartbeat: 3, ...options})});
+        heartbeat: 20, ...options})});
     process.once('SIGTERM', async () => { const closing = worker.close();
         console.log('closing'); await Promise.all([closing, worker.close()]);
         console.log('closed'); });
@@ -237,7 +236,7 @@ async function sparesOpener(t, host, name) {
     await guilty;
 }
 
-test('an error in a callback of a shared connection fails only its run', {skip}, (t) =>
+test('an error in a callback of a shared connection fails only its run', (t) =>
     Promise.all([failsByBug(served(t).end, 'hides'), ...HOSTS.flatMap((host) => [
         failsAtOnceAlone(t, host, ''), failsAtOnceAlone(t, host, '1'),
         sparesOpener(t, host, 'throws'), sparesOpener(t, host, 'rejects_there')])]));
@@ -260,10 +259,10 @@ async function sparesUserOfHelper(t, host) {
     assert.equal((await end('converts', [gate])).result, 7);
 }
 
-test('the cancel of the run that has started a shared program fails no other', {skip}, (t) =>
+test('the cancel of the run that has started a shared program fails no other', (t) =>
     Promise.all(HOSTS.map((host) => sparesUserOfHelper(t, host))));
 
-test('a program that a run of startWorker waits for ends with it', {skip}, async (t) => {
+test('a program that a run of startWorker waits for ends with it', async (t) => {
     const {client, gate} = application(t, {grace: 2});
     const id = await client.queueTask('spawns', [gate]);
     await until(() => existsSync(gate));
@@ -272,7 +271,7 @@ test('a program that a run of startWorker waits for ends with it', {skip}, async
     await until(() => !existsSync(`/proc/${Number(readFileSync(gate))}/cwd`));
 });
 
-test('startWorker runs tasks in the application, and close() waits', {skip}, async (t) => {
+test('startWorker runs tasks in the application, and close() waits', async (t) => {
     const {app, said, says, exit, client, ended, end, gate} = application(t, {grace: 0.5});
     assert.equal((await end('pid')).result, app.pid);
     assert.equal((await end('rejects')).error, 'Error: mine');
@@ -291,7 +290,7 @@ test('startWorker runs tasks in the application, and close() waits', {skip}, asy
     assert.deepEqual([status, output], ['COMPLETED', 'holds a\nleaves a\n']);
 });
 
-test('a run that outlasts close() is cancelled, and keeps its attempt', {skip}, async (t) => {
+test('a run that outlasts close() is cancelled, and keeps its attempt', async (t) => {
     const {app, said, says, exit, client} = application(t, {shutdown: 0.1, grace: 60});
     await client.queueTask('hold', ['/nowhere'], {id: 'a'});
     await says(/holds a/);
@@ -302,8 +301,8 @@ test('a run that outlasts close() is cancelled, and keeps its attempt', {skip}, 
     assert.deepEqual([status, times_failed], ['QUEUED', 0]);
 });
 
-test('neither the application nor its worker outlives the other', {skip}, async (t) => {
-    const own = application(t, {},
+test('neither the application nor its worker outlives the other', async (t) => {
+    const own = application(t, {heartbeat: 1}, // Its task goes on when its lease ends.
                             `process.on('SIGUSR2', () => Promise.reject(new Error('own')));`);
     const [, pid] = await own.says(/ready (\d+)/);
     await own.client.queueTask('hold', [own.gate], {id: 'a'});
@@ -314,7 +313,8 @@ test('neither the application nor its worker outlives the other', {skip}, async 
     await until(() => { try { return / Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8')); }
                         catch { return true; } });
     writeFileSync(own.gate, '');
-    const next = server.worker('--node', at('tasks.mjs'), '--namespace', own.namespace);
+    const next = server.worker('--node', at('tasks.mjs'), '--namespace', own.namespace,
+                               '--heartbeat', '1');
     t.after(() => next.kill());
     assert.equal((await own.ended('a')).status, 'COMPLETED');
 
@@ -325,7 +325,7 @@ test('neither the application nor its worker outlives the other', {skip}, async 
     assert.match(left.said.stderr, /the worker ended by SIGKILL/);
 });
 
-test('startWorker says why it cannot start', {skip}, (t) => Promise.all([
+test('startWorker says why it cannot start', (t) => Promise.all([
     [{concurrency: 0}, /startWorker: the worker ended with status 2: .*--concurrency/],
     [{program: '/nowhere'}, /cannot start the program stint/],
     [{concurency: 1}, /concurency: unknown option/],

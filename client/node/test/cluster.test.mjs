@@ -20,14 +20,11 @@ const run = (file, ...args) => execFileSync(file, args, {encoding: 'utf8'});
 const url = run(program, 'start', path.join(folder, 'cluster')).trim();
 const nodes = url.replace('redis+cluster://', '').split(',')
     .map((node) => node.split(':'));
-const {clusters, missing} = await libraries({folder, nodes}, true);
+const {clusters} = await libraries({nodes});
 test.after(() => {
     run(program, 'stop', path.join(folder, 'cluster'));
     rmSync(folder, {recursive: true, force: true});
 });
-
-for (const name of missing)
-    test(`with ${name}`, {skip: `${name} is not here`}, () => {});
 
 for (const [name, connect] of Object.entries(clusters))
 test(`with ${name}`, async () => {
@@ -57,8 +54,7 @@ test(`with ${name}`, async () => {
     await disconnect();
 });
 
-test('by its URL', {skip: missing.length > 1 ? 'no library is here' : false},
-     async () => {
+test('by its URL', async () => {
     const client = new Client(`${url}?namespace=own`);
     const id = await client.queueTask('f');
     assert.equal((await client.taskStatus(id)).status, 'QUEUED');
@@ -67,10 +63,8 @@ test('by its URL', {skip: missing.length > 1 ? 'no library is here' : false},
     await client.close();
 });
 
-test('a client of one node says what it needs', async (t) => {
-    const connect = Object.values(clusters)[0]?.oneNode;
-    if (connect === undefined)
-        return t.skip('no library is here');
+test('a client of one node says what it needs', async () => {
+    const connect = Object.values(clusters)[0].oneNode;
     const [conn, disconnect] = await connect();
     const client = new Client(conn);
     const asked = ['main', 'a', 'b', 'c', 'd', 'e', 'f'].map((group) =>
@@ -85,8 +79,7 @@ test('a client of one node says what it needs', async (t) => {
     await disconnect();
 });
 
-test('an idle client outlives the only node of its URL',
-     {skip: missing.length > 1 ? 'no library is here' : false}, async () => {
+test('an idle client outlives the only node of its URL', async () => {
     const sockets = [];
     const door = net.createServer((socket) => {
         const node = net.connect(Number(nodes[0][1]), nodes[0][0]);

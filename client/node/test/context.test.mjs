@@ -7,12 +7,11 @@ import path from 'node:path';
 import test from 'node:test';
 
 import {Client, onQueue} from '../index.js';
-import {Server, libraries} from './server.mjs';
+import {Server} from './server.mjs';
 
 const INDEX = new URL('../index.js', import.meta.url);
 const server = await new Server().start();
 test.after(() => server.stop());
-const skip = Object.keys((await libraries(server)).found).length === 0;
 const tasks = path.join(server.folder, 'tasks.mjs');
 writeFileSync(tasks, `import {task} from '${INDEX}'; task('f', (run) => run.context);`);
 
@@ -24,7 +23,7 @@ function clientOf(t, hooks, namespace = 'stint') {
 }
 
 for (const namespace of ['plain', 'sealed'])
-test(`values reach the run by every way to queue: ${namespace}`, {skip}, async (t) => {
+test(`values reach the run by every way to queue: ${namespace}`, async (t) => {
     if (namespace === 'sealed') {
         process.env.STINT_KEY_FILE = path.join(server.folder, 'keys');
         await server.stint('key', 'add');
@@ -46,14 +45,14 @@ test(`values reach the run by every way to queue: ${namespace}`, {skip}, async (
     assert.doesNotMatch(String(stored), /sealed/);
 });
 
-test('they are no part of a unique key', {skip}, async (t) => {
+test('they are no part of a unique key', async (t) => {
     let n = 0;
     const client = clientOf(t, [() => ({request: n++})]);
     assert.equal(await client.queueTask('g', [], {unique: true}),
                  await client.queueTask('g', [], {unique: true}));
 });
 
-test('a hook that fails queues nothing', {skip}, async (t) => {
+test('a hook that fails queues nothing', async (t) => {
     const client = clientOf(t, [({args}) => args[0]()]);
     for (const [hook, wanted] of [
         [() => null.x, TypeError], [async () => ({}), /cannot be async/], [() => [], /an object/],
@@ -65,7 +64,7 @@ test('a hook that fails queues nothing', {skip}, async (t) => {
 });
 
 // Node.js gives a promise an id only while something tracks all promises.
-test('a client makes Node.js track no promises', {skip}, () => {
+test('a client makes Node.js track no promises', () => {
     const said = execFileSync(process.execPath, ['--input-type=module', '-e', `
         import {executionAsyncId} from 'node:async_hooks';
         import {Client} from '${INDEX}';

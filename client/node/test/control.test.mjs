@@ -8,12 +8,11 @@ import test from 'node:test';
 import required from '../index.cjs';
 import {Client} from '../index.js';
 import {commandSend} from '../lib/command.js';
-import {Server, libraries} from './server.mjs';
+import {Server} from './server.mjs';
 
 const server = await new Server().start();
 test.after(() => server.stop());
-const skip = Object.keys((await libraries(server)).found).length === 0;
-const client = skip || new required.Client(server.url, {unref: true});
+const client = new required.Client(server.url, {unref: true});
 
 async function all(iterator) {
     const rows = [];
@@ -42,7 +41,7 @@ test('require has all methods', () => {
     assert.deepEqual(names(required.Client), names(Client));
 });
 
-test('groups, workers and why', {skip}, async () => {
+test('groups, workers and why', async () => {
     await server.stint('group', 'wide', '--parts', '2');
     await client.keepEvents(5000);
     await client.keepEvents(5000, {group: 'wide'});
@@ -93,7 +92,7 @@ test('a repeated command may have reached a worker that is gone', async () => {
     await assert.rejects(commandSend(caller, workers, 'disable', {limit: 1}), {code: 'NOTFOUND'});
 });
 
-test('search', {skip}, async () => {
+test('search', async () => {
     for (const [n, group] of ['wide', 'main', 'wide', 'wide'].entries()) {
         await client.queueTasks([{id: `s${n}`, function: 'f', group}]);
         await client.stopTask(`s${n}`);
@@ -105,7 +104,7 @@ test('search', {skip}, async () => {
         await client.deleteTask(id);
 });
 
-test('events', {skip}, async () => {
+test('events', async () => {
     await client.queueTasks(Array(1100).fill({function: 'f', group: 'wide'}));
     const events = await all(client.events());
     await same(events, ['events']);
@@ -117,7 +116,7 @@ test('events', {skip}, async () => {
                          {name: 'TimeoutError'});
 });
 
-test('act', {skip}, async () => {
+test('act', async () => {
     for (const filter of [{gruop: 'wide'}, {tag: undefined}, {tag: ''}, {scheduled: false},
                           [], new Map([['tag', 'x']]), Promise.resolve({tag: 'x'}),
                           {status: 'RUNNING'}])
@@ -132,7 +131,7 @@ test('act', {skip}, async () => {
     await server.stint('fsck');
 });
 
-test('requeued children wait', {skip}, async () => {
+test('requeued children wait', async () => {
     await server.stint('queue-task', 'kin', '--id', 'kin1', '--disabled');
     await server.stint('queue-task', 'kin', '--id', 'kin2', '--depends-on', 'kin1');
     await client.stopTask('kin1');
@@ -143,7 +142,7 @@ test('requeued children wait', {skip}, async () => {
     assert.equal((await client.taskStatus('kin2')).reason, 'waits for 1 task');
 });
 
-test('dependents', {skip}, async () => {
+test('dependents', async () => {
     const ids = ['dep1', 'dep2', 'dep3'];
     await client.queueTasks(ids.map((id, n) => ({function: 'dep', id, batch: 'D', unique: id,
         depends_on: ids.slice(0, n).slice(-1), disabled: n === 2, discard_results: n === 2})));
@@ -163,7 +162,7 @@ test('dependents', {skip}, async () => {
 const stored = async (id, field) =>
     Number((await server.cli('HGET', '{stint:main}:state', id)).split(` ${field}=`)[1].split(' ')[0]);
 
-test('dependents keep their order', {skip}, async () => {
+test('dependents keep their order', async () => {
     const ids = ['open', 'debit', 'close'];
     await client.queueTasks([{function: 'heir', id: 'root'}]);
     for (const id of ids)
@@ -177,7 +176,7 @@ test('dependents keep their order', {skip}, async () => {
     }
 });
 
-test('a refused member fails the task behind its batch', {skip}, async () => {
+test('a refused member fails the task behind its batch', async () => {
     await client.queueTasks([{function: 'part', id: 'member', unique: 'member', batch: 'R'},
         {function: 'part', id: 'behind', after_batch: 'R'}]);
     await client.stopTask('member');
@@ -187,7 +186,7 @@ test('a refused member fails the task behind its batch', {skip}, async () => {
     assert.equal((await client.taskStatus('behind')).status, 'FAILED');
 });
 
-test('enabling frees postponed tasks', {skip}, async () => {
+test('enabling frees postponed tasks', async () => {
     await server.stint('limit', 'half', '--running', '1');
     await client.queueTasks(['h1', 'h2'].map((id) => ({function: 'half', id, limits: ['half']})));
     await server.cli('FCALL', 'stint_postpone_task', '1', '{stint:main}', '1', '0', 'h2',
@@ -199,7 +198,7 @@ test('enabling frees postponed tasks', {skip}, async () => {
     await server.stint('limit', 'half', '--delete');
 });
 
-test('why at a limit', {skip}, async () => {
+test('why at a limit', async () => {
     await server.stint('limit', 'solo', '--running', '1', '--group', 'gated');
     for (const [id, limits, text] of [
         ['l1', ['solo/a', 'unset'], /Its limit unset has no settings/],
@@ -211,7 +210,7 @@ test('why at a limit', {skip}, async () => {
     }
 });
 
-test('a key keeps its order', {skip}, async () => {
+test('a key keeps its order', async () => {
     await server.stint('limit', 'turn', '--running', '1', '--group', 'turns');
     // Redis notes each limit without settings that a task passes.
     await client.queueTasks(['o1', 'o2', 'o3'].map((id, n) =>
@@ -225,7 +224,7 @@ test('a key keeps its order', {skip}, async () => {
     await client.act('delete', {group: 'turns'});
 });
 
-test('why names troubles', {skip}, async () => {
+test('why names troubles', async () => {
     const call = (verb, key, ...args) =>
         server.cli('FCALL', `stint_${verb}`, '1', key, '1', '0', ...args);
     await client.queueTask('f', [], {id: 'z', group: 'ill'});

@@ -14,12 +14,11 @@ import {Gatherer} from '../lib/gather.js';
 import {Groups} from '../lib/groups.js';
 import {idMake} from '../lib/id.js';
 import {taskMake} from '../lib/task.js';
-import {Proxy, Server, libraries} from './server.mjs';
+import {Proxy, Server} from './server.mjs';
 
 const vector = (name) => fileURLToPath(new URL(`../../../tests/vectors/${name}`, import.meta.url));
 const server = await new Server().start();
 test.after(() => server.stop());
-const skip = Object.keys((await libraries(server)).found).length === 0;
 const echo = task('echo', {retry_failed: 3}, (run, value) => value);
 const range = (n) => [...Array(n).keys()];
 
@@ -33,7 +32,7 @@ Caller.prototype.once = function (verb, part, args) {
 };
 
 function withClient(name, body) {
-    test(name, {skip}, async () => {
+    test(name, async () => {
         await server.cli('FLUSHALL');
         const client = new Client(server.url, {timeout: 60});
         setDefaultClient(client);
@@ -193,7 +192,7 @@ withClient('Redis hears of a waiter only while the program waits', async (client
     await assert.rejects(next.result(), {status: 'STOPPED'});
 });
 
-test('each caller gets its own error from a silent server', {skip}, async () => {
+test('each caller gets its own error from a silent server', async () => {
     const silent = net.createServer((socket) => socket.resume().on('error', () => {}));
     await new Promise((resolve) => silent.listen(0, '127.0.0.1', resolve));
     const client = new Client(`redis://127.0.0.1:${silent.address().port}`, {timeout: 0.2});

@@ -9,7 +9,7 @@ import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 
 import {Client, setDefaultClient, task} from '../index.js';
-import {Server, libraries} from './server.mjs';
+import {Server} from './server.mjs';
 
 const TASKS = `
 const add = stint.task('add', {retry_failed: 3}, (run, a, b = 10) => a + b);
@@ -21,7 +21,6 @@ const HEADS = {
 
 const server = await new Server().start();
 test.after(() => server.stop());
-const skip = Object.keys((await libraries(server)).found).length === 0;
 const at = (name) => path.join(server.folder, name);
 mkdirSync(at('node_modules'));
 symlinkSync(fileURLToPath(new URL('..', import.meta.url)), at('node_modules/stint'));
@@ -38,7 +37,7 @@ async function program(kind, body, env = {}) {
     assert.equal(stdout, 'end\n');
 }
 
-test('results, by import and by require', {skip}, async () => {
+test('results, by import and by require', async () => {
     server.worker('--config', at('worker.json'));
     for (const kind of Object.keys(HEADS))
         await program(kind, `
@@ -70,7 +69,7 @@ test('results, by import and by require', {skip}, async () => {
         await assert.rejects(add.options({priorty: 1}).delay(), stint.Refused)`);
 });
 
-test('without STINT_URL, the embedded Redis; but not in a run', {skip}, () => {
+test('without STINT_URL, the embedded Redis; but not in a run', () => {
     symlinkSync('.', at('redis'));
     return program('cjs', `
         await assert.rejects(add.delay(1), {code: 'NOAUTH'});
@@ -82,7 +81,7 @@ test('without STINT_URL, the embedded Redis; but not in a run', {skip}, () => {
         {STINT_URL: '', STINT_HOME: server.folder, STINT_WORKER: 'w'});
 });
 
-test('a program outlives a lost connection, and ends without Redis', {skip}, () =>
+test('a program outlives a lost connection, and ends without Redis', () =>
     program('mjs', `
         const job = await add.delay(1);
         (await import('node:child_process')).execFileSync('redis-cli',

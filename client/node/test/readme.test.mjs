@@ -55,7 +55,7 @@ const server = await new Server().start();
 const {found} = await libraries(server);
 test.after(() => server.stop());
 
-test('the first task', {skip: found.redis ? false : 'redis is not here'}, () => {
+test('the first task', () => {
     writeFileSync(`${server.folder}/tasks.mjs`,
                   first.replace('stint', new URL('../index.js', import.meta.url).href));
     writeFileSync(`${server.folder}/app.mjs`, app);
@@ -65,10 +65,9 @@ test('the first task', {skip: found.redis ? false : 'redis is not here'}, () => 
         timeout: 60000}), '3\n');
 });
 
-test('queueing', {skip: found.redis ? false : 'redis is not here'},
-     async () => {
-    const [redis, disconnect] = await found.redis();
-    const said = [];
+test('queueing', async () => {
+    const [redis, disconnect] = await Object.values(found)[0]();
+    const said = [], before = Date.now();
     const body = (queueing + refusing).replace(/^import .*$/gm, '')
         .replace('const redis = createClient();\nawait redis.connect();', '');
     assert.doesNotMatch(body, /createClient/);
@@ -78,7 +77,8 @@ test('queueing', {skip: found.redis ? false : 'redis is not here'},
     assert.equal(said.length, 2);
     assert.equal(said[0].function, 'resize');
     assert.deepEqual(said[0].args, ['a.jpg', 640]);
-    assert.match(said[0].reason, /^due in [45]\.\d s$/);
+    const delayMs = Date.parse(said[0].next_run_time) - Date.parse(said[0].queued_time);
+    assert.ok(delayMs <= 5000 && Date.parse(said[0].next_run_time) >= before + 4990, said[0].reason);
     assert.deepEqual(Object.keys(said[1]), ['timeout', 'period']);
     await disconnect();
 });

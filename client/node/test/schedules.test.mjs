@@ -9,17 +9,16 @@ import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {Client, setDefaultClient, syncSchedules, task} from '../index.js';
-import {STINT, Server, libraries} from './server.mjs';
+import {STINT, Server} from './server.mjs';
 
 const INDEX = new URL('../index.js', import.meta.url);
 const LEAP = '0 3 29 2 *';
 
 const server = await new Server().start();
 test.after(() => server.stop());
-const skip = Object.keys((await libraries(server)).found).length === 0;
 const changes = (result) => result.changes.map((c) => `${c.id}:${c.change}`).join(' ');
 
-test('an old worker undoes nothing, but a rollback does', {skip}, async (t) => {
+test('an old worker undoes nothing, but a rollback does', async (t) => {
     const client = new Client(server.url, {namespace: 'moves'});
     t.after(() => client.close());
     const sync = (wanted, options) => client.syncSchedules('shop', Object.entries(wanted).map(
@@ -45,7 +44,7 @@ test('an old worker undoes nothing, but a rollback does', {skip}, async (t) => {
     assert.equal(changes(await sync({}, {allowEmpty: true})), 'a:removed');
 });
 
-test('declarations are in the audit log', {skip}, async (t) => {
+test('declarations are in the audit log', async (t) => {
     const client = new Client(server.url, {namespace: 'audit'});
     t.after(() => client.close());
     const one = (id, group) => ({id, function: 'f', cronline: LEAP, group});
@@ -71,7 +70,7 @@ test('declarations are in the audit log', {skip}, async (t) => {
     assert.match((await warned)[0].message, /^d is also a task of the group main/);
 });
 
-test('functions declare schedules', {skip}, async (t) => {
+test('functions declare schedules', async (t) => {
     const client = new Client(server.url);
     setDefaultClient(client);
     t.after(() => client.close());

@@ -2,7 +2,7 @@
 // What the tests with a Redis share: a redis-server of their own on a unix
 // socket, the built program, and the libraries for Redis that are here.
 import {execFile, spawn} from 'node:child_process';
-import {existsSync, mkdtempSync, rmSync} from 'node:fs';
+import {mkdtempSync, rmSync} from 'node:fs';
 import {createRequire} from 'node:module';
 import net from 'node:net';
 import {tmpdir} from 'node:os';
@@ -11,6 +11,8 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {promisify} from 'node:util';
 
 export const STINT = process.env.STINT;
+const PATIENCE_MS = 120000; // Only a test that fails waits so long.
+process.env.STINT_HEARTBEAT = '20'; // No lease ends on a busy machine.
 
 export class Server {
     folder = mkdtempSync(path.join(tmpdir(), 'stint-node.'));
@@ -24,14 +26,13 @@ export class Server {
             '--port', '0', '--unixsocket', this.socket, '--save', '',
             '--dir', this.folder, '--appendonly', 'yes', ...settings],
             {stdio: 'ignore'});
-        for (let i = 0; i < 500 && !existsSync(this.socket); i++)
-            await sleep(10);
-        for (let i = 0; i < 500; i++) {
-            if ((await this.cli('PING').catch(() => '')).trim() === 'PONG')
-                return this;
+        const end = Date.now() + PATIENCE_MS;
+        while ((await this.cli('PING').catch(() => '')).trim() !== 'PONG') {
+            if (this.#process.exitCode !== null || Date.now() > end)
+                throw new Error('redis-server does not start');
             await sleep(10);
         }
-        throw new Error('redis-server does not start');
+        return this;
     }
 
     async cli(...args) {
@@ -54,7 +55,7 @@ export class Server {
 
     // What it says on stderr is in its .log.
     worker(...args) {
-        const worker = spawn(STINT, ['worker', '--heartbeat', '3', ...args], {
+        const worker = spawn(STINT, ['worker', ...args], {
             env: {...process.env, STINT_URL: this.url},
             stdio: ['ignore', 'ignore', 'pipe']});
         worker.log = '';
@@ -145,27 +146,13 @@ function moduleOf(name) {
     }
 }
 
-// Installs ioredis into a folder, if npm can. null: it cannot.
-async function ioredisOf(folder) {
-    try {
-        await promisify(execFile)('npm', ['install', '--no-audit', '--no-fund',
-            '--prefer-offline', '--fetch-retries', '0', '--prefix', folder,
-            'ioredis'], {timeout: 15000});
-        return createRequire(`${folder}/x.js`)('ioredis');
-    } catch {
-        return null;
-    }
-}
-
 // Of the libraries that are here {name: connect(socket)}, where a connection
-// comes with what ends it; the same for clusters; and the names of those that
-// are not here. `server`: {folder, socket} or {folder, nodes: [[host, port]]}.
-// isToInstall: ioredis, by npm, into that folder.
-export async function libraries(server, isToInstall = false) {
-    const found = {}, clusters = {}, missing = [];
+// comes with what ends it, and the same for clusters. Throws if NODE_PATH has
+// no library. `server`: {socket} or {nodes: [[host, port]]}.
+export async function libraries(server) {
+    const found = {}, clusters = {};
     const redis = moduleOf('redis');
-    const module = moduleOf('ioredis') ??
-        (isToInstall ? await ioredisOf(server.folder) : null);
+    const module = moduleOf('ioredis');
     const ioredis = module?.default ?? module;
     const opened = async (conn, isToConnect) => {
         conn.on('error', () => {});
@@ -173,9 +160,7 @@ export async function libraries(server, isToInstall = false) {
             await conn.connect();
         return [conn, () => conn.disconnect()];
     };
-    if (redis === null) {
-        missing.push('redis');
-    } else {
+    if (redis !== null) {
         found.redis = (socket = server.socket) =>
             opened(redis.createClient({socket: {path: socket}}), true);
         clusters.redis = () => opened(redis.createCluster({
@@ -184,9 +169,7 @@ export async function libraries(server, isToInstall = false) {
         clusters.redis.oneNode = () => opened(redis.createClient({
             url: `redis://${server.nodes[0].join(':')}`}), true);
     }
-    if (ioredis === null) {
-        missing.push('ioredis');
-    } else {
+    if (ioredis !== null) {
         found.ioredis = (socket = server.socket) =>
             opened(new ioredis(socket), false);
         clusters.ioredis = () => opened(new ioredis.Cluster(server.nodes.map(
@@ -194,5 +177,7 @@ export async function libraries(server, isToInstall = false) {
         clusters.ioredis.oneNode = () => opened(new ioredis(
             Number(server.nodes[0][1]), server.nodes[0][0]), false);
     }
-    return {found, clusters, missing};
+    if (Object.keys(found).length === 0)
+        throw new Error('NODE_PATH has neither redis nor ioredis');
+    return {found, clusters};
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
-// Spans through a worker, with the SDK of OpenTelemetry, which npm installs.
+// Spans through a worker, with the SDK of OpenTelemetry, which NODE_PATH must have.
 import assert from 'node:assert/strict';
-import {execFileSync, spawnSync} from 'node:child_process';
-import {readFileSync, writeFileSync} from 'node:fs';
+import {execFileSync} from 'node:child_process';
+import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs';
+import {createRequire} from 'node:module';
 import test from 'node:test';
 
 import {Server} from './server.mjs';
@@ -10,8 +11,10 @@ import {Server} from './server.mjs';
 const server = await new Server().start();
 test.after(() => server.stop());
 const at = (name) => `${server.folder}/${name}`;
-const {status} = spawnSync('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline',
-    '--prefix', server.folder, '@opentelemetry/api@1', '@opentelemetry/sdk-trace-node@2']);
+// NODE_PATH does not count for `import`, so the program gets a link to the packages.
+const api = createRequire(import.meta.url).resolve('@opentelemetry/api');
+mkdirSync(at('node_modules'));
+symlinkSync(api.match(/^.*\/@opentelemetry(?=\/api\/)/)[0], at('node_modules/@opentelemetry'));
 
 const PROGRAM = `
 import {appendFileSync} from 'node:fs';
@@ -34,7 +37,7 @@ if (process.env.STINT_WORKER) {
     await jobs[1].result({timeout: 60}).catch(() => {});
 }`;
 
-test('a run is linked to its queueing', {skip: status !== 0 && 'npm failed'}, () => {
+test('a run is linked to its queueing', () => {
     const entry = {child: [process.execPath, at('app.mjs')]};
     writeFileSync(at('app.mjs'), PROGRAM);
     writeFileSync(at('worker.json'), JSON.stringify({tasks: {add: entry, bug: entry}}));

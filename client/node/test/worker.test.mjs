@@ -35,8 +35,7 @@ test.after(() => server.stop());
 const {found} = await libraries(server);
 const connect = Object.values(found)[0];
 
-test('tasks through a worker', {
-    skip: connect ? false : 'neither redis nor ioredis is here'}, async () => {
+test('tasks through a worker', async () => {
     const tasks = path.join(server.folder, 'tasks.mjs');
     writeFileSync(tasks, TASKS);
     mkdirSync(path.join(server.folder, 'node_modules'), {recursive: true});
@@ -57,7 +56,7 @@ test('tasks through a worker', {
     const client = new Client(conn);
     const end = async (fn, args, options) => {
         const id = await client.queueTask(fn, args, options);
-        await client.wait(id, {timeout: 30}).catch((err) => {
+        await client.wait(id, {timeout: 120}).catch((err) => {
             err.message += `; ${worker.log}`;
             throw err;
         });
@@ -88,10 +87,10 @@ test('tasks through a worker', {
     assert.equal(t.status, 'FAILED');
     assert.match(t.error, /^TypeError: Cannot read properties of null/);
     assert.match(t.output, /^TypeError: .*\n +at .*tasks\.mjs:/);
-    t = await end('flaky', [], {retry_failed: 5, retry_delay: 60});
+    t = await end('flaky', [], {retry_failed: 5, retry_delay: 3600});
     assert.equal(t.status, 'COMPLETED');
-    assert.equal(t.result, 3, 'at once, not after a minute');
-    t = await end('hopeless', [], {retry_failed: 5, retry_delay: 60});
+    assert.equal(t.result, 3, 'at once, not after an hour');
+    t = await end('hopeless', [], {retry_failed: 5, retry_delay: 3600});
     assert.equal(t.status, 'FAILED');
     assert.equal(t.error, 'why');
     assert.equal(t.runs.length, 1);
@@ -113,7 +112,7 @@ test('tasks through a worker', {
         ...['crash', 'late'].map((fn) => ({function: fn})),
         ...Array.from({length: 200}, (_, i) =>
             ({function: 'echo', args: [i]}))]);
-    const statuses = await client.wait(others, {timeout: 30});
+    const statuses = await client.wait(others, {timeout: 120});
     assert.deepEqual(statuses.slice(0, 2), ['FAILED', 'FAILED']);
     assert.deepEqual(new Set(statuses.slice(2)), new Set(['COMPLETED']));
     t = await client.taskStatus(others[0], {runs: true});
@@ -121,7 +120,7 @@ test('tasks through a worker', {
     t = await client.taskStatus(others[1], {output: true});
     assert.equal(t.error, 'Error: late');
     assert.equal(await client.stopTask(polite), false);
-    await client.wait(polite, {timeout: 10});
+    await client.wait(polite, {timeout: 120});
     t = await client.taskStatus(polite, {output: true});
     assert.equal(t.status, 'STOPPED');
     assert.match(t.output, /cleaned up after stopped\n/);

@@ -48,10 +48,8 @@ task('many', async (run, nSteps, nChildren) => {
 
 const server = await new Server().start();
 test.after(() => server.stop());
-const skip = Object.keys((await libraries(server)).found).length === 0 &&
-    'neither redis nor ioredis is here';
 
-test('workflows through a worker', {skip}, async (context) => {
+test('workflows through a worker', async (context) => {
     const file = (name) => path.join(server.folder, name), client = new Client(server.url);
     context.after(() => client.close());
     writeFileSync(file('tasks.mjs'), TASKS);
@@ -96,7 +94,7 @@ test('workflows through a worker', {skip}, async (context) => {
         Array.from({length}, (_, i) => i * (k + 1))), error);
 });
 
-test('a worker inside the application queues in its own Redis', {skip}, async (context) => {
+test('a worker inside the application queues in its own Redis', async (context) => {
     const half = task('half', {group: 'guest'}, (run, x) => x / 2);
     task('calls', (run) => run.call('c', half, 3));
     const worker = await startWorker({url: server.url, group: 'guest', program: STINT});
