@@ -11,7 +11,7 @@ archives_install() {
     done
     cp -r "$RELEASED_MODULES" "$installed/node" "$tmp" &&
         mv "$tmp/node" "$tmp/node_modules/stint" || fail "copying the modules"
-    echo '{"private": true}' >"$tmp/package.json"
+    cp "$RELEASED_MODULES"/../package*.json "$tmp" # Next finds its root by the lock file
     mkdir "$tmp/bin"
     ln -s "$PYTHON" "$tmp/bin/python3"
     export PYTHONPATH=$installed/python:$RELEASED_SITE PATH=$tmp/bin:$RELEASED_SITE/bin:$PATH
