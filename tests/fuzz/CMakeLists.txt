@@ -38,9 +38,7 @@ foreach(name IN LISTS fuzz_targets)
     target_link_libraries(fuzz_${name} PRIVATE stinthttp)
   endif()
   if(name STREQUAL "entries")
-    target_sources(fuzz_${name} PRIVATE ${entries_parts})
-    target_include_directories(fuzz_${name} PRIVATE
-      ${PROJECT_SOURCE_DIR}/client/cli)
+    stint_link_cli(fuzz_${name} ${entries_parts})
   endif()
   if(name STREQUAL "crontab")
     target_include_directories(fuzz_${name} PRIVATE
@@ -62,9 +60,8 @@ foreach(name IN LISTS fuzz_targets)
     list(APPEND fuzz_programs fuzz_${name})
   else()
     target_sources(fuzz_${name} PRIVATE replay.c)
-    add_test(NAME fuzz/${name} COMMAND fuzz_${name}
-             ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
-    set_tests_properties(fuzz/${name} PROPERTIES LABELS fuzz)
+    stint_add_test(fuzz/${name} NEEDS fuzz_${name}
+      COMMAND $<TARGET_FILE:fuzz_${name}> ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
   endif()
 endforeach()
 if(STINT_FUZZ)

@@ -4,7 +4,7 @@ Node.js. docs/guides/hosted-redis.md makes its promises from these tests."""
 import os
 import time
 
-from trial import INSTALLED, Trial, is_installed
+from trial import Trial, fetched
 
 
 class Services(Trial):
@@ -47,8 +47,9 @@ class Services(Trial):
             self.imitate("sentinel", "tls", "token", "no-function").rotate)
 
     def test_redis_6(self):
-        if not is_installed("redis-6.2"):
-            self.skipTest("tests/hosted/install has not brought Redis 6.2")
-        service = self.imitate("failover", program=os.path.join(
-            INSTALLED, "redis-6.2", "bin", "redis-server"))
+        folder = fetched("redis-6.2")
+        if not folder:
+            self.skipTest("redis-6.2 could not be installed")
+        service = self.imitate(
+            "failover", program=os.path.join(folder, "bin", "redis-server"))
         self.live_through(service.failover)

@@ -14,7 +14,6 @@ from server import PATIENCE_S, until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 TOP = os.path.dirname(os.path.dirname(HERE))
-INSTALLED = os.path.join(TOP, "build", "hosted")  # by ./install
 STINT = os.environ["STINT"]
 BUILD = os.path.dirname(STINT)
 PYTHON_APP = [sys.executable, os.path.join(HERE, "app.py")]
@@ -23,15 +22,18 @@ ENV = {**{k: v for k, v in os.environ.items() if not k.startswith("STINT_")},
        "STINT_LIBRARY": os.path.join(BUILD, "lua", "library.lua"),
        "PYTHONPATH": os.path.join(TOP, "client", "python"),
        "NODE_PATH": "/usr/share/nodejs", "PATIENCE_S": str(PATIENCE_S)}
-# Debian's libraries, and those in INSTALLED.
+# Debian's libraries, and sets of tests/pins.
 LIBRARIES = {"python3-redis": PYTHON_APP, "node-redis": [*NODE_APP, "redis"],
-             "redis-py": PYTHON_APP, "redis@latest": [*NODE_APP, "redis"],
-             "ioredis@5.0.0": [*NODE_APP, "ioredis"],
-             "ioredis@latest": [*NODE_APP, "ioredis"]}
+             "redis-py-new": PYTHON_APP,
+             "node-redis-new": [*NODE_APP, "redis"],
+             "ioredis-old": [*NODE_APP, "ioredis"],
+             "ioredis-new": [*NODE_APP, "ioredis"]}
 
 
-def is_installed(name):
-    return os.path.exists(os.path.join(INSTALLED, name, "done"))
+def fetched(name):
+    """Returns the folder of that set, or None if it cannot be installed."""
+    return subprocess.run([os.path.join(TOP, "tests", "fetch"), name],
+                          stdout=subprocess.PIPE, text=True).stdout[:-1] or None
 
 
 class Trial(unittest.TestCase):
@@ -123,22 +125,21 @@ class Trial(unittest.TestCase):
     def apps_start(self):
         self.apps = {}
         for name, argv in LIBRARIES.items():
-            folder = os.path.join(INSTALLED, name)
             if name in ("python3-redis", "node-redis"):
                 self.apps[name] = self.start(argv)
-            elif is_installed(name):
+            elif folder := fetched(name):
                 self.apps[name] = self.start(
                     argv, NODE_PATH=os.path.join(folder, "node_modules"),
                     PYTHONPATH=ENV["PYTHONPATH"] + ":" + folder)
             else:
                 with self.subTest(name):
-                    self.skipTest("tests/hosted/install has not brought it")
+                    self.skipTest(f"{name} could not be installed")
 
     def order(self, *words):
         """Gives all applications an order, with their names in place of APP.
         Returns their answers by name."""
         for name, app in self.apps.items():
-            print(json.dumps(words).replace("APP", name.replace("@", "-")),
+            print(json.dumps(words).replace("APP", name),
                   file=app.stdin, flush=True)
         lines = {name: app.stdout.readline() for name, app in self.apps.items()}
         self.assertEqual([name for name in lines if not lines[name]], [],

@@ -3,6 +3,7 @@
 # What the tests of installing share: the built packages, and a hosted Redis.
 . "$(dirname "$0")/../system/lib.sh"
 root=$(cd "$here/../.." && pwd)
+. "$root/tests/pins/env"
 app=$root/tests/install/app
 dist=$(dirname "$STINT")/dist
 unset STINT_LIBRARY PYTHONPATH NODE_PATH VIRTUAL_ENV STINT_EMBEDDED

@@ -5,7 +5,7 @@
 # FUNCTION, and fails over behind one name. Exit 77: it needs root and debootstrap.
 # STINT_BARE_ROOT may name a tar file of such a root, which saves making one.
 if [ "$(id -u)" -ne 0 ] || ! command -v debootstrap >/dev/null; then
-    echo "# this needs root and debootstrap"
+    echo "skipped: this needs root and debootstrap"
     exit 77
 fi
 . "$(dirname "$0")/lib.sh"

@@ -34,49 +34,33 @@ target_link_libraries(sim_fleet PRIVATE
   PkgConfig::hiredis PkgConfig::libevent PkgConfig::jansson ${CMAKE_DL_LIBS}
   PkgConfig::seal PkgConfig::openssl m stint_build stintmemory)
 
-# Hundreds of small seeds, some large ones, and some on a real
-# redis-server, too; with sanitizers fewer. By hand: tests/sim/run --seeds N.
-set(sim_seeds 400)
-set(sim_large 20)
-set(sim_twice 60)
-set(sim_real 8)
-if(STINT_SANITIZE)
-  set(sim_seeds 200)
-  set(sim_large 4)
-  set(sim_twice 10)
-  set(sim_real 3)
-endif()
-add_test(NAME sim/fleet COMMAND sim_fleet --seeds ${sim_seeds})
-add_test(NAME sim/large COMMAND sim_fleet --seeds ${sim_large} --large)
-add_test(NAME sim/twice COMMAND sim_fleet --seeds ${sim_twice} --twice)
-add_test(NAME sim/real COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/same
-  $<TARGET_FILE:sim_fleet> ${sim_real})
-add_test(NAME sim/shrink COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shrinks
-  $<TARGET_FILE:sim_fleet>)
-set_tests_properties(sim/fleet sim/large sim/twice sim/real sim/shrink
-  PROPERTIES LABELS sim)
-set_property(TEST sim/fleet PROPERTY COST 100)
-add_test(NAME sim/more COMMAND sim_fleet --from 401 --seeds 2000)
-set_tests_properties(sim/more PROPERTIES LABELS "sim;plain;long")
+# sim_test(NAME options...). By hand: tests/sim/run --seeds N.
+function(sim_test name)
+  stint_add_test(sim/${name} NEEDS sim_fleet COMMAND $<TARGET_FILE:sim_fleet> ${ARGN})
+endfunction()
+
+sim_test(fleet --seeds 60)
+sim_test(fleet_more --from 61 --seeds 340)
+sim_test(fleet_long --from 401 --seeds 2000)
+sim_test(large --seeds 20 --large)
+sim_test(twice --seeds 60 --twice)
+
+# Seeds in which most tasks are workflows.
+sim_test(workflows --workflows --seeds 10)
+sim_test(workflows_more --workflows --from 11 --seeds 40)
+sim_test(workflows_long --workflows --from 51 --seeds 450)
 
 # Rare courses: a task is declared anew during the run that opens its breaker,
 # and a rollback brings back a task while it is refused for a cycle.
-add_test(NAME sim/anew COMMAND sim_fleet --seed 56 --features all,parts)
-add_test(NAME sim/cycle COMMAND sim_fleet --seed 774 --features all,parts)
+sim_test(anew --seed 56 --features all,parts)
+sim_test(cycle --seed 774 --features all,parts)
 
 # A rollback, and a late call, leave the parts of a group with different settings.
-add_test(NAME sim/rollback COMMAND sim_fleet --seed 7332)
-add_test(NAME sim/late COMMAND sim_fleet --seed 5060)
-set_tests_properties(sim/anew sim/cycle sim/rollback sim/late
-  PROPERTIES LABELS sim TIMEOUT 300)
+sim_test(rollback --seed 7332)
+sim_test(late --seed 5060)
 
-# Seeds in which most tasks are workflows.
-set(sim_flows 50)
-if(STINT_SANITIZE)
-  set(sim_flows 10)
-endif()
-add_test(NAME sim/workflows COMMAND sim_fleet --workflows --seeds ${sim_flows})
-add_test(NAME sim/more_workflows
-  COMMAND sim_fleet --workflows --from 51 --seeds 450)
-set_tests_properties(sim/workflows PROPERTIES LABELS sim)
-set_tests_properties(sim/more_workflows PROPERTIES LABELS "sim;plain;long")
+# Some seeds run on a real redis-server, too.
+stint_add_test(sim/real NEEDS sim_fleet
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/same $<TARGET_FILE:sim_fleet> 8)
+stint_add_test(sim/shrink NEEDS sim_fleet
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shrinks $<TARGET_FILE:sim_fleet>)

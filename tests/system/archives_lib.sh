@@ -3,6 +3,7 @@
 # For tests that use the clients as a user does: from their archives, outside the
 # checkout, with the python3 and node of PATH. Sourced behind lib.sh.
 root=$(cd "$here/../.." && pwd)
+. "$root/tests/pins/env"
 unset STINT_LIBRARY PYTHONPATH NODE_PATH
 export npm_config_update_notifier=false PIP_DISABLE_PIP_VERSION_CHECK=1
 

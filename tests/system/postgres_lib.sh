@@ -3,7 +3,7 @@
 # A PostgreSQL of the test's own, on a unix socket. PGHOST, PGUSER and PGDATABASE
 # name it. Sourced behind lib.sh.
 postgres_bin=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1)
-[ -x "$postgres_bin/initdb" ] || fail "no PostgreSQL: run deploy/packages test"
+[ -x "$postgres_bin/initdb" ] || fail "no PostgreSQL: run deploy/packages test-all"
 export PGHOST=$tmp/pg PGUSER=postgres PGDATABASE=postgres
 unset PGPORT PGSERVICE
 mkdir "$PGHOST"

@@ -5,6 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$here/redis_lib.sh"
 root=$(cd "$here/../.." && pwd)
+. "$root/tests/pins/env"
 build=$(dirname "$STINT")
 
 redis_up
@@ -72,7 +73,7 @@ if "$python" -c 'import redis, setuptools, wheel, pip' \
     by_pip "an archive of the sources" \
         "$(echo "$tmp"/archives/stint?queue-*.tar.gz)"
 else
-    echo "# no pip, setuptools, wheel or redis-py: Python is skipped"
+    echo "skipped: Python lacks pip, setuptools, wheel or redis-py"
 fi
 
 # ---- Node.js ------------------------------------------------------------------
@@ -142,7 +143,7 @@ END
         "$STINT" wait "$id" --timeout 120
     equal "its result" 42 "$(field result --output "$id")"
 else
-    echo "# no npm or node-redis: Node.js is skipped"
+    echo "skipped: npm or node-redis is not there"
 fi
 
 # ---- TypeScript ---------------------------------------------------------------
@@ -162,6 +163,6 @@ if [ -n "${TSC:=$(command -v tsc)}" ] && [ -d node_modules/stint ]; then
             --target es2022 --noEmit --lib es2022,dom typed.ts
     done
 else
-    echo "# no tsc: TypeScript is skipped"
+    echo "skipped: tsc is not there"
 fi
 passed

@@ -9,6 +9,7 @@ language=$1
 doc_start "tutorial/$language.md"
 
 if [ "${2:-}" = packages ]; then
+    . "$here/../pins/env"
     rm bin/stint # the package brings its own
     unset PYTHONPATH NODE_PATH STINT_LIBRARY
     while read -r line; do
@@ -18,8 +19,7 @@ if [ "${2:-}" = packages ]; then
     done < <(sed -n '/^## 1\./,/^## 2\./s/^    //p' "$doc")
     contains "step 1 has installed the program" "$tmp/" "$(command -v stint)"
 else
-    "$here/../with_lua" "$language" "${PYTHON:-/usr/bin/python3}" -c '' || exit 77
-    installed=$here/../../build/testing/$language
+    installed=$("$here/../fetch" "$language-testing") || exit
     PYTHONPATH=$installed NODE_PATH=$installed/node_modules
     export PYTEST_PLUGINS=stint.pytest_plugin
     doc_clients

@@ -61,29 +61,21 @@ add_custom_target(torture-all DEPENDS torture torture_shim torture_module
 
 stint_torture(test_pieces test_pieces.c plan.c rounds_judge.c spec.c resp.c)
 target_link_libraries(test_pieces PRIVATE PkgConfig::cmocka)
-add_test(NAME torture/test_pieces COMMAND ${guard} $<TARGET_FILE:test_pieces>)
-set_tests_properties(torture/test_pieces PROPERTIES
-  LABELS torture)
+stint_program_test(torture test_pieces)
 
-# A small campaign at the highest level, so that no task at all may be lost. One
-# seed, as a change is to be judged and not the draw; by hand each has a new one.
-add_test(NAME torture/campaign COMMAND ${guard} ${BASH_PROGRAM}
-         ${CMAKE_CURRENT_SOURCE_DIR}/run --level 3 --tasks 8000 --seconds 40
-         --seed 6)
-set_tests_properties(torture/campaign PROPERTIES
-  LABELS torture COST 100 RESOURCE_LOCK network
-  ENVIRONMENT "BUILD=${PROJECT_BINARY_DIR};TORTURE_BUILT=1;ASAN_OPTIONS=verify_asan_link_order=0")
+# Small campaigns at the highest level, so that no task at all may be lost. Their
+# seeds are fixed, as a change is to be judged and not the draw.
+function(campaign_test name)
+  stint_add_test(torture/${name} NEEDS torture-all
+    ENV BUILD=${PROJECT_BINARY_DIR} TORTURE_BUILT=1 ASAN_OPTIONS=verify_asan_link_order=0
+    COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/run --level 3 ${ARGN})
+endfunction()
+campaign_test(short_campaign --tasks 1500 --seconds 15 --seed 6)
+campaign_test(campaign --tasks 8000 --seconds 40 --seed 6)
 
 # Workflows in Python, while workers and Redis are killed.
-if(PYTHON_PROGRAM)
-  set(workflows ${guard} ${PYTHON_PROGRAM} -B
-      ${CMAKE_CURRENT_SOURCE_DIR}/workflows.py $<TARGET_FILE:stint-cli>)
-  add_test(NAME torture/workflows COMMAND ${workflows} --workflows 200
-           --kills 6 --restarts 2)
-  add_test(NAME torture/more_workflows COMMAND ${workflows} --workflows 1000)
-  set_tests_properties(torture/workflows torture/more_workflows PROPERTIES
-    ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/client/python;PYTHONDONTWRITEBYTECODE=1;STINT_LIBRARY=${PROJECT_BINARY_DIR}/lua/library.lua")
-  set_tests_properties(torture/workflows PROPERTIES LABELS "torture;plain")
-  set_tests_properties(torture/more_workflows PROPERTIES
-    LABELS "torture;plain;long")
-endif()
+set(workflows ${python} ${CMAKE_CURRENT_SOURCE_DIR}/workflows.py $<TARGET_FILE:stint-cli>)
+stint_add_test(torture/workflows ENV ${python_env}
+  COMMAND ${workflows} --workflows 200 --kills 6 --restarts 2)
+stint_add_test(torture/workflows_long ENV ${python_env}
+  COMMAND ${workflows} --workflows 1000)

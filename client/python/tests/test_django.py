@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """stint.django.Backend with a real worker, on the project in django_project
-and the files of docs/guides/django.md. with_django runs it."""
+and the files of docs/guides/django.md. tests/clients.cmake runs it."""
 import asyncio
 import atexit
 import importlib

@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: MIT
+# The tests of the packages for Python and Node.js, which stand in client/. Each file
+# is a test that needs only Debian's packages, unless a line below says otherwise.
+
+set(library STINT_LIBRARY=${PROJECT_BINARY_DIR}/lua/library.lua)
+
+# ---- Python ---------------------------------------------------------------------
+
+set(python_env ${library} PYTHONPATH=${PROJECT_SOURCE_DIR}/client/python
+  PYTHONDONTWRITEBYTECODE=1)
+
+# python_test(NAME [WITH sets] [ENV settings] [PYTHON words] [MODULES modules])
+function(python_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "WITH;ENV;PYTHON;MODULES")
+  if(NOT arg_PYTHON)
+    set(arg_PYTHON ${python} -W error -W ignore::ResourceWarning)
+  endif()
+  if(NOT arg_MODULES)
+    set(arg_MODULES ${name})
+  endif()
+  stint_add_test(python/${name} WITH ${arg_WITH} ENV ${python_env} ${arg_ENV}
+    DIR ${PROJECT_SOURCE_DIR}/client/python/tests
+    COMMAND ${arg_PYTHON} -m unittest -v ${arg_MODULES})
+endfunction()
+
+set(of_celery test_celery_parts test_celery_tasks test_celery_workers
+  test_celery_servers)
+set(of_testing test_testing test_workflows)
+# system/test_python_apps runs test_values and test_sentry with the built wheel.
+stint_find_tests(names ../client/python/tests/test_*.py
+  ${of_celery} ${of_testing} test_django test_trace test_values test_sentry)
+foreach(name IN LISTS names)
+  python_test(${name})
+endforeach()
+foreach(name IN LISTS of_testing)
+  python_test(${name} WITH python-testing)
+endforeach()
+foreach(age old new)
+  python_test(redis-py-${age} WITH redis-py-${age} PYTHON ${python} MODULES test_client)
+endforeach()
+# test_trace gives every task a span, so test_gather needs a process without it.
+python_test(extras WITH python-extras PYTHON ${python}
+  MODULES test_aio test_calling test_trace)
+python_test(extras_gather WITH python-extras PYTHON ${python} MODULES test_gather)
+set(compiling PYTHONDONTWRITEBYTECODE=) # else each process would compile its framework
+foreach(version 5.3 5.7)
+  foreach(module IN LISTS of_celery)
+    python_test(${module}_${version} WITH celery-${version} PYTHON ${python}
+      ENV ${compiling} MODULES ${module})
+  endforeach()
+endforeach()
+python_test(django_5.2 WITH django-5.2 PYTHON ${python} ENV ${compiling}
+  MODULES test_django)
+foreach(version 6.0 6.1)
+  python_test(django_${version} WITH python-3.12 django-${version} PYTHON python3
+    ENV ${compiling} MODULES test_django)
+endforeach()
+# Workflows with 10,000 steps, and with 10,000 children.
+python_test(test_workflow_worker_many ENV MANY=1
+  MODULES test_workflow_worker.Workflows.test_many_steps_and_children)
+
+# ---- Node.js --------------------------------------------------------------------
+
+# node_test(NAME FILE [WITH sets] [ENV settings])
+function(node_test name file)
+  cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "WITH;ENV")
+  stint_add_test(node/${name} WITH ${arg_WITH}
+    ENV ${library} NODE_PATH=/usr/share/nodejs ${arg_ENV} # Debian's modules
+    COMMAND node --test --test-reporter=tap
+            ${PROJECT_SOURCE_DIR}/client/node/test/${file}.test.mjs)
+endfunction()
+
+set(of_testing testing workflows)
+stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} trace)
+foreach(name IN LISTS names)
+  node_test(${name} ${name})
+endforeach()
+foreach(name IN LISTS of_testing)
+  node_test(${name} ${name} WITH node-testing)
+endforeach()
+node_test(trace trace WITH opentelemetry-node)
+node_test(seal_zstd seal WITH node-zstd)
+foreach(age old new)
+  foreach(name client cluster)
+    node_test(${name}_drivers-${age} ${name} WITH node-redis-${age} ioredis-${age})
+  endforeach()
+endforeach()
+node_test(workflow_worker_many workflow_worker ENV MANY=1)

@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: MIT
+# Which tests run when. Each entry is a regular expression for a whole name.
+
+# ---- Sizes: each test has one, as its label ---------------------------------------
+
+# "quick" is for tests/run. These tests use only what `deploy/packages test` installs,
+# and together they must fit into eight minutes on two cores, with their build.
+set(quick_system
+  attach audit batch breaker broadcast broker_auth broker_life broker_limits changes
+  children cli control cron declare doctor durability earlier_programs embedded errors
+  events expire exports files fleet follow fsck golden guard guides hand_over http_doc
+  idle keys_doc languages limit log missed orphans pause poison recover redis_restart
+  requeue rest schedules shutdown spool stop summary symbols tables testing_doc webhooks
+  why workflow_steering)
+set(quick_python
+  aio calling child client control earlier_programs gather package queueing readme seal
+  vectors workflow_worker)
+set(quick_node
+  client context earlier_programs gather job json readme reply_order schedules seal
+  vectors worker workflow_worker)
+list(TRANSFORM quick_system PREPEND system/test_)
+list(TRANSFORM quick_python PREPEND python/test_)
+list(TRANSFORM quick_node PREPEND node/)
+set(quick_tests ${quick_system} ${quick_python} ${quick_node}
+  "unit/.*" "script/.*" "sim/(fleet|workflows|anew|cycle|rollback|late)"
+  "torture/(short_campaign|test_check|test_pieces)")
+
+# "all" is for tests/run --all. It is the size of every test that no list names, and
+# of these exceptions to the list above.
+set(all_tests
+  "unit/test_(cron_oracle|testing)"
+  "script/test_(awaited|depends|dependents|find|fleet_list|gates|kept_ids|moves|nomem)"
+  "script/test_(random|refused|repair|search|set_breaker|set_limit|storm|wake)")
+
+# "long" is for tests/run --long. These repeat other tests at a larger size, in more
+# combinations or with more versions.
+set(long_tests
+  "script/.*_both" # tests/run --all runs them with sanitizers
+  script/test_calls
+  "system/test_(brevity|generated_client|install_clients|recipes|reproducible|subproject)"
+  "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
+  "python/test_celery_.*_5.3" python/django_6.0
+  "install/(.*_all|tutorial_.*|test_bare_root)" "drivers/.*" hiredis-new/build
+  fuzzing
+  "[^/]+-[^/]+/script/test_(assign|broadcast|delete_task|depends|expire)"
+  "[^/]+-[^/]+/script/test_(recover|refused|report|settings|stop_task)")
+
+# ---- Further labels ----------------------------------------------------------------
+
+# tests/run --all runs these again with the sanitizers for addresses and undefined
+# behaviour. They do their work in one process, which a sanitizer can watch.
+set(sanitized_tests "(unit|script|fuzz)/.*")
+# tests/run --long does the same with these, which start the program.
+set(sanitized_long_tests "(system|sim|torture)/.*")
+
+# Both leave out these. Of a test with the form NAME_both, that form is enough, and the
+# others show a sanitizer nothing new.
+include(script/both.cmake)
+list(TRANSFORM both_tests PREPEND script/ OUTPUT_VARIABLE unsanitized_tests)
+list(APPEND unsanitized_tests "script/test_(calls|storm)" ".*_(long|many)"
+  "sim/.*_more" "torture/(short_campaign|workflows)"
+  "system/test_(.*_acl|acl|brevity|clock|completion|failover|fast_paths|golden.*|guard)"
+  "system/test_(guides|headers|hung_primary|install_clients|linker|lua_json|man|nestjs)"
+  "system/test_(node_libraries|operations_doc|packages|python_apps|recipes|redis_disk)"
+  "system/test_(redis_life|redis_settings|replica|reproducible|reshard.*|runbooks|sbom)"
+  "system/test_(sentinel|subproject|symbols|tutorial_.*|versions)")
+
+# tests/run --all runs these again with the sanitizer for threads.
+set(threads_tests "unit/test_(confine|thread)" "script/test_(async|async_threads|embed)")
+
+# tests/run --long runs these again with the newest versions of what they download.
+set(newest_tests ".*-new(/.*)?" "hosted/.*" "install/(build|test_pip|test_npm)"
+  "system/test_(brevity|nestjs|node_libraries|python_apps|recipes)")
+
+# ---- Other servers -----------------------------------------------------------------
+
+# Each of these tests also runs as SERVER/NAME, with each of these sets of tests/pins.
+# The system's Redis is the oldest with functions; hosted/redis_6 tries Redis 6.2.
+set(other_servers redis-new valkey-8.1 valkey-new)
+set(server_tests
+  "script/test_(cluster|fsck|heartbeat|offer|queue_task|watch)"
+  "script/test_(assign|broadcast|delete_task|depends|expire)"
+  "script/test_(recover|refused|report|settings|stop_task)"
+  "system/test_(control_acl|evalsha|sentinel|tls)")
+
+# ---- How ctest runs them: NAME_tests get NAME_properties -----------------------------
+
+set(test_properties alone first network packaged slow)
+
+# These need a quiet machine.
+set(alone_tests fuzzing)
+set(alone_properties RUN_SERIAL ON)
+
+# The longest begin first, so that none is left to run by itself at the end.
+set(first_tests install/build "lint/(python|shell|tidy)" model/spin
+  browser/test_dashboard "torture/.*campaign" "python/test_(celery_.*|child)"
+  "script/test_(calls|nomem|random_both|spool|wire)" unit/test_testing "sim/fleet.*"
+  "system/test_(acl|broker_auth|cluster|collect|drain|evalsha|golden|guides|packages)"
+  "node/(application|child|overlap)")
+set(first_properties COST 100)
+
+# Chromium drops its requests when a campaign adds or removes a network link.
+set(network_tests "browser/.*" "torture/.*campaign")
+set(network_properties RESOURCE_LOCK network)
+
+# These install the packages that install/build makes.
+set(packaged_tests "install/(test|tutorial)_.*"
+  "system/test_(nestjs|node_libraries|python_apps)")
+set(packaged_properties FIXTURES_REQUIRED packages COST 200)
+
+# These compile all of Stint while other tests run.
+set(slow_tests "install/.*" lint/tidy hiredis-new/build fuzzing)
+set(slow_properties TIMEOUT 2400)

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: MIT
+# Each script test_*.sh is a test of the built program, with real processes.
+
+# A module with C functions for the workers under test.
+add_library(noop MODULE system/noop.c)
+target_link_libraries(noop PRIVATE stint_build)
+target_include_directories(noop PRIVATE ${PROJECT_SOURCE_DIR}/client/include)
+set_target_properties(noop PROPERTIES PREFIX "")
+
+# A disk that fails, for LD_PRELOAD.
+add_library(eio MODULE system/eio.c)
+target_link_libraries(eio PRIVATE stint_build ${CMAKE_DL_LIBS})
+set_target_properties(eio PROPERTIES PREFIX "")
+
+# A kernel that refuses what sandboxes refuse.
+add_executable(sandbox system/sandbox.c)
+target_link_libraries(sandbox PRIVATE stint_build)
+
+# Servers and workers with wrong clocks.
+add_library(clock_shim MODULE system/clock_shim.c torture/shim_clock.c)
+target_include_directories(clock_shim PRIVATE torture)
+target_link_libraries(clock_shim PRIVATE stint_build)
+set_target_properties(clock_shim PROPERTIES PREFIX "")
+
+# The embedded Redis by itself, through a helper instead of the program.
+add_executable(embedded_helper system/embedded_helper.c)
+target_link_libraries(embedded_helper PRIVATE
+  stintcore stintworker stintreaper stint_build)
+
+# Any test of the program may use these.
+set(programs stint-cli stint-bench-ceiling completions node-lua
+  noop eio sandbox clock_shim child_helper)
+if(TARGET stint-memory)
+  list(APPEND programs stint-memory)
+endif()
+add_dependencies(quick-tests ${programs})
+add_dependencies(sanitized-tests child_helper noop)
+
+# system_test(NAME SCRIPT [WITH sets] [NEEDS targets] [ENV settings] [ARGS words])
+function(system_test name script)
+  cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "WITH;NEEDS;ENV;ARGS")
+  stint_add_test(${name} WITH ${arg_WITH} NEEDS ${arg_NEEDS}
+    ENV NOOP_MODULE=$<TARGET_FILE:noop> CHILD_HELPER=$<TARGET_FILE:child_helper>
+        SANDBOX=$<TARGET_FILE:sandbox> CLOCK_SHIM=$<TARGET_FILE:clock_shim> ${arg_ENV}
+    COMMAND bash ${tests_dir}/system/${script}.sh ${arg_ARGS})
+endfunction()
+
+stint_find_tests(names system/test_*.sh test_embedded test_golden_celery test_tutorial)
+foreach(name IN LISTS names)
+  system_test(system/${name} ${name})
+endforeach()
+system_test(system/test_embedded test_embedded NEEDS embedded_helper
+  ARGS $<TARGET_FILE:embedded_helper>)
+foreach(language python node)
+  system_test(system/test_tutorial_${language} test_tutorial ARGS ${language})
+endforeach()
+
+# Some run under the users of deploy/users.acl, too: see users.sh.
+foreach(name control depends fleet recover)
+  system_test(system/test_${name}_acl test_${name} ENV STINT_TEST_ACL=1)
+endforeach()
+
+# Clients of the oldest and the newest versions, in a cluster whose slots move and
+# with a primary that hangs.
+foreach(name test_reshard_clients test_hung_primary)
+  foreach(age old new)
+    foreach(driver node-redis ioredis)
+      system_test(drivers/${name}_${driver}-${age} ${name}
+        WITH redis-py-${age} ${driver}-${age})
+    endforeach()
+  endforeach()
+endforeach()
