@@ -28,7 +28,7 @@ END
 : >"$tmp/ends"
 for name in one two; do
     worker "$name" --group "${groups[0]}" --group "${groups[1]}" \
-        --group "${groups[2]}" --heartbeat 2
+        --group "${groups[2]}"
 done
 # feed PREFIX N [FIELD]: queues them one file after the other; FIELD as JSON
 feed() {

@@ -28,8 +28,10 @@ for g in "${groups[@]}"; do
     options+=(--group "$g")
 done
 exits "a group in parts" 0 "$STINT" group wide --parts 3
+workers=()
 for name in one two; do
-    worker "$name" "${options[@]}" --heartbeat 2
+    worker "$name" "${options[@]}"
+    workers+=("$worker_pid")
 done
 
 # lines FIRST LAST SECONDS
@@ -80,6 +82,13 @@ fsck_clean
 
 # ---- A move that takes longer than a lease -----------------------------------
 
+for pid in "${workers[@]}"; do
+    kill "$pid"
+    ended "$pid" 20
+done
+for name in three four; do
+    worker "$name" "${options[@]}" --heartbeat 2
+done
 # Nobody can renew it meanwhile, and the task goes on.
 i=0
 slot=$(slot_of "{stint:${groups[$i]}}")
