@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 """One redis-server of an imitation, and its certificates."""
 import os
-import random
 import socket
 import subprocess
 import time
@@ -20,16 +19,17 @@ def until(what, look):
     return got
 
 
+_reserved = []
+
+
 def free_port():
-    """Returns a port below those that the kernel gives to clients."""
-    while True:
-        port = random.SystemRandom().randrange(10000, 20000)
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        return port
+    """Returns a TCP port that no other test gets. It stays bound without
+    listening, so a server can start and restart on it."""
+    holder = socket.socket()
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    holder.bind(("127.0.0.1", 0))
+    _reserved.append(holder)
+    return holder.getsockname()[1]
 
 
 def certificate(path, host=None, authority=None):

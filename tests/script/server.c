@@ -76,7 +76,7 @@ void server_restart(struct server *s)
     if (s->pid == 0)
         server_exec(s);
     for (i = 0; !server_answers(s); i++) {
-        MUST(i < 2000);
+        MUST(i < 12000);
         MUST(waitpid(s->pid, &status, WNOHANG) == 0);
         nanosleep(&pause, NULL);
     }

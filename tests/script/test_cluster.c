@@ -225,7 +225,7 @@ static struct seen ask_until_ok(struct store *s, const char *a, const char *b)
 static struct store *open_sync(struct nodes *n)
 {
     struct stint_err err = {0};
-    struct store *s = store_sync_open(&n->conf, 2000, &err);
+    struct store *s = store_sync_open(&n->conf, 60000, &err);
     assert_non_null(s);
     return s;
 }

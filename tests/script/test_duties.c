@@ -17,15 +17,20 @@ static redisContext *redis;
 
 /* ---- Helpers ------------------------------------------------------------ */
 
-static stint_duties *start(void)
+static stint_duties *start_with(double heartbeat_s)
 {
     struct stint_duties_options o = STINT_DUTIES_OPTIONS_INIT;
     struct stint_err err = {0};
     o.url = server.url;
-    o.heartbeat_s = 0.1;
+    o.heartbeat_s = heartbeat_s;
     stint_duties *d = stint_duties_start(&o, base, &err);
     assert_non_null(d);
     return d;
+}
+
+static stint_duties *start(void)
+{
+    return start_with(0.1);
 }
 
 /* Who leads; "" nobody. */
@@ -139,7 +144,7 @@ TEST(one_of_two_leads_and_the_other_follows)
     char first[200], second[200], same[200];
     int n = 0;
     freeReplyObject(redisCommand(redis, "DEL {stint}:leader"));
-    stint_duties *a = start();
+    stint_duties *a = start_with(300);
     wait_leader(first);
     stint_duties *b = start();
     loop_for(base, 500);

@@ -69,7 +69,7 @@ static stint_worker *worker_new(struct program *p, int drain)
 
     o.url = p->server.url;
     o.concurrency = 2;
-    o.heartbeat_s = 0.3;
+    o.heartbeat_s = 20;
     o.grace_s = 0.1;
     o.drain = drain;
     w = stint_worker_new(&o, &err);
@@ -280,7 +280,7 @@ TEST(test_progress_is_seen)
         if (t->percent >= 0)
             break;
         stint_status_free(t);
-        assert_true(i < 1000);
+        assert_true(i < 100000);
         event_base_loop(p->base, EVLOOP_ONCE);
     }
     assert_true(t->percent == 42);

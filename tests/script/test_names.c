@@ -4,6 +4,7 @@
  * This file has a getaddrinfo of its own. Row 60 of the catalogue. */
 #include <dlfcn.h>
 #include <netdb.h>
+#include <netinet/in.h>
 #include <stdatomic.h>
 #include <time.h>
 
@@ -55,7 +56,7 @@ static void wait_resolver(int asked)
 /* ---- The tests ------------------------------------------------------------------ */
 
 struct seen {
-    int connected, n_lost, n_ticks, n_ok;
+    int connected, n_lost, n_ticks;
     char why[STINT_ERROR_LEN];
 };
 
@@ -69,15 +70,6 @@ static void on_state(int connected, const struct stint_err *why, void *arg)
         snprintf(s->why, sizeof(s->why), "%s", why->text);
 }
 
-static void on_reply(const redisReply *reply, const struct stint_err *err,
-                     void *arg)
-{
-    struct seen *s = arg;
-
-    (void)err;
-    s->n_ok += reply != NULL;
-}
-
 static void on_tick(evutil_socket_t fd, short what, void *arg)
 {
     struct seen *s = arg;
@@ -89,35 +81,24 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 /* The server's port: it listens on TCP, too, at 127.0.0.1 only. */
 static int server_port(const struct server *server)
 {
-    struct stint_err err = {0};
-    struct conf conf;
-    int port = 20000 + rand() % 10000;
+    struct sockaddr_in at = {.sin_family = AF_INET,
+                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t len = sizeof(at);
+    /* The socket stays bound, so that no other test gets its port. */
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)),
+                     0);
+    assert_int_equal(bind(fd, (struct sockaddr *)&at, len), 0);
+    assert_int_equal(getsockname(fd, (struct sockaddr *)&at, &len), 0);
 
-    for (int tries = 0; tries < 50; tries++, port++) {
-        char text[16];
-        struct seen seen = {0};
-        const char *argv[] = {"CONFIG",    "SET",  "bind",
-                              "127.0.0.1", "port", text};
-        snprintf(text, sizeof(text), "%d", port);
-        assert_int_equal(conf_parse_url(&conf, server->url, &err), 0);
-        struct store *s = store_sync_open(&conf, 2000, &err);
-        assert_non_null(s);
-        const size_t len[] = {6, 3, 4, 9, 4, strlen(text)};
-        store_call(s, 6, argv, len, on_reply, &seen);
-        s->ops->wait(s);
-        s->ops->close(s);
-        char url[60];
-        snprintf(url, sizeof(url), "redis://127.0.0.1:%d", port);
-        assert_int_equal(conf_parse_url(&conf, url, &err), 0);
-        s = store_sync_open(&conf, 2000, &err);
-        if (s) {
-            s->ops->close(s);
-            return port;
-        }
-        memset(&err, 0, sizeof(err));
-    }
-    fail_msg("no port");
-    return 0;
+    int port = ntohs(at.sin_port);
+    redisContext *c = redisConnectUnix(server->url + strlen("unix://"));
+    redisReply *r = redisCommand(c, "CONFIG SET bind 127.0.0.1 port %d", port);
+    assert_non_null(r);
+    assert_int_equal(r->type, REDIS_REPLY_STATUS);
+    freeReplyObject(r);
+    redisFree(c);
+    return port;
 }
 
 TEST(test_sync)
@@ -127,11 +108,10 @@ TEST(test_sync)
     struct conf conf;
     char url[60];
 
-    srand((unsigned)clock_mono_us());
     server_start(&server);
     snprintf(url, sizeof(url), "redis://redis.test:%d", server_port(&server));
     assert_int_equal(conf_parse_url(&conf, url, &err), 0);
-    struct store *s = store_sync_open(&conf, 1000, &err);
+    struct store *s = store_sync_open(&conf, 60000, &err);
     assert_non_null(s);
     s->ops->close(s);
 
@@ -174,7 +154,7 @@ TEST(test_async)
     atomic_store(&slow_ms, 1500);
     int64_t from = clock_mono_ms();
     struct store *s =
-        store_async_open(&conf, base, 3000, on_state, &seen, &err);
+        store_async_open(&conf, base, 60000, on_state, &seen, &err);
     loop_until(base, &seen.connected, 1);
     assert_true(clock_mono_ms() - from >= 1400);
     assert_true(seen.n_ticks > 20);

@@ -114,12 +114,17 @@ static int output_show(void **state)
         house_is(house, #x);                                                   \
     } while (0)
 
-static stint *open_at(const char *url, struct stint_err *err)
+static stint *open_for(const char *url, double timeout_s, struct stint_err *err)
 {
     struct stint_options o = STINT_OPTIONS_INIT;
     o.url = url;
-    o.timeout_s = 0.3;
+    o.timeout_s = timeout_s;
     return stint_open(&o, err);
+}
+
+static stint *open_at(const char *url, struct stint_err *err)
+{
+    return open_for(url, 60, err);
 }
 
 static int queue(stint *s, const char *function, const char *id,
@@ -163,9 +168,10 @@ static void opens(const struct house *h)
              server.url + strlen("unix://"));
     CALL(h, STINT_INVALID, open_at("http://nowhere", &err));
     CALL(h, STINT_INVALID, open_at("redis://:no@port:x", &err));
-    CALL(h, STINT_UNREACHABLE, open_at("redis://127.0.0.1:1", &err));
-    CALL(h, STINT_UNREACHABLE, open_at("unix:///nowhere", &err));
-    CALL(h, STINT_UNREACHABLE, open_at("redis+cluster://127.0.0.1:1", &err));
+    CALL(h, STINT_UNREACHABLE, open_for("redis://127.0.0.1:1", 0.3, &err));
+    CALL(h, STINT_UNREACHABLE, open_for("unix:///nowhere", 0.3, &err));
+    CALL(h, STINT_UNREACHABLE,
+         open_for("redis+cluster://127.0.0.1:1", 0.3, &err));
     CALL(h, STINT_AUTH, open_at(wrong, &err));
 }
 
@@ -220,10 +226,16 @@ static void looks(const struct house *h, stint *s)
 
 static void gone(const struct house *h, stint *s)
 {
+    stint *hasty = NULL;
+    for (int i = 0; i < 200 && hasty == NULL; i++) /* on a busy machine */
+        hasty = open_for(server.url, 0.3, NULL);
+    assert_non_null(hasty);
     server_kill(&server);
-    CALL(h, STINT_UNREACHABLE, queue(s, "f", "d", NULL, &err));
-    CALL(h, STINT_UNREACHABLE, (status_look(s, "a", &err), 0));
-    CALL(h, STINT_UNREACHABLE, stint_list(s, NULL, ignore_status, NULL, &err));
+    CALL(h, STINT_UNREACHABLE, queue(hasty, "f", "d", NULL, &err));
+    CALL(h, STINT_UNREACHABLE, (status_look(hasty, "a", &err), 0));
+    CALL(h, STINT_UNREACHABLE,
+         stint_list(hasty, NULL, ignore_status, NULL, &err));
+    stint_close(hasty);
     server_restart(&server);
     CALL(h, STINT_OK, queue(s, "f", "d", NULL, &err));
 }

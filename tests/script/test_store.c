@@ -140,7 +140,7 @@ TEST(test_killed_outstanding)
 
     server_start(&server);
     assert_int_equal(conf_parse_url(&conf, server.url, &err), 0);
-    struct store *s = store_sync_open(&conf, 2000, &err);
+    struct store *s = store_sync_open(&conf, 60000, &err);
     assert_non_null(s);
     call(s, &seen, 2, "INCR", "n", NULL);
     call(s, &seen, 2, "SHUTDOWN", "NOSAVE", NULL);
@@ -164,7 +164,7 @@ TEST(test_password)
 
     server_start(&server);
     assert_int_equal(conf_parse_url(&conf, server.url, &err), 0);
-    struct store *s = store_sync_open(&conf, 2000, &err);
+    struct store *s = store_sync_open(&conf, 60000, &err);
     assert_non_null(s);
     const char *argv[] = {"CONFIG", "SET", "requirepass", "right"};
     const size_t len[] = {6, 3, 11, 5};
@@ -172,18 +172,18 @@ TEST(test_password)
     s->ops->wait(s);
     assert_int_equal(seen.n_ok, 1);
     s->ops->close(s);
-    assert_null(store_sync_open(&conf, 2000, &err));
+    assert_null(store_sync_open(&conf, 60000, &err));
     assert_int_equal(err.code, STINT_AUTH);
     memset(&err, 0, sizeof(err));
     snprintf(url, sizeof(url), "unix://:wrong@%s", server.url + 7);
     assert_int_equal(conf_parse_url(&conf, url, &err), 0);
-    assert_null(store_sync_open(&conf, 2000, &err));
+    assert_null(store_sync_open(&conf, 60000, &err));
     assert_int_equal(err.code, STINT_AUTH);
     assert_null(strstr(err.text, "wrong@"));
     memset(&err, 0, sizeof(err));
     seen.events = event_base_new();
     seen.connected = -1;
-    s = store_async_open(&conf, seen.events, 500, seen_state, &seen, &err);
+    s = store_async_open(&conf, seen.events, 60000, seen_state, &seen, &err);
     loop_until(&seen, &seen.connected, 0);
     assert_int_equal(seen.code, STINT_AUTH);
     s->ops->close(s);

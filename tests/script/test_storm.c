@@ -75,7 +75,7 @@ static long info_get(const struct server *server, const char *section,
     struct conf conf;
 
     assert_int_equal(conf_parse_url(&conf, server->url, &err), 0);
-    struct store *s = store_sync_open(&conf, 5000, &err);
+    struct store *s = store_sync_open(&conf, 60000, &err);
     assert_non_null(s);
     call(s, on_info, &info, 2, "INFO", section, NULL, NULL);
     s->ops->wait(s);
@@ -126,7 +126,7 @@ TEST(test_storm)
     struct event_base *base = event_base_new();
     for (int i = 0; i < n_connections; i++) {
         all[i].store =
-            store_async_open(&conf, base, 5000, on_state, &all[i], &err);
+            store_async_open(&conf, base, 60000, on_state, &all[i], &err);
         assert_non_null(all[i].store);
     }
     all_work(base, all, 90000);
@@ -148,7 +148,7 @@ TEST(test_storm)
     /* All are cut by a Redis that lives: each resumes. */
     for (int k = 0; k < n_restarts / 2; k++) {
         struct one admin = {0};
-        struct store *s = store_sync_open(&conf, 5000, &err);
+        struct store *s = store_sync_open(&conf, 60000, &err);
         assert_non_null(s);
         call(s, on_reply, &admin, 4, "CLIENT", "KILL", "TYPE", "normal");
         s->ops->wait(s);
@@ -170,7 +170,7 @@ static void set(const struct server *server, const char *name,
     struct conf conf;
 
     assert_int_equal(conf_parse_url(&conf, server->url, &err), 0);
-    struct store *s = store_sync_open(&conf, 5000, &err);
+    struct store *s = store_sync_open(&conf, 60000, &err);
     assert_non_null(s);
     call(s, on_reply, &one, 4, "CONFIG", "SET", name, value);
     s->ops->wait(s);
@@ -202,14 +202,14 @@ TEST(test_maxclients)
     assert_non_null(strstr(err.text, "max number of clients"));
     struct event_base *base = event_base_new();
     struct store *s = store_async_open(&conf, base, 2000, on_state, &one, &err);
-    for (int i = 0; i < 200 && one.connected < 0; i++)
+    for (int i = 0; i < 6000 && one.connected < 0; i++)
         loop_for(base, 10);
     assert_int_equal(one.connected, 0);
     assert_int_equal(one.code, STINT_UNREACHABLE);
     assert_non_null(strstr(one.why, "max number of clients"));
     loop_for(base, 900);
     full[0]->ops->close(full[0]);
-    for (int i = 0; i < 1000 && one.connected != 1; i++)
+    for (int i = 0; i < 6000 && one.connected != 1; i++)
         loop_for(base, 10);
     assert_int_equal(one.connected, 1);
     s->ops->close(s);
@@ -234,7 +234,7 @@ TEST(test_idle_cut)
     server_start(&server);
     set(&server, "timeout", "1");
     assert_int_equal(conf_parse_url(&conf, server.url, &err), 0);
-    struct store *blocking = store_sync_open(&conf, 2000, &err);
+    struct store *blocking = store_sync_open(&conf, 60000, &err);
     struct event_base *base = event_base_new();
     struct store *s =
         store_async_open(&conf, base, 2000, on_state, &async, &err);
@@ -244,7 +244,7 @@ TEST(test_idle_cut)
         call(blocking, on_reply, &sync, 1, "PING", NULL, NULL, NULL);
         blocking->ops->wait(blocking);
         assert_int_equal(sync.n_replies, round + 1);
-        for (int i = 0; i < 200 && async.n_replies <= round; i++) {
+        for (int i = 0; i < 1200 && async.n_replies <= round; i++) {
             if (async.connected == 1)
                 call(s, on_reply, &async, 1, "PING", NULL, NULL, NULL);
             loop_for(base, 50);

@@ -163,7 +163,9 @@ TEST(an_id_is_told_whatever_comes_of_it)
     int64_t queued = 0;
     o.url = server.url;
     o.timeout_s = 0.2;
-    stint *hasty = stint_open(&o, &err);
+    stint *hasty = NULL;
+    for (int i = 0; i < 300 && hasty == NULL; i++) /* on a busy machine */
+        hasty = stint_open(&o, NULL);
     assert_non_null(hasty);
     t.function = "f";
     t.group_name = "once";

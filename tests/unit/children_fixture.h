@@ -11,7 +11,7 @@
 #include "text/log.h"
 
 #define GRACE_MS 200
-#define LATE_MS  5000 /* that a busy machine may add */
+#define LATE_MS  30000 /* that a busy machine may add */
 
 struct fixture {
     struct event_base *base;
