@@ -88,7 +88,7 @@ set(server_tests
 set(test_properties alone first network packaged slow)
 
 # These need a quiet machine.
-set(alone_tests fuzzing)
+set(alone_tests script/test_store "system/test_(clock|idle_calls|together)" fuzzing)
 set(alone_properties RUN_SERIAL ON)
 
 # The longest begin first, so that none is left to run by itself at the end.
@@ -96,7 +96,7 @@ set(first_tests install/build "lint/(python|shell|tidy)" model/spin
   browser/test_dashboard "torture/.*campaign" "python/test_(celery_.*|child)"
   "script/test_(calls|nomem|random_both|spool|wire)" unit/test_testing "sim/fleet.*"
   "system/test_(acl|broker_auth|cluster|collect|drain|evalsha|golden|guides|packages)"
-  "node/(application|child|overlap)")
+  "node/(application|child|overlap)" "released/.*")
 set(first_properties COST 100)
 
 # Chromium drops its requests when a campaign adds or removes a network link.

@@ -51,6 +51,7 @@ foreach(name IN LISTS names)
 endforeach()
 system_test(system/test_embedded test_embedded NEEDS embedded_helper
   ARGS $<TARGET_FILE:embedded_helper>)
+system_test(system/test_golden_celery test_golden_celery WITH celery-5.7)
 foreach(language python node)
   system_test(system/test_tutorial_${language} test_tutorial ARGS ${language})
 endforeach()
