@@ -321,7 +321,7 @@ export class Children {
                     failures.push(one);
             }
         if (failures.length === 0 && parts === 0) {
-            const results = page.map(([one]) => one), text = results.map(jsonWrite).join(',');
+            const results = page.map(([one]) => one), text = results.map((one) => jsonWrite(one)).join(',');
             return {result: this.#isMap ? results : results[0], ...await this.#store(
                 'complete', '0', `{"result":${this.#isMap ? `[${text}]` : text}}`)};
         }

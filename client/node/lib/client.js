@@ -180,7 +180,8 @@ export class Client {
         });
     }
 
-    async #send(groups, given, keys, hooks) {
+    // prepare: what the call has to do first. It keeps its place meanwhile.
+    async #send(groups, given, keys, hooks, prepare = undefined) {
         if (keys !== null) {
             await sealReady();
             given.forEach((task) => taskSeal(task, keys));
@@ -193,15 +194,27 @@ export class Client {
             }
             await resume(groups, given[0], why);
         }
-        return this.#sendAny(groups, given, hooks);
+        const place = this.#gatherer.placeTake(given);
+        try {
+            if (prepare !== undefined)
+                await prepare();
+            return await this.#sendAny(groups, given, hooks, place);
+        } finally {
+            place.leave();
+        }
     }
 
-    async #sendAny(groups, given, hooks) {
+    async #sendAny(groups, given, hooks, place) {
         const durability = durabilityMost(given);
         if (given.length === 0)
             return [];
         await durabilityCheck(groups.caller, durability);
-        const tasks = await parentsOrder(groups, given);
+        const tasks = await parentsOrder(groups, given).catch(async (err) => {
+            if (err.code !== 'NOTFOUND' || !place.isBehind)
+                throw err;
+            await place.turn(groups.caller.deadline); // an earlier call may bring the parent
+            return parentsOrder(groups, given);
+        });
         await cycleCheck(groups.caller, tasks);
         if (given[0].rules.startsWith('declare='))
             await meaningCompare(groups.caller, groups, given[0]);
@@ -211,7 +224,7 @@ export class Client {
             await flightQueue(groups.caller, groups, tasks, (n, all) => {
                 queued = n;
                 hooks.onProgress?.(n, all);
-            });
+            }, place);
         } finally {
             if (queued > 0)
                 await this.#nudge(groups, tasks);
@@ -227,9 +240,12 @@ export class Client {
     // It keeps its history. options: those of a task, with args.
     async schedule(id, fn, options = {}) {
         const keys = keysLoad(), task = declaration(id, fn, options, keys);
-        const groups = this.#groups.timed(), old = await optionsNow(groups, task.group, id);
+        const groups = this.#groups.timed();
+        let old;
         // Without the caller's trace: it would differ at each deployment.
-        await this.#send(groups, [task], keys, {});
+        await this.#send(groups, [task], keys, {}, async () => {
+            old = await optionsNow(groups, task.group, id);
+        });
         const word = declared(task);
         if (word !== 'unchanged')
             await auditRecord(groups, 'declare', task.group, id, old);

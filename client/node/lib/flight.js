@@ -117,8 +117,8 @@ function batchRefusal(batch, reply) {
     return new Refused(reply[2], errors, first.index, first.id);
 }
 
-// Sends a window until Redis has all of it.
-async function windowQueue(caller, groups, tasks, onDone) {
+// Sends a window until Redis has all of it. isLast: no window follows.
+async function windowQueue(caller, groups, tasks, {place, isLast}, onDone) {
     let left = tasks, tries = 0, news = 0;
     while (left.length > 0) {
         for (const group of new Set(left.map((task) => task.group)))
@@ -126,8 +126,14 @@ async function windowQueue(caller, groups, tasks, onDone) {
         const batches = deal(groups, left);
         for (const batch of batches)
             batch.tickets = await batchesJoin(caller, groups, batch);
-        const answers = await Promise.all(batches.map((batch) =>
-            batchSend(caller, groups, batch).catch((err) => err)));
+        if (place?.isBehind)
+            await place.turn(caller.deadline);
+        const sent = batches.map((batch) => batchSend(caller, groups, batch).catch((err) => err));
+        if (isLast)
+            place?.leave();
+        else if (place !== undefined)
+            place.isLong = true;
+        const answers = await Promise.all(sent);
         const there = new Set();
         let why = null, fault = null;
         for (const [i, answer] of answers.entries()) {
@@ -181,12 +187,13 @@ async function reroute(groups, batch, refusal) {
         'being changed; if that does not end, run stint group again');
 }
 
-// Sends all tasks, parents first. Calls onProgress(done, all).
-export async function flightQueue(caller, groups, tasks, onProgress) {
+// Sends all tasks, parents first. Calls onProgress(done, all). place: of order.js.
+export async function flightQueue(caller, groups, tasks, onProgress, place = undefined) {
     let done = 0;
     for (let from = 0, n; from < tasks.length; from += n) {
         n = windowSize(groups, tasks, from);
         await windowQueue(caller, groups, tasks.slice(from, from + n),
+                          {place, isLast: from + n === tasks.length},
                           (more) => {
                               done += more;
                               if (more > 0)

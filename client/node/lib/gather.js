@@ -9,12 +9,14 @@ import {mayRetry} from './caller.js';
 import {StintError} from './errors.js';
 import {batchWords, bytesOf} from './flight.js';
 import {BATCH_BYTES_MAX, BATCH_TASKS_MAX} from './generated.js';
+import {Order} from './order.js';
 
 /** @typedef {import('./groups.js').Groups} Groups */
 /** @typedef {object} Call
  * @property {any[]} tasks
  * @property {number} most tasks that it takes
  * @property {number} bytes
+ * @property {import('./order.js').Place} place
  * @property {number} parts of the group, as the callers believed
  * @property {Promise<Error | undefined>} outcome */
 
@@ -32,6 +34,18 @@ export class Gatherer {
     /** @type {Map<string, Call>} */
     #open = new Map(); // by part
     #nFlying = 0;
+    #order = new Order();
+
+    /** Returns the place of tasks that are not gathered. Later tasks do not join the
+     * calls that stand before it.
+     * @param {{group: string}[]} tasks */
+    placeTake(tasks) {
+        const groups = new Set(tasks.map((task) => task.group));
+        for (const [part, call] of this.#open)
+            if (groups.has(call.tasks[0].group))
+                this.#open.delete(part);
+        return this.#order.take([...groups]);
+    }
 
     /** Returns undefined if Redis has the task. Otherwise call resume() with the error.
      * @param {Groups} groups
@@ -55,6 +69,7 @@ export class Gatherer {
         const soon = isIdle ? nextTick : isBehind ? afterWrites : setImmediate;
         /** @type {Call} */
         const call = {tasks: [], bytes: 0, parts: groups.partsOf(group),
+                      place: this.#order.take([group]),
                       most: isIdle ? FIRST_MAX : BATCH_TASKS_MAX, outcome: undefined};
         call.outcome = new Promise((resolve) => {
             soon(() => this.#fly(groups, part, call).then(resolve));
@@ -65,13 +80,15 @@ export class Gatherer {
 
     /** @param {Groups} groups @param {string} part @param {Call} call */
     async #fly(groups, part, call) {
-        const {tasks} = call, {group} = tasks[0];
+        const {tasks, place} = call, {group} = tasks[0];
         if (this.#open.get(part) === call)
             this.#open.delete(part);
         this.#nFlying++;
         try {
             if (!groups.isRegistered(group))
                 await groups.register(group);
+            if (place.isBehind)
+                await place.turn(groups.caller.deadline);
             if (groups.partsOf(group) !== call.parts)
                 return new StintError('PARTS', 'the group has other parts');
             const words = batchWords(
@@ -80,11 +97,14 @@ export class Gatherer {
                 tasks.forEach((task) => { task.watch = ''; });
             else if (tasks[0].watch !== '') // its rules stand before its text
                 words[words.length - 2] = `${tasks[0].rules} watch=${tasks[0].watch}`.trimStart();
-            const reply = await groups.caller.once('queue_task', part, words);
-            return reply.length < 5 ? undefined : new StintError('INVALID', 'a task was refused');
+            const reply = groups.caller.once('queue_task', part, words);
+            place.leave();
+            return (await reply).length < 5 ? undefined
+                                            : new StintError('INVALID', 'a task was refused');
         } catch (err) {
             return err;
         } finally {
+            place.leave();
             this.#nFlying--;
         }
     }

@@ -38,15 +38,15 @@ function mismatchThrow(err) {
     throw err instanceof Mismatch ? markFinal(new TypeError(err.message)) : err;
 }
 
-/** Returns the text of the frame "done", without its run.
- * @param {unknown} value */
-function doneFrame(value) {
+/** Returns the text of the frame "done", without its run. What JSON drops is only worth a
+ * warning: the work is done, and many handlers return a value by accident.
+ * @param {Run} run @param {unknown} value */
+function doneFrame(run, value) {
+    let text, loss;
     if (isError(value))
-        throw markFinal(new TypeError(`the result is an error: throw it (${value})`,
-                                      {cause: value}));
-    let text;
+        loss = `is an error (${value}). To fail the run, throw it`;
     try {
-        text = jsonWrite(value);
+        text = jsonWrite(value, (found) => { loss ??= found; });
     } catch (err) {
         throw markFinal(new TypeError(`the result ${err.message}`, {cause: err}));
     }
@@ -58,14 +58,17 @@ function doneFrame(value) {
     if (bytes > RESULT_BYTES_MAX)
         throw markFinal(new RangeError(`the result has ${bytes} bytes, more than ${
             RESULT_BYTES_MAX}`));
+    if (loss !== undefined)
+        run.log(`stint: warning: the result could not be kept: it ${loss}\n`);
     return `{"type":"done","result":${text}}`;
 }
 
-/** @param {Definition} definition @param {unknown} value
+/** @param {Definition} definition @param {Run} run @param {unknown} value
  * @returns {string | Promise<string>} */
-function resultFrame({result}, value) {
-    return result === undefined ? doneFrame(value)
-        : valueWrite(result, 'the result', value).then(doneFrame, mismatchThrow);
+function resultFrame({result}, run, value) {
+    return result === undefined ? doneFrame(run, value)
+        : valueWrite(result, 'the result', value).then(
+            (json) => doneFrame(run, json), mismatchThrow);
 }
 
 /** Returns the text of the frame "failed", without its run.
@@ -86,7 +89,8 @@ export function answerFrame(run, value) {
             throw new TypeError('the answer is a promise: await it');
         if (isError(value))
             throw value;
-        return doneFrame(registry.tasks.get(run.function)?.result ? travelled(value) : value);
+        const hasSchema = registry.tasks.get(run.function)?.result;
+        return doneFrame(run, hasSchema ? travelled(value) : value);
     } catch (err) {
         run.error ??= err;
         return failedFrame(run, err);
@@ -161,7 +165,7 @@ export function invokeBare(run) {
  * @param {Run} run @param {unknown} value that its handler has returned */
 export function bareFrame(run, value) {
     try {
-        return Run.againFrame(run) ?? doneFrame(value);
+        return Run.againFrame(run) ?? doneFrame(run, value);
     } catch (err) {
         return failedFrame(run, err);
     }
@@ -178,7 +182,7 @@ export async function invoke(run, watch = (working) => new Promise((resolve, rej
         return JSON.stringify({type: 'failed', error: lack, unrun: true});
     const definition = registry.tasks.get(run.function);
     const runs = run.runs.length > 0 ? run.runs : [run];
-    const frameOf = (value) => Run.againFrame(run) ?? resultFrame(definition, value);
+    const frameOf = (value) => Run.againFrame(run) ?? resultFrame(definition, run, value);
     let result, frame;
     const body = async () => {
         result = await watch(definition.collect ? answerEach(definition, runs)

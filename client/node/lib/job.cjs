@@ -2,6 +2,8 @@
 // What task() returns, and the job that its delay() returns. It is CommonJS,
 // since require('stint').task() must return before the ES modules are loaded.
 'use strict';
+const {setImmediate} = require('node:timers/promises');
+
 const {currentRun} = require('./current.cjs');
 const {optionsJoin} = require('./definition.cjs');
 const {Refused, StintError, TaskFailed} = require('./errors.cjs');
@@ -127,6 +129,21 @@ function refuse(err) {
     throw err instanceof Mismatch ? new Refused('INVALID', {args: err.message}) : err;
 }
 
+/** @type {Promise<unknown> | undefined} settles when the latest delay() has its arguments */
+let checking;
+
+/** Returns the arguments of a delay() after those of the earlier calls, although schemas take
+ * different times. A schema that waits for an event holds up nobody: it may call delay() itself.
+ * @template T @param {T | Promise<T>} args @returns {Promise<T>} */
+function inOrder(args) {
+    const ready = Promise.allSettled([checking, args]).then(() => args);
+    const mine = checking = Promise.race([Promise.allSettled([ready]), setImmediate()]).then(() => {
+        if (checking === mine)
+            checking = undefined;
+    });
+    return ready;
+}
+
 /** @param {Definition} definition @param {Record<string, any>} options
  * @param {() => any} clientGet @param {object} chosen what was passed to options() */
 function methodsMake(definition, options, clientGet, chosen = {}) {
@@ -140,10 +157,14 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
     const isShortened = schemas && (options.unique || options.unique_for);
     const withKey = async (args) =>
         ({...options, [UNIQUE_ARGS]: argsTrim(await argsShorten(schemas, args))});
+    const prepared = async (given) => {
+        const args = schemas ? await checked(given) : argsTrim(given);
+        return [args, isShortened ? await withKey(args) : options];
+    };
     return {
         [CALLEE]: {options, result, direct, async task(given) {
-            const args = schemas ? await checked(given) : argsTrim(given);
-            return {...isShortened ? await withKey(args) : options, function: name, args};
+            const [args, keyed] = await prepared(given);
+            return {...keyed, function: name, args};
         }},
         options: (more) =>
             methodsMake(definition, optionsJoin(options, more), clientGet,
@@ -151,8 +172,8 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
         job: (id) => new Job(clientGet(), id, options.group, result),
         async delay(...given) {
             const client = clientGet();
-            const args = schemas ? await checked(given) : argsTrim(given);
-            const keyed = isShortened ? await withKey(args) : options;
+            const [args, keyed] = schemas || checking ? await inOrder(prepared(given))
+                                                      : [argsTrim(given), options];
             const all = isScheduled ? await singleRun(client, definition, keyed, chosen) : keyed;
             // A program that has waited for the last job will wait for this one.
             const isAwaited = habit.isAwaited && QUEUE_AWAITED in client;

@@ -5,10 +5,9 @@
 import {randomUUID} from 'node:crypto';
 
 import {JSON_DEPTH_MAX} from './generated.js';
+import {lossOf} from './loss.cjs';
 
 const INT64_MAX = 2n ** 63n - 1n;
-// Objects whose content JSON.stringify drops.
-const OPAQUE = ['Map', 'Set', 'Promise', 'Generator', 'AsyncGenerator', 'ArrayBuffer'];
 // Halves of surrogate pairs: UTF-8 has none.
 export const HALVES = /\p{Surrogate}/gu;
 
@@ -57,8 +56,6 @@ function stringWrite(s) {
 
 // Returns what JSON.stringify would write.
 function plain(v, key) {
-    if (v instanceof Date && Number.isNaN(v.getTime()))
-        throw new JsonError('holds an invalid Date');
     if (v !== null && (typeof v === 'object' || typeof v === 'bigint') &&
         typeof v.toJSON === 'function')
         v = v.toJSON(key);
@@ -67,8 +64,12 @@ function plain(v, key) {
 }
 
 // Returns undefined for what JSON.stringify leaves out.
-function valueWrite(v, key, depth) {
-    v = plain(v, key);
+function valueWrite(given, key, depth, onLoss) {
+    const v = plain(given, key);
+    const object = v ?? given; // an invalid Date has become null
+    const loss = object !== null && typeof object === 'object' ? lossOf(object) : undefined;
+    if (loss !== undefined)
+        onLoss(loss);
     switch (typeof v) {
     case 'number': return numberWrite(v);
     case 'bigint': return bigintWrite(v);
@@ -84,24 +85,30 @@ function valueWrite(v, key, depth) {
     if (Array.isArray(v)) {
         let items = '';
         for (let i = 0; i < v.length; i++)
-            items += (i > 0 ? ',' : '') + (valueWrite(v[i], String(i), depth + 1) ?? 'null');
+            items += (i > 0 ? ',' : '') +
+                (valueWrite(v[i], String(i), depth + 1, onLoss) ?? 'null');
         return `[${items}]`;
     }
-    if (OPAQUE.includes(v[Symbol.toStringTag]))
-        throw new JsonError(`holds a ${v[Symbol.toStringTag]}, which JSON would turn into {}`);
     const members = [];
     for (const name of Object.keys(v)) {
-        const text = valueWrite(v[name], name, depth + 1);
+        const text = valueWrite(v[name], name, depth + 1, onLoss);
         if (text !== undefined)
             members.push(stringWrite(name) + ':' + text);
     }
     return '{' + members.join(',') + '}';
 }
 
-// Returns the JSON of a value, or undefined for what JSON.stringify leaves out.
-// Throws JsonError.
-export function jsonWrite(v) {
-    return valueWrite(v, '', 0);
+/** @param {string} loss */
+function lossRefuse(loss) {
+    throw new JsonError(loss);
+}
+
+/** Returns the JSON of a value, or undefined for what JSON.stringify leaves out.
+ * Throws JsonError.
+ * @param {unknown} v
+ * @param {(loss: string) => void} onLoss is called for each object whose content JSON drops */
+export function jsonWrite(v, onLoss = lossRefuse) {
+    return valueWrite(v, '', 0, onLoss);
 }
 
 // Writes what jsonRead returned, with the keys of objects in the order of their bytes.

@@ -5,6 +5,7 @@ import {CronError, cronParse} from './cron.js';
 import {DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX, TASK_LIMITS_MAX,
         WORD_BYTES_MAX} from './generated.js';
 import {JsonError, jsonWrite} from './json.js';
+import {lossWarner} from './loss.cjs';
 import {dateRead, timeIsOut, timeRead, timeWrite} from './time.js';
 import {firstS, zoneIsKnown} from './zone.js';
 
@@ -95,9 +96,8 @@ export function isObject(v) {
 
 // The text of the JSON.
 function tree(is) {
-    return (v) => {
-        return is(v) ? jsonWrite(v) : undefined;
-    };
+    const warn = lossWarner('an argument of a task');
+    return (v) => is(v) ? jsonWrite(v, warn) : undefined;
 }
 
 function cronline(v) {

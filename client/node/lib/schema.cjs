@@ -6,6 +6,8 @@
 'use strict';
 const {isDeepStrictEqual, types} = require('node:util');
 
+const {lossOf} = require('./loss.cjs');
+
 /** @typedef {{message: string, path?: readonly any[]}} Issue */
 /** @typedef {{'~standard': {validate(value: unknown): any}}} Schema */
 
@@ -117,6 +119,14 @@ function lostAt(given, taken, read, depth = 0) {
     return undefined;
 }
 
+/** Returns what JSON would drop of a value that has travelled, or undefined.
+ * @param {any} json @returns {string | undefined} */
+function lossIn(json, depth = 0) {
+    if (json === null || typeof json !== 'object' || depth === DEPTH_MAX)
+        return undefined;
+    return Object.values(json).reduce((loss, one) => loss ?? lossIn(one, depth + 1), lossOf(json));
+}
+
 /** Returns the JSON to send for a value. Throws Mismatch, also if the receiver would.
  * @param {Schema} schema @param {string} what @param {unknown} value */
 async function valueWrite(schema, what, value) {
@@ -124,6 +134,9 @@ async function valueWrite(schema, what, value) {
     const {value: taken, issues} = await schema['~standard'].validate(value);
     if (issues)
         throw mismatch(what, issues);
+    const loss = lossIn(json);
+    if (loss !== undefined)
+        throw new Mismatch(`${what} ${loss}`);
     const read = await valueRead(schema, what, json).catch((err) => {
         throw err instanceof Mismatch
             ? new Mismatch(`${err.message} (after it was converted to JSON and ` +

@@ -238,7 +238,7 @@ export function taskSeal(task, keys) {
 // Takes the parents as GROUP/ID, in their order. A worker looks for an id alone
 // in the task's own group, so the text keeps the other groups.
 export function dependOn(task, refs) {
-    const named = task.depends.map((name, i) =>
+    const named = task.options.depends_on.map((name, i) =>
         name.includes('/') || refs[i].startsWith(`${task.group}/`) ? name
             : refs[i]);
     task.text = textWrite({...task.options, depends_on: named});

@@ -59,7 +59,7 @@ test('a hook that fails queues nothing', async (t) => {
         [() => ({n: NaN}), {errors: {context: 'holds NaN'}}],
         [() => ({s: 'x'.repeat(8192)}), {errors: {context: 'too big: more than 8192 bytes'}}]])
         await assert.rejects(client.queueTask('never', [hook]), wanted);
-    await assert.rejects(client.queueTask('never', [new Set([1])]), /args: holds a Set/);
+    await assert.rejects(client.queueTask('never', [NaN]), /args: holds NaN/);
     assert.deepEqual(await client.list({function: 'never'}), []);
 });
 

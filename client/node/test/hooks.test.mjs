@@ -107,9 +107,6 @@ test('retry_on makes other errors final', async () => {
 test('what cannot be stored fails once, and becomes no other value', async () => {
     const values = {
         'NaN': /holds NaN/, '"x".repeat(3e5)': /300002 bytes/, '() => 1': /a function/,
-        'new Map([[1, 2]])': /holds a Map/, '({a: new Set([1])})': /holds a Set/,
-        '[sleep(1)]': /holds a Promise/, 'new Date("soon")': /invalid Date/,
-        'new RangeError("oh")': /is an error: throw it \(RangeError: oh\)/,
         'run.again({state: NaN})': /state holds NaN/, 'run.save([NaN])': /state holds NaN/};
     const d = child(`task('f', (run, code) => eval(code));`);
     await d.next();

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: MIT
+// Programs that worked with an earlier release, and have to go on working.
+import assert from 'node:assert/strict';
+import {once} from 'node:events';
+import test from 'node:test';
+
+import {Client, setDefaultClient, task} from '../index.js';
+import {Driver} from './driver.mjs';
+import {Server, libraries} from './server.mjs';
+
+const server = await new Server().start();
+test.after(() => server.stop());
+const skip = Object.keys((await libraries(server)).found).length === 0;
+const range = (n) => [...Array(n).keys()];
+const anything = {'~standard': {version: 1, vendor: 'test', validate: (value) => ({value})}};
+const plain = task('plain', () => {});
+const checked = task('checked', {schema: [anything]}, () => {});
+
+function withClient(name, body) {
+    test(name, {skip}, async () => {
+        await server.cli('FLUSHALL');
+        const client = new Client(server.url, {timeout: 60});
+        setDefaultClient(client);
+        await body(client).finally(() => client.close());
+    });
+}
+
+// Returns the ids of the tasks in the order in which Redis has stored them.
+async function stored(client) {
+    const ids = [];
+    for await (const event of client.events())
+        ids.push(event.id);
+    return ids;
+}
+
+test('a handler completes with a warning if JSON drops its result', async () => {
+    const d = new Driver(`import {task} from 'stint';
+        task('one', (run, code) => eval(code));
+        task('many', {collect: true}, (runs) => runs.map((run) => eval(run.args[0])));`,
+                         {env: {STINT_CHILD_SERVE: '1'}});
+    await d.next();
+    const kept = {
+        'new Set().add(1)': {}, '({n: 1, m: new Map([[1, 2]])})': {n: 1, m: {}},
+        '[Promise.resolve(1)]': [{}], 'new ArrayBuffer(1)': {}, 'new Date("soon")': null,
+        '(function* () {})()': {}, 'Object.assign(new Error("oh"), {code: 7})': {code: 7}};
+    for (const [code, result] of Object.entries(kept))
+        for (const name of code.includes('Error') ? ['one'] : ['one', 'many']) {
+            const run = d.run(name, [code]);
+            assert.match((await d.next()).text, /warning: the result could not be kept/, code);
+            assert.deepEqual(await d.next(), {type: 'done', run, result});
+        }
+    await d.end();
+});
+
+withClient('an argument that JSON drops is queued with a warning', async (client) => {
+    const warning = once(process, 'warning');
+    const job = await plain.delay({n: 1, seen: new Set([1])});
+    assert.deepEqual((await job.status()).args, [{n: 1, seen: {}}]);
+    assert.match((await warning)[0].message, /holds a Set/);
+    await assert.rejects(checked.delay({seen: new Set([1])}), /argument 1 holds a Set/);
+});
+
+withClient('calls reach Redis in the order in which they were made', async (client) => {
+    await client.keepEvents(10000);
+    const calls = [
+        () => client.queueTask('f'),
+        (i) => client.queueTask('f', [], {id: `own${i}`}),
+        () => client.queueTask('f'),
+        (i) => client.queueTask('f', [], {depends_on: [`own${i - 2}`]}),
+        (i) => client.queueTask('f', [i], {unique: true}),
+        () => client.queueTask('f', [], {cronline: '0 0 1 1 *'}),
+        () => client.queueTasks([{function: 'f'}, {function: 'f'}]),
+        (i) => client.schedule(`daily${i}`, 'f', {cronline: '0 0 * * *'}).then(() => `daily${i}`),
+        () => client.queueTask('f', [], {batch: 'b'}),
+        () => client.queueTask('f')];
+    const ids = await Promise.all([
+        ...range(60).map((i) => calls[i % calls.length](i)),
+        ...range(1200).map((i) => calls[i % 600 === 599 ? 1 : 0](60 + i))]);
+    assert.deepEqual(await stored(client), ids.flat());
+});
+
+withClient('delay keeps the order with and without a schema', async (client) => {
+    await client.keepEvents(10000);
+    const jobs = await Promise.all(range(12).map((i) =>
+        [checked, plain, plain.options({id: `own${i}`})][i % 3].delay(i)));
+    assert.deepEqual(await stored(client), jobs.map((job) => job.id));
+});
+
+withClient('a call that fails holds up no other, and lets none overtake', async (client) => {
+    await client.keepEvents(10000);
+    const [first, failed, last] = await Promise.allSettled([
+        client.queueTask('f', [], {cronline: '0 0 1 1 *'}),
+        client.queueTask('f', [], {depends_on: ['nobody']}), client.queueTask('f')]);
+    assert.equal(failed.reason.code, 'NOTFOUND');
+    assert.deepEqual(await stored(client), [first.value, last.value]);
+});
