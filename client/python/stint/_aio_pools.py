@@ -5,11 +5,13 @@ connection, whose reply then answers the next command."""
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import functools
 import ssl
-from collections.abc import AsyncGenerator, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
 from typing import Any
 
+from ._aio_lane import Lane
 from ._quick import is_frequent, pack
 from ._script import Failed
 from ._tls import tls_context, tls_files_check, tls_names
@@ -76,7 +78,10 @@ def _pool(url: Url, address: Address) -> Any:
         **options)
 
 
-async def _exchange(pool: Any, commands: Commands) -> list[Any]:
+@contextlib.asynccontextmanager
+async def _borrowed(pool: Any, is_single: bool) -> AsyncIterator[Any]:
+    """Lends a connection. is_single: no reply is due after one with an
+    error."""
     from redis.exceptions import ResponseError
 
     one = await pool.get_connection(*["FCALL"] if _version() < (5, 3) else [])
@@ -85,16 +90,21 @@ async def _exchange(pool: Any, commands: Commands) -> list[Any]:
         if getattr(one, "stint_era", 0) < era:
             one.stint_era = era
             await one.disconnect()  # sending connects again
-        await one.send_packed_command(
-            list(map(pack, commands)) if all(map(is_frequent, commands))
-            else one.pack_commands(commands))
-        return [await one.read_response() for _ in commands]
+        yield one
     except BaseException as why:
-        if len(commands) > 1 or type(why) is not ResponseError:
+        if not is_single or type(why) is not ResponseError:
             await one.disconnect()
         raise
     finally:
         await pool.release(one)
+
+
+async def _exchange(pool: Any, commands: Commands) -> list[Any]:
+    async with _borrowed(pool, len(commands) == 1) as one:
+        await one.send_packed_command(
+            list(map(pack, commands)) if all(map(is_frequent, commands))
+            else one.pack_commands(commands))
+        return [await one.read_response() for _ in commands]
 
 
 class Pools:
@@ -103,6 +113,7 @@ class Pools:
     def __init__(self, source: Any) -> None:
         self._source = source
         self._pools: dict[Address, Any] = {}
+        self._lanes: dict[Address, Lane] = {}
         self._calls = asyncio.Semaphore(CALLS_MAX)
         self._sleepers = asyncio.Semaphore(SLEEPERS_MAX)
         self.life = self._life()
@@ -120,11 +131,44 @@ class Pools:
         for pool in (list(self._pools.values()) if isinstance(self._source, Url)
                      else [self._source]):
             pool.stint_era = getattr(pool, "stint_era", 0) + 1
+        for lane in list(self._lanes.values()):
+            lane.is_open = False
+
+    def _pool_of(self, address: Address) -> Any:
+        if isinstance(self._source, Url) and address not in self._pools:
+            self._pools[address] = _pool(self._source, address)
+        return self._pools.get(address, self._source)
+
+    @contextlib.asynccontextmanager
+    async def _borrow(self, pool: Any) -> AsyncIterator[Any]:
+        async with self._calls, _borrowed(pool, False) as one:
+            yield one
+
+    async def send_in_order(self, address: Address, command: Sequence[Any],
+                            seconds: float, on_sent: Callable[[], None]) -> Any:
+        """Sends a command behind the earlier ones of this method. Calls on_sent
+        when no later one can overtake it."""
+        lane = self._lanes.get(address)
+        if lane is None or not lane.is_open:
+            lane = self._lanes[address] = Lane(
+                functools.partial(self._borrow, self._pool_of(address)))
+        reply = lane.send(pack(command), seconds)
+        on_sent()
+        try:
+            return await reply
+        except asyncio.CancelledError:
+            lane.close_if_unwanted()
+            raise
+
+    async def drain(self) -> None:
+        """Waits for the replies to what `send_in_order` has sent so far."""
+        due = [one for lane in self._lanes.values() for one in lane.last_reply()]
+        if due:
+            await asyncio.wait(due)
 
     async def send(self, address: Address, commands: Commands,
                    seconds: float) -> list[Any]:
-        if isinstance(self._source, Url) and address not in self._pools:
-            self._pools[address] = _pool(self._source, address)
+        pool = self._pool_of(address)
         blocks = commands[0][0] == "BZPOPMIN"
         if blocks and self._sleepers.locked():
             raise Failed("BUSY", "too many connections are waiting in "
@@ -132,8 +176,7 @@ class Pools:
 
         async def in_turn() -> list[Any]:
             async with self._sleepers if blocks else self._calls:
-                return await _exchange(self._pools.get(address, self._source),
-                                       commands)
+                return await _exchange(pool, commands)
 
         # Not wait_for: before Python 3.12 it can swallow a cancellation.
         task = asyncio.ensure_future(in_turn())

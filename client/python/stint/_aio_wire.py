@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import binascii
-from collections.abc import Awaitable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from typing import Any
 
-from . import _fiber
+from . import _fiber, _order
 from ._aio_pools import Address, Commands, Pools
 from ._deadline import REPLY_S, Deadline
 from ._open import KEY_AT, SENTINEL_S
@@ -40,7 +40,7 @@ class Wire:
         self.master_address = self.nodes[0]
         self._loops: dict[asyncio.AbstractEventLoop, Pools] = {}
 
-    async def _send(self, *what: Any) -> list[Any]:
+    async def _pools(self) -> Pools:
         loop = asyncio.get_running_loop()
         if loop not in self._loops:
             for old in list(self._loops):
@@ -48,11 +48,23 @@ class Wire:
                     self._loops.pop(old, None)
             self._loops[loop] = Pools(self.source)
             await self._loops[loop].life.asend(None)
-        return await self._loops[loop].send(*what)
+        return self._loops[loop]
 
-    async def acommand(self, command: Sequence[Any], seconds: float) -> Any:
-        """Sends a command without a fiber."""
-        return (await self._send(self.master_address, [command], seconds))[0]
+    async def _send(self, *what: Any) -> list[Any]:
+        return await (await self._pools()).send(*what)
+
+    async def send_in_order(self, to: Address, command: Sequence[Any],
+                            seconds: float, on_sent: Callable[[], None]) -> Any:
+        """Sends a command that queues tasks. It needs no fiber."""
+        pools = await self._pools()
+        return await pools.send_in_order(to, command, seconds, on_sent)
+
+    def drain(self) -> None:
+        """Waits for the replies to the commands that queue tasks."""
+        async def drained() -> None:
+            await (await self._pools()).drain()
+
+        self.deadline.wait(drained())
 
     async def aclose(self) -> None:
         pools = self._loops.pop(asyncio.get_running_loop(), None)
@@ -62,6 +74,10 @@ class Wire:
     def send(self, to: Address, commands: Commands,
              most_s: float = REPLY_S) -> Any:
         seconds = max(0.01, min(most_s, self.deadline.left()))
+        call = _order.sender()
+        if call is not None and commands[0][0] in ("FCALL", "EVALSHA"):
+            return [self.deadline.wait(
+                self.send_in_order(to, commands[0], seconds, call.sent))]
         return self.deadline.wait(
             self._send(to, commands, seconds + self.deadline.block_s))
 

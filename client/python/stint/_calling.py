@@ -14,7 +14,7 @@ import typing
 from collections.abc import Callable, Coroutine, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, overload
 
-from . import _run, _unique, aio
+from . import _order, _run, _unique, aio
 from ._client import Client, _task_options
 from ._declare import Declared
 from ._declared_tasks import copies_schedule, single_run
@@ -71,6 +71,7 @@ class Call(Generic[P, R]):
 
     def _queue(self, client: Client, call: Arguments) -> str:
         options = self._options
+        _order.enter(client._link, [self._group])
         if self._copies_schedule:
             options = single_run(client._link, self._handler, options,
                                  self._given)

@@ -10,8 +10,8 @@ from functools import partial
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
-from . import (_audit, _batches, _fleet, _matching, _memory, _schedules,
-               _search, _status, _sync, _trace)
+from . import (_audit, _batches, _fleet, _matching, _memory, _order,
+               _schedules, _search, _status, _sync, _trace)
 from ._actions import ACTIONS
 from ._backlog import backlog_read
 from ._breaker import breakers_read, call_parts
@@ -165,6 +165,7 @@ class Client:
 
     def _queue(self, given: Tasks, progress: Progress | None) -> None:
         t = given[0]
+        _order.enter(self._link, (one.group for one in given))
         if len(given) == 1 and t.is_simple and progress is None and \
                 not _memory.active:
             self._link.register(t.group)
@@ -175,9 +176,15 @@ class Client:
         self._queue_any(given, progress)
 
     def _queue_any(self, given: Tasks, progress: Progress | None) -> None:
+        _order.enter(self._link, (t.group for t in given))
         replicas = max(t.replicas for t in given)
         durability_check(self._link, max(t.level for t in given), replicas)
-        ordered = parents_order(self._link, given)
+        try:
+            ordered = parents_order(self._link, given)
+        except Refused as why:  # an earlier call may bring the parent
+            if why.code != "NOTFOUND" or not _order.catch_up(self._link):
+                raise
+            ordered = parents_order(self._link, given)
         cycle_check(self._link, ordered)
         if any(t.cronline for t in given):
             now_ms = self._link.now_ms()
@@ -203,6 +210,7 @@ class Client:
         a schedule that a failure had ended. A changed task keeps its history.
         The options are those of `queue_task`."""
         task = declaration(id, _task_options(function, args, vars, options))
+        _order.enter(self._link, [task.group])
         with self._link.deadline.call():
             old = _audit.options_now(self._link, task.group, id)
             meaning_compare(self._link, task)

@@ -11,6 +11,7 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any
 
+from . import _order
 from ._batches import batches_join
 from ._errors import Refused
 from ._generated import (BATCH_BYTES_MAX, BATCH_NAMES_MAX, BATCH_PARENTS_MAX,
@@ -96,8 +97,9 @@ def send_simple(link: Link, tasks: list[Task]) -> Failed | None:
     Returns None if Redis has them. Otherwise each needs a Flight."""
     part = link.route(tasks[0].group, tasks[0].id)
     try:
-        return simple_outcome(link.caller.once(
-            "queue_task", part, *simple_words(link, tasks)))
+        with _order.sending(link):
+            return simple_outcome(link.caller.once(
+                "queue_task", part, *simple_words(link, tasks)))
     except Failed as why:
         return why
 
@@ -184,7 +186,9 @@ class Flight:
         args = _words(link, batch.tasks, batch.again, batch.parts,
                       batches_join(link, batch.base, batch.tasks))
         losses = link.deadline.losses
-        reply = link.caller.once("queue_task", batch.base, *args)
+        is_last = len(self.queued) + len(batch.tasks) == self.count
+        with _order.sending(link, is_last):
+            reply = link.caller.once("queue_task", batch.base, *args)
         if len(reply) >= 5 and not batch.again and \
                 link.deadline.losses != losses:
             raise Failed("UNKNOWN", "the connection was lost: it may have been "

@@ -9,7 +9,7 @@ import contextvars
 import time
 from typing import Any, Optional
 
-from . import _fiber
+from . import _fiber, _order
 from ._aio_wire import Wire
 from ._deadline import REPLY_S
 from ._errors import Error
@@ -26,7 +26,8 @@ _Key = tuple[asyncio.AbstractEventLoop, str]  # with the part of the group
 class _Call:
     flight: asyncio.Task[Outcome]
 
-    def __init__(self, parts: int) -> None:
+    def __init__(self, group: str, parts: int, place: _order.Place) -> None:
+        self.group, self.place = group, place
         self.parts = parts  # of the group, as the callers believed
         self.waiters: dict[Task, asyncio.Future[Outcome]] = {}
         self.size = 0
@@ -60,13 +61,21 @@ class Gatherer:
             raise
 
     def _start(self, key: _Key, group: str) -> _Call:
-        call = self._open[key] = _Call(self._link.parts_of(group))
+        call = self._open[key] = _Call(
+            group, self._link.parts_of(group),
+            _order.Place(self._link.places, key[0], [group]))
         self._calls.add(call)
         # The call belongs to no caller. A run would cancel it when it ends.
         call.flight = contextvars.Context().run(
             key[0].create_task, self._fly(key, call, group))
         call.flight.add_done_callback(lambda _: self._answer(key, call))
         return call
+
+    def close(self, loop: asyncio.AbstractEventLoop, groups: set[str]) -> None:
+        """Lets no further task join the calls for these groups."""
+        for key, call in list(self._open.items()):
+            if key[0] is loop and call.group in groups:
+                self._close(key, call)
 
     def _close(self, key: _Key, call: _Call) -> None:
         if self._open.get(key) is call:
@@ -80,6 +89,9 @@ class Gatherer:
         try:
             if not link.is_registered(group):
                 await _fiber.run(lambda: link.register(group))
+            await call.place.turn()
+            if call.place.is_long:
+                start = time.monotonic()
             tasks = [t for t, waiter in call.waiters.items()
                      if not waiter.cancelled()]
             if not tasks or link.parts_of(group) != call.parts:
@@ -89,8 +101,9 @@ class Gatherer:
                 "queue_task", part, simple_words(link, tasks))
             spent_s = time.monotonic() - start
             if command:
-                return await self._command(command, spent_s)
-            return await _fiber.run(lambda: self._in_fiber(tasks, spent_s))
+                return await self._command(command, spent_s, call.place)
+            return await _order.run(
+                link, lambda: self._in_fiber(tasks, spent_s), call.place)
         except Error as why:
             return Failed(why.code, str(why))
         except Exception as why:  # each caller meets it again, and raises it
@@ -100,12 +113,13 @@ class Gatherer:
         with self._link.deadline.call(spent_s):
             return send_simple(self._link, tasks)
 
-    async def _command(self, command: tuple[Any, ...],
-                       spent_s: float) -> Outcome:
+    async def _command(self, command: tuple[Any, ...], spent_s: float,
+                       place: _order.Place) -> Outcome:
         link, shown = self._link, self._link.caller.shown
         seconds = max(0.01, min(REPLY_S, link.deadline.timeout_s - spent_s))
         try:
-            return simple_outcome(await link.redis.acommand(command, seconds))
+            return simple_outcome(await link.redis.send_in_order(
+                link.redis.master_address, command, seconds, place.leave))
         except Exception as e:
             why = classify(e)
         if shown and why.may_retry():
@@ -115,6 +129,7 @@ class Gatherer:
     def _answer(self, key: _Key, call: _Call) -> None:
         self._close(key, call)
         self._calls.discard(call)
+        call.place.leave()
         outcome = (Failed("UNKNOWN", "the call was cancelled")
                    if call.flight.cancelled() or call.flight.exception()
                    else call.flight.result())

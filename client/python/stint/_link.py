@@ -21,6 +21,7 @@ from ._verbs import Verb
 
 if TYPE_CHECKING:
     from ._gather import Gatherer
+    from ._order import Places
 
 REGISTER_AGAIN_S = 10.0
 
@@ -50,6 +51,7 @@ class Link:
         self.may_watch = True  # until Redis refuses it
         self.repeats = opened.repeats
         self.gatherer: Gatherer | None = None  # of stint.aio
+        self.places: Places = {}  # of stint.aio
         self.caller = Caller(self.redis, opened.shown, namespace,
                              self.deadline, Library(library))
         self._known: dict[str, _Group] = {}

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from functools import cached_property
 from typing import Any, Literal
 
-from ._signature import Signature
+from ._signature import Signature, types_choose
 from ._task import FUNCTION
 
 Names = Literal["bare", "module"]
@@ -136,10 +136,24 @@ registry = Registry()
 handlers = registry.handlers
 
 
-def configure(*, names: Names) -> None:
-    """Sets how tasks without a `name` of their own are named: "bare", as
-    cleanup, or "module", as billing.tasks.cleanup. Programs that queue a task
-    and those that run it must choose alike."""
+def configure(*, names: Names | None = None, types: bool | None = None) -> None:
+    """Changes the settings that you pass. Programs that queue a task and those
+    that run it must choose alike.
+
+    `names` says how tasks without a `name` of their own are named: "bare", as
+    cleanup, or "module", as billing.tasks.cleanup.
+
+    With `types=False`, arguments and results are plain JSON whatever their
+    annotations, and `delay` does not compare a call with the function's
+    parameters. The default is False if $STINT_TYPES is "no"."""
+    if types is not None:
+        if not isinstance(types, bool):
+            raise TypeError("types must be True or False")
+        types_choose(types)
+        for handler in handlers.values():
+            vars(handler).pop("signature", None)
+    if names is None:
+        return
     if names not in ("bare", "module"):
         raise ValueError('names must be "bare" or "module"')
     registry.rename(names)

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import functools
 import inspect
+import os
 import types
 import typing
 from collections.abc import Callable, Mapping, Sequence
@@ -22,16 +23,30 @@ _MANY = (Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD)
 _SHAPES_MAX = 16
 _CODECS_KEPT = 1000
 _PLAIN = Codec()
+_is_typed: bool | None = None  # as `configure` has set it
 
 
 class WrongCall(Refused, TypeError):
     """The arguments do not fit the function. Nothing was queued."""
 
 
+def types_choose(is_typed: bool) -> None:
+    """It has no effect on signatures that exist."""
+    global _is_typed
+    _is_typed = is_typed
+    _result_codecs.clear()
+
+
+def _uses_types() -> bool:
+    if _is_typed is None:
+        return os.environ.get("STINT_TYPES") != "no"
+    return _is_typed
+
+
 def _codec(annotation: Any, names: dict[str, Any]) -> Codec:
     """An annotation that cannot be read counts as none. It may name what only
     a type checker imports."""
-    if annotation is Parameter.empty:
+    if annotation is Parameter.empty or not _uses_types():
         return Codec()
     try:
         holder = types.SimpleNamespace(__annotations__={"it": annotation})
@@ -69,6 +84,7 @@ class Signature:
     def __init__(self, fn: Callable[..., Any] | None) -> None:
         """fn None: it takes anything."""
         self._own, self._is_sure = _read(fn)
+        self._refuses = self._is_sure and _uses_types()
         self._name = getattr(fn, "__name__", "")
         names = getattr(fn and inspect.unwrap(fn), "__globals__", {})
         self._codecs = {name: _codec(p.annotation, names)
@@ -127,7 +143,7 @@ class Signature:
             self._own.bind(*args, **vars)
         except TypeError as why:
             # Before Python 3.13, bind refuses f(a=1) for f(a=0, /, **more).
-            if self._is_sure and not self._is_past_bind(vars):
+            if self._refuses and not self._is_past_bind(vars):
                 raise WrongCall({"args": "%s(): %s" % (self._name, why)}
                                 ) from None
             return list(args), dict(vars)

@@ -494,9 +494,10 @@ class Task:
     def depend_on(self, refs: list[str]) -> None:
         """Takes the parents as GROUP/ID, in their order. A worker looks for an
         id alone in the task's own group, so the text keeps other groups."""
+        given = self._options["depends_on"] if self._options else self.depends
         named = [name if "/" in name or ref.startswith(self.group + "/")
-                 else ref for name, ref in zip(self.depends, refs)]
-        if self._options and named != self.depends:
+                 else ref for name, ref in zip(given, refs)]
+        if self._options and named != given:
             f = {**self._options, "depends_on": named}
             self.text = _stored(f, _members(f))
         self.depends = refs

@@ -11,7 +11,7 @@ from collections.abc import (AsyncIterator, Callable, Coroutine, Iterator,
                              Mapping, Sequence)
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from . import _fiber, _memory, _open, _trace
+from . import _memory, _open, _order, _trace
 from ._aio_wire import ClusterWire, FiberDeadline, SentinelWire, Wire
 from ._client import Client as _Sync
 from ._client import Duplicate, _ids_told, _task_options
@@ -62,7 +62,7 @@ async def call(client: _Sync, fn: Callable[[_Sync], T]) -> T:
     twin = _for_fibers(client)
     if twin is None:
         return await asyncio.to_thread(fn, client)
-    return await _fiber.run(lambda: fn(twin))
+    return await _order.run(twin._link, lambda: fn(twin))
 
 
 async def queue(client: _Sync, options: Mapping[str, Any],
@@ -87,7 +87,7 @@ async def queue(client: _Sync, options: Mapping[str, Any],
                     resume_simple(link, t, why)
                 twin._queue_any([t], None)
 
-        await _fiber.run(alone)
+        await _order.run(link, alone)
     return _ids_told([t], duplicate)[0]
 
 
@@ -145,7 +145,7 @@ class Client:
                          duplicate: Duplicate | None = None,
                          **options: Any) -> str:
         """The same as stint.Client.queue_task. Calls of the same moment go to
-        Redis together, and each succeeds or fails alone."""
+        Redis together and in their order, and each succeeds or fails alone."""
         return await queue(self._sync, _task_options(
             function, args, vars, options), duplicate)
 

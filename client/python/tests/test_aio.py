@@ -8,7 +8,6 @@ from unittest import mock
 import redis.asyncio
 import stint
 from redis_server import Server, reserve_port
-from stint import _aio_pools
 from test_client import WithServer
 
 
@@ -43,17 +42,19 @@ class Aio(WithServer):
         asyncio.run(main())
 
     def test_a_lost_reply(self):
-        real, lost = _aio_pools._exchange, []
+        connection, lost = redis.asyncio.connection.UnixDomainSocketConnection, []
+        real = connection.send_packed_command
 
-        async def lossy(pool, commands):
-            reply, verb = await real(pool, commands), commands[0][1]
-            if verb.endswith("_task") and verb not in lost:
-                lost.append(verb)
-                raise ConnectionResetError
-            return reply
+        async def lossy(one, packed, **how):
+            await real(one, packed, **how)
+            for verb in b"stint_queue_task", b"stint_stop_task":
+                if verb in b"".join(packed) and verb not in lost:
+                    lost.append(verb)
+                    await one.read_response()
+                    raise ConnectionResetError
 
         c = stint.aio.Client(self.server.url)
-        with mock.patch.object(_aio_pools, "_exchange", lossy):
+        with mock.patch.object(connection, "send_packed_command", lossy):
             self.assertEqual(asyncio.run(c.queue_task("f", id="a")), "a")
             self.assertEqual(asyncio.run(c.stop_task("a")), "STOPPED")
         self.assertEqual((len(lost), len(list(self.client.list()))), (2, 1))

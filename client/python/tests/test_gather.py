@@ -14,7 +14,7 @@ from unittest import mock
 from zoneinfo import ZoneInfo
 
 import stint
-from stint import _aio_pools, _job, _quick, _task, _text, task
+from stint import _aio_lane, _aio_pools, _job, _quick, _task, _text, task
 from stint._quick import pack
 from test_calling import worker_start
 from test_client import WithServer
@@ -237,33 +237,33 @@ class Together(Case):
         self.assertEqual(self.queued(), [0, 1, 7])
 
     def test_a_lost_reply(self):
-        real, lost = _aio_pools._exchange, []
+        real, lost = _aio_pools.Pools.send_in_order, []
 
-        async def lossy(pool, commands):
-            reply = await real(pool, commands)
-            if commands[0][1] == "stint_queue_task" and not lost:
-                lost.append(len(commands[0]) // 6 - 1)
+        async def lossy(pools, address, command, *more):
+            reply = await real(pools, address, command, *more)
+            if not lost:
+                lost.append(len(command) // 6 - 1)
                 raise ConnectionResetError
             return reply
 
-        with mock.patch.object(_aio_pools, "_exchange", lossy):
+        with mock.patch.object(_aio_pools.Pools, "send_in_order", lossy):
             jobs = self.together(*map(echo.adelay, range(5)))
         self.assertEqual([job.status()["args"][0] for job in jobs],
                          self.queued())
         self.assertEqual((lost, self.queued()), ([5], list(range(5))))
 
     def test_a_cancelled_caller_does_not_disturb_the_others(self):
-        real = _aio_pools._exchange
+        real = _aio_pools.Pools.send_in_order
 
         async def main():
             calls = [asyncio.ensure_future(echo.adelay(n)) for n in range(4)]
 
-            async def cancelling(pool, commands):
-                if commands[0][1] == "stint_queue_task":
-                    calls[1].cancel()  # too late to hold its task back
-                return await real(pool, commands)
+            async def cancelling(*what):
+                calls[1].cancel()  # too late to hold its task back
+                return await real(*what)
 
-            with mock.patch.object(_aio_pools, "_exchange", cancelling):
+            with mock.patch.object(_aio_pools.Pools, "send_in_order",
+                                   cancelling):
                 await asyncio.sleep(0)
                 calls[0].cancel()  # it has begun the call
                 await asyncio.wait(calls)
@@ -296,7 +296,7 @@ class Together(Case):
 
         self.together(echo.adelay(0))
         stint.aio._twin(self.client)._link.deadline.timeout_s = 0.1
-        with mock.patch.object(_aio_pools, "_exchange", silent):
+        with mock.patch.object(_aio_lane.Lane, "_read", silent):
             got = self.together(echo.adelay(1), echo.adelay(2))
         self.assertEqual([one.code for one in got], ["UNKNOWN"] * 2)
         self.assertIn(self.server.socket, str(got[1]))

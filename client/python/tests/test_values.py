@@ -228,6 +228,21 @@ class Values(unittest.TestCase):
             Patch(key=ID, name="a"), Patch(key=ID, eMail="a"), Patch())]
         self.assertEqual([ids.index(id) for id in ids], [0, 0, 0, 3, 4, 5])
 
+    def test_types_can_be_switched_off(self):
+        for switch, said in (
+                ("pass", "Kind"), ("stint.configure(types=False)", "str"),
+                ("os.environ['STINT_TYPES'] = 'no'", "str")):
+            self.assertEqual(subprocess.check_output([
+                sys.executable, "-c", """if 1:
+                import enum, os, stint
+                class Kind(str, enum.Enum): A = "a"
+                @stint.task
+                def path(kind: Kind): return type(kind).__name__
+                %s
+                with stint.testing():
+                    print(path.delay(Kind.A).get())
+                """ % switch], text=True), said + "\n")
+
     def test_pydantic_is_imported_only_when_it_is_needed(self):
         said = subprocess.run([sys.executable, "-c", """if 1:
             import datetime, sys, stint

@@ -1,0 +1,157 @@
+# SPDX-License-Identifier: MIT
+"""Keeps the order of the calls that queue tasks of a group under asyncio. A
+call takes a place when it is made, and prepares its tasks at once. It sends
+them when the calls before it have sent theirs. Nobody waits for a reply,
+because a lane (_aio_lane.py) keeps the order of its commands.
+
+For the blocking client, the functions of this module do nothing."""
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+from collections.abc import Callable, Iterable, Iterator
+from typing import TYPE_CHECKING, TypeVar
+
+from . import _fiber
+
+if TYPE_CHECKING:
+    from ._link import Link
+
+T = TypeVar("T")
+#: The last place of each group in each event loop.
+Places = dict[tuple[asyncio.AbstractEventLoop, str], "Place"]
+
+
+class Place:
+    """A fiber may make one. Only the loop's thread may call its methods."""
+
+    def __init__(self, last: Places, loop: asyncio.AbstractEventLoop,
+                 groups: Iterable[str]) -> None:
+        self._last = last
+        self._keys = [(loop, group) for group in set(groups)]
+        #: The places of earlier calls that it may still have to wait for.
+        self.before = [last[key] for key in self._keys if key in last]
+        #: This call and all before it have left.
+        self.gone: asyncio.Future[None] = loop.create_future()
+        #: It, or a call before it, has more tasks than it can send at once.
+        self.is_long = False
+        last.update(dict.fromkeys(self._keys, self))
+
+    async def turn(self) -> None:
+        """Waits until the calls before this one have left."""
+        for one in self.before:
+            if not one.gone.done():
+                await asyncio.shield(one.gone)
+        self._move_up()
+
+    def _move_up(self) -> None:
+        self.is_long |= any(one.is_long for one in self.before)
+        self.before = [one for one in self.before if not one.gone.done()]
+
+    def leave(self) -> None:
+        """Lets the next call send. Call it when the tasks are sent, or when
+        that has failed."""
+        self._move_up()
+        if self.before:
+            self.before[0].gone.add_done_callback(lambda _: self.leave())
+        elif not self.gone.done():
+            self.gone.set_result(None)
+            for key in self._keys:
+                if self._last.get(key) is self:
+                    del self._last[key]
+
+
+class Call:
+    """What the order needs to know of the call in a fiber."""
+
+    def __init__(self, link: Link, place: Place | None) -> None:
+        self.link, self.place = link, place
+        self.loop = asyncio.get_running_loop()
+        self.is_sending = False  # its next script queues tasks
+        self.is_last = False  # no other tasks follow those
+
+    def sent(self) -> None:
+        if self.place is None:
+            return
+        if self.is_last:
+            self.place.leave()
+        else:
+            self.place.is_long = True
+
+
+_call: contextvars.ContextVar[Call | None] = contextvars.ContextVar(
+    "stint.order", default=None)
+
+
+def _call_of(link: Link) -> Call | None:
+    call = _call.get()
+    return call if call is not None and call.link is link else None
+
+
+async def run(link: Link, fn: Callable[[], T], place: Place | None = None) -> T:
+    """Returns fn(), which runs in a fiber and may queue tasks."""
+    call = Call(link, place)
+
+    def main() -> T:
+        _call.set(call)
+        return fn()
+
+    try:
+        return await _fiber.run(main)
+    finally:
+        if call.place is not None and not call.loop.is_closed():
+            call.place.leave()
+
+
+def enter(link: Link, groups: Iterable[str]) -> None:
+    """Gives the call a place, unless it has one. Call it before the first
+    command."""
+    call = _call_of(link)
+    if call is not None and call.place is None:
+        names = set(groups)
+        if link.gatherer is not None:
+            link.gatherer.close(call.loop, names)
+        call.place = Place(link.places, call.loop, names)
+
+
+def _turn(call: Call) -> None:
+    """The time behind a long list does not count for the deadline."""
+    if call.place is not None and call.place.before:
+        call.link.redis.deadline.wait(call.place.turn())
+        if call.place.is_long:
+            call.link.deadline.restart()
+
+
+def catch_up(link: Link) -> bool:
+    """Waits until Redis has answered the earlier calls. Returns False for a
+    blocking client, which has none."""
+    call = _call_of(link)
+    if call is not None:
+        _turn(call)
+        link.redis.drain()
+    return call is not None
+
+
+@contextlib.contextmanager
+def _sending(call: Call, is_last: bool) -> Iterator[None]:
+    _turn(call)
+    call.is_sending, call.is_last = True, is_last
+    try:
+        yield
+    finally:
+        call.is_sending = False
+
+
+def sending(link: Link,
+            is_last: bool = True) -> contextlib.AbstractContextManager[None]:
+    """Waits for the call's turn. The block then calls the script that queues
+    tasks. is_last: the call has no further tasks."""
+    call = _call_of(link)
+    return _sending(call, is_last) if call else contextlib.nullcontext()
+
+
+def sender() -> Call | None:
+    """Returns the call of this fiber while it is within `sending`."""
+    call = _call.get()
+    return call if call is not None and call.is_sending else None

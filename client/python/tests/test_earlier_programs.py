@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: MIT
+"""Programs that worked with an earlier release, and have to go on working."""
+import asyncio
+import os
+import subprocess
+import sys
+
+import stint
+from stint import task
+from test_client import WithServer
+
+
+@task
+def note(value, loud=False):
+    pass
+
+
+class Order(WithServer):
+    def setUp(self):
+        super().setUp()
+        self.client.keep_events(10000)
+        self.aio = stint.aio.Client(self.server.url, timeout=60)
+
+    def together(self, calls):
+        async def main():
+            return await asyncio.gather(*calls, return_exceptions=True)
+
+        return asyncio.run(main())
+
+    def stored(self):
+        """Returns the ids in the order in which Redis has stored the tasks."""
+        return [event["id"] for event in self.client.events()]
+
+    def test_calls_reach_redis_in_the_order_in_which_they_were_made(self):
+        queue = self.aio.queue_task
+
+        async def declare(id):
+            await self.aio.schedule(id, "f", cronline="0 0 * * *")
+            return id
+
+        calls = [
+            lambda i: queue("f"),
+            lambda i: queue("f", id="own%d" % i),
+            lambda i: queue("f"),
+            lambda i: queue("f", depends_on=["own%d" % (i - 2)]),
+            lambda i: queue("f", [i], unique=True),
+            lambda i: queue("f", cronline="0 0 1 1 *"),
+            lambda i: self.aio.queue_tasks([{"function": "f"}] * 2),
+            lambda i: declare("daily%d" % i),
+            lambda i: queue("f", batch="b"),
+            lambda i: queue("f")]
+        got = self.together(
+            [calls[i % len(calls)](i) for i in range(60)]
+            + [calls[i % 600 == 599](60 + i) for i in range(1200)])
+        self.assertEqual(self.stored(), [
+            id for one in got
+            for id in (one if isinstance(one, list) else [one])])
+
+    def test_adelay_keeps_the_order(self):
+        self.addCleanup(stint.set_default_client,
+                        stint.set_default_client(self.client))
+        jobs = self.together([call for i in range(5) for call in (
+            note.options(unique=True).adelay(value=i), note.adelay(i),
+            note.options(id="own%d" % i).adelay(i), note.adelay(i))])
+        self.assertEqual(self.stored(), [job.id for job in jobs])
+
+    def test_a_call_that_fails_or_is_cancelled_holds_up_no_other(self):
+        queue = self.aio.queue_task
+
+        async def cancelled():
+            asyncio.get_running_loop().call_soon(asyncio.current_task().cancel)
+            await queue("f", cronline="0 0 1 1 *")
+
+        first, failed, gone, last = self.together([
+            queue("f", cronline="0 0 1 1 *"), queue("f", depends_on=["nobody"]),
+            cancelled(), queue("f")])
+        self.assertEqual(failed.code, "NOTFOUND")
+        self.assertIsInstance(gone, asyncio.CancelledError)
+        self.assertEqual(self.stored(), [first, last])
+
+
+class PlainJson(WithServer):
+    PROGRAM = """if 1:
+        import stint
+        @stint.task
+        def stub(): "Stands for a function of another program."
+        %s
+        print(stub.delay(1, size=2).status()["vars"])"""
+
+    def run_with(self, line, **env):
+        return subprocess.run(
+            [sys.executable, "-c", self.PROGRAM % line], text=True,
+            env={**os.environ, "STINT_URL": self.server.url, **env},
+            capture_output=True)
+
+    def test_without_types_delay_takes_any_arguments(self):
+        for line, env in (("stint.configure(types=False)", {}),
+                          ("pass", {"STINT_TYPES": "no"})):
+            self.assertEqual(self.run_with(line, **env).stdout, "{'size': 2}\n")
+        said = self.run_with("stint.configure(types=True)", STINT_TYPES="no")
+        self.assertIn("too many positional arguments", said.stderr)
