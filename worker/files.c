@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Open files: each process of a worker takes some, and a run that finds none
- * left fails. So the worker makes sure at its start that all slots have enough.
- * Programs that run broadcasts take no slot; they get what is left. */
+ * left fails. So the worker raises its limit for all slots, and warns if it
+ * cannot. Programs that run broadcasts take no slot; they get what is left. */
 #include <dirent.h>
 #include <sys/resource.h>
 
-#include "err.h"
 #include "stint_worker.h"
 
 #define FILES_UNKNOWN 32 /* open at the start, where there is no /proc */
@@ -48,8 +47,9 @@ static int64_t files_limit(int64_t wanted)
     return limit.rlim_cur > INT64_MAX ? INT64_MAX : (int64_t)limit.rlim_cur;
 }
 
-int files_reserve(int64_t *n_open, struct config *c, struct stint_err *err)
+void files_reserve(stint_worker *sw, struct config *c)
 {
+    int64_t *n_open = &sw->files_open;
     int64_t slots = config_count(c, EXECUTOR_PROGRAM) > 0 ? c->concurrency : 0;
     int64_t n = slots + files_residents(c);
     if (*n_open == 0)
@@ -59,13 +59,13 @@ int files_reserve(int64_t *n_open, struct config *c, struct stint_err *err)
     /* One file of a run is open for a moment only: not counted here. */
     int64_t needed = *n_open + slots * (RUN_FILES - 1);
     if (slots > 0 && limit < needed)
-        return err_set(err, STINT_INVALID,
-                       "concurrency %d takes %d open "
-                       "files, and there may be %d (ulimit -Hn)",
-                       c->concurrency, (int)needed, (int)limit);
+        log_warn(&sw->log, log_event("open_files"),
+                 log_n("concurrency", c->concurrency), log_n("needed", needed),
+                 log_n("limit", limit),
+                 log_text("advice", "raise ulimit -Hn, or lower the "
+                                    "concurrency"));
     int64_t casts = (limit - others) / RUN_FILES - n;
     c->casts = casts < 1                 ? 1
                : casts > CONCURRENCY_MAX ? CONCURRENCY_MAX
                                          : (int)casts;
-    return 0;
 }

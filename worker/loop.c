@@ -266,8 +266,8 @@ static int loop_set_up(stint_worker *sw, struct stint_err *err)
         return -1;
     announce_begin(sw);
     worker_fill(sw);
-    if (files_reserve(&sw->files_open, sw->config, err) < 0 ||
-        executors_grant(sw, sw->config, err) < 0 ||
+    files_reserve(sw, sw->config);
+    if (executors_grant(sw, sw->config, err) < 0 ||
         executors_open(sw, err) < 0 || connections_open(sw, err) < 0)
         return -1;
     reaper_fill(sw);

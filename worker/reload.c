@@ -132,7 +132,7 @@ static struct config *config_make(stint_worker *sw, struct stint_err *err)
     if (rc == 0)
         rc = groups_fit(&sw->w, c, err);
     if (rc == 0)
-        rc = files_reserve(&sw->files_open, c, err);
+        files_reserve(sw, c);
     if (rc == 0)
         rc = executors_grant(sw, c, err);
     if (rc == 0)

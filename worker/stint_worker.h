@@ -148,9 +148,9 @@ struct executor *executor_make(stint_worker *sw, struct config *c,
  * Only warns where they can do without. */
 int executors_grant(stint_worker *sw, struct config *c, struct stint_err *err);
 /* files.c. Makes sure that there are enough open files for the slots of c, and
- * sets c->casts by what is left. *n_open: how many are open; 0: counts them.
- * Errors: INVALID: the limit is too low. */
-int files_reserve(int64_t *n_open, struct config *c, struct stint_err *err);
+ * sets c->casts by what is left. It only warns if the limit is too low: a worker
+ * that never fills its slots can do with that. */
+void files_reserve(stint_worker *sw, struct config *c);
 
 /* config_build.c. The configuration by options, file and registered functions.
  * Free it by config_free. NULL: err is set. */

@@ -216,7 +216,9 @@ int api_actions(stint *s, struct http_call *c, struct stint_err *err)
         !member_flag(c, call_body(c), "dependents", &dependents) ||
         !action_read(c, &st) || !priority_read(c, &st) ||
         !member_flag(c, call_body(c), "reset", &st.o.reset) ||
-        !api_filter_body(c, filter, &st.filter) || !step_read(c, &st))
+        !api_filter_body(c, filter, change_destroys(change_find(st.o.action)),
+                         &st.filter) ||
+        !step_read(c, &st))
         return 0;
     st.o.dependents = dependents;
     if (has_ids)

@@ -38,7 +38,8 @@ bool api_filter_query(struct http_call *c, struct stint_search_options *o)
            query_flag(c, "scheduled", &o->scheduled);
 }
 
-static bool filter_check(struct http_call *c, const json_t *filter)
+static bool filter_check(struct http_call *c, const json_t *filter,
+                         bool destroys)
 {
     const char *name;
     json_t *v;
@@ -48,22 +49,22 @@ static bool filter_check(struct http_call *c, const json_t *filter)
             known |= !strcmp(name, texts[i].name);
         if (!known)
             return input_refuse(c, name, "is not a field of a filter");
-        if (json_is_null(v) || json_is_false(v) ||
-            (json_is_string(v) && !json_string_length(v)))
+        if (destroys && (json_is_null(v) || json_is_false(v) ||
+                         (json_is_string(v) && !json_string_length(v))))
             return input_refuse(c, name,
                                 "has no value, and would match every task");
     }
     return true;
 }
 
-bool api_filter_body(struct http_call *c, const json_t *filter,
+bool api_filter_body(struct http_call *c, const json_t *filter, bool destroys,
                      struct stint_search_options *o)
 {
     if (!filter || json_is_null(filter))
         return true;
     if (!json_is_object(filter))
         return input_refuse(c, "filter", "must be an object");
-    if (!filter_check(c, filter))
+    if (!filter_check(c, filter, destroys))
         return false;
     for (size_t i = 0; i < TEXTS; i++) {
         const char *text;

@@ -12,9 +12,9 @@
 
 /* Read a filter into *o; its strings are borrowed from the request. Return
  * true, or answer with a problem and return false. The library checks the rest
- * later. */
+ * later. destroys: refuse empty values, which match every task. */
 bool api_filter_query(struct http_call *c, struct stint_search_options *o);
-bool api_filter_body(struct http_call *c, const json_t *filter,
+bool api_filter_body(struct http_call *c, const json_t *filter, bool destroys,
                      struct stint_search_options *o);
 
 #endif

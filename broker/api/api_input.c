@@ -92,7 +92,7 @@ bool input_time(struct http_call *c, const char *name, const char *text,
     struct stint_err err = {0};
     int64_t ms;
     return !text || (has_zone && !time_text_read_local(text, &ms)) ||
-           !stint_time_check(text, &err) ||
+           time_text_is_seconds(text) || !stint_time_check(text, &err) ||
            input_refuse(c, name, "%s", err.text);
 }
 

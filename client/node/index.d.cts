@@ -414,8 +414,8 @@ export class Cancelled extends Error {
 
 // ---- Queueing ---------------------------------------------------------------
 
-/** A time: 'now', a distance such as '+45s' or '-2h', a date in RFC 3339, a Date, or all
- * ten digits of the seconds since the epoch. */
+/** A time: 'now', a distance such as '+45s' or '-2h', a date in RFC 3339, a Date, or the
+ * seconds since the epoch. */
 export type Time = string | number | Date;
 
 /** The options of a task. */

@@ -53,15 +53,12 @@ static int access_refuse(struct stint_err *err)
                    function && *function ? function : "its function");
 }
 
-/* systemd (248 or newer) tells a service its pid. The units and images of this
- * project set STINT_EMBEDDED=no. */
+/* The units and images of this project set STINT_EMBEDDED=no. */
 static int is_service(void)
 {
     const char *embedded = getenv("STINT_EMBEDDED");
-    const char *pid = getenv("SYSTEMD_EXEC_PID");
 
-    return (embedded && strcmp(embedded, "no") == 0) ||
-           (pid && strtol(pid, NULL, 10) == getpid());
+    return embedded && strcmp(embedded, "no") == 0;
 }
 
 int conf_resolve(struct conf *c, const char *url, struct stint_err *err)

@@ -49,6 +49,15 @@ extern const struct change changes[CHANGES];
 typedef int (*change_fn)(stint *s, const char *group, const char *id,
                          struct stint_err *err);
 
+/* Does the change end tasks or runs for good? Then an empty value must not widen
+ * its filter. A new action counts as such until it is named here. */
+static inline int change_destroys(const struct change *change)
+{
+    return change->id != CHANGE_REQUEUE && change->id != CHANGE_RESUME &&
+           change->id != CHANGE_ENABLE && change->id != CHANGE_DISABLE &&
+           change->id != CHANGE_PRIORITY && change->id != CHANGE_RUN_NOW;
+}
+
 /* Does a change of many tasks leave this one out? */
 int change_skips(const struct change *change, const struct stint_status *task);
 

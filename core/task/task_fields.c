@@ -18,8 +18,8 @@
 
 #define TIME_RANGE "must be a time in the years 1970 to 9999"
 #define TIME_DIGITS                                                            \
-    "as a number it needs all ten digits of seconds since the epoch; "         \
-    "write +60s for a delay"
+    "as a number it means seconds since the epoch; "                           \
+    "write a date as 2026-12-25T00:00:00Z"
 
 /* ---- Readers: 0, or -1 for a wrong value -------------------------------- */
 
@@ -145,8 +145,8 @@ static int time_parse(const json_t *v, struct task_time *t)
     return time_text_read(json_string_value(v), &t->ms, &t->relative);
 }
 
-/* A number such as 300 or 20261225 is hardly meant as a day in 1970. 0 is:
- * programs pass it for "at once". */
+/* A number such as 20261225 is not meant as a day in 1970. Others may be:
+ * programs pass 0 or 1 for "at once". */
 static int time_read(const json_t *v, struct task_time *t)
 {
     const char *text = json_string_value(v);
@@ -154,7 +154,7 @@ static int time_read(const json_t *v, struct task_time *t)
         return -1;
     if (text != NULL && text[strspn(text, "0123456789.")] != '\0')
         return 0;
-    return t->ms == 0 || time_has_ten_digits(t->ms) ? 0 : -1;
+    return time_spells_date(t->ms) ? -1 : 0;
 }
 
 static int flag_read(const json_t *v, int64_t *flag)

@@ -266,3 +266,11 @@ const char *time_text_span(int64_t ms, char text[static TIME_TEXT_LEN])
                  s / 3600 % 24);
     return text;
 }
+
+int time_text_is_seconds(const char *text)
+{
+    int64_t ms;
+    int relative;
+    return text[strspn(text, "0123456789.")] == '\0' &&
+           time_text_read(text, &ms, &relative) == 0 && !time_spells_date(ms);
+}

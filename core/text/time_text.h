@@ -24,6 +24,17 @@ static inline int time_has_ten_digits(int64_t ms)
 {
     return ms >= INT64_C(1000000000000) && ms < INT64_C(10000000000000);
 }
+/* Do the seconds of this time spell a date from 1900 to 2099, as 20261225 and
+ * 202612251030 do? */
+static inline int time_spells_date(int64_t ms)
+{
+    int64_t n = ms / 1000 > 99999999 ? ms / 1000 / 10000 : ms / 1000;
+    int64_t month = n / 100 % 100, day = n % 100;
+    return ms % 1000 == 0 && n / 10000 >= 1900 && n / 10000 <= 2099 &&
+           month >= 1 && month <= 12 && day >= 1 && day <= 31;
+}
+/* Is the text a time as a number that spells no date? */
+int time_text_is_seconds(const char *text);
 /* Writes RFC 3339 in UTC with milliseconds: "2026-11-23T20:02:50.123Z". Returns
  * text. */
 const char *time_text_write(int64_t ms, char text[static TIME_TEXT_LEN]);

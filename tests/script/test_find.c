@@ -456,9 +456,7 @@ TEST(test_actions_refuse_empty_filters)
         OPTIONS(.batch = ""),     OPTIONS(.error_digest = "")};
     for (size_t i = 0; i < 2 * sizeof(empty) / sizeof(*empty); i++) {
         const struct stint_act_options o = {.size = sizeof(o),
-                                            .action =
-                                                i % 2 ? "requeue" : "delete",
-                                            .dependents = (int64_t)(i % 2),
+                                            .action = i % 2 ? "stop" : "delete",
                                             .filter = &empty[i / 2]};
         err = (struct stint_err){0};
         assert_int_equal(stint_act(s, &o, NULL, &cursor, &err), -1);

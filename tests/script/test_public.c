@@ -579,7 +579,7 @@ TEST(a_struct_without_its_size_is_refused)
         err = (struct stint_err){0};
         free(page);
         page = NULL;
-        *sized[i].size = 0;
+        *sized[i].size = 1; /* all zeros may mean the defaults */
         int fails = calls[call_of(sized[i].name)].fails();
         *sized[i].size = size;
         if (!fails || err.code != STINT_INVALID)

@@ -168,7 +168,7 @@ def declared_and_edited():
                         ("start_time", "20261225"), ("cronline", "0 0 31 2 *")):
         c.refused("PATCH", path, {name: value}, name)
     for name in ("start_time", "stop_time"):  # it is not meant for 1970
-        for value in (300, "300", 0.5):
+        for value in (20261225, "20261225", 202612251030):
             c.refused("PATCH", path, {name: value}, name)
             c.refused("POST", f"{API}/tasks", {"function": "nap", name: value},
                       name)
@@ -206,7 +206,7 @@ def bad_tasks():
             ({"function": "echo", "group_name": "a/b"}, "group_name"),
             ({"function": "echo", "start_time": "soon"}, "start_time"),
             ({"function": "echo", "start_time": "20261225"}, "start_time"),
-            ({"function": "echo", "stop_time": "1000"}, "stop_time"),
+            ({"function": "echo", "stop_time": "20261226"}, "stop_time"),
             ({"function": "echo", "on_failure": "next"}, "on_failure"),
             ({"function": "echo", "timeout": 0}, "timeout"),
             ({"function": "echo", "priority": 101}, "priority"),
@@ -897,7 +897,7 @@ def cron():
     for bad in ("expression=x", "expression=61+*+*+*+*",
                 "expression=%40daily&timezone=Mars%2FPhobos",
                 "expression=%40daily&from=soon",
-                "expression=%40daily&from=1000"):
+                "expression=%40daily&from=20261225"):
         c.get(f"{API}/cron/next?{bad}", 400)
 
 

@@ -81,18 +81,18 @@ for key in cronline max_crashes sync_output depends_on on_dependency; do
     contains "error on $key" "\"$key\":" "$out"
 done
 exits "numbers that would be in 1970" 2 "$STINT" queue-task hello --json \
-    --start-time 20261225 --stop-time 1000 --on-failure next
+    --start-time 20261225 --stop-time 20261226 --on-failure next
 for said in '"start_time":"20261225 is no time: write 2026-12-25T00:00:00Z"' \
-    '"stop_time":"1000 is no time' '"on_failure":"next has no meaning'; do
+    '"stop_time":"20261226 is no time' '"on_failure":"next has no meaning'; do
     contains "says $said" "$said" "$out"
 done
 exits "also as a filter" 2 "$STINT" list --from 20261225
 contains "how to write it" "write 2026-12-25T00:00:00Z" "$errout"
 printf '%s\n' '{"function":"hello","start_time":20261225}' \
-    '{"function":"hello","stop_time":"1000"}' >"$tmp/typed.jsonl"
+    '{"function":"hello","stop_time":"20261226"}' >"$tmp/typed.jsonl"
 exits "and in files" 2 "$STINT" queue-task --file "$tmp/typed.jsonl"
 contains "a number" "typed.jsonl:1: start_time: 20261225 is no time" "$errout"
-contains "a text" "typed.jsonl:2: stop_time: 1000 is no time" "$errout"
+contains "a text" "typed.jsonl:2: stop_time: 20261226 is no time" "$errout"
 exits "a broadcast" 0 "$STINT" queue-task hello \
     --broadcast --disabled --id cast --max-crashes -1 --sync-output 0.5
 exits "a task with a cronline" 0 "$STINT" queue-task hello --id nightly \
@@ -196,8 +196,6 @@ exits "unknown key of the configuration" 2 "$STINT" worker \
     --config "$tmp/c.json" --drain
 contains "it is named" colour "$errout"
 exits "no such number of runs" 2 "$STINT" worker --max-empty-runs -1
-exits "a second --node would go unserved" 2 "$STINT" worker --node a.mjs --node b.mjs
-contains "and the message says what to do" "let it import the others" "$errout"
 printf '{"tasks": {"x": {"exec": ["true"]}}}' >"$tmp/c.json"
 exits "--max-empty-runs ends an idle worker" 0 "$STINT" worker \
     --config "$tmp/c.json" --heartbeat 0.1 --max-empty-runs 2

@@ -21,10 +21,6 @@ limited() {
 }
 "$STINT" stats >/dev/null || fail "no Redis"
 
-exits "too many slots" 2 sh -c 'ulimit -n 256; exec "$@"' - \
-    "$STINT" worker --config "$tmp/worker.json" --concurrency 100
-contains "says why" "concurrency 100 takes 4" "$errout"
-
 # Room for 8 programs or so beyond the slot.
 seq 60 | sed 's/.*/{"function":"nap","id":"b&","args":["0.05"],"broadcast":true}/' \
     >"$tmp/tasks"

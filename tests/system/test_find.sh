@@ -76,7 +76,7 @@ for i in 1 2 3 4 5; do queue many --id "m$i" --tag m --start-time +1h; done
 exits "without a filter" 2 "$STINT" stop-task --matching --yes
 exits "with ids, too" 2 "$STINT" stop-task a --matching --tag m --yes
 exits "a filter without --matching" 2 "$STINT" stop-task a --tag m
-for command in {stop,requeue,enable,disable,delete}-task run-now "set-priority 1"; do
+for command in {stop,delete}-task stop-run; do
     for filter in status group group-name function id task-name tag batch error \
         error-digest limit-key waits-for text from until; do
         # shellcheck disable=SC2086

@@ -54,15 +54,8 @@ for unit in stint-worker@ stint-broker; do
 done
 variables=$(sed -n 's/^ENV //p' "$deploy/docker/Dockerfile")
 refused "the image" env "$variables" "$STINT" worker --config "$tmp/main.json"
-# A unit that somebody has written: systemd says which process it has started.
-for command in broker "worker --config $tmp/main.json" \
-    "worker --config $tmp/main.json --supervise"; do
-    # shellcheck disable=SC2016
-    refused "$command" env PROGRAM="$STINT $command" \
-        sh -c 'SYSTEMD_EXEC_PID=$$ exec $PROGRAM'
-done
 equal "no Redis was started" "" "$(redis_pid)"
-# But for somebody at a terminal that systemd has started.
+# Somebody at a terminal that systemd has started.
 exits "who tries it gets one" 0 env SYSTEMD_EXEC_PID=$$ "$STINT" stats
 [ -n "$(redis_pid)" ] || fail "no embedded Redis"
 

@@ -217,10 +217,12 @@ static int matching_read(const struct command *c, struct plan *p,
     p->m.act.dependents = p->dependents;
     if (p->group)
         p->m.filter.group = p->group;
-    const char *empty = filter_empty(&p->m.filter);
-    if (empty)
-        return usage_fail(c, "--%s has no value, and would match every task",
-                          empty);
+    for (const char *empty; (empty = filter_drop_empty(&p->m.filter));) {
+        if (change_destroys(p->m.change))
+            return usage_fail(
+                c, "--%s has no value, and would match every task", empty);
+        message("--%s has no value, so it matches every task", empty);
+    }
     if (!filter_is_given(&p->m.filter))
         return usage_fail(c, "--matching needs at least one filter");
     return matching_check(c, &p->m);

@@ -132,9 +132,8 @@ int cmd_list_run(const struct command *c, int argc, char **argv)
         status = usage_fail(c, "--limit: must be 0 or more");
     if (status < 0 && page && limit == 0)
         status = usage_fail(c, "--page needs a --limit other than 0");
-    if (status < 0 && filter_empty(&o))
-        message("--%s has no value, so it matches every task",
-                filter_empty(&o));
+    for (const char *empty; status < 0 && (empty = filter_drop_empty(&o));)
+        message("--%s has no value, so it matches every task", empty);
     o.limit = limit ? (size_t)limit : SIZE_MAX;
     if (status < 0)
         status = list_show(&common, &o, page);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "input/entry_options.h"
+#include "input/typed_time.h"
 #include "task/option_table.h"
 #include "task_options_help.h"
 #include "time/sheet_time.h"
@@ -124,7 +125,7 @@ static void text_check(const char **text, const struct field *d,
     if (!*text)
         return;
     json_t *is_utf8 = json_string(*text);
-    if (!is_utf8 || (d->kind == FIELD_TIME && stint_time_check(*text, &why))) {
+    if (!is_utf8 || (d->kind == FIELD_TIME && typed_time_check(*text, &why))) {
         field_fail(errors, d->name, is_utf8 ? why.text : "not UTF-8");
         *text = NULL;
     }

@@ -11,4 +11,5 @@ target_sources(stint-cli PRIVATE
   filter.c
   lines.c
   options.c
-  source.c)
+  source.c
+  typed_time.c)

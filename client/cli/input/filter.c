@@ -26,13 +26,15 @@ size_t filter_rows(struct option_row *rows, struct stint_search_options *o)
     return FILTER_ROWS;
 }
 
-const char *filter_empty(struct stint_search_options *o)
+const char *filter_drop_empty(struct stint_search_options *o)
 {
     struct option_row rows[FILTER_ROWS];
     for (size_t i = 0, n = filter_rows(rows, o); i < n; i++) {
         const char **value = rows[i].to;
-        if (rows[i].kind != OPTION_FLAG && *value && !**value)
+        if (rows[i].kind != OPTION_FLAG && *value && !**value) {
+            *value = NULL;
             return rows[i].name;
+        }
     }
     return NULL;
 }

@@ -10,8 +10,8 @@ enum { FILTER_ROWS = 15 };
 /* Fills FILTER_ROWS rows, which store into *o (STINT_SEARCH_OPTIONS_INIT
  * before), and returns that number. */
 size_t filter_rows(struct option_row *rows, struct stint_search_options *o);
-/* Returns the name of an option whose value is "", or NULL. */
-const char *filter_empty(struct stint_search_options *o);
+/* Unsets an option whose value is "", and returns its name, or else NULL. */
+const char *filter_drop_empty(struct stint_search_options *o);
 /* Is there any of them? */
 bool filter_is_given(const struct stint_search_options *o);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* A small parser of long options, driven by tables. */
 #include "cli.h"
+#include "typed_time.h"
 
 #include <errno.h>
 #include <math.h>
@@ -223,7 +224,7 @@ static int times_read(const struct command *c, const struct option_row *rows,
             sheet_time_read(*text, common->timezone, out, &err);
         if (kind == SHEET_TIME_LOCAL)
             *text = out;
-        if (kind == SHEET_TIME_WRONG || stint_time_check(*text, &err))
+        if (kind == SHEET_TIME_WRONG || typed_time_check(*text, &err))
             return usage_fail(c, "--%s: %s", rows[i].name, err.text);
     }
     return -1;

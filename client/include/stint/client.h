@@ -56,7 +56,7 @@ STINT_API void stint_close(stint *s);
  * its default.
  *
  * A time is text: "now", a distance from Redis's clock such as "+45s" or "-2h",
- * a date in RFC 3339, or all ten digits of the seconds since the epoch. */
+ * a date in RFC 3339, or the seconds since the epoch. */
 struct stint_task_options {
     size_t size;
     /* The name of the function to run. It is required. */

@@ -23,7 +23,8 @@
  * later library:
  *
  * - A struct that begins with `size` may get more members at its end.
- *   Initialize it with its INIT macro. Without its size it is INVALID.
+ *   Initialize it with its INIT macro. Without its size it is INVALID. Only
+ *   the options that 0.1.0 took as all zeros still mean the defaults then.
  * - stint_status, stint_stats, stint_worker_status and stint_graph_node may
  *   also get more members. The library makes them. Use them through their
  *   pointer, and neither copy them nor take their size.

@@ -455,10 +455,13 @@ static int act_open(struct acting *a, stint *s, const char *cursor,
                     struct stint_err *err)
 {
     struct stint_search_options f = STINT_SEARCH_OPTIONS_INIT;
-    if (sized_read(&f, a->o.filter, "stint_search_options", err))
+    /* A filter of zeros would match every task. */
+    if ((a->o.filter != NULL &&
+         sized_check(a->o.filter, "stint_search_options", err)) ||
+        sized_read(&f, a->o.filter, "stint_search_options", err))
         return -1;
     const char *empty = search_filter_empty(&f);
-    if (empty != NULL)
+    if (empty != NULL && change_destroys(a->order.change))
         return err_set(err, STINT_INVALID,
                        "%s: has no value, and would match every task", empty);
     f.limit = 0;

@@ -7,13 +7,16 @@ import {randomBytes} from 'node:crypto';
 import {ACTIONS} from './actions.js';
 import {StintError} from './errors.js';
 import {namesCheck} from './names.cjs';
-import {valuesRead} from './options.js';
+import {isObject, valuesRead} from './options.js';
 import {byQueueing, dependentsFind, refOf, requeueAll} from './requeue.js';
 import {filterRead, searchPages} from './search.js';
+import {warnOnce} from './warn.js';
 
 const POSTPONE_MS = 600000;
 const FLIGHT = 100; // calls at once
 const REFUSALS = ['NOTFOUND', 'STATE', 'EXISTS'];
+// They destroy nothing, as change_destroys in core/task/changes.h says.
+const HARMLESS = ['requeue', 'resume', 'enable', 'disable', 'priority', 'run-now'];
 
 /** @param {number} priority */
 export function priorityWord(priority) {
@@ -133,10 +136,16 @@ export async function act(caller, groups, action, given, options, partOf) {
     if (given instanceof Object && Object.keys(given).length === 0 &&
         Object.prototype.toString.call(given) !== '[object Object]')
         throw new StintError('INVALID', 'filter: must be a plain object');
-    const f = await filterRead(caller, given);
-    for (const [name, value] of Object.entries(given))
-        if ((value ?? '') === '' || value === false) // it would match every task
-            throw new StintError('INVALID', `${name}: has no value`);
+    const kept = {...given};
+    for (const [name, value] of Object.entries(given ?? {}))
+        if ((value ?? '') === '' || value === false) { // it matches every task
+            if (!HARMLESS.includes(action) || !Object.values(given).some(Boolean))
+                throw new StintError('INVALID', `${name}: has no value`);
+            warnOnce(`the filter ${name} has no value, so it matches every task`);
+            kept[name] = undefined;
+        }
+    // What is no object goes on as it is, and is refused.
+    const f = await filterRead(caller, isObject(given) ? kept : given);
     const wanted = f.states.filter((state) => states.includes(state));
     if (wanted.length === 0)
         throw new StintError('INVALID',

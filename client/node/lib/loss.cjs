@@ -15,18 +15,4 @@ function lossOf(object) {
     return undefined;
 }
 
-/** @type {Set<string>} */
-const warned = new Set();
-
-/** Returns a function that gives each warning about a loss once in a process.
- * @param {string} name of what is written @returns {(loss: string) => void} */
-function lossWarner(name) {
-    return (loss) => {
-        const text = `${name} ${loss}: convert it first`;
-        if (!warned.has(text))
-            process.emitWarning(text, 'StintWarning');
-        warned.add(text);
-    };
-}
-
-module.exports = {lossOf, lossWarner};
+module.exports = {lossOf};

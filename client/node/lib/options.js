@@ -5,13 +5,15 @@ import {CronError, cronParse} from './cron.js';
 import {DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX, TASK_LIMITS_MAX,
         WORD_BYTES_MAX} from './generated.js';
 import {JsonError, jsonWrite} from './json.js';
-import {lossWarner} from './loss.cjs';
 import {dateRead, timeIsOut, timeRead, timeWrite} from './time.js';
+import {warnOnce} from './warn.js';
 import {firstS, zoneIsKnown} from './zone.js';
 
 const TIME_RANGE = 'must be a time in the years 1970 to 9999';
-const TIME_DIGITS = 'as a number it needs all ten digits of seconds since the epoch; ' +
-    'write +60s for a delay';
+const TIME_DIGITS = 'as a number it means seconds since the epoch; ' +
+    'write a date as 2026-12-25T00:00:00Z';
+// The ms of seconds such as 20261225 and 202612251030.
+const SPELLS_DATE = /^(19|20)\d\d(0[1-9]|1[0-2])(0[1-9]|[12]\d|3[01])(\d{4})?000$/;
 const ID = '[A-Za-z0-9_.:-]{1,128}';
 const GROUP = '[A-Za-z0-9_.-]{1,128}';
 
@@ -70,10 +72,13 @@ function flag(v) {
 // ms since the epoch, or +ms or -ms from Redis's now.
 function time(v) {
     const ms = timeParse(v instanceof Date ? v.getTime() / 1000 : v);
-    // A number such as 300 or 20261225 is hardly meant as a day in 1970.
     const isNumber = typeof v === 'string' ? /^[\d.]+$/.test(v) : !(v instanceof Date);
-    if (isNumber && Number(ms) !== 0 && (Number(ms) < 1e12 || Number(ms) >= 1e13))
-        throw new Wrong(TIME_DIGITS);
+    if (isNumber && Number(ms) !== 0 && (Number(ms) < 1e12 || Number(ms) >= 1e13)) {
+        if (SPELLS_DATE.test(ms))
+            throw new Wrong(TIME_DIGITS);
+        warnOnce('a time as a number means seconds since 1970, and this one is not between ' +
+                 '2001 and 2286. For a delay, pass "+300s"');
+    }
     return ms;
 }
 
@@ -96,7 +101,7 @@ export function isObject(v) {
 
 // The text of the JSON.
 function tree(is) {
-    const warn = lossWarner('an argument of a task');
+    const warn = (loss) => warnOnce(`an argument of a task ${loss}: convert it first`);
     return (v) => is(v) ? jsonWrite(v, warn) : undefined;
 }
 

@@ -4,14 +4,14 @@
 import {StintError} from './errors.js';
 import {SIGNAL_BYTES_MAX, STATE_BYTES_MAX} from './generated.js';
 import {jsonWrite} from './json.js';
-import {lossWarner} from './loss.cjs';
 import {keysLoad, seal, sealReady} from './seal.js';
+import {warnOnce} from './warn.js';
 
 /** @param {string} name @param {unknown} value @param {number} most */
 function textOf(name, value, most) {
     let text;
     try {
-        text = jsonWrite(value, lossWarner(name));
+        text = jsonWrite(value, (loss) => warnOnce(`${name} ${loss}: convert it first`));
     } catch (err) {
         throw new StintError('INVALID', `${name} ${err.message}`, {cause: err});
     }

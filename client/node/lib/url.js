@@ -5,6 +5,7 @@
 import {StintError} from './errors.js';
 import {isGroup} from './options.js';
 import {PASSWORD_BYTES_MAX} from './secrets.js';
+import {warnOnce} from './warn.js';
 
 const SCHEMES = ['redis', 'rediss', 'unix', 'redis+cluster', 'rediss+cluster',
                  'redis+sentinel', 'rediss+sentinel'];
@@ -129,6 +130,22 @@ function weakest({own}, name, value) {
         one === own.tls_verify || one === means[word]);
 }
 
+/** Takes a parameter that is meant for a client of Redis. Programs may have them in the URL of
+ * a single server.
+ * @param {any} to @param {string} part */
+function foreignRead(to, part) {
+    const [name, value] = split(part, '=');
+    if (['cluster', 'sentinel'].includes(to.kind) || !/^\w+=/.test(part))
+        return false;
+    if (name === 'username')
+        to.user ||= decode(value, 'user');
+    else if (name === 'password')
+        to.password ||= decode(value, 'password');
+    else
+        warnOnce(`Stint ignores the parameter ${name} of the URL`);
+    return true;
+}
+
 function queryRead(to, text) {
     if (text !== '' && text[0] !== '?')
         refuse('the URL ends with something unknown');
@@ -141,6 +158,8 @@ function queryRead(to, text) {
             continue;
         }
         const ours = SYNONYMS.get(name) ?? name;
+        if (!Object.hasOwn(QUERIES, ours) && foreignRead(to, part))
+            continue;
         if (!Object.hasOwn(QUERIES, ours))
             refuse(`the URL ends with something unknown (${
                 to.kind === 'cluster' ? '' : '?db=NUMBER is known, and ' +

@@ -94,3 +94,32 @@ withClient('a call that fails holds up no other, and lets none overtake', async 
     assert.equal(failed.reason.code, 'NOTFOUND');
     assert.deepEqual(await stored(client), [first.value, last.value]);
 });
+
+withClient('a time may be a small or a large number', async (client) => {
+    const warning = once(process, 'warning');
+    const id = await client.queueTask('f', [], {start_time: 1, stop_time: 99999999999});
+    assert.equal((await client.taskStatus(id)).start_time, '1970-01-01T00:00:01.000Z');
+    assert.match((await warning)[0].message, /seconds since 1970/);
+    await assert.rejects(client.queueTask('f', [], {start_time: 20261225}), /write a date/);
+});
+
+withClient('an action that destroys nothing takes an empty filter', async (client) => {
+    await client.queueTask('f');
+    const filter = {function: 'f', tag: '', group: '', status: null, scheduled: false};
+    assert.equal((await client.act('disable', filter)).done, 1);
+    await assert.rejects(client.act('delete', filter), /has no value/);
+    await assert.rejects(client.act('enable', {tag: ''}), /has no value/);
+});
+
+withClient('a URL may have parameters of ioredis', async () => {
+    await server.cli('ACL', 'SETUSER', 'ann', 'on', '>a&b', '~*', '&*', '+@all');
+    const warning = once(process, 'warning');
+    const client = new Client(`${server.url}?family=0&username=ann&password=a%26b`);
+    try {
+        await client.queueTask('f');
+        assert.match(String(await server.cli('CLIENT', 'LIST')), /user=ann/);
+    } finally {
+        await client.close();
+    }
+    assert.match((await warning)[0].message, /ignores the parameter family/);
+});

@@ -143,3 +143,16 @@ test('why knows the worker of the test', async () => {
     assert.match(await why(await t.client.queueTask('nosuch')), /knows function nosuch/);
     await t.close();
 });
+
+test('a result that JSON drops completes with a warning', async () => {
+    const t = await testing();
+    try {
+        body = () => new Set([1]);
+        const job = await act.delay();
+        assert.deepEqual(await job.result(), {});
+        assert.match((await job.status({output: true})).output,
+                     /the result could not be kept: it holds a Set/);
+    } finally {
+        await t.close();
+    }
+});

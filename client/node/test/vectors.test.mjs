@@ -131,6 +131,8 @@ test('cron', () => {
 
 test('urls', () => {
     for (const v of vectors('urls')) {
+        if (v.error?.includes('is known, and others'))
+            continue; // only C refuses an unknown parameter
         Object.assign(process.env, v.env);
         try {
             if (v.error !== undefined) {

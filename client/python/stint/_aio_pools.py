@@ -162,7 +162,8 @@ class Pools:
 
     async def drain(self) -> None:
         """Waits for the replies to what `send_in_order` has sent so far."""
-        due = [one for lane in self._lanes.values() for one in lane.last_reply()]
+        due = [one for lane in self._lanes.values()
+               for one in lane.last_reply()]
         if due:
             await asyncio.wait(due)
 

@@ -5,6 +5,7 @@ postpone_task.lua."""
 from __future__ import annotations
 
 import contextlib
+import logging
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
@@ -15,6 +16,9 @@ from ._link import Link
 from ._requeue import dependents_find, order_of, requeue_all
 from ._search import search
 from ._status import State
+
+# They destroy nothing, as change_destroys in core/task/changes.h says.
+_HARMLESS = ("requeue", "resume", "enable", "disable", "priority", "run-now")
 
 
 def _may_wait(st: State) -> bool:
@@ -79,9 +83,14 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
         states += busy
     if not any(filter.values()):
         raise Refused({"filter": "is required"})
-    for name, value in filter.items():
-        if value is None or value is False or value == "":  # it matches all
-            raise Refused({name: "has no value"})
+    empty = [name for name, value in filter.items()
+             if value is None or value is False or value == ""]
+    if empty and action not in _HARMLESS:  # it matches all
+        raise Refused({empty[0]: "has no value"})
+    for name in empty:
+        logging.getLogger("stint").warning(
+            "the filter %s has no value, so it matches every task", name)
+    filter = {name: filter[name] for name in filter if name not in empty}
     if dependents and action != "requeue":
         raise Refused({"dependents": "applies only to the action requeue"})
     filter = {**filter, "status": filter.get("status", ",".join(states))}

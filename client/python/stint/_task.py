@@ -7,6 +7,7 @@ from __future__ import annotations
 import functools
 import hashlib
 import json
+import logging
 import re
 from collections.abc import Callable, Mapping
 from datetime import datetime, timedelta
@@ -35,8 +36,11 @@ FUNCTION = re.compile(r"[A-Za-z0-9_.:/-]{1,128}")
 GROUP = re.compile(r"[A-Za-z0-9_.-]{1,128}")
 _ID = r"[A-Za-z0-9_.:-]{1,128}"
 _TIME_RANGE = "must be a time in the years 1970 to 9999"
-_TIME_DIGITS = ("as a number it needs all ten digits of seconds since the "
-                "epoch; write +60s for a delay")
+_TIME_DIGITS = ("as a number it means seconds since the epoch; write a date "
+                "as 2026-12-25T00:00:00Z")
+# The ms of seconds such as 20261225 and 202612251030.
+_SPELLS_DATE = re.compile(
+    r"(19|20)\d\d(0[1-9]|1[0-2])(0[1-9]|[12]\d|3[01])(\d{4})?000")
 FORMS_KEPT = 256
 # Two values of these types mean the same if they are equal. Two datetimes may
 # not, in the hour that comes twice.
@@ -173,9 +177,18 @@ def _time(v: Any, *_: float) -> str:
         raise Wrong(_TIME_RANGE)
     is_number = (not v.strip("0123456789.") if isinstance(v, str)
                  else isinstance(v, (int, float)))
-    if is_number and ms and not 10**12 <= ms < 10**13:  # 300 is no day in 1970
-        raise Wrong(_TIME_DIGITS)
+    if is_number and ms and not 10**12 <= ms < 10**13:
+        if _SPELLS_DATE.fullmatch(str(ms)):
+            raise Wrong(_TIME_DIGITS)
+        _warn_of_seconds()
     return ("%+d" if relative else "%d") % ms
+
+
+@functools.cache  # once in a process
+def _warn_of_seconds() -> None:
+    logging.getLogger("stint").warning(
+        "a time as a number means seconds since 1970, and this one is not "
+        'between 2001 and 2286. For a delay, pass "+300s" or a timedelta.')
 
 
 def _cronline(v: Any, *_: float) -> str:

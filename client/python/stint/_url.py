@@ -5,6 +5,7 @@ password."""
 from __future__ import annotations
 
 import codecs
+import logging
 import os
 import re
 from typing import NoReturn
@@ -193,6 +194,8 @@ class Url:
                 self.db = _number(value, 0, 999999, "db")
                 continue
             ours = _SYNONYMS.get(name, name)
+            if ours not in _QUERIES and self._read_foreign(part):
+                continue
             if ours not in _QUERIES:
                 _refuse("the URL ends with something unknown (%ssee stint(1))"
                         % ("" if self.kind == "cluster" else
@@ -205,6 +208,21 @@ class Url:
                         % (name, "twice" if value else "without a value"))
             self.own[ours] = (self._weakest(name, value) if ours == "tls_verify"
                               else _decode(value, name))
+
+    def _read_foreign(self, part: str) -> bool:
+        """Takes a parameter that is meant for redis-py. Programs may have them
+        in the URL of a single server."""
+        name, _, value = part.partition("=")
+        if self.kind in ("cluster", "sentinel") or not re.match(r"\w+=", part):
+            return False
+        if name == "username":
+            self.user = self.user or _decode(value, "user")
+        elif name == "password":
+            self.password = self.password or _decode(value, "password")
+        else:
+            logging.getLogger("stint").warning(
+                "Stint ignores the parameter %s of the URL", name)
+        return True
 
     def _weakest(self, name: str, value: str) -> str:
         """Of several ways to say tls_verify, the weakest holds."""

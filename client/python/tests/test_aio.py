@@ -42,8 +42,8 @@ class Aio(WithServer):
         asyncio.run(main())
 
     def test_a_lost_reply(self):
-        connection, lost = redis.asyncio.connection.UnixDomainSocketConnection, []
-        real = connection.send_packed_command
+        connection = redis.asyncio.connection.UnixDomainSocketConnection
+        real, lost = connection.send_packed_command, []
 
         async def lossy(one, packed, **how):
             await real(one, packed, **how)

@@ -4,6 +4,7 @@ import asyncio
 import os
 import subprocess
 import sys
+import urllib.parse
 
 import stint
 from stint import task
@@ -77,6 +78,36 @@ class Order(WithServer):
         self.assertEqual(failed.code, "NOTFOUND")
         self.assertIsInstance(gone, asyncio.CancelledError)
         self.assertEqual(self.stored(), [first, last])
+
+
+class Accepted(WithServer):
+    def test_a_time_as_a_small_or_large_number(self):
+        id = self.client.queue_task("f", start_time=1, stop_time=99999999999)
+        self.assertEqual(self.client.task_status(id)["start_time"],
+                         "1970-01-01T00:00:01.000Z")
+        self.assertRaises(stint.Refused, self.client.queue_task, "f",
+                          start_time=20261225)
+
+    def test_an_empty_filter_of_an_action_that_destroys_nothing(self):
+        self.client.queue_task("f")
+        empty = {"tag": "", "group": "", "status": None, "scheduled": False}
+        with self.assertLogs("stint", "WARNING"):
+            acted = self.client.act("disable", function="f", **empty)
+        self.assertEqual(acted["done"], 1)
+        self.assertRaises(stint.Refused, self.client.act, "delete",
+                          function="f", tag="")
+
+    def test_parameters_of_redis_py_in_a_url(self):
+        self.server.redis.execute_command(
+            "ACL", "SETUSER", "ann", "on", ">a&b", "~*", "&*", "+@all")
+        url = "%s?%s" % (self.server.url, urllib.parse.urlencode(
+            {"socket_timeout": 3, "username": "ann", "password": "a&b"}))
+        with self.assertLogs("stint", "WARNING") as said, \
+                stint.Client(url) as client:
+            client.queue_task("f")
+            self.assertIn("ann", [one["user"]
+                                  for one in self.server.redis.client_list()])
+        self.assertIn("ignores the parameter socket_timeout", said.output[0])
 
 
 class PlainJson(WithServer):

@@ -120,8 +120,8 @@ class Calls(Case):
                          ["due in 2 h 0 min", 300, 1.5])
         self.assertEqual(
             len(list(self.client.search(since=timedelta(hours=1)))), 1)
-        self.assertRaisesRegex(stint.Refused, r"write \+60s", context.options,
-                               start_time=300)
+        self.assertRaisesRegex(stint.Refused, "write a date", context.options,
+                               start_time=20261225)
 
 
 class Context(Case):

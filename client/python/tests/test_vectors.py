@@ -103,6 +103,8 @@ class Vectors(unittest.TestCase):
 
     def test_urls(self):
         for v in load("urls.json"):
+            if "is known, and others" in v.get("error", ""):
+                continue  # only C refuses an unknown parameter
             with self.subTest(v["url"]), \
                     mock.patch.dict(os.environ, v.get("env", {})):
                 if "error" in v:

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: MIT */
+/* Checks a time on the command line. */
+#ifndef STINT_CLI_TYPED_TIME_H
+#define STINT_CLI_TYPED_TIME_H
+
+#include <stint/client.h>
+
+/* The same as stint_time_check, but it only warns of a number that spells no
+ * date: scripts pass 1 for "long ago", and 99999999999 for "never". */
+int typed_time_check(const char *text, struct stint_err *err);
+
+#endif

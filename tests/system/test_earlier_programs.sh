@@ -1,0 +1,56 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Commands and requests that worked with an earlier release, and have to go on
+# working.
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/broker.sh"
+cd "$tmp" || fail "no directory"
+cat >worker.json <<'END'
+{"tasks": {"braces": {"exec": ["sh", "-c", "exec echo \"{$1}\"", "-", "{args.0}"]}}}
+END
+
+# shellcheck disable=SC2016
+exits "a service without STINT_URL" 0 \
+    sh -c 'SYSTEMD_EXEC_PID=$$ exec "$STINT" stats'
+contains "is warned" "STINT_URL is not set" "$errout"
+
+exits "times as a small and a large number" 0 "$STINT" queue-task braces \
+    --id old --args '["x"]' --start-time 1 --stop-time 99999999999
+contains "bring a warning" "the time 1 means seconds since 1970" "$errout"
+equal "and mean that" 1970-01-01T00:00:01.000Z "$(field start_time old)"
+exits "also in a filter" 0 "$STINT" list --from 1
+
+exits "an empty filter that destroys nothing" 0 \
+    "$STINT" disable-task --matching --function braces --tag "" --yes
+contains "brings a warning" "--tag has no value" "$errout"
+exits "but not as the only one" 2 "$STINT" enable-task --matching --tag "" --yes
+
+broker main
+# act ACTION: prints the answer to a request with empty fields in its filter.
+act() {
+    curl -s -H 'Content-Type: application/json' \
+        -d '{"action": "'"$1"'", "filter": {"function": "braces", "tag": "",
+             "error": null, "scheduled": false}}' "$url/api/v1/tasks/actions"
+}
+contains "HTTP refuses empty fields for delete" "has no value" "$(act delete)"
+contains "and ignores them for enable" '"done":1' "$(act enable)"
+equal "HTTP takes a small number as a time" 200 \
+    "$(curl -s -o answer -w '%{http_code}' "$url/api/v1/tasks?from=1")"
+
+exits "a worker with too few files for its slots" 0 \
+    sh -c 'ulimit -n 256; exec "$@"' - \
+    "$STINT" worker --config worker.json --concurrency 100 --drain
+contains "warns" "event=open_files" "$errout"
+exits "and has run the task" 0 "$STINT" task-status old --output
+contains "with a value in braces" "{x}" "$out"
+
+if command -v node >/dev/null; then
+    mkdir node_modules
+    ln -s "$here/../../client/node" node_modules/stint
+    echo "import {task} from 'stint'; task('last', () => 1);" >last.mjs
+    exits "a task for it" 0 "$STINT" queue-task last --id last
+    exits "--node twice" 0 "$STINT" worker --node no.mjs --node last.mjs --drain
+    contains "warns" "only the last --node counts" "$errout"
+    equal "and serves the last" COMPLETED "$(field status last)"
+fi
+passed
