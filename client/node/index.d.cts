@@ -1010,7 +1010,8 @@ export class Client {
      * none. */
     taskSteps(id: string, options?: OfGroup): Promise<Step[]>;
     /** Waits until all tasks have ended, and returns their statuses in the same order.
-     * After `timeout` seconds it throws the code TIMEOUT. */
+     * After `timeout` seconds it throws the code TIMEOUT. A task that is deleted meanwhile
+     * has 'GONE', or null if the environment has STINT_GONE=null. */
     wait(ids: string | Iterable<string>, options?: OfGroup & {
         timeout?: number; signal?: AbortSignal;
     }): Promise<Ending[]>;

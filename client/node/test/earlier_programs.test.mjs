@@ -5,19 +5,19 @@ import {once} from 'node:events';
 import test from 'node:test';
 
 import {Client, setDefaultClient, task} from '../index.js';
+import {Watches} from '../lib/watch.js';
 import {Driver} from './driver.mjs';
-import {Server, libraries} from './server.mjs';
+import {Server} from './server.mjs';
 
 const server = await new Server().start();
 test.after(() => server.stop());
-const skip = Object.keys((await libraries(server)).found).length === 0;
 const range = (n) => [...Array(n).keys()];
 const anything = {'~standard': {version: 1, vendor: 'test', validate: (value) => ({value})}};
 const plain = task('plain', () => {});
 const checked = task('checked', {schema: [anything]}, () => {});
 
 function withClient(name, body) {
-    test(name, {skip}, async () => {
+    test(name, async () => {
         await server.cli('FLUSHALL');
         const client = new Client(server.url, {timeout: 60});
         setDefaultClient(client);
@@ -122,4 +122,18 @@ withClient('a URL may have parameters of ioredis', async () => {
         await client.close();
     }
     assert.match((await warning)[0].message, /ignores the parameter family/);
+});
+
+withClient('STINT_GONE=null lets wait return null for a deleted task', async (client) => {
+    await client.queueTask('f', [], {id: 'gone'});
+    test.mock.method(Watches.prototype, 'sleep', async () => { // wait has seen the task
+        await server.stint('delete-task', 'gone');
+        return 0;
+    }, {times: 1});
+    process.env.STINT_GONE = 'null';
+    try {
+        assert.deepEqual(await client.wait('gone'), [null]);
+    } finally {
+        delete process.env.STINT_GONE;
+    }
 });
