@@ -33,8 +33,11 @@ authority theirs
 certificate good ours DNS:localhost,IP:127.0.0.1
 certificate named ours DNS:localhost
 certificate other ours DNS:redis.example
-certificate expired ours DNS:localhost,IP:127.0.0.1 \
-    -days -1
+certificate expired ours DNS:localhost,IP:127.0.0.1 -days 0 # OpenSSL 3.5 refuses -1
+has_expired() {
+    ! openssl verify -CAfile ours.crt expired.crt >/dev/null 2>&1
+}
+until_true 10 "a certificate has expired" has_expired
 certificate client ours DNS:client
 certificate stranger theirs DNS:client
 mkdir cas && cp ours.crt cas && openssl rehash cas >/dev/null 2>&1
