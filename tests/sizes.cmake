@@ -105,7 +105,7 @@ set(network_properties RESOURCE_LOCK network)
 
 # These install the packages that install/build makes.
 set(packaged_tests "install/(test|tutorial)_.*"
-  "system/test_(nestjs|node_libraries|python_apps)")
+  "system/test_(nestjs|node_libraries|python_apps)" "released/.*-frameworks")
 set(packaged_properties FIXTURES_REQUIRED packages COST 200)
 
 # These compile all of Stint while other tests run.

@@ -8,16 +8,10 @@
 
 golden=$here/../golden
 export STINT_URL=unix://$tmp/redis.sock
-redis-server --port 0 --unixsocket "$tmp/redis.sock" --save "" --dir "$tmp" \
-    >>"$tmp/redis.log" 2>&1 </dev/null &
-pids+=("$!")
+start_redis "$tmp/redis.sock"
 r() {
     redis-cli -s "$tmp/redis.sock" "$@" 2>&1
 }
-is_there() {
-    [ "$(r ping)" = PONG ]
-}
-until_true 10 "Redis is there" is_there
 # The tasks were made in the past, or a moment ago. Each group is counted at one
 # instant: what is tried again leaves no gap between QUEUED and RUNNING.
 until_now() {
@@ -68,6 +62,7 @@ for dir in "$golden"/[0-9]*/; do
     done <"$dir/states"
     ok "$version: every task is in the state it was in"
     "$STINT" enable-task disabled >/dev/null || fail "enabling"
+    start_reaper
     worker "w$version" --group main --group wide --group far --group pre
     until_true 90 "$version: nothing is live any more" until_now
     for id in hold-1 started; do
@@ -83,6 +78,7 @@ for dir in "$golden"/[0-9]*/; do
         "$("$STINT" task-status completed --json)"
     kill -TERM "$worker_pid"
     ended "$worker_pid" 20
+    kill_hard "$reaper_pid"
     fsck_clean
 done
 [ "$n_versions" -ge 1 ] || fail "no golden data"
@@ -145,6 +141,7 @@ for dir in "$golden"/features/*/; do
         again declared note declared-series --id declared-series --replace)"
     s enable-task declared-series
 
+    start_reaper
     worker features
     until_true 90 "$version: nothing is live any more" until_now
     equal "every task is completed" "$(wc -l <"$dir/states")" "$(count_status COMPLETED)"
@@ -164,6 +161,7 @@ for dir in "$golden"/features/*/; do
     equal "no slot is left" "" "$(r KEYS '*:slots:*')"
     kill -TERM "$worker_pid"
     ended "$worker_pid" 20
+    kill_hard "$reaper_pid"
     fsck_clean
 done
 [ "$n_versions" -ge 1 ] || fail "no golden data of features"
