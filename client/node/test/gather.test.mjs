@@ -178,11 +178,12 @@ withClient('the wait for a young task ends by its time or its signal', async () 
 });
 
 withClient('Redis hears of a waiter only while the program waits', async (client) => {
-    const lone = echo.options({}), {now} = performance;
+    const lone = echo.options({});
     const job = await lone.delay(1);
-    performance.now = () => 0; // however busy the machine is, the job is young
+    // However busy the machine is, the job is young. Node.js 18 refuses an assignment.
+    Object.defineProperty(performance, 'now', {value: () => 0, configurable: true});
     const result = job.result();
-    performance.now = now;
+    delete performance.now;
     await client.stopTask(job.id);
     await assert.rejects(result, {status: 'STOPPED'});
     const next = await lone.delay(2);
