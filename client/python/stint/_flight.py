@@ -108,6 +108,7 @@ def resume_simple(link: Link, t: Task, why: Failed) -> None:
     """Prepares the Flight of a task that `send_simple` has not queued. Raises
     Error if the failure is final."""
     t.may_exist, t.watch = True, ""
+    _order.repeat(link, t.group)
     if not (link.deadline.pause(1) if why.may_retry() else why.code in _ALONE):
         raise why.as_error() from why.__cause__
 
@@ -165,6 +166,7 @@ class Flight:
                     batch.again = True
                     for t in batch.tasks:
                         t.may_exist = True
+                _order.repeat(self.link, batch.group)
                 tries += 1
                 if not self.link.deadline.pause(tries):
                     raise why.as_error() from why.__cause__

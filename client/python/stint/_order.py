@@ -70,14 +70,15 @@ class Call:
         self.loop = asyncio.get_running_loop()
         self.is_sending = False  # its next script queues tasks
         self.is_last = False  # no other tasks follow those
+        self.is_repeated = False  # it keeps its place until it ends
 
     def sent(self) -> None:
         if self.place is None:
             return
-        if self.is_last:
-            self.place.leave()
-        else:
+        if not self.is_last:
             self.place.is_long = True
+        elif not self.is_repeated:
+            self.place.leave()
 
 
 _call: contextvars.ContextVar[Call | None] = contextvars.ContextVar(
@@ -113,6 +114,19 @@ def enter(link: Link, groups: Iterable[str]) -> None:
         if link.gatherer is not None:
             link.gatherer.close(call.loop, names)
         call.place = Place(link.places, call.loop, names)
+
+
+def repeat(link: Link, group: str) -> None:
+    """Lets later calls wait while this one is repeated. Calls fail in their
+    order, so those that take a place again keep that order. Parts keep no
+    order, and one that is away must not hold up the others."""
+    call = _call_of(link)
+    if call is None or call.is_repeated or link.parts_of(group) > 1:
+        return
+    call.is_repeated = True
+    if call.place is not None and call.place.gone.done():
+        call.place = None
+    enter(link, [group])
 
 
 def _turn(call: Call) -> None:

@@ -7,6 +7,7 @@ import sys
 import urllib.parse
 
 import stint
+from redis_server import PATIENCE_S, Server
 from stint import task
 from test_client import WithServer
 
@@ -56,6 +57,29 @@ class Order(WithServer):
         self.assertEqual(self.stored(), [
             id for one in got
             for id in (one if isinstance(one, list) else [one])])
+
+    def test_calls_keep_their_order_while_redis_is_away(self):
+        server = Server()
+        self.addCleanup(server.close)
+        aio = stint.aio.Client(server.url, timeout=PATIENCE_S)
+        client = stint.Client(server.url, timeout=PATIENCE_S)
+        self.addCleanup(client.close)
+
+        async def main():
+            await aio.queue_task("f")
+            server.stop()
+            calls = []
+            for i in range(20):
+                options = {"id": "own%d" % i} if i % 3 == 1 else {}
+                calls.append(asyncio.ensure_future(
+                    aio.queue_task("f", **options)))
+                await asyncio.sleep(0.02)
+            server.start()  # no call goes on until this function awaits
+            client.keep_events(100)
+            return await asyncio.gather(*calls)
+
+        ids = asyncio.run(main())
+        self.assertEqual([event["id"] for event in client.events()], ids)
 
     def test_adelay_keeps_the_order(self):
         self.addCleanup(stint.set_default_client,
