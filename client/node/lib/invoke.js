@@ -6,6 +6,7 @@ import {AsyncLocalStorage} from 'node:async_hooks';
 
 import {Cancelled} from './errors.js';
 import {failureFrame, isError, isFinal, markFinal} from './failure.js';
+import {isCircular} from './loss.cjs';
 import {RESULT_BYTES_MAX} from './generated.js';
 import {hooksAround} from './hooks.cjs';
 import {jsonWrite} from './json.js';
@@ -47,20 +48,20 @@ function doneFrame(run, value) {
         loss = `is an error (${value}). To fail the run, throw it`;
     try {
         text = jsonWrite(value, (found) => { loss ??= found; });
+        if (text === undefined && value !== undefined)
+            loss = `is a ${typeof value}`;
     } catch (err) {
-        throw markFinal(new TypeError(`the result ${err.message}`, {cause: err}));
+        if (!isCircular(value))
+            throw markFinal(new TypeError(`the result ${err.message}`, {cause: err}));
+        loss = 'refers to itself, as a timer or a connection does';
     }
-    if (text === undefined && value !== undefined)
-        throw markFinal(new TypeError(`the result is a ${typeof value}, not JSON`));
-    if (text === undefined)
-        return '{"type":"done"}';
-    const bytes = Buffer.byteLength(text);
+    const bytes = Buffer.byteLength(text ?? '');
     if (bytes > RESULT_BYTES_MAX)
         throw markFinal(new RangeError(`the result has ${bytes} bytes, more than ${
             RESULT_BYTES_MAX}`));
     if (loss !== undefined)
         run.log(`stint: warning: the result could not be kept: it ${loss}\n`);
-    return `{"type":"done","result":${text}}`;
+    return text === undefined ? '{"type":"done"}' : `{"type":"done","result":${text}}`;
 }
 
 /** @param {Definition} definition @param {Run} run @param {unknown} value

@@ -5,7 +5,7 @@
 import {randomUUID} from 'node:crypto';
 
 import {JSON_DEPTH_MAX} from './generated.js';
-import {lossOf} from './loss.cjs';
+import {anyLossOf, lossOf} from './loss.cjs';
 
 const INT64_MAX = 2n ** 63n - 1n;
 // Halves of surrogate pairs: UTF-8 has none.
@@ -67,7 +67,8 @@ function plain(v, key) {
 function valueWrite(given, key, depth, onLoss) {
     const v = plain(given, key);
     const object = v ?? given; // an invalid Date has become null
-    const loss = object !== null && typeof object === 'object' ? lossOf(object) : undefined;
+    const find = onLoss === lossRefuse ? lossOf : anyLossOf;
+    const loss = object !== null && typeof object === 'object' ? find(object) : undefined;
     if (loss !== undefined)
         onLoss(loss);
     switch (typeof v) {

@@ -15,4 +15,25 @@ function lossOf(object) {
     return undefined;
 }
 
-module.exports = {lossOf};
+/** Like lossOf, but it also knows objects that keep their content out of JSON's sight, such as
+ * an Error or the Response of fetch(). These only get a warning: nothing refuses them.
+ * @param {any} object @returns {string | undefined} */
+function anyLossOf(object) {
+    const kind = object instanceof Error ? 'Error' : object[Symbol.toStringTag];
+    const isHidden = kind !== undefined && typeof object.toJSON !== 'function' &&
+        !ArrayBuffer.isView(object) && Object.keys(object).length === 0;
+    return lossOf(object) ?? (isHidden ? `holds an object ${kind}, which JSON turns into {}`
+                                       : undefined);
+}
+
+/** @param {unknown} value */
+function isCircular(value) {
+    try {
+        JSON.stringify(value, (key, one) => typeof one === 'bigint' ? 0 : one);
+        return false;
+    } catch (err) {
+        return /circular/.test(err?.message);
+    }
+}
+
+module.exports = {anyLossOf, isCircular, lossOf};

@@ -25,9 +25,7 @@ task('cause', () => {
 task('retry', (run, after) => { throw new Retry({after}); });
 task('now', () => { throw new Retry(); });
 task('never', () => { throw new NoRetry('a bad file'); });
-task('cycle', () => { const a = []; a[0] = a; return a; });
 task('huge', () => 2n ** 64n);
-task('function', () => () => 1);
 task('nan', () => [NaN]);
 task('large', () => 'x'.repeat(300000));
 task('talk', (run) => { run.progress(50, 'half'); run.log('a line\\n');
@@ -159,8 +157,7 @@ test('advice on the next try', async () => {
 test('results that are no JSON fail', async () => {
     const d = await started();
     const wanted = {
-        cycle: /nested deeper than 64/, huge: /more than 64 bits/,
-        nan: /the result holds NaN/, function: /is a function, not JSON/,
+        huge: /more than 64 bits/, nan: /the result holds NaN/,
         large: /300002 bytes, more than 262144/};
     for (const [name, text] of Object.entries(wanted)) {
         const f = await d.result(name);

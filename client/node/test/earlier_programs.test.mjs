@@ -42,12 +42,15 @@ test('a handler completes with a warning if JSON drops its result', async () => 
     const kept = {
         'new Set().add(1)': {}, '({n: 1, m: new Map([[1, 2]])})': {n: 1, m: {}},
         '[Promise.resolve(1)]': [{}], 'new ArrayBuffer(1)': {}, 'new Date("soon")': null,
+        'new Response("x")': {}, '[{reason: new Error("oh")}]': [{reason: {}}],
+        'setTimeout(() => {}, 1)': undefined, '() => {}': undefined,
         '(function* () {})()': {}, 'Object.assign(new Error("oh"), {code: 7})': {code: 7}};
     for (const [code, result] of Object.entries(kept))
         for (const name of code.includes('Error') ? ['one'] : ['one', 'many']) {
             const run = d.run(name, [code]);
             assert.match((await d.next()).text, /warning: the result could not be kept/, code);
-            assert.deepEqual(await d.next(), {type: 'done', run, result});
+            assert.deepEqual(await d.next(),
+                             {type: 'done', run, ...result === undefined ? {} : {result}});
         }
     await d.end();
 });
