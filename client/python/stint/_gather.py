@@ -92,6 +92,8 @@ class Gatherer:
             await call.place.turn()
             if call.place.is_long:
                 start = time.monotonic()
+            await _order.behind_repeated(link, call.place.keys,
+                                         call.place.number)
             tasks = [t for t, waiter in call.waiters.items()
                      if not waiter.cancelled()]
             if not tasks or link.parts_of(group) != call.parts:

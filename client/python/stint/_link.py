@@ -21,7 +21,7 @@ from ._verbs import Verb
 
 if TYPE_CHECKING:
     from ._gather import Gatherer
-    from ._order import Places
+    from ._order import Places, Repeated
 
 REGISTER_AGAIN_S = 10.0
 
@@ -52,6 +52,7 @@ class Link:
         self.repeats = opened.repeats
         self.gatherer: Gatherer | None = None  # of stint.aio
         self.places: Places = {}  # of stint.aio
+        self.repeated: Repeated = {}
         self.caller = Caller(self.redis, opened.shown, namespace,
                              self.deadline, Library(library))
         self._known: dict[str, _Group] = {}

@@ -4,12 +4,17 @@ call takes a place when it is made, and prepares its tasks at once. It sends
 them when the calls before it have sent theirs. Nobody waits for a reply,
 because a lane (_aio_lane.py) keeps the order of its commands.
 
+A call that has failed has left its place. So calls also have rising numbers,
+and none sends while one with a lower number is being repeated.
+
 For the blocking client, the functions of this module do nothing."""
 from __future__ import annotations
 
 import asyncio
+import bisect
 import contextlib
 import contextvars
+import itertools
 from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, TypeVar
 
@@ -19,8 +24,20 @@ if TYPE_CHECKING:
     from ._link import Link
 
 T = TypeVar("T")
-#: The last place of each group in each event loop.
-Places = dict[tuple[asyncio.AbstractEventLoop, str], "Place"]
+_Key = tuple[asyncio.AbstractEventLoop, str]  # a group in an event loop
+#: The last place of each group.
+Places = dict[_Key, "Place"]
+#: The calls of each group that are being repeated, sorted by their numbers.
+#: The future is done when its call has ended.
+Repeated = dict[_Key, list[tuple[int, "asyncio.Future[None]"]]]
+next_number = itertools.count(1).__next__
+
+
+async def behind_repeated(link: Link, keys: list[_Key], number: int) -> None:
+    """Waits until no call with a lower number is being repeated."""
+    for key in keys:
+        while at := bisect.bisect_left(link.repeated.get(key, ()), (number,)):
+            await asyncio.shield(link.repeated[key][at - 1][1])
 
 
 class Place:
@@ -29,14 +46,15 @@ class Place:
     def __init__(self, last: Places, loop: asyncio.AbstractEventLoop,
                  groups: Iterable[str]) -> None:
         self._last = last
-        self._keys = [(loop, group) for group in set(groups)]
+        self.keys = [(loop, group) for group in set(groups)]
+        self.number = next_number()
         #: The places of earlier calls that it may still have to wait for.
-        self.before = [last[key] for key in self._keys if key in last]
+        self.before = [last[key] for key in self.keys if key in last]
         #: This call and all before it have left.
         self.gone: asyncio.Future[None] = loop.create_future()
         #: It, or a call before it, has more tasks than it can send at once.
         self.is_long = False
-        last.update(dict.fromkeys(self._keys, self))
+        last.update(dict.fromkeys(self.keys, self))
 
     async def turn(self) -> None:
         """Waits until the calls before this one have left."""
@@ -57,7 +75,7 @@ class Place:
             self.before[0].gone.add_done_callback(lambda _: self.leave())
         elif not self.gone.done():
             self.gone.set_result(None)
-            for key in self._keys:
+            for key in self.keys:
                 if self._last.get(key) is self:
                     del self._last[key]
 
@@ -65,20 +83,30 @@ class Place:
 class Call:
     """What the order needs to know of the call in a fiber."""
 
-    def __init__(self, link: Link, place: Place | None) -> None:
-        self.link, self.place = link, place
+    def __init__(self, link: Link, place: Place | None, number: int) -> None:
+        self.link, self.place, self.number = link, place, number
         self.loop = asyncio.get_running_loop()
         self.is_sending = False  # its next script queues tasks
         self.is_last = False  # no other tasks follow those
-        self.is_repeated = False  # it keeps its place until it ends
+        self.repeated_in: _Key | None = None
 
     def sent(self) -> None:
         if self.place is None:
             return
-        if not self.is_last:
-            self.place.is_long = True
-        elif not self.is_repeated:
+        if self.is_last:
             self.place.leave()
+        else:
+            self.place.is_long = True
+
+    def end(self) -> None:
+        if self.place is not None:
+            self.place.leave()
+        if self.repeated_in is not None:
+            line = self.link.repeated[self.repeated_in]
+            _, ended = line.pop(bisect.bisect_left(line, (self.number,)))
+            ended.set_result(None)
+            if not line:
+                del self.link.repeated[self.repeated_in]
 
 
 _call: contextvars.ContextVar[Call | None] = contextvars.ContextVar(
@@ -90,9 +118,11 @@ def _call_of(link: Link) -> Call | None:
     return call if call is not None and call.link is link else None
 
 
-async def run(link: Link, fn: Callable[[], T], place: Place | None = None) -> T:
-    """Returns fn(), which runs in a fiber and may queue tasks."""
-    call = Call(link, place)
+async def run(link: Link, fn: Callable[[], T], place: Place | None = None,
+              number: int | None = None) -> T:
+    """Returns fn(), which runs in a fiber and may queue tasks. A call that has
+    begun earlier passes the place or the number that it has."""
+    call = Call(link, place, place.number if place else number or next_number())
 
     def main() -> T:
         _call.set(call)
@@ -101,32 +131,30 @@ async def run(link: Link, fn: Callable[[], T], place: Place | None = None) -> T:
     try:
         return await _fiber.run(main)
     finally:
-        if call.place is not None and not call.loop.is_closed():
-            call.place.leave()
+        if not call.loop.is_closed():
+            call.end()
 
 
 def enter(link: Link, groups: Iterable[str]) -> None:
     """Gives the call a place, unless it has one. Call it before the first
     command."""
     call = _call_of(link)
-    if call is not None and call.place is None:
+    if call is not None and call.place is None and call.repeated_in is None:
         names = set(groups)
         if link.gatherer is not None:
             link.gatherer.close(call.loop, names)
         call.place = Place(link.places, call.loop, names)
+        call.number = call.place.number
 
 
 def repeat(link: Link, group: str) -> None:
-    """Lets later calls wait while this one is repeated. Calls fail in their
-    order, so those that take a place again keep that order. Parts keep no
-    order, and one that is away must not hold up the others."""
+    """Lets later calls wait while this one is repeated. Parts keep no order,
+    and one that is away must not hold up the others."""
     call = _call_of(link)
-    if call is None or call.is_repeated or link.parts_of(group) > 1:
-        return
-    call.is_repeated = True
-    if call.place is not None and call.place.gone.done():
-        call.place = None
-    enter(link, [group])
+    if call and call.repeated_in is None and link.parts_of(group) <= 1:
+        call.repeated_in = (call.loop, group)
+        bisect.insort(link.repeated.setdefault(call.repeated_in, []),
+                      (call.number, call.loop.create_future()))
 
 
 def _turn(call: Call) -> None:
@@ -135,6 +163,11 @@ def _turn(call: Call) -> None:
         call.link.redis.deadline.wait(call.place.turn())
         if call.place.is_long:
             call.link.deadline.restart()
+    if call.link.repeated:
+        keys = (call.place.keys if call.place else
+                [call.repeated_in] if call.repeated_in else [])
+        call.link.redis.deadline.wait(
+            behind_repeated(call.link, keys, call.number))
 
 
 def catch_up(link: Link) -> bool:

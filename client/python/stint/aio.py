@@ -73,6 +73,7 @@ async def queue(client: _Sync, options: Mapping[str, Any],
         return await call(client, lambda c: c.queue_tasks(
             [options], duplicate=duplicate)[0])
     link, why, start = twin._link, None, time.monotonic()
+    number = _order.next_number()
     with _trace.sending([options]) as (traced,):
         t = Task(traced, 0, keys_load(), context_of(traced))
         if t.is_simple:
@@ -87,7 +88,7 @@ async def queue(client: _Sync, options: Mapping[str, Any],
                     resume_simple(link, t, why)
                 twin._queue_any([t], None)
 
-        await _order.run(link, alone)
+        await _order.run(link, alone, number=number)
     return _ids_told([t], duplicate)[0]
 
 

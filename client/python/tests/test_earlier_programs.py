@@ -70,9 +70,10 @@ class Order(WithServer):
             server.stop()
             calls = []
             for i in range(20):
-                options = {"id": "own%d" % i} if i % 3 == 1 else {}
-                calls.append(asyncio.ensure_future(
-                    aio.queue_task("f", **options)))
+                if i == 10:  # nine calls wait for the first, and fail now
+                    calls.pop(0).cancel()
+                calls.append(asyncio.ensure_future(aio.queue_task(
+                    "f", **({"id": "own%d" % i} if i % 3 == 1 else {}))))
                 await asyncio.sleep(0.02)
             server.start()  # no call goes on until this function awaits
             client.keep_events(100)
