@@ -5,7 +5,7 @@
 import {randomUUID} from 'node:crypto';
 
 import {JSON_DEPTH_MAX} from './generated.js';
-import {anyLossOf, lossOf} from './loss.cjs';
+import {anyLossOf, isCircular, lossOf} from './loss.cjs';
 
 const INT64_MAX = 2n ** 63n - 1n;
 // Halves of surrogate pairs: UTF-8 has none.
@@ -109,7 +109,12 @@ function lossRefuse(loss) {
  * @param {unknown} v
  * @param {(loss: string) => void} onLoss is called for each object whose content JSON drops */
 export function jsonWrite(v, onLoss = lossRefuse) {
-    return valueWrite(v, '', 0, onLoss);
+    try {
+        return valueWrite(v, '', 0, onLoss);
+    } catch (err) { // in such an object, whatever was met first is not the cause
+        throw err instanceof JsonError && isCircular(v) ? new JsonError(
+            `refers to itself, so it is nested deeper than ${JSON_DEPTH_MAX}`) : err;
+    }
 }
 
 // Writes what jsonRead returned, with the keys of objects in the order of their bytes.

@@ -39,7 +39,8 @@ test('what C could not read is refused', () => {
         [NaN, /^holds NaN/], [[-Infinity], /^holds -Infinity/],
         [2n ** 63n, /more than 64 bits/], [-(2n ** 63n) - 1n, /64 bits/],
         ['\ud800', /not Unicode/], [{'\udc00x': 1}, /not Unicode/],
-        ['a\0', /NUL/], [cycle, /nested deeper than 64/]])
+        ['a\0', /NUL/], [cycle, /refers to itself/],
+        [{wrong: Infinity, cycle}, /refers to itself/]])
         assert.throws(() => jsonWrite(v), (err) =>
             err instanceof JsonError && text.test(err.message));
 });
