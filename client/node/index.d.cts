@@ -14,6 +14,9 @@ export interface Run {
     readonly fence: number;
     /** The number of this attempt, which is 1 for the first. */
     readonly attempt: number;
+    /** True if the task has no retry left, should this run fail. It changes when a step of
+     * a workflow ends, because each step has all retries. */
+    readonly isLastAttempt: boolean;
     /** The time that this run of a schedule stands for, however late it starts. Its retries
      * have the same. It is null for other tasks. */
     readonly scheduledTime: Date | null;

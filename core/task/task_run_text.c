@@ -10,7 +10,7 @@
 #include "text/json_plain.h"
 #include "text/time_text.h"
 
-#define ADDED_BYTES 550 /* by keys, numbers and times */
+#define ADDED_BYTES 580 /* by keys, numbers and times */
 
 /* Can the text stand between quotes as it is? */
 static int needs_no_escape(const char *text)
@@ -25,7 +25,7 @@ static int has_key_of_run(const struct json_members *queued)
     static const char *const keys[] = {
         "function",   "id",          "group_name", "fence",
         "attempt",    "run_id",      "times_run",  "times_failed",
-        "start_time", "queued_time", "workflow"};
+        "start_time", "queued_time", "workflow",   "is_last_attempt"};
     for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
         if (json_member_find(queued, keys[i]) != NULL)
             return 1;
@@ -82,6 +82,8 @@ static char *run_add(char *to, const char *id, const char *group,
     to = stpcpy(stpcpy(to, "\",\"group_name\":\""), group);
     to = number_add(to, "\",\"fence\":", (int64_t)st->fence);
     to = number_add(to, ",\"attempt\":", task_attempt(st));
+    to = stpcpy(stpcpy(to, ",\"is_last_attempt\":"),
+                task_attempt_is_last(st) ? "true" : "false");
     to = stpcpy(stpcpy(to, ",\"run_id\":\""), id);
     to = number_add(to, "@", (int64_t)st->fence);
     to = number_add(to, "\",\"times_run\":", st->times_run);

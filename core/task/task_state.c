@@ -95,6 +95,7 @@ static const struct state_field state_fields[] = {
     STATE_FIELD("repeats", NUMBER, repeats),
     STATE_FIELD("period", NUMBER, period_ms),
     STATE_FIELD("drift", FLAG, prevent_drift),
+    STATE_FIELD("retry", NUMBER, retry_failed),
     STATE_FIELD("disabled", FLAG, disabled),
     STATE_FIELD("missed", NUMBER, missed),
     STATE_FIELD("planned", NUMBER, planned_ms),
@@ -204,6 +205,11 @@ int64_t task_attempt(const struct task_state *st)
     return (int64_t)((uint64_t)st->times_failed - (uint64_t)st->times_past + 1);
 }
 
+int task_attempt_is_last(const struct task_state *st)
+{
+    return st->retry_failed != -1 && task_attempt(st) > st->retry_failed;
+}
+
 /* ---- For a run ---------------------------------------------------------- */
 
 static int set_default(json_t *o, const char *key, json_t *v)
@@ -276,6 +282,8 @@ static int run_json_fill(json_t *o, const char *id, const char *group,
            json_object_set_new(o, "fence",
                                json_integer((json_int_t)st->fence)) ||
            json_object_set_new(o, "attempt", json_integer(task_attempt(st))) ||
+           json_object_set_new(o, "is_last_attempt",
+                               json_boolean(task_attempt_is_last(st))) ||
            json_object_set_new(o, "run_id", json_string(run_id)) ||
            json_object_set_new(o, "times_run", json_integer(st->times_run)) ||
            json_object_set_new(o, "times_failed",

@@ -50,6 +50,8 @@ struct task_state {
     int64_t period_ms;
     /* The option `prevent_drift`. */
     int prevent_drift;
+    /* The option `retry_failed`. */
+    int64_t retry_failed;
     /* The task is disabled. */
     int disabled;
     /* The option `missed`: 1 means `all`, and 2 means `none`. */
@@ -180,10 +182,14 @@ char *task_options_write(const json_t *task, const struct task_state *st,
                          const char *record, size_t len);
 /* Which try of this run of the series it is, from 1 on. */
 int64_t task_attempt(const struct task_state *st);
+/* Returns 1 if no retry is left for this run. Redis decides the same in
+ * series.has_retry. */
+int task_attempt_is_last(const struct task_state *st);
 
 /* The whole task as JSON for a run's stdin: what was queued plus id,
- * group_name, fence, attempt, run_id, times_run, times_failed, start_time, and
- * for some tasks scheduled_time, queued_time and workflow. New reference, or NULL (not JSON, or out of memory). */
+ * group_name, fence, attempt, is_last_attempt, run_id, times_run, times_failed,
+ * start_time, and for some tasks scheduled_time, queued_time and workflow. New
+ * reference, or NULL (not JSON, or out of memory). */
 json_t *task_run_json(const char *id, const char *group, const char *task,
                       size_t task_len, const struct task_state *st);
 

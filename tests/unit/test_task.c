@@ -250,6 +250,7 @@ TEST(test_run_json)
                         "{\"function\":\"f\",\"vars\":{\"a\":1},\"args\":[],"
                         "\"task_name\":\"f\",\"timeout\":60,\"id\":\"x\","
                         "\"group_name\":\"main\",\"fence\":9,\"attempt\":3,"
+                        "\"is_last_attempt\":true,"
                         "\"run_id\":\"x@9\",\"times_run\":0,\"times_failed\":2,"
                         "\"start_time\":\"1970-01-01T00:00:00.000Z\"}");
     char *copied = task_run_text("x", "main", task, strlen(task), &st);
@@ -266,6 +267,24 @@ TEST(test_run_json)
     assert_null(task_run_json("x", "main", "f g {}", 6, &st));
     assert_null(task_run_json("x", "main", "f {\"a\":", 7, &st));
     assert_null(task_run_json("x", "main", " {}", 3, &st));
+}
+
+TEST(test_the_last_attempt)
+{
+    static const struct {
+        const char *record;
+        int is_last;
+    } cases[] = {{"RUNNING 9 1 w 0 1 0", 1},
+                 {"RUNNING 9 1 w 0 1 0 retry=2 failed=1", 0},
+                 {"RUNNING 9 1 w 0 1 0 retry=2 failed=2", 1},
+                 {"RUNNING 9 1 w 0 1 0 retry=2 failed=3 past=3", 0},
+                 {"RUNNING 9 1 w 0 1 0 retry=-1 failed=9", 0}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        struct task_state st;
+        const char *record = cases[i].record;
+        assert_int_equal(task_state_decode(&st, record, strlen(record)), 0);
+        assert_int_equal(task_attempt_is_last(&st), cases[i].is_last);
+    }
 }
 
 /* The options, out of what Redis would keep of a task that was queued so. */

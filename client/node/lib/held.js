@@ -27,11 +27,12 @@ export class Held {
         this.#call = call;
         this.#name = name;
         const {fence, next, start, rules} = stateRead(record);
-        const {failed = 0, past = 0, run = 0, begin = next} = rules;
+        const {failed = 0, past = 0, retry = 0, run = 0, begin = next} = rules;
         const task = {
             args: [], vars: {}, task_name: fn, timeout: 60, ...objectRead(text, fn),
             function: fn, id, group_name: group, fence: Number(fence),
-            attempt: failed - past + 1, run_id: `${id}@${fence}`, times_run: run,
+            attempt: failed - past + 1, is_last_attempt: retry !== -1 && failed - past >= retry,
+            run_id: `${id}@${fence}`, times_run: run,
             times_failed: failed, start_time: timeWrite(begin)};
         if (rules.planned || rules.cron || 'repeats' in rules)
             task.scheduled_time = timeWrite(rules.planned ?? next);

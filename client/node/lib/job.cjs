@@ -106,7 +106,8 @@ function directRun(name, args, {group = 'main', vars = {}}) {
     const run = {
         ...Object.fromEntries(['step', 'sleep', 'waitFor', 'call', 'map'].map((method) =>
             [method, async (...given) => (await stepsGet())[method](...given)])),
-        id: '', runId: '', fence: 0, attempt: 1, function: name, groupName: group,
+        id: '', runId: '', fence: 0, attempt: 1, isLastAttempt: true,
+        function: name, groupName: group,
         args, vars, context: {}, parents: {}, runs: [], timeout: Infinity, deadline: Infinity,
         task: {function: name, args, vars}, state: null, signalData: null, scheduledTime: null,
         signal: new AbortController().signal, isCancelled: false,

@@ -55,6 +55,7 @@ export class Run {
         this.runId = frame.run;
         this.fence = task.fence;
         this.attempt = task.attempt;
+        this.isLastAttempt = task.is_last_attempt ?? false;
         this.scheduledTime = task.scheduled_time ? new Date(task.scheduled_time) : null;
         this.function = task.function;
         this.groupName = task.group_name;
@@ -214,6 +215,9 @@ export class Run {
     /** For this package: takes a frame "stepped".
      * @param {Run} run @param {Record<string, any>} frame */
     static stepped(run, frame) {
+        // When a step has ended, the task has all its retries again.
+        if (run.attempt > 1 && ['COMPLETED', 'FAILED'].includes(frame.step?.status))
+            run.isLastAttempt = false;
         run.#steps?.flow.journal.hear(frame);
     }
 

@@ -97,6 +97,33 @@ test('eager, with parents and a wait within', async () => {
     assert.deepEqual((await job.status({output: true})).result, value);
 });
 
+test('the last attempt', async () => {
+    let seen;
+    const fail = (run) => {
+        seen.push(run.isLastAttempt);
+        throw new Error('away');
+    };
+    const twoSteps = async (run) => {
+        await run.step('a', () => run.attempt > 1 || fail(run));
+        await run.step('b', () => fail(run));
+    };
+    for (const [work, options, wanted] of [
+        [fail, {}, [true]],
+        [fail, {retry_failed: 2}, [false, false, true]],
+        [fail, {retry_failed: -1}, [false, false, false]],
+        [fail, {retry_failed: 1, repeats: 0, on_failure: 'next'}, [false, true, false]],
+        [twoSteps, {retry_failed: 1}, [false, false, true]]]) {
+        const t = await testing();
+        [seen, body] = [[], work];
+        await t.client.queueTask('act', [], options);
+        await t.advance(150);
+        await t.close();
+        assert.deepEqual(seen, wanted);
+    }
+    body = (run) => run.isLastAttempt;
+    assert.equal(await act.direct(), true);
+});
+
 test('collect', async () => {
     await testing();
     const jobs = [await gather.delay(true), await gather.delay(false)];

@@ -184,7 +184,7 @@ def _plain(call: Call[..., Any], args: Any, vars: Any,
            is_async: bool = False) -> Iterator[None]:
     id = id_make()
     task = {"id": id, "function": call.name, "args": list(args), "vars": vars,
-            "group_name": call._group}
+            "group_name": call._group, "is_last_attempt": True}
     run = _PlainRun({"run": id + "@0", "task": task}, lambda *_: None)
     run._is_async = is_async
     token = _run.plain.set(run)

@@ -36,11 +36,13 @@ class Held:
         self._output = ""
         self._is_over = False
         st = State(record)
+        attempt = st.rule("failed") - st.rule("past") + 1
         task = {
             "args": [], "vars": {}, "task_name": function, "timeout": 60,
             **_object(text, function), "function": function, "id": id,
             "group_name": group, "fence": int(st.fence),
-            "attempt": st.rule("failed") - st.rule("past") + 1,
+            "attempt": attempt,
+            "is_last_attempt": 0 <= st.rule("retry") < attempt,
             "run_id": "%s@%s" % (id, st.fence), "times_run": st.rule("run"),
             "times_failed": st.rule("failed"),
             "start_time": time_write(st.rule("begin") or st.next_ms)}

@@ -109,6 +109,12 @@ class Trouble(Exception):
         self.error, self.is_final = error, is_final
 
 
+def _has_ended(answer: dict[str, Any]) -> bool:
+    """Tells if a frame "stepped" is about a step that has ended."""
+    return "stored" in answer or answer.get("step", {}).get("status") in (
+        "COMPLETED", "FAILED")
+
+
 class Journal:
     def __init__(self, run: Run) -> None:
         self._run = run
@@ -160,6 +166,8 @@ class Journal:
         if "code" in answer:
             raise Trouble(Error(answer["error"], answer["code"]),
                           is_final=answer["code"] in ("INVALID", "TOOBIG"))
+        if run.attempt > 1 and _has_ended(answer):
+            run.is_last_attempt = False  # the task has all its retries again
         return answer
 
     async def load(self, manner: Manner) -> None:

@@ -114,6 +114,9 @@ class Run:
         self.fence: int = self.task.get("fence", 0)
         #: The number of this attempt, which is 1 for the first.
         self.attempt: int = self.task.get("attempt", 1)
+        #: True if the task has no retry left, should this run fail. It changes
+        #: when a step of a workflow ends, because each step has all retries.
+        self.is_last_attempt: bool = self.task.get("is_last_attempt", False)
         scheduled = self.task.get("scheduled_time")
         #: The time that this run of a schedule stands for, in UTC, however late
         #: it starts. Its retries have the same. It is None for other tasks.

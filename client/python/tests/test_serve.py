@@ -215,6 +215,14 @@ class Serving(Tools):
                 self.assertEqual(len(self.status(good)["runs"]), 1)
             (self.dir / "go").unlink()
 
+    def test_a_run_knows_its_last_attempt(self):
+        self.write(self.FILE, self.SOURCE + self.TELLS_LAST)
+        self.share()
+        self.queue("last", "a", retry_failed=2, retry_delay=0)
+        runs = self.ends("a", "FAILED")["runs"]
+        self.assertEqual([run["error"].split()[-1].lower() for run in runs],
+                         ["true", "false", "false"])
+
     def test_an_import_error_ends_the_worker(self):
         self.write(self.FILE, self.BROKEN)
         said = self.stint("worker", *self.OPTION, "--processes", "1", status=2)
@@ -225,6 +233,11 @@ class Serving(Tools):
 class Python(Serving, unittest.TestCase):
     FILE, SOURCE, OPTION = "tasks.py", PYTHON, ("--python", "tasks")
     BROKEN = "import nowhere\n"
+    TELLS_LAST = """
+@task
+def last():
+    raise OSError(current_run().is_last_attempt)
+"""
 
     def test_reload_finds_new_functions_and_outlives_errors(self):
         self.write(self.FILE, self.BROKEN)
@@ -276,6 +289,7 @@ class Python(Serving, unittest.TestCase):
 class Node(Serving, unittest.TestCase):
     FILE, SOURCE, OPTION = "tasks.mjs", NODE, ("--node", "./tasks.mjs")
     BROKEN = "import 'nowhere';\n"
+    TELLS_LAST = "task('last', (run) => { throw Error(run.isLastAttempt); });"
 
     def test_commonjs_with_and_without_serve(self):
         for one, end in (("a", ""), ("b", "stint.serve();")):

@@ -133,6 +133,31 @@ class Applications(unittest.TestCase):
             for wrong in -1, "soon", float("nan"), None:
                 self.assertRaises(ValueError, t.advance, wrong)
 
+    def test_the_last_attempt(self):
+        def fail():
+            seen.append(current_run().is_last_attempt)
+            raise OSError
+
+        def two_steps():
+            if current_run().step("a", lambda: current_run().attempt > 1
+                                  or fail()):
+                current_run().step("b", fail)
+
+        for work, options, wanted in (
+                (fail, {}, [True]),
+                (fail, {"retry_failed": 2}, [False, False, True]),
+                (fail, {"retry_failed": -1}, [False] * 3),
+                (fail, {"retry_failed": 1, "repeats": 0, "on_failure": "next"},
+                 [False, True, False]),
+                (two_steps, {"retry_failed": 1}, [False, False, True])):
+            seen, body.side_effect = [], work
+            with self.subTest(options), stint.testing() as t:
+                act.options(**options).delay()
+                t.advance(150)
+                self.assertEqual(seen, wanted)
+        body.side_effect = lambda: current_run().is_last_attempt
+        self.assertIs(act(), True)
+
     def test_no_wait_hangs(self):
         body.side_effect = stint.Again(signal=True)
         with stint.testing() as t:
