@@ -14,7 +14,7 @@ import threading
 from collections.abc import Callable
 from typing import Any
 
-from . import _output
+from . import _connections, _default, _output
 from ._frames import Frames, frame
 from ._loop import SIGNAL_S
 
@@ -22,6 +22,9 @@ _DESCRIPTORS = 3  # of a new child: its socket, stdout and stderr
 
 #: Functions that close what the import has opened and children must not share.
 before_forks: list[Callable[[], None]] = []
+#: True under Celery, whose applications rely on the fork, and drop inherited
+#: connections in worker_process_init.
+always_forks = False
 
 
 def _send(sock: socket.socket, **o: Any) -> None:
@@ -65,9 +68,18 @@ def _become_child(sock: socket.socket, fds: list[int],
         sys.modules["numpy.random"].seed()
 
 
-def _prepare() -> None:
+def _connections_left() -> list[str]:
+    """Closes what Stint can close, and returns what forks would share."""
     for close in before_forks:
         close()
+    if always_forks or not _connections.find():
+        return []
+    _default._own.cache_clear()  # each process makes its own
+    gc.collect()
+    return _connections.find()
+
+
+def _prepare() -> None:
     others = [t.name for t in threading.enumerate()
               if t is not threading.current_thread()]
     if others:
@@ -84,8 +96,12 @@ def fork_children(sock: socket.socket,
     """Forks children for the worker. It returns only in those, where `sock` has
     become their own socket. Each object that they touch costs them a page, so
     prepare all that can be prepared before."""
-    _prepare()
-    _send(sock, type="hello", protocol=1, forks=True)
+    if connections := _connections_left():
+        _send(sock, type="hello", protocol=1,
+              connections=", ".join(connections))
+    else:
+        _prepare()
+        _send(sock, type="hello", protocol=1, forks=True)
     frames = Frames()
     fds: list[int] = []
     poll = select.poll()

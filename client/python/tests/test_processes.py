@@ -2,6 +2,7 @@
 """--threads, --preload and stint.Worker, with the real worker."""
 import os
 import pathlib
+import socket
 import subprocess
 import sys
 import textwrap
@@ -170,6 +171,42 @@ class Flags(Case):
         self.block_4(1, "--threads", "4")
 
     def test_preload(self):
+        self.block_4(4, "--preload", "--concurrency", "4")
+
+    def test_preload_shares_no_connection(self):
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            address = server.getsockname()
+            self.write("tasks.py", TASKS + textwrap.dedent("""
+                import socket, sqlite3
+                connection = socket.create_connection(%r)
+                db = sqlite3.connect("shop.db")
+                db.execute("create table if not exists orders (id)")
+
+                @task(max_tasks=1)
+                def port():
+                    return connection.getsockname()[1]
+                """ % (address,)))
+            self.queue("port", "abc")
+            worker = self.start("--python", "tasks", "--preload",
+                                "--concurrency", "2")
+            self.assertEqual(
+                len({self.ends(one)["result"] for one in "abc"}), 3)
+            worker.terminate()
+            self.assertEqual(worker.wait(), 0)
+        warning, = [line for line in self.log().splitlines()
+                    if "level=warn event=preload" in line]
+        self.assertIn("%s:%d" % address, warning)
+        self.assertIn("/shop.db", warning)
+
+    def test_preload_forks_beside_what_is_no_shared_connection(self):
+        self.write("tasks.py", TASKS + textwrap.dedent("""
+            import socket
+            pair = socket.socketpair()
+            listener = socket.create_server(("127.0.0.1", 0))
+            datagrams = socket.socket(type=socket.SOCK_DGRAM)
+            datagrams.connect(listener.getsockname())
+            once.options(start_time="+1h").delay()
+            """))
         self.block_4(4, "--preload", "--concurrency", "4")
 
     def test_a_thread_that_cannot_end_costs_its_neighbour_nothing(self):

@@ -6,6 +6,7 @@
 #include <jansson.h>
 
 #include "pools.h"
+#include "text/log.h"
 #include "time/clock.h"
 
 #define FORK_MS 30000 /* for its answer */
@@ -36,6 +37,35 @@ void template_feed(struct pool *pool)
     if (!pool_is_needed(pool) && template->state == PLACE_TEMPLATE &&
         pool->forking == NULL)
         place_dismiss(template);
+}
+
+/* Starts the processes as without "preload", from now on. */
+static void template_give_up(struct pool *pool, const char *connections)
+{
+    log_warn(pool->pools->o.log, log_event("preload"),
+             log_text("connections", connections),
+             log_text("text", "the import leaves connections open, which forks "
+                              "would share. So each process imports the "
+                              "modules itself. To fork, open them in an "
+                              "on_start hook"));
+    pool->must_not_fork = 1;
+    place_dismiss(pool->template);
+    for (struct place *p = pool->places; p < pool->template; p++)
+        if (p->state == PLACE_FORKING)
+            place_start(p);
+}
+
+void template_on_hello(struct pool *pool, const json_t *frame)
+{
+    const char *connections =
+        json_string_value(json_object_get(frame, "connections"));
+    if (connections != NULL) {
+        template_give_up(pool, connections);
+        return;
+    }
+    pool->template->state = PLACE_TEMPLATE;
+    pool->template->due_ms = INT64_MAX;
+    template_feed(pool);
 }
 
 void template_on_forked(struct pool *pool, const json_t *frame)

@@ -26,9 +26,13 @@ void place_start(struct place *p)
     p->was_told = p->is_retired = 0;
     p->state = PLACE_EMPTY;
     p->due_ms = INT64_MAX;
+    p->resident.is_template = p == pool->template;
+    if (p == pool->template && pool->must_not_fork)
+        return;
     if (!pool_is_needed(pool)) {
         place_vacate(p);
-    } else if (pool->template != NULL && p != pool->template) {
+    } else if (pool->template != NULL && p != pool->template &&
+               !pool->must_not_fork) {
         p->state = PLACE_FORKING;
         template_feed(pool);
     } else if (resident_start(&p->resident) < 0) {
@@ -150,7 +154,8 @@ static const char *hello_fault(const struct place *p, const json_t *frame)
     if (json_number_value(json_object_get(frame, "protocol")) != 1)
         return "it does not speak version 1 of the protocol";
     if (p == p->pool->template &&
-        !json_is_true(json_object_get(frame, "forks")))
+        !json_is_true(json_object_get(frame, "forks")) &&
+        !json_is_string(json_object_get(frame, "connections")))
         return "it cannot fork: upgrade it, or do without preload";
     if (p == p->pool->template &&
         !children_are_adopted(p->pool->pools->o.children))
@@ -186,9 +191,7 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
     pool->fault[0] = '\0';
     pools_wake(pool->pools);
     if (p == pool->template) {
-        p->state = PLACE_TEMPLATE;
-        p->due_ms = INT64_MAX;
-        template_feed(pool);
+        template_on_hello(pool, frame);
         return;
     }
     int is_first = !pool->hello.has_come;

@@ -111,6 +111,7 @@ struct pool {
     int width;              /* see pool_width.c */
     struct place *template; /* behind the others; NULL: it has none */
     struct place *forking;  /* what the template was asked for; or NULL */
+    int must_not_fork;      /* the template has had open connections */
     struct place *idle;     /* the last one first: its memory is warm */
     int n_warned;           /* warned of so many failures in a row, once
                                      for all places */
@@ -222,6 +223,8 @@ void place_describe_end(const struct place *p, char *text, size_t cap);
 /* Has the template fork for the next place that waits. Starts the template, or
  * ends it if the pool is not needed. */
 void template_feed(struct pool *pool);
+/* Begins to fork, unless the hello names connections that forks would share. */
+void template_on_hello(struct pool *pool, const struct json_t *frame);
 void template_on_forked(struct pool *pool, const struct json_t *frame);
 /* The template will not answer: the place that asked it waits for the next. */
 void template_forget_ask(struct pool *pool);

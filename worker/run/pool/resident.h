@@ -53,6 +53,7 @@ struct resident {
     struct resident_home *home;
     const struct child_pool *how;        /* borrowed */
     int is_up;                           /* from resident_start to on_gone */
+    int is_template;                     /* it is asked to preload */
     char entry[STINT_NAME_LEN * 2 + 48]; /* STINT_CHILD_ID=…, in its
                                 environment and in those of its children */
     char fault[200]; /* how it broke the protocol, or why it could not

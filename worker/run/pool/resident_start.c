@@ -63,7 +63,7 @@ static void options_write(const struct resident *r, char text[OPTIONS_CAP])
     snprintf(text, OPTIONS_CAP, "STINT_CHILD_OPTIONS={\"grace\":%lld.%03d%s%s}",
              (long long)(r->home->grace_ms / 1000),
              (int)(r->home->grace_ms % 1000), threads,
-             r->how->preloads ? ",\"preload\":true" : "");
+             r->is_template ? ",\"preload\":true" : "");
 }
 
 /* Its socket becomes descriptor 3, as PIPE_RESULT does for other programs. */
