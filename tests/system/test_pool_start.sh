@@ -121,6 +121,8 @@ done
 equal "max_tasks keeps a process" "$(result alone1)" "$(result alone2)"
 [ "$(result alone2)" != "$(result alone3)" ] || fail "max_tasks is not kept"
 [ "$(result shared1)" != "$(result shared2)" ] || fail "max_rss is not kept"
+until_true 10 "the log says why that process was replaced" \
+    logged flags "event=retire pid=$(result shared1) text=\"it uses "
 leave
 rm hello.json
 

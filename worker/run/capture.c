@@ -23,6 +23,7 @@
 #define HALF_SHOWN   ((OUTPUT_BYTES_MAX - MARK_ROOM) / 2)
 #define SLICE        8192 /* cleaned at once; can grow to 3 times that */
 #define STDERR_BYTES 4096
+#define OUT_OF_HEAP  "JavaScript heap out of memory"
 #define STDERR_SHOWN 2000 /* reported with a failed run */
 #define RESULT_SPACE 64   /* for white space around the largest result */
 #define MARKER       "!clear!"
@@ -341,12 +342,29 @@ static const char *result_find(const struct capture *c, struct run_result *r)
     return NULL;
 }
 
+/* Node.js says so before a native stack, which fills the last lines. */
+static int is_out_of_heap(const struct capture *c)
+{
+    struct buf text;
+
+    buf_init(&text, STDERR_BYTES * 3);
+    capture_stderr(c, STDERR_BYTES * 3, &text);
+    int is_so =
+        text.len > 0 && strstr(text.data, "Allocation failed - " OUT_OF_HEAP);
+    buf_close(&text);
+    return is_so;
+}
+
 /* Adds the last lines of stderr to the error, as many as fit. */
 static void error_add_stderr(const struct capture *c, char *error)
 {
     size_t len = strlen(error), room = ERROR_BYTES_MAX - len;
     struct buf text;
 
+    if (is_out_of_heap(c)) {
+        snprintf(error + len, room + 1, ": " OUT_OF_HEAP);
+        return;
+    }
     buf_init(&text, room);
     capture_stderr(c, room - strlen(": "), &text);
     if (text.len > 0)

@@ -11,6 +11,7 @@ import tempfile
 import time
 import unittest
 import uuid
+from unittest import mock
 
 STINT = os.environ.get("STINT", "stint")
 NODE_PACKAGE = pathlib.Path(__file__).resolve().parents[2] / "node"
@@ -300,3 +301,16 @@ class Node(Serving, unittest.TestCase):
             self.stint("worker", "--node", "t.cjs", "--processes", "1",
                        "--drain")
             self.assertEqual(self.status(one)["result"], 2)
+
+    def test_a_process_that_runs_out_of_heap_says_so(self):
+        self.write(self.FILE, NODE + """
+            task('hoard', () => {
+                for (const kept = [];;)
+                    kept.push(new Array(10000).fill(0.5));
+            });""")
+        with mock.patch.dict(os.environ,
+                             NODE_OPTIONS="--max-old-space-size=32"):
+            self.share()
+        self.queue("hoard", "a", timeout=600)
+        self.assertRegex(self.ends("a", "FAILED")["error"],
+                         "^killed by .*: JavaScript heap out of memory$")

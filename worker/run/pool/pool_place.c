@@ -3,6 +3,7 @@
  * or has runs, ends, and the next one follows. A process that dies fails one
  * run at most. What is due depends on the state of the place, see pools.h. */
 #include <event2/event.h>
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -263,17 +264,23 @@ void place_retire(struct place *p, const char *why)
 }
 
 /* max_rss_bytes: of the function that it has just run; 0: none. */
-static int place_is_spent(const struct place *p, int64_t max_rss_bytes)
+static void place_retire_if_spent(struct place *p, int64_t max_rss_bytes)
 {
     const struct child_pool *how = p->pool->how;
+    char why[120];
     if (resident_has_ended(&p->resident) || resident_is_attached(&p->resident))
-        return 0;
-    if (how->max_tasks > 0 && p->n_runs >= how->max_tasks)
-        return 1;
+        return;
     if (max_rss_bytes == 0)
         max_rss_bytes = how->max_rss_bytes;
-    return max_rss_bytes > 0 &&
-           proc_file_rss(p->resident.kid.pid) > max_rss_bytes;
+    int64_t rss = max_rss_bytes > 0 ? proc_file_rss(p->resident.kid.pid) : 0;
+    if (rss > max_rss_bytes) {
+        snprintf(why, sizeof(why),
+                 "it uses %" PRId64 "K of memory, and max_rss is %" PRId64 "K",
+                 rss / 1024, max_rss_bytes / 1024);
+        place_retire(p, why);
+    } else if (how->max_tasks > 0 && p->n_runs >= how->max_tasks) {
+        place_retire(p, NULL);
+    }
 }
 
 /* One of its runs was answered. */
@@ -283,8 +290,7 @@ static void place_take_back(struct place *p, int64_t max_rss_bytes)
     p->n_failures = 0;
     if (p->state != PLACE_BUSY)
         return;
-    if (place_is_spent(p, max_rss_bytes))
-        place_retire(p, NULL);
+    place_retire_if_spent(p, max_rss_bytes);
     if (p->run != NULL) {
         place_review(p);
         pool_feed(p->pool);
