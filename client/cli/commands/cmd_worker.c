@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <jansson.h>
 #include <limits.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,9 +17,14 @@
 #include "input/empty_url.h"
 #include "launcher.h"
 #include "output/log_print.h"
+#include "text/log.h"
+#include "time/clock.h"
 #include "worker_application.h"
 #include "worker_celery.h"
 #include "worker_child.h"
+
+#define REDIS_WAIT_MS  60000 /* at the start */
+#define REDIS_PAUSE_MS 500   /* between two tries */
 
 const char cmd_worker_usage[] =
     "usage: stint worker [options]\n"
@@ -92,6 +98,9 @@ const char cmd_worker_usage[] =
     "                    encrypted tasks. Default: on with --python, --node,\n"
     "                    --django and --celery.\n"
     "\n"
+    "If its Redis is not there yet, the worker waits a minute for it, except\n"
+    "with --drain or --attach.\n"
+    "\n"
     "At SIGTERM or SIGINT, the worker takes no new tasks and lets its runs\n"
     "finish. At a second one, it gives their tasks back at once. At SIGHUP,\n"
     "it loads its configuration and code again, and runs that are under way\n"
@@ -100,11 +109,13 @@ const char cmd_worker_usage[] =
 /* For the signal handler only. */
 static stint_worker *volatile signalled_worker;
 static stint_supervisor *volatile signalled_supervisor;
+static volatile sig_atomic_t is_stopped;
 
 static void signal_stop(int number)
 {
     (void)number;
     int e = errno;
+    is_stopped = 1;
     launcher_forget();
     stint_worker *w = signalled_worker;
     if (w)
@@ -137,7 +148,49 @@ static void signals_set(void (*handler)(int))
     sigaction(SIGHUP, &a, NULL);
 }
 
-static int worker_serve(const struct stint_worker_options *o)
+/* A Redis that refuses our certificate counts as UNREACHABLE, too. Only the
+ * text, which may quote an alert of TLS, tells that apart. */
+static int waiting_may_mend(const struct stint_err *err)
+{
+    if (err->code == STINT_UNREACHABLE)
+        return !strstr(err->text, " certificate") &&
+               !strstr(err->text, " alert ");
+    return err->code == STINT_LOADING || err->code == STINT_BUSY;
+}
+
+/* Runs the worker, or else the supervisor. If Redis is not there at the start,
+ * it tries again for wait_ms. Returns the exit status. */
+static int run_when_redis_is_there(stint_worker *w, stint_supervisor *s,
+                                   const struct stint_worker_options *o,
+                                   int64_t wait_ms)
+{
+    const struct log log = {o->log, o->log_arg, NULL};
+    int64_t until_ms = clock_mono_ms() + wait_ms;
+    for (int is_first = 1; is_first || !is_stopped; is_first = 0) {
+        struct stint_err err = {0};
+        if ((w ? stint_worker_run(w, &err) : stint_supervisor_run(s, &err)) ==
+            0)
+            break;
+        if (!waiting_may_mend(&err) || clock_mono_ms() >= until_ms)
+            return error_print(&err);
+        if (is_first)
+            log_warn(&log, log_event("connect"), log_text("error", err.text),
+                     log_text("text", "the worker waits a minute for Redis"));
+        poll(NULL, 0, REDIS_PAUSE_MS);
+    }
+    return EXIT_DONE;
+}
+
+/* Returns how long to wait for Redis at the start. Nobody else would start the
+ * embedded one, and an attached application waits for the worker's answer. */
+static int64_t redis_wait_ms(const struct stint_worker_options *o,
+                             int is_attached)
+{
+    const char *url = o->url && *o->url ? o->url : getenv("STINT_URL");
+    return url && *url && !o->drain && !is_attached ? REDIS_WAIT_MS : 0;
+}
+
+static int worker_serve(const struct stint_worker_options *o, int64_t wait_ms)
 {
     struct stint_err err = {0};
     stint_worker *w = stint_worker_new(o, &err);
@@ -145,9 +198,7 @@ static int worker_serve(const struct stint_worker_options *o)
         return error_print(&err);
     signalled_worker = w;
     signals_set(signal_stop);
-    int status = EXIT_DONE;
-    if (stint_worker_run(w, &err))
-        status = error_print(&err);
+    int status = run_when_redis_is_there(w, NULL, o, wait_ms);
     signals_set(SIG_IGN);
     signalled_worker = NULL;
     stint_worker_free(w);
@@ -156,7 +207,8 @@ static int worker_serve(const struct stint_worker_options *o)
 }
 
 /* The same in a child process; its signal handler is ours. */
-static int worker_supervise(const struct stint_worker_options *o)
+static int worker_supervise(const struct stint_worker_options *o,
+                            int64_t wait_ms)
 {
     struct stint_err err = {0};
     stint_supervisor *s = stint_supervisor_new(o, &err);
@@ -164,9 +216,7 @@ static int worker_supervise(const struct stint_worker_options *o)
         return error_print(&err);
     signalled_supervisor = s;
     signals_set(signal_stop);
-    int status = EXIT_DONE;
-    if (stint_supervisor_run(s, &err))
-        status = error_print(&err);
+    int status = run_when_redis_is_there(NULL, s, o, wait_ms);
     signals_set(SIG_IGN);
     signalled_supervisor = NULL;
     stint_supervisor_free(s);
@@ -376,7 +426,9 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         o.log = log_print;
         o.log_arg = &how;
         o.log_runs = how.most == STINT_LOG_DEBUG;
-        status = g.supervise ? worker_supervise(&o) : worker_serve(&o);
+        int64_t wait_ms = redis_wait_ms(&o, g.child.attach != INT64_MIN);
+        status = g.supervise ? worker_supervise(&o, wait_ms)
+                             : worker_serve(&o, wait_ms);
     }
     words_free_copies(&groups);
     words_free(&asked_groups);
