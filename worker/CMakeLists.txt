@@ -9,6 +9,7 @@ target_sources(stintworker PRIVATE
   executors.c
   files.c
   loop.c
+  other_redis.c
   reload.c
   sources.c
   stint_worker.c

@@ -54,6 +54,8 @@ int discover_read(stint_worker *sw, struct config *c, struct stint_err *err)
         c->n_types = before;
         return -1;
     }
+    if (c->awaits_functions)
+        other_redis_warn(sw, news.url);
     int is_new = c->awaits_functions || c->n_types > before;
     c->awaits_functions = 0;
     return is_new;

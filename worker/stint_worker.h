@@ -7,7 +7,7 @@
  *     testing.c        instead of loop.c: driven by a test
  *     reload.c         another configuration for a running worker
  *     executors.c, connections.c, config_build.c, announce.c, discover.c,
- *     sources.c
+ *     sources.c, other_redis.c
  *     decide/          worker_tick and the layers below, see worker.h */
 #ifndef STINT_WORKER_STINT_WORKER_H
 #define STINT_WORKER_STINT_WORKER_H
@@ -159,6 +159,9 @@ struct config *config_build(const stint_worker *sw, struct stint_err *err);
 /* discover.c. Adds the functions that a child of "*" has named to c. 1: there
  * are new ones. 0: no news. -1: a child did not start, or its list is wrong. */
 int discover_read(stint_worker *sw, struct config *c, struct stint_err *err);
+/* other_redis.c. Warns if the application queues into another Redis than the
+ * worker serves. child_url is from a child's hello, and may be NULL. */
+void other_redis_warn(const stint_worker *sw, const char *child_url);
 /* sources.c. Looks at the watched files, if that is due. */
 int sources_have_changed(stint_worker *sw, int64_t now_ms);
 

@@ -282,6 +282,7 @@ void children_executor_retire(struct executor *e);
 struct child_news {
     struct json_t *functions; /* their names are its keys */
     struct json_t *settings;  /* of its hello, or NULL */
+    const char *url;          /* likewise */
     const char *error;        /* NULL: it has said hello */
     const char *stderr_tail;  /* with an error */
 };

@@ -54,7 +54,8 @@ const NEVER_SET = new Int32Array(new SharedArrayBuffer(4)); // to sleep on
  * @property {NodeJS.Timeout} [timer] calls giveUp
  * @property {NodeJS.Timeout} [limit] ends the run; see suspectAll */
 
-function helloFrame() {
+/** @param {boolean} isGuest a guest has told its worker which Redis to serve */
+function helloFrame(isGuest) {
     const modules = new Map();
     const settings = [...registry.tasks.values()].map(({name, file, settings: own}) => {
         if (!modules.has(file))
@@ -66,6 +67,7 @@ function helloFrame() {
     return {type: 'hello', protocol: PROTOCOL, collect: true, functions,
             concurrent: concurrent.length === functions.length || concurrent,
             settings: Object.fromEntries(settings),
+            ...!isGuest && process.env.STINT_URL && {url: process.env.STINT_URL},
             name: `node ${process.versions.node}`};
 }
 
@@ -97,7 +99,7 @@ export class Child {
 
     /** @param {import('node:stream').Duplex} socket @param {Host} host */
     constructor(socket, host) {
-        const hello = helloFrame();
+        const hello = helloFrame(host.isGuest);
         this.#socket = socket;
         this.#host = host;
         outputWatch();

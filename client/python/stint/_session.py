@@ -472,11 +472,14 @@ class Session:
         self._overlapping = [
             name for name, h in handlers.items()
             if not h.collects and (h.is_async or self._threads is not None)]
+        # A guest has told its worker which Redis to serve.
+        url = None if self.is_guest else os.environ.get("STINT_URL")
         self._hello = frame(_json.dumps({
             "type": "hello", "protocol": 1,
             "name": "python %d.%d.%d" % sys.version_info[:3],
             "functions": list(handlers), "collect": True,
             "concurrent": self._overlapping,
+            **({"url": url} if url else {}),
             "settings": {name: dict(h.settings, source=_checksum(h.origin.file))
                          for name, h in handlers.items()}}))
 

@@ -198,6 +198,31 @@ class Serving(Tools):
         self.write("go", "")
         self.assertEqual(len(self.ends("stays")["runs"]), 1)
 
+    def test_an_application_that_queues_elsewhere_is_named(self):
+        def warnings():
+            self.queue("size", [uuid.uuid4().hex], "")
+            log = subprocess.run(
+                [STINT, "worker", *self.OPTION, "--drain", *self.space],
+                cwd=self.dir, text=True, capture_output=True, check=True).stderr
+            self.assertNotIn("s3cret", log)
+            return [line for line in log.splitlines()
+                    if "level=warn event=url" in line]
+
+        def assert_both_are_named():
+            warning, = warnings()
+            self.assertRegex(warning, "application=.*/shop.sock.* redis=.*"
+                             + os.environ["STINT_HOME"])
+
+        url = "unix://:s3cret@%s/shop.sock" % self.dir
+        self.write(".env", "# STINT_URL=%s\nSTINT_URL_OLD=%s\n" % (url, url))
+        self.assertEqual(warnings(), [])
+        self.write(".env", 'DEBUG=1\nexport STINT_URL="%s" # ours\n' % url)
+        assert_both_are_named()
+        (self.dir / ".env").unlink()
+        self.write(self.FILE, self.SOURCE + self.ENVIRONMENT
+                   + '["STINT_URL"] = "%s"\n' % url)
+        assert_both_are_named()
+
     def test_a_bad_run_costs_others_no_attempt(self):
         self.share("--grace", "2")
         for bad, timeout, status in (("deaf", 0.05, "TIMEOUT"),
@@ -233,6 +258,7 @@ class Serving(Tools):
 
 class Python(Serving, unittest.TestCase):
     FILE, SOURCE, OPTION = "tasks.py", PYTHON, ("--python", "tasks")
+    ENVIRONMENT = "os.environ"
     BROKEN = "import nowhere\n"
     TELLS_LAST = """
 @task
@@ -288,6 +314,7 @@ def last():
 
 @unittest.skipUnless(shutil.which("node"), "needs Node.js")
 class Node(Serving, unittest.TestCase):
+    ENVIRONMENT = "process.env"
     FILE, SOURCE, OPTION = "tasks.mjs", NODE, ("--node", "./tasks.mjs")
     BROKEN = "import 'nowhere';\n"
     TELLS_LAST = "task('last', (run) => { throw Error(run.isLastAttempt); });"

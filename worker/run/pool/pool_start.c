@@ -102,7 +102,8 @@ void place_starting_due(struct place *p, int64_t now_ms)
 
 /* Keeps how its process started for children_executor_news. error NULL: it has
  * said hello. */
-static void place_report(struct place *p, const char *error, json_t *settings)
+static void place_report(struct place *p, const char *error, json_t *settings,
+                         json_t *url)
 {
     struct pools *ps = p->pool->pools;
     if (!p->pool->how->reports || (error != NULL && ps->news.error[0] != '\0'))
@@ -114,8 +115,10 @@ static void place_report(struct place *p, const char *error, json_t *settings)
         capture_stderr(&p->resident.capture, NEWS_BYTES, &ps->news.stderr_tail);
     json_decref(ps->news.functions);
     json_decref(ps->news.settings);
+    json_decref(ps->news.url);
     ps->news.functions = json_incref(p->functions);
     ps->news.settings = json_incref(settings);
+    ps->news.url = json_incref(url);
     ps->news.is_new = 1;
 }
 
@@ -203,7 +206,7 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
     p->n_pings = p->n_pongs = 0;
     p->load = (struct place_load){0};
     json_t *settings = settings_read(json);
-    place_report(p, NULL, settings);
+    place_report(p, NULL, settings, json_object_get(frame, "url"));
     json_decref(settings);
     pool->n_warned = 0;
     pool->noted_ms = 0;
@@ -303,7 +306,7 @@ void place_fail_start(struct place *p)
     place_report(p,
                  r->status == 0 ? "the child ended without naming a task"
                                 : pool->fault,
-                 NULL);
+                 NULL, NULL);
     if (pool->how->reports)
         echo_drop(&r->lines[PIPE_ERR]);
     else

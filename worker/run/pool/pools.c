@@ -184,6 +184,7 @@ static void pools_free(struct pools *ps)
     buf_close(&ps->news.stderr_tail);
     json_decref(ps->news.functions);
     json_decref(ps->news.settings);
+    json_decref(ps->news.url);
     free(ps->pools);
     free(ps);
 }
@@ -289,6 +290,7 @@ int children_executor_news(struct executor *e, struct child_news *news)
     ps->news.is_new = 0;
     news->functions = ps->news.functions;
     news->settings = ps->news.settings;
+    news->url = json_string_value(ps->news.url);
     news->error = ps->news.error[0] != '\0' ? ps->news.error : NULL;
     news->stderr_tail = tail->len > 0 ? tail->data : "";
     return 1;

@@ -153,7 +153,7 @@ struct pools {
     struct buf frame;       /* to write one in */
     struct {                /* see child_news */
         int is_new;
-        struct json_t *functions, *settings;
+        struct json_t *functions, *settings, *url;
         char error[300]; /* "": none */
         struct buf stderr_tail;
     } news;
