@@ -28,7 +28,7 @@ set(of_celery test_celery_parts test_celery_tasks test_celery_workers
 set(of_testing test_testing test_workflows)
 # system/test_python_apps runs test_values and test_sentry with the built wheel.
 stint_find_tests(names ../client/python/tests/test_*.py
-  ${of_celery} ${of_testing} test_django test_trace test_values test_sentry)
+  ${of_celery} ${of_testing} test_django test_gevent test_trace test_values test_sentry)
 foreach(name IN LISTS names)
   python_test(${name})
 endforeach()
@@ -42,6 +42,7 @@ endforeach()
 python_test(extras WITH python-extras PYTHON ${python}
   MODULES test_aio test_calling test_trace)
 python_test(extras_gather WITH python-extras PYTHON ${python} MODULES test_gather)
+python_test(test_gevent WITH gevent PYTHON ${python})
 set(compiling PYTHONDONTWRITEBYTECODE=) # else each process would compile its framework
 foreach(version 5.3 5.7)
   foreach(module IN LISTS of_celery)

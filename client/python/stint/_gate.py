@@ -8,11 +8,14 @@ How a run is interrupted depends on where it runs:
 - Another thread gets Cancelled at its next line of Python. A call that blocks
   does not end.
 - An asyncio task is cancelled.
+- If gevent has made greenlets of the threads, the run gets Cancelled where it
+  waits.
 Within logging and our output, a thread gets Cancelled later (_shield.py)."""
 from __future__ import annotations
 
 import asyncio
 import signal
+import sys
 import threading
 import weakref
 from collections.abc import Callable
@@ -81,12 +84,36 @@ def by_signal(_: Gate) -> None:
     signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGURG)
 
 
+def _threads_are_greenlets() -> bool:
+    monkey = sys.modules.get("gevent.monkey")
+    return monkey is not None and monkey.is_module_patched("threading")
+
+
+def _in_this_greenlet() -> Way:
+    gevent = sys.modules["gevent"]
+    greenlet, loop = gevent.getcurrent(), gevent.get_hub().loop
+
+    def throw(gate: Gate) -> None:
+        if gate.way is interrupt and gate.is_due():
+            gate.is_spent = True
+            greenlet.throw(Cancelled(str(gate.run.cancel_reason)))
+
+    def interrupt(gate: Gate) -> None:
+        loop.run_callback(throw, gate)
+
+    return interrupt
+
+
 def in_the_main_thread() -> Way:
+    if _threads_are_greenlets():
+        return _in_this_greenlet()
     Shield()
     return by_signal
 
 
 def in_this_thread() -> Way:
+    if _threads_are_greenlets():
+        return _in_this_greenlet()
     ident, shield = threading.get_ident(), Shield()
 
     def interrupt(gate: Gate) -> None:

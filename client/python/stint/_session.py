@@ -98,6 +98,8 @@ class Session:
         self._reading = threading.Lock()  # held while the reader runs
         self._receiving = threading.Lock()  # by the thread that takes frames
         self._watch: select.epoll  # what the reader waits for
+        # gevent removes epoll. Then only the reader reads, and waits by poll.
+        self._has_epoll = hasattr(select, "epoll")
         self._is_watched = True
         self._server = 0  # the ident of the serving thread
         self._poll = select.poll()  # what the serving thread waits for
@@ -174,7 +176,7 @@ class Session:
             self._on_stepped([decode(answer)])
 
     def _is_served_here(self, run: Run) -> bool:
-        return (self._threads is None and not run._overlaps
+        return (self._has_epoll and self._threads is None and not run._overlaps
                 and threading.get_ident() == self._server)
 
     def _ask_here(self, run: Run, send: Callable[[], None],
@@ -260,15 +262,21 @@ class Session:
         return False
 
     def _may_read_here(self) -> bool:
-        return self._threads is None and not self._loop.is_open()
+        return (self._has_epoll and self._threads is None
+                and not self._loop.is_open())
 
     def _set_watched(self, is_watched: bool) -> None:
         if is_watched != self._is_watched:
             self._is_watched = is_watched
             self._watch.modify(self._sock, select.EPOLLIN if is_watched else 0)
 
+    def _is_readable(self, within_s: float | None) -> bool:
+        if self._has_epoll:
+            return bool(self._watch.poll(within_s, 1))
+        return bool(self._poll.poll(within_s and within_s * 1000))
+
     def _read_some(self) -> bool:
-        while not self._watch.poll(NAG_S if self._is_nagging() else None, 1):
+        while not self._is_readable(NAG_S if self._is_nagging() else None):
             pass
         self._outlet.check()
         with self._receiving:
@@ -506,8 +514,9 @@ class Session:
                 self._threads.prepare(n_threads)
             _output.flush()
             self._write(self._hello)
-            self._watch = select.epoll()
-            self._watch.register(self._sock, select.EPOLLIN)
+            if self._has_epoll:
+                self._watch = select.epoll()
+                self._watch.register(self._sock, select.EPOLLIN)
             self._poll.register(self._sock, select.POLLIN)
             self._reading.acquire()
             # A threading.Thread would cost each fork 150 KiB of copied pages.
@@ -527,7 +536,8 @@ class Session:
         with contextlib.suppress(OSError):
             self._sock.shutdown(socket.SHUT_RDWR)
         with self._reading:
-            self._watch.close()
+            if self._has_epoll:
+                self._watch.close()
 
     def stop(self) -> None:
         """Calls the stop hooks, and closes the loop."""
