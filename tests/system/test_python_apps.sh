@@ -10,6 +10,7 @@
 . "$here/postgres_lib.sh"
 examples=$root/docs/examples
 export no_proxy=127.0.0.1${no_proxy:+,$no_proxy}
+export PYTHONUNBUFFERED=1 # uvicorn ends by a signal, and flushes nothing
 unset DJANGO_SETTINGS_MODULE PYTHONDONTWRITEBYTECODE
 
 # Without compiling: Python does that for the modules that are imported.
