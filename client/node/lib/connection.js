@@ -257,6 +257,9 @@ export class Connection {
                 await this.#connectOnce();
             reply = await this.#send(conn, key, argv);
         } catch (err) {
+            // node-redis 6 has a timeout of its own, which may come before the caller's.
+            if (conn === this.#conn && err?.constructor?.name === 'TimeoutError')
+                this.leaveIfSilent();
             this.#askedMs = Infinity;
             if (order.isInDoubt && isReplyError(err))
                 await this.#orderCheck(conn, key);
