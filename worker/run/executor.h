@@ -21,6 +21,7 @@ struct log;
 struct event_base;
 struct executor;
 struct run;
+struct run_progress;
 struct step_ask;
 struct json_t;
 
@@ -69,6 +70,7 @@ struct run_result {
     int is_displaced; /* it ended with a process that it shared: release it */
     int is_unrun;     /* FAILED before it reached its function: release it */
     struct run_again again;
+    const struct run_progress *progress; /* its last; NULL: unknown */
     /* Of processes that failed: */
     int has_exit; /* 1: exit_status, 2: signal */
     int exit_status;
@@ -131,6 +133,7 @@ struct run {
     int is_echoed;   /* its output goes to the worker's, too */
     int may_go_back; /* it is "unrun" if it waits long for a process */
     int is_recalled; /* it is stopped because the worker shuts down */
+    int must_leave;  /* the worker shuts down: it is to begin no new step */
 };
 
 #define ROOM_DOWN (-1) /* the function cannot run here at present */
@@ -178,6 +181,11 @@ struct executor_ops {
      * the frame "stepped" says. NULL: it never calls on_step. */
     void (*stepped)(struct executor *e, struct run *run, int64_t n,
                     const char *answer);
+    /* Moves the timeout of a workflow's run, unless the run is ending. due_ms
+     * is mono ms; INT64_MAX: never. May be NULL. */
+    void (*set_due)(struct executor *e, struct run *run, int64_t due_ms);
+    /* run->must_leave was set: tells the run. May be NULL. */
+    void (*leave)(struct executor *e, struct run *run);
 };
 
 /* The first member of each implementation. */

@@ -639,9 +639,9 @@ int thread_executor_grow(struct executor *e, int n, struct stint_err *err)
 struct executor *thread_executor_new(const struct executor_options *o,
                                      struct stint_err *err)
 {
-    static const struct executor_ops ops = {"thread",   pool_start, pool_stop,
-                                            pool_tick,  pool_close, pool_news,
-                                            pool_saved, NULL,       NULL};
+    static const struct executor_ops ops = {
+        "thread",   pool_start, pool_stop, pool_tick, pool_close, pool_news,
+        pool_saved, NULL,       NULL,      NULL,      NULL};
     struct thread_pool *p = calloc(1, sizeof(*p));
     int rc = 0;
 

@@ -158,6 +158,8 @@ static int run_write(const struct pool_run *e, struct buf *frame)
                           ? ",\"steps\":true,\"workflows\":true,\"drafts\":"
                             "true,\"concurrent\":true}"
                           : ",\"steps\":true,\"workflows\":true}";
+    if (rc == 0 && run->must_leave)
+        rc = buf_add_str(frame, ",\"leave\":true");
     return rc < 0 || buf_add_str(frame, end) < 0 ? -1 : frame_end(frame);
 }
 
@@ -371,6 +373,7 @@ static void pool_run_deliver(struct pool_run *e, struct resident *r,
     }
     capture_close(&e->output);
     result->is_displaced = e->is_displaced;
+    result->progress = &e->progress;
     result->output = output.len > 0 ? output.data : NULL;
     result->output_len = output.len;
     result->error = e->error[0] != '\0' ? e->error : NULL;

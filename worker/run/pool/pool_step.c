@@ -38,3 +38,36 @@ void pool_run_stepped(struct pool_run *e, int64_t n, const char *answer)
     /* Other answers may have come with this one, and share its write. */
     resident_send_soon(&e->place->resident, frame);
 }
+
+/* Returns the run if a process has it, and it is not ending; otherwise NULL. */
+static struct pool_run *going_get(const struct run *run)
+{
+    struct pool_run *e = run->slot;
+    int goes_on = e != NULL && e->place != NULL &&
+                  e->place->state == PLACE_BUSY && e->ending == RUN_COMPLETED &&
+                  e->answer == NULL;
+    return goes_on ? e : NULL;
+}
+
+void pools_set_due(struct executor *executor, struct run *run, int64_t due_ms)
+{
+    struct pool_run *e = going_get(run);
+    (void)executor;
+    if (e != NULL)
+        pool_run_set_due(e, e->place, due_ms);
+}
+
+/* A run that has no process yet gets "leave" in its frame "run". */
+void pools_leave(struct executor *executor, struct run *run)
+{
+    struct pool_run *e = going_get(run);
+    (void)executor;
+    if (e == NULL)
+        return;
+    struct buf *frame = &e->pool->pools->frame;
+    check(frame_begin(frame) == 0 &&
+          buf_printf(frame, "{\"type\":\"leave\",\"run\":\"%s\"}", e->name) ==
+              0 &&
+          frame_end(frame) == 0);
+    resident_send(&e->place->resident, frame);
+}

@@ -376,8 +376,9 @@ struct executor *children_executor_new(const struct executor_options *o,
                                        struct stint_err *err)
 {
     static const struct executor_ops ops = {
-        "children", pools_start, pools_stop, pools_tick,   pools_close,
-        pools_news, pools_saved, pools_room, pools_stepped};
+        "children",    pools_start,   pools_stop,  pools_tick,
+        pools_close,   pools_news,    pools_saved, pools_room,
+        pools_stepped, pools_set_due, pools_leave};
     struct pools *ps = calloc(1, sizeof(*ps));
     if (ps == NULL) {
         err_set(err, STINT_NOMEM, "out of memory");

@@ -342,5 +342,8 @@ int pool_run_news(struct pool_run *e, struct run_news *news);
 pool_run_hear_fn pool_run_on_step;
 /* Sends the frame "stepped"; see executor_ops. */
 void pool_run_stepped(struct pool_run *e, int64_t n, const char *answer);
+/* These two are for executor_ops. */
+void pools_set_due(struct executor *executor, struct run *run, int64_t due_ms);
+void pools_leave(struct executor *executor, struct run *run);
 
 #endif

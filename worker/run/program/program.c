@@ -629,9 +629,9 @@ struct executor *program_executor_new(const struct executor_options *o,
                                       struct stint_err *err)
 {
     static const struct executor_ops ops = {
-        "program",     programs_start, programs_stop,
-        programs_tick, programs_close, programs_news,
-        NULL,          programs_room,  NULL};
+        "program",      programs_start, programs_stop, programs_tick,
+        programs_close, programs_news,  NULL,          programs_room,
+        NULL,           NULL,           NULL};
     struct programs *p = calloc(1, sizeof(*p));
 
     if (!p) {
