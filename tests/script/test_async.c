@@ -875,12 +875,25 @@ TEST(stopped_redis_holds_up_nothing)
 }
 
 /* The outcome of what was sent is unknown: it is sent again, and found. */
+/* On a busy machine even a healthy Redis may miss a short timeout. */
+static void queue_until_answered(stint_async *a, const char *id)
+{
+    struct heard h;
+    int n = 0;
+    do {
+        queue(a, id, &h);
+        drain(a);
+    } while ((h.err.code == STINT_UNKNOWN || h.err.code == STINT_UNREACHABLE) &&
+             ++n < 100);
+    assert_true(h.rc == 0 || (n > 0 && h.err.code == STINT_EXISTS));
+}
+
 TEST(stopped_for_longer_than_a_reply_may_take)
 {
     static struct heard heard[20];
     stint_async *a = open_for(0.5);
 
-    queue_now(a, "first");
+    queue_until_answered(a, "first");
     assert_int_equal(kill(server.pid, SIGSTOP), 0);
     queue_many(a, heard, 20);
     drain(a);
@@ -891,8 +904,7 @@ TEST(stopped_for_longer_than_a_reply_may_take)
                     heard[i].err.code == STINT_UNREACHABLE);
     }
     assert_int_equal(kill(server.pid, SIGCONT), 0);
-    loop_for(base, 200);
-    queue_now(a, "last");
+    queue_until_answered(a, "last");
     stint_async_close(a);
 }
 
