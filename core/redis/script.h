@@ -19,6 +19,9 @@
 /* SCRIPT_VERB is VERB.lua. The build makes lua_scripts[] of this list. */
 enum script_id {
     /* begin generated: verbs (schema/verbs/) */
+    SCRIPT_ADD,
+    SCRIPT_SHOW,
+    SCRIPT_COUNTS,
     SCRIPT_QUEUE_TASK,
     SCRIPT_ASSIGN,
     SCRIPT_OFFER,

@@ -5,6 +5,7 @@
 -- that the caller speaks. ARGV[2] is the time in ms: tests pass their own time, and all
 -- other callers pass 0, which means Redis's clock.
 local keys = require 'base.keys'
+local memo = require 'base.memo'
 
 local find, floor = string.find, math.floor
 
@@ -15,6 +16,9 @@ local FORMAT = '1'
 local LIBRARY = '3 @LIBRARY_SHA1@'
 
 local protocol = {}
+
+-- The protocol that this library speaks.
+protocol.VERSION = PROTOCOL
 
 -- The version of the stored data.
 protocol.FORMAT = FORMAT
@@ -61,6 +65,17 @@ function protocol.enter(argv, base)
     local t = redis.call('TIME')
     local us = t[1] * 1000000 + t[2]
     return floor(us / 1000), us
+end
+
+local is_group_key = memo.of(function(base)
+    return find(base, '^{[^:{}]+:[%w_.-]+}$') or find(base, '^{[^:{}]+:[%w_.-]+~[1-9]%d*}$')
+end)
+
+-- Fails unless `base` has the form of a group's key. Under any other key no worker would look.
+function protocol.check_group_key(base)
+    if not is_group_key(base or '') then
+        error({err = 'INVALID the key must be {stint:GROUP}, such as {stint:main}, with the braces'})
+    end
 end
 
 -- Fails if a newer major version of Stint has changed the format of the data. Returns the

@@ -198,7 +198,8 @@ function lone.queue(base, argv, now, now_us, waiter)
     local task = payload_of(id, fn, argv[9])
     local due = start == '+0' and now or not waiter and tonumber(read_time(start, now))
     local stop = stop_text ~= '' and read_time(stop_text, now) or nil
-    if not task or not due or stop_text ~= '' and not stop then
+    if not task or not due or due ~= now and request.is_in_seconds(start)
+        or stop_text ~= '' and (not stop or request.is_in_seconds(stop_text)) then
         return nil
     end
     local k = keys_of(base)

@@ -46,15 +46,21 @@ local function check_payload(q, i, fn, text)
     return has_prefix
 end
 
+local function check_time(q, i, option, text)
+    if not time_of(q, text) then
+        refuse(q, i, 'INVALID', option, 'is not a time')
+    elseif request.is_in_seconds(text) then
+        refuse(q, i, 'INVALID', option, 'is in 1970: the script counts ms since the epoch')
+    end
+end
+
 local function check_times(q, i, start, stop)
     if start ~= '+0' then
         q.start_counts[start] = (q.start_counts[start] or 0) + 1
     end
-    if not time_of(q, start) then
-        refuse(q, i, 'INVALID', 'start_time', 'is not a time')
-    end
-    if stop ~= '' and not time_of(q, stop) then
-        refuse(q, i, 'INVALID', 'stop_time', 'is not a time')
+    check_time(q, i, 'start_time', start)
+    if stop ~= '' then
+        check_time(q, i, 'stop_time', stop)
     end
 end
 

@@ -85,6 +85,11 @@ function request.time_of(q, text)
     return time
 end
 
+-- Returns a true value if the time counts seconds since the epoch. As ms it would be in 1970.
+function request.is_in_seconds(text)
+    return #text == 10 and find(text, '^%d')
+end
+
 -- Adds a fault of task i to the reply.
 function request.refuse(q, i, code, option, text)
     local reply, n = q.reply, #q.reply

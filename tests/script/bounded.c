@@ -211,6 +211,13 @@ void make_parents(void)
 
 /* ---- Calls ------------------------------------------------------------------ */
 
+/* These verbs take no protocol and no time. */
+static int is_public(const char *verb)
+{
+    return !strcmp(verb, "add") || !strcmp(verb, "show") ||
+           !strcmp(verb, "counts");
+}
+
 double call(const char *verb, int n, const char *const *args)
 {
     static const char *argv[ARGS_MAX];
@@ -222,15 +229,16 @@ double call(const char *verb, int n, const char *const *args)
     argv[3] = strncmp(verb, "fleet_", 6) == 0 ? "{stint}" : G;
     argv[4] = "1";
     argv[5] = "0";
-    assert_true(n + 6 <= ARGS_MAX);
+    int first = is_public(verb) ? 4 : 6;
+    assert_true(n + first <= ARGS_MAX);
     for (int i = 0; i < n; i++)
-        argv[6 + i] = args[i];
+        argv[first + i] = args[i];
     /* What an earlier call has left would be used again. */
     (void)lua_gc(server->library->lua, LUA_GCCOLLECT, 0);
     memset(&work, 0, sizeof(work));
-    ask(n + 6, argv);
-    work.values += n + 6;
-    for (int i = 0; i < n + 6; i++)
+    ask(n + first, argv);
+    work.values += n + first;
+    for (int i = 0; i < n + first; i++)
         work.bytes += (double)strlen(argv[i]);
     count_reply(last);
     return work_us();

@@ -11,6 +11,16 @@ enum { ARGS_MAX = 2400, KNOWN = 1 /* it takes too long, and that is known */ };
 
 static char kib64[64 * KIB + 16], kib256[256 * KIB + 16], largest[LARGEST + 16];
 
+static char many_values[32 * KIB];
+
+static void many_values_fill(void)
+{
+    char *at = stpcpy(many_values, "{\"function\":\"f\",\"args\":[0");
+    for (int i = 0; i < 1990; i++)
+        at = stpcpy(at, ",\"twelve bytes\"");
+    memcpy(at, "]}", 3);
+}
+
 /* {"r":"xxx…"} */
 static void fill(char *to, size_t bytes)
 {
@@ -760,6 +770,10 @@ static const struct one ones[] = {
     {"quarantine", "30 entries of 1 MiB", .prepare = quarantine,
      .args = {"0", "100"}},
     {"parts", "a look", .prepare = places},
+    {"add", "as many values as it takes", .args = {many_values}},
+    {"show", "a task of 500 KiB", .has = {"q", 1, "-", ":queued", 500 * KIB, 0},
+     .args = {"q1"}},
+    {"counts", "many places", .prepare = places},
     {"set_parts", "a look", .prepare = places, .args = {"see", "-"}},
     {"fleet_heartbeat", "1,000 workers", .prepare = fleet,
      .args = {"w1", kib64, "5000", "main"}},
@@ -841,6 +855,7 @@ TEST(every_verb_is_there)
 
 int main(void)
 {
+    many_values_fill();
     fill(kib64, 64 * KIB);
     fill(kib256, 256 * KIB);
     fill(largest, LARGEST);

@@ -65,7 +65,8 @@ class Redis:
 
     def call(self, verb, arguments):
         key = "{stint}" if VERBS[verb].key == "fleet" else "{stint:main}"
-        return self.command("FCALL", "stint_" + verb, "1", key, "1", NOW_MS,
+        head = [] if VERBS[verb].public else ["1", NOW_MS]
+        return self.command("FCALL", "stint_" + verb, "1", key, *head,
                             *shlex.split(arguments))
 
 
@@ -120,6 +121,8 @@ def call_faults(redis, verb, arguments, may_refuse):
         if not may_refuse or str(refusal).split()[0] not in verb.refuses:
             yield f"it refuses {arguments} with {refusal}"
         return
+    if verb.public:
+        reply = [NOW_MS + "000", reply]
     if reply[0] != NOW_MS + "000" or not any(
             pattern.matches(form, reply[1:]) for form in verb.reply):
         yield f"its reply to {arguments} fits no form: {reply}"

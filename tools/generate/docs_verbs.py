@@ -15,6 +15,10 @@ libraries call them for you. Read this page if you call them yourself, from
 them. [keys.md](../keys.md) describes the stored data, and what to do when a
 call fails.
 
+[add](#add), [show](#show) and [counts](#counts) take only the key and their
+arguments, and return one string. [A guide](../guides/redis-cli.md) shows them.
+All other verbs are called like this:
+
     FCALL stint_VERB 1 KEY 1 0 ARGUMENTS...
 
 - KEY is `{stint:GROUP}` for a group, or `{stint}` for the fleet.
@@ -63,7 +67,8 @@ def section(verb: verbs.Verb, users: dict[str, list[str]]) -> str:
         'Flags': ', '.join(f'`{flag}`' for flag in verb.flags),
         'Users': ', '.join(f'`{user}`' for user, duties in users.items()
                            if set(duties) & set(verb.duties))}
-    call = f"redis-cli FCALL stint_{verb.name} 1 '{key}' 1 0 {verb.example}"
+    head = '' if verb.public else '1 0 '
+    call = f"redis-cli FCALL stint_{verb.name} 1 '{key}' {head}{verb.example}"
     return '\n'.join(filter(None, [
         f'### {verb.name}\n', prose.wrap(verb.about, WIDTH) + '\n',
         f'    {call.rstrip()}\n',

@@ -45,7 +45,8 @@ def argument_labels(verb: verbs.Verb) -> Iterator[tuple[str, str]]:
     """Yields the name and the label of each argument. A repeated argument has
     the index of its first occurrence."""
     for form in verb.arguments:
-        for i, word in enumerate(pattern.words(form), FIRST_ARGUMENT):
+        first = 1 if verb.public else FIRST_ARGUMENT
+        for i, word in enumerate(pattern.words(form), first):
             if word.name:
                 yield word.name, f'ARGV[{i}] {word.name}'
 
@@ -76,7 +77,8 @@ def write(name: str, source: Source) -> str:
         ' '.join(['-- FLAGS:', *verb.flags]) + '\n',
         forms('Arguments:', [show(form) or 'none' for form in verb.arguments]),
         entries(verb, arguments),
-        forms('Reply:', [f'<now_us> {show(form)}' for form in verb.reply]),
+        forms('Reply:', [show(form) if verb.public else f'<now_us> {show(form)}'
+                         for form in verb.reply]),
         entries(verb, replied),
         f'-- Refuses: {", ".join(verb.refuses)}\n' if verb.refuses else ''])
 

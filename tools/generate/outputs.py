@@ -17,6 +17,7 @@ import docs_python
 import docs_verbs
 import http_actions
 import lua_fields
+import lua_options
 import lua_verbs
 import node_actions
 import node_options
@@ -33,6 +34,7 @@ from output import Output
 OUTPUTS: list[Output] = [
     # From options.toml, record.toml and status.toml:
     Output('lua/base/fields.lua', lua_fields.write),
+    Output('lua/public/options.lua', lua_options.write),
     Output('core/task/option_table.c', c_options.tables),
     Output('core/task/option_table.h', c_options.kinds, 'kinds'),
     Output('core/task/task_fields.h', c_options.members, 'options'),

@@ -20,6 +20,7 @@ class Verb:
     reply: list[pattern.Pattern]
     words: dict[str, str]  # with those that it shares with other verbs
     key: str = 'group'
+    public: bool = False
     refuses: list[str] = dataclasses.field(default_factory=list)
     positions: list[str] = dataclasses.field(default_factory=list)
 

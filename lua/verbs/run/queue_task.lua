@@ -13,7 +13,8 @@
 --                     - PERMITS is the reply of `join_batch`, if the rules name batches.
 --   ARGV[4] id        The id of a task.
 --   ARGV[5] function  The name of a task's function.
---   ARGV[6] start     When the task is due: ms since the epoch, or `+N` or `-N` ms from now.
+--   ARGV[6] start     When the task is due: ms since the epoch, or `+N` or `-N` ms from now. A
+--                     number of ten digits is refused, because it counts seconds.
 --   ARGV[7] stop      When the task expires, in the same form. Empty means never.
 --   ARGV[8] rules     Rules as `key=value`, with blanks between them. A rule is a field that
 --                     `schema/record.toml` lists as a rule, or one of these:
@@ -75,6 +76,7 @@ local lone = require 'fast.lone'
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV)
+    protocol.check_group_key(base)
     local waiter = request.take_waiter(ARGV)
     local reply = lone.queue(base, ARGV, now, now_us, waiter)
     if reply then

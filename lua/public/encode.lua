@@ -1,0 +1,74 @@
+-- Writes checked options as the rules and the JSON that queue_task takes, with the same bytes as
+-- core/task/task_encode.c. Only the arguments stay as the user has spelled them.
+local canonical = require 'public.canonical'
+local options = require 'public.options'
+local syntax = require 'public.syntax'
+
+local find, format, gsub = string.find, string.format, string.gsub
+
+local encode = {}
+
+local function rule_value(option, value)
+    for i, choice in ipairs(option.choices or {}) do
+        value = value == choice and i - 1 or value
+    end
+    if type(value) ~= 'number' then
+        return value == true and '1' or value
+    elseif option.kind == 'seconds' then
+        return format('%.0f', value * 1000)
+    end
+    return (gsub(format('%.5f', value), '%.?0*$', '', 1))
+end
+
+-- `parents` are the ids of the task's parents.
+function encode.rules(task, parents)
+    local rules = {}
+    for _, name in ipairs(options.RULE_ORDER) do
+        local option, value = options.BY_NAME[name], task[name]
+        if name == 'priority' and task.immediate then -- It stands half a step above its priority.
+            value = (value or 0) + 0.5
+        end
+        if value and value ~= option.default then
+            for _, one in ipairs(type(value) == 'table' and value or {value}) do
+                rules[#rules + 1] = (option.rule or option.announce) .. '='
+                    .. rule_value(option, one)
+            end
+        end
+    end
+    for _, id in ipairs(parents) do
+        rules[#rules + 1] = 'after=' .. id
+    end
+    return table.concat(rules, ' ')
+end
+
+local function member_value(option, value, json)
+    if type(value) == 'table' then
+        local items = {}
+        for i, item in ipairs(value) do
+            items[i] = syntax.quote(item)
+        end
+        return items[1] and '[' .. table.concat(items, ',') .. ']'
+    elseif type(value) == 'string' then
+        return syntax.quote(value)
+    end
+    return (option.kind == 'seconds' or find(json, '^-?%d+[.eE]')) and canonical.real(value) or json
+end
+
+-- `given` has the JSON of each option.
+function encode.payload(task, given)
+    local members = {}
+    for _, name in ipairs({'args', 'vars'}) do
+        if task[name] and not find(task[name], '^.%s*.$') then
+            members[#members + 1] = '"' .. name .. '":' .. task[name]
+        end
+    end
+    for _, name in ipairs(options.JSON_ORDER) do
+        local option, value = options.BY_NAME[name], task[name]
+        local json = value and value ~= (name == 'task_name' and task['function'] or option.default)
+            and member_value(option, value, given[name])
+        members[#members + 1] = json and '"' .. name .. '":' .. json or nil
+    end
+    return task['function'] .. ' {' .. table.concat(members, ',') .. '}'
+end
+
+return encode

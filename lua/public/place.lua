@@ -1,0 +1,110 @@
+-- Finds out what a client knows by itself: the group and the part that a key names, the key under
+-- which a task belongs, and the id of a new task.
+local keys = require 'base.keys'
+local protocol = require 'base.protocol'
+local partition = require 'features.partition'
+
+local format, match, sub = string.format, string.match, string.sub
+local floor = math.floor
+
+local DIGITS = '0123456789abcdefghjkmnpqrstvwxyz'
+local SLOTS = 16384
+-- For each bit of a hash slot, the bits of an id's last four characters that change it alone. See
+-- part_id_join in core/redis/part.c.
+local PATTERNS = {0x0158, 0x0aad, 0x27b3, 0x11c4, 0x31fb, 0x22aa, 0x0881, 0x27b7, 0x1104, 0x22c0,
+                  0x0048, 0x088d, 0x23f3, 0x022e}
+
+local place = {}
+
+-- Begins a call. Returns a table with the time, and with what the call's key names.
+function place.enter(KEYS)
+    local base = #KEYS == 1 and KEYS[1] or ''
+    protocol.check_group_key(base)
+    local now, now_us = protocol.enter({protocol.VERSION, '0'})
+    local prefix, group, part = match(base, '^{([^:]*):([^~]*)~?(%d*)}$')
+    local parts = protocol.has_key(base, keys.PARTS) and redis.call('GET', base .. keys.PARTS)
+    return {base = base, prefix = prefix, group = group, part = tonumber(part) or 0,
+            parts = tonumber(match(parts or '1', '^%d+')), now = now, now_us = now_us}
+end
+
+-- Calls another verb with the key of this call, and returns its reply.
+function place.call(here, verb, ...)
+    return verb({here.base}, {protocol.VERSION, '0', ...})
+end
+
+-- Adds the group to those that the fleet knows, as a client does. This is the only write to another
+-- hash slot. A cluster refuses it, and there the group's first worker registers the group.
+function place.register(here)
+    redis.pcall('ZADD', '{' .. here.prefix .. '}' .. keys.GROUPS, 'NX', format('%.0f', here.now),
+                here.group)
+end
+
+-- Returns the part of the group in which an id or a unique key belongs.
+function place.part_of(here, name)
+    if here.parts == 0 then
+        error({err = 'TRYAGAIN the number of the parts of this group is being changed'})
+    end
+    return here.parts > 1 and partition.finder(here.parts)(name) or 0
+end
+
+-- Returns an error reply that names the right key, or nil if the call has that key.
+function place.refusal(here, group, part)
+    if group ~= here.group or part ~= here.part then
+        return redis.error_reply(format('KEY {%s:%s%s} is the key of this task: call again with it',
+                                        here.prefix, group, part > 0 and '~' .. part or ''))
+    end
+end
+
+local function base32(n, length)
+    local text = ''
+    for _ = 1, length do
+        text, n = sub(DIGITS, n % 32 + 1, n % 32 + 1) .. text, floor(n / 32)
+    end
+    return text
+end
+
+-- Changes the last four characters of the id so that it has this hash slot.
+local function with_slot(id, slot)
+    local start, bits = sub(id, 1, -5), 0
+    local differ = bit.bxor(partition.finder(SLOTS)(start .. '0000'), slot)
+    for i, pattern in ipairs(PATTERNS) do
+        bits = floor(differ / 2 ^ (i - 1)) % 2 == 1 and bit.bxor(bits, pattern) or bits
+    end
+    for shift = 12, 0, -4 do
+        local at = floor(bits / 2 ^ shift) % 16 + 1
+        start = start .. sub('01234567pqrstuvw', at, at)
+    end
+    return start
+end
+
+-- Returns a new id, in the form that clients make: a UUID of version 7. It belongs where its unique
+-- key belongs, or else in the part of this call. A script has no source of random numbers, so the
+-- rest of the id is a digest of the call.
+function place.new_id(here, text, unique_key)
+    local digest = redis.sha1hex(format('%s %.0f %s', here.base, here.now_us, text))
+    local a, b = tonumber(sub(digest, 1, 8), 16), tonumber(sub(digest, 9, 16), 16)
+    local fraction = floor(here.now_us % 1000 * 4096 / 1000)
+    local id = base32(here.now, 10) .. base32((0x7000 + fraction) * 16 + 8 + a % 4, 4)
+        .. base32(floor(a / 4), 6) .. base32(b, 6)
+    if unique_key then
+        return with_slot(id, partition.finder(SLOTS)(unique_key))
+    elseif here.parts > 1 and here.part < here.parts then
+        return with_slot(id, b % floor(SLOTS / here.parts) * here.parts + here.part)
+    end
+    return id
+end
+
+-- Returns the time at which Stint has made the id, or nil if it is the user's own.
+function place.time_of_id(id)
+    if #id ~= 26 or not match(id, '^0.........[ef]..[89abrstv]') or match(id, '[^%da-hjkmnp-tv-z]')
+    then
+        return nil
+    end
+    local ms = 0
+    for i = 1, 10 do
+        ms = ms * 32 + string.find(DIGITS, sub(id, i, i), 1, true) - 1
+    end
+    return ms
+end
+
+return place

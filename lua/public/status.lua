@@ -1,0 +1,144 @@
+-- Writes the status of a task as public JSON, out of a reply of task_status.
+-- client/lib/look/status.c does the same in C, and tests/system/public_calls.py compares the two.
+local num = require('base.numbers').num
+local records = require 'base.records'
+local options = require 'public.options'
+local place = require 'public.place'
+local syntax = require 'public.syntax'
+local times = require 'public.times'
+
+local format, match = string.format, string.match
+local quote = syntax.quote
+
+local LOCKED = '"it is encrypted, and only a client that has the key can read it"'
+
+local status = {}
+
+local function time(ms)
+    return ms and tonumber(ms) ~= 0 and '"' .. times.write(tonumber(ms)) .. '"' or 'null'
+end
+
+local function count(text)
+    return tonumber(text) or 0
+end
+
+local function queued_reason(r, fn, now)
+    local parents, parked = count(r.open_parents), count(r.parked)
+    if count(r.disabled) > 0 then
+        return 'disabled'
+    elseif parents > 0 then
+        return format('waits for %d task%s', parents, parents == 1 and '' or 's')
+    elseif parked == 2 then
+        return 'held by the breaker of ' .. fn
+    elseif parked > 0 then
+        return r.zone_was_missing and 'no worker here has its time zone'
+            or 'no worker here knows ' .. fn .. (r.seal and ' and has key ' .. r.seal or '')
+    elseif r.next > now then
+        return r.awaits == '2' and 'waits for a signal'
+            or 'due in ' .. times.span(r.next - now + 50)
+    end
+    return r.limits and count(r.slot) == 0 and 'waiting for its limits' or 'waiting for a worker'
+end
+
+-- Returns JSON. `failure` is the JSON of the last run's error, if there is one.
+local function reason(r, fn, failure, now)
+    if r.status == 'QUEUED' then
+        return quote(queued_reason(r, fn, now))
+    elseif r.status == 'RUNNING' and count(r.stopping) > 0 then
+        return '"being stopped"'
+    elseif r.status == 'RUNNING' and r.broadcast then
+        return format('"broadcast: %d of %d workers have ended"',
+                      count(r.copies) - count(r.open_copies), count(r.copies))
+    elseif r.status == 'EXPIRED' then
+        return r.start > 0 and '"its next run would be after stop_time"'
+            or '"stop_time passed before it could start"'
+    end
+    return r.status == 'STOPPED' and '"stopped by a client"'
+        or (r.status == 'FAILED' or r.status == 'TIMEOUT') and failure or '""'
+end
+
+-- Returns the JSON of an option, as it was given or by default.
+local function option_value(name, r, queued)
+    local option = options.BY_NAME[name]
+    local stored = option.field and r[option.field]
+    if not stored then
+        return not option.field and queued[name] or option.usual
+    elseif option.kind == 'unique' then
+        return quote(stored)
+    end
+    local n = count(stored)
+    if option.choices then -- A number that no word has stands for the last word.
+        return quote(option.choices[n + 1] or option.choices[#option.choices])
+    elseif option.field == 'priority' then -- Half a step more means immediate.
+        return name == 'priority' and num(math.floor(n)) or n % 1 ~= 0 and 'true' or 'false'
+    elseif option.kind == 'flag' then
+        return n ~= 0 and 'true' or 'false'
+    end
+    return format('%.15g', option.kind == 'seconds' and n / 1000 or n)
+end
+
+-- Returns the JSON of what the last run has left, or ''. `earlier` is the newest line of the
+-- task's earlier runs.
+local function last_outcome(r, outcome, earlier)
+    local has_ended = records.ENDED[r.status]
+    if outcome ~= '' and (has_ended or r.has_live_output) then
+        return outcome
+    elseif r.status == 'RUNNING' and r.broadcast then
+        return ''
+    end
+    local fence, left = match(earlier or '', '^%u+ (%d+) %S+ %d+ %d+ ?()')
+    local is_run = not r.broadcast and (r.status == 'RUNNING'
+        or has_ended and r.status ~= 'EXPIRED' and r.start > 0 and r.token ~= '-')
+    return fence and (not is_run or fence == r.fence) and string.sub(earlier, left) or ''
+end
+
+local function add_times(fields, id, r)
+    local start = count(r.start_time) > 0 and count(r.start_time) or r.next
+    fields.start_time, fields.stop_time = time(start), time(r.stop_time)
+    fields.queued_time = time(r.queued_time or math.min(place.time_of_id(id) or start, start))
+    fields.next_run_time, fields.last_run_time = time(r.next), time(r.start)
+    if records.ENDED[r.status] and count(r.start_time) == 0 then
+        fields.next_run_time = time(r.start > 0 and r.start + 60000)
+    end
+end
+
+-- `reply` is that of task_status with the detail "runs 0".
+function status.write(group, id, reply)
+    local r = reply[2] ~= '' and records.decode(reply[2]) or records.fresh(count(reply[4]))
+    local budget, fn, at = {}, match(reply[3], '^(%S*) ?()')
+    local queued = syntax.members(string.sub(reply[3], at), budget)
+    local last = syntax.members(last_outcome(r, reply[5], reply[6][1]), budget)
+    local saved = syntax.members(reply[7] or '', budget)
+    local fields = {
+        id = quote(id), ['function'] = quote(fn), task_name = queued.task_name or quote(fn),
+        group_name = quote(group), status = quote(r.status),
+        args = queued.sealed and 'null' or queued.args or '[]',
+        vars = queued.sealed and 'null' or queued.vars or '{}',
+        locked = (queued.sealed or last.sealed or saved.sealed) and LOCKED,
+        worker = quote(r.worker == '-' and '' or r.worker),
+        reason = reason(r, fn, last.error, math.floor(reply[1] / 1000)),
+        result = last.result or 'null', output = last.output or 'null', state = saved.state,
+        error = last.error or 'null', error_class = last.error_class or 'null'}
+    add_times(fields, id, r)
+    for name, field in pairs(options.COUNTS) do
+        fields[name] = num(count(r[field]))
+    end
+    if r.status == 'RUNNING' and last.progress then
+        local progress = syntax.members(last.progress, budget)
+        fields.progress = (progress.percent or (progress.text or '""') ~= '""')
+            and '{"percent":' .. (progress.percent or 'null') .. ',"text":'
+            .. (progress.text or '""') .. '}'
+    end
+    local members = {}
+    for _, name in ipairs(options.STATUS_ORDER) do
+        local value = fields[name] or options.BY_NAME[name] and option_value(name, r, queued)
+        if value then -- A value may be large, so it is copied only once.
+            members[#members + 1] = (members[1] and ',"' or '{"') .. name .. '":'
+            members[#members + 1] = value
+        end
+    end
+    members[#members + 1] = '}'
+    return table.concat(members)
+end
+
+return status

@@ -1,0 +1,231 @@
+-- Checks the options of a task in public JSON, with a reader for each kind of schema/kinds.toml.
+-- core/task/task_fields.c does the same in C, and tests/vectors/queue_task.json holds both to it.
+local options = require 'public.options'
+local syntax = require 'public.syntax'
+local times = require 'public.times'
+
+local find, format, match, sub = string.find, string.format, string.match, string.sub
+local floor = math.floor
+
+local CLIENT = 'use stint queue-task, HTTP, or a package of Stint'
+-- What only a client can do, and why.
+local NEEDS_CLIENT = {
+    cronline = 'needs a client, which knows the calendar: ' .. CLIENT,
+    timezone = 'needs a client, which knows the time zones: write times with their offset, or '
+        .. CLIENT,
+    batch = 'needs a client, because a batch spans groups: ' .. CLIENT,
+    after_batch = 'needs a client, because a batch spans groups: ' .. CLIENT,
+    sealed = 'needs a client, which has the keys for encryption: ' .. CLIENT,
+}
+
+local values = {}
+
+values.CLIENT = CLIENT
+
+-- ---- Readers get the JSON of a value and its option, and return nil if it is wrong ----
+
+local function word(pattern, most)
+    return function(json)
+        local text = syntax.text_of(json)
+        return text and #text <= most and find(text, pattern) and text or nil
+    end
+end
+
+local function list_of(read, most)
+    return function(json)
+        local items = find(json, '^%[') and syntax.split(json, {})
+        for i = 1, items and #items or 0 do
+            items[i] = read(items[i])
+            if not items[i] or i > most then
+                return nil
+            end
+        end
+        return items or nil
+    end
+end
+
+local function number(json, option)
+    local x = find(json, '^[-%d]') and tonumber(json)
+    return x and x >= option.least and x <= option.most and x or nil
+end
+
+local function rounded(unit)
+    return function(json, option)
+        local x = number(json, option)
+        return x and floor(x * unit + 0.5) / unit
+    end
+end
+
+local function flag(json)
+    if json == 'true' or json == 'false' then
+        return json == 'true'
+    end
+end
+
+local function read_reference(json)
+    local text = syntax.text_of(json) or ''
+    local group, id = match(text, '^([%w_.-]+)/(.*)$')
+    return #(group or '') <= 128 and #(id or text) <= 128 and find(id or text, '^[%w_.:-]+$')
+        and text or nil
+end
+
+local function read_limit(json)
+    return word('^[%w_.-]+$', 128)(json) or word('^[%w_.-]+/[%w_.:@-]+$', 128)(json)
+end
+
+local READERS = {
+    ['function'] = word('^[%w_.:/-]+$', 128),
+    id = word('^[%w_.:-]+$', 128),
+    label = word('^[^%z\1-\31\127]+$', 128),
+    group = word('^[%w_.-]+$', 128),
+    ids = list_of(read_reference, options.DEPENDS_MAX),
+    tags = list_of(word('^[%w_.:/-]+$', 64), options.TAGS_MAX),
+    limits = list_of(read_limit, options.TASK_LIMITS_MAX),
+    seconds = rounded(1000),
+    factor = rounded(100000),
+    flag = flag,
+}
+
+function READERS.caller(json)
+    local text = word('^[%w_.-]+~?%d?%d?%d?/[%w_.:-]+@%d+%.?%d*$', 288)(json)
+    return text and match(text, '^.*%d$')
+end
+
+function READERS.array(json)
+    return match(json, '^%[') and json
+end
+
+function READERS.object(json)
+    return match(json, '^{') and json
+end
+
+function READERS.time(json)
+    local given = syntax.text_of(json) or tonumber(json)
+    return given and times.read(given)
+end
+
+function READERS.timeout(json, option)
+    local x = number(json, option)
+    return x and x > 0 and x or nil
+end
+
+function READERS.count(json, option)
+    local x = number(json, option)
+    return x and x % 1 == 0 and x or nil
+end
+
+function READERS.choice(json, option)
+    for _, choice in ipairs(option.choices) do
+        if choice == syntax.text_of(json) then
+            return choice
+        end
+    end
+end
+
+function READERS.durability(json)
+    if json == '1' or json == '"1"' then
+        return 1
+    end
+    return nil, 'must be 1, since only a client can check more: ' .. CLIENT
+end
+
+function READERS.trace(json)
+    local trace, span = match(json, '^"00%-([%da-f]+)%-([%da-f]+)%-[%da-f][%da-f]"$')
+    return trace and #trace == 32 and #span == 16 and find(trace, '[^0]') and find(span, '[^0]')
+        and sub(json, 2, -2) or nil
+end
+
+function READERS.unique(json)
+    return word('^[!-~]+$', 128)(json) or flag(json)
+end
+
+-- ---- The object -------------------------------------------------------------------
+
+-- Returns how many characters must be added, dropped or changed to turn a into b.
+local function distance(a, b)
+    local row = {}
+    for k = 0, #b do
+        row[k] = k
+    end
+    for i = 1, #a do
+        local diagonal, letter = row[0], string.byte(a, i)
+        row[0] = i
+        for k = 1, #b do
+            diagonal, row[k] = row[k], math.min(row[k] + 1, row[k - 1] + 1,
+                                                diagonal + (letter == string.byte(b, k) and 0 or 1))
+        end
+    end
+    return row[#b]
+end
+
+local function nearest(name)
+    local best, least = nil, math.huge
+    for _, known in ipairs(options.NAMES) do
+        local d = distance(string.lower(name), known)
+        if d < least then
+            best, least = known, d
+        end
+    end
+    return best
+end
+
+-- Refuses values that are right alone, but not together. queue_task refuses the other such pairs.
+local function compare(task, given, refuse)
+    for _, name in ipairs(options.NAMES) do
+        local needs = task[name] and options.BY_NAME[name].needs
+        local has = not needs
+        for _, other in ipairs(needs or {}) do
+            has = has or given[other]
+        end
+        if not has then
+            refuse(name, options.BY_NAME[name].needs_error)
+        end
+    end
+    if task.missed and task.missed ~= 'one' and not given.cronline then
+        refuse('missed', 'needs a cronline, and no broadcast')
+    end
+    if task.on_failure == 'next' and not given.cronline and (task.repeats or 1) == 1 then
+        refuse('on_failure', 'next has no meaning for a task that does not repeat: see '
+               .. 'retry_failed')
+    end
+    if task.on_duplicate and not task.unique and (task.unique_for or 0) == 0 then
+        refuse('on_duplicate', 'has no meaning without unique or unique_for')
+    end
+    if task.max_crashes == 0 then
+        refuse('max_crashes', options.BY_NAME.max_crashes.error)
+    end
+end
+
+-- Takes a checked JSON object. Returns its options by name, the JSON of each, and a list that says
+-- what is wrong. Of the unknown options, the list has only the first.
+function values.read(text)
+    local given, names = syntax.members(text, {})
+    local task, faults, has_unknown = {}, {}, false
+    local function refuse(name, why)
+        faults[#faults + 1] = name .. ': ' .. why
+    end
+    if not given['function'] then
+        refuse('function', 'is required')
+    end
+    for _, name in ipairs(names) do
+        local option = options.BY_NAME[name]
+        if NEEDS_CLIENT[name] and given[name] then
+            refuse(name, NEEDS_CLIENT[name])
+        elseif option and given[name] then
+            local value, why = READERS[option.kind](given[name], option)
+            task[name] = value
+            if value == nil then
+                refuse(name, why or option.most and (tonumber(given[name]) or 0) > option.most
+                       and format('must be at most %.0f', option.most) or option.error)
+            end
+        elseif not option and not has_unknown then
+            local shown = string.gsub(sub(name, 1, 32), '[^ -~]', '?')
+            has_unknown = true
+            refuse(shown, 'unknown option; the nearest is ' .. nearest(shown))
+        end
+    end
+    compare(task, given, refuse)
+    return task, given, faults
+end
+
+return values

@@ -1,0 +1,96 @@
+-- add: queues one task that is given as public JSON, and returns its id. It only translates:
+-- queue_task has the rules.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS:
+-- Arguments: <options>
+--   ARGV[1] options  A JSON object with the options of the task, as HTTP takes it.
+-- Reply: <queued>
+--   queued  The id of the task. For a duplicate, it is the id of the task that owns the unique
+--           key.
+-- Refuses: EXISTS, INVALID, KEY, NOTFOUND, STATE, TOOBIG
+-- end generated: call
+local canonical = require 'public.canonical'
+local encode = require 'public.encode'
+local options = require 'public.options'
+local place = require 'public.place'
+local syntax = require 'public.syntax'
+local values = require 'public.values'
+local queue_task = require 'verbs.run.queue_task'
+
+local format = string.format
+
+local BYTES_MAX = 32768 -- A script needs too long to check more JSON.
+
+-- Returns an error reply if the text is no JSON object that a script can check.
+local function check_text(text)
+    local fault, is_too_big = nil, #text > BYTES_MAX
+    if not is_too_big then
+        fault, is_too_big = syntax.check(text, options.JSON_DEPTH_MAX + 1)
+    end
+    if is_too_big then
+        return redis.error_reply(format('TOOBIG stint_add takes up to %d bytes and %d values: %s',
+                                        BYTES_MAX, syntax.VALUES_MAX, values.CLIENT))
+    end
+    fault = fault or not string.find(text, '^%s*{') and 'must be a JSON object'
+    return fault and redis.error_reply('INVALID task: ' .. fault)
+end
+
+-- Returns the ids of the task's parents, or nil if one of them has another key than the task.
+local function parents_of(here, task)
+    local ids = {}
+    for i, name in ipairs(task.depends_on or ids) do
+        local group, id = string.match(name, '^(.*)/(.*)$')
+        ids[i] = id or name
+        if (group or here.group) ~= here.group or place.part_of(here, ids[i]) ~= here.part then
+            return nil
+        end
+    end
+    return ids
+end
+
+-- A task that is there already is a fault at first, because it may have to be replaced. The
+-- second try accepts it if it is the same task.
+local function queue(here, task, rules, payload)
+    local reply
+    for is_repeated = 0, 1 do
+        reply = place.call(here, queue_task, is_repeated .. ' ' .. here.parts, task.id,
+                           task['function'], task.start_time or '+0', task.stop_time or '', rules,
+                           payload)
+        if reply[3] ~= 'EXISTS' or reply[4] ~= 'id' then
+            break
+        end
+    end
+    if reply.err then
+        return reply
+    elseif not reply[3] or reply[3] == 'KEPT' or reply[3] == 'REPLACED' then
+        place.register(here)
+        return reply[5] or task.id
+    end
+    return redis.error_reply(format('%s %s: %s', reply[3], reply[4], reply[5]))
+end
+
+return function(KEYS, ARGV)
+    local here = place.enter(KEYS)
+    local refusal = #ARGV ~= 1 and redis.error_reply('INVALID pass one task, as a JSON object')
+        or check_text(ARGV[1])
+    if refusal then
+        return refusal
+    end
+    local task, given, faults = values.read(ARGV[1])
+    if faults[1] then
+        return redis.error_reply('INVALID ' .. table.concat(faults, '. '))
+    end
+    if task.unique == true or not task.unique and (task.unique_for or 0) > 0 then
+        task.unique = canonical.key(task['function'], task.args, task.vars)
+    end
+    task.id = task.id or place.new_id(here, ARGV[1], task.unique)
+    local group = task.group_name or here.group
+    refusal = place.refusal(here, group, group == here.group and place.part_of(here, task.id) or 0)
+    local parents = parents_of(here, task)
+    if refusal or not parents then
+        return refusal or redis.error_reply('INVALID depends_on: a parent in another group or part '
+                                            .. 'needs a client: ' .. values.CLIENT)
+    end
+    return queue(here, task, encode.rules(task, parents), encode.payload(task, given))
+end

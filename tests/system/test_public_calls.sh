@@ -1,0 +1,17 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# stint_add, stint_show and stint_counts say what the command line says.
+. "$(dirname "$0")/lib.sh"
+
+exits "the library is loaded" 0 "$STINT" stats
+url=$("$STINT" embedded url)
+cat >"$tmp/worker.json" <<'END'
+{"concurrency": 4, "tasks": {
+    "echo": {"exec": ["echo", "{args.0}"]}, "fail": {"exec": ["false"]},
+    "long": {"exec": ["sleep", "600"]}}}
+END
+worker w1
+python3 -B "$here/public_calls.py" "${url#unix://}" || fail "the calls"
+ok "the calls"
+fsck_clean
+passed
