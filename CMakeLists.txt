@@ -261,6 +261,7 @@ add_executable(stint-cli
   core/task/keyring.c
   core/task/option_table.c
   core/task/seal.c
+  core/task/task_kind.c
   core/task/unique_key.c
   core/text/buf.c
   core/text/json_text.c

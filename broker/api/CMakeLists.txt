@@ -15,6 +15,7 @@ target_sources(stinthttp PRIVATE
   api_history.c
   api_input.c
   api_json.c
+  api_kinds.c
   api_limits.c
   api_list.c
   api_queue.c

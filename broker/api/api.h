@@ -94,6 +94,9 @@ API_HANDLER(group_failed);
 API_HANDLER(list);
 /* api_backlog.c */
 API_HANDLER(backlog);
+
+/* api_kinds.c */
+API_HANDLER(kinds);
 /* api_errors.c */
 API_HANDLER(errors);
 /* api_schedules.c */

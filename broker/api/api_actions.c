@@ -9,6 +9,7 @@
 #include "api_filter.h"
 #include "api_json.h"
 #include "task/changes.h"
+#include "task/public_json.h"
 #include "task/settings_json.h"
 
 enum {
@@ -21,6 +22,7 @@ enum {
 /* A step, and the reason of its last failure. */
 struct step {
     json_t *noted; /* old values for the audit log, or NULL */
+    json_t *kinds; /* the counts of a purge, or NULL */
     struct stint_search_options filter;
     struct stint_act_options o;
     char why[STINT_ERROR_LEN + STINT_ID_LEN];
@@ -48,6 +50,12 @@ static void task_note(const struct stint_status *t, void *arg)
     settings_bulk_note(st->noted, &st->o, t);
 }
 
+static void kind_count(const char *kind, int64_t tasks, void *arg)
+{
+    const struct step *st = arg;
+    kinds_json_add(kind, tasks, st->kinds);
+}
+
 static void step_answer(struct http_call *c, const struct step *st,
                         const struct stint_acted *acted, const char *cursor)
 {
@@ -58,6 +66,8 @@ static void step_answer(struct http_call *c, const struct step *st,
     json_put(o, "reason", json_of_text(acted->failed ? st->why : NULL));
     json_put(o, "scanned", json_of_number((int64_t)acted->scanned));
     json_put(o, "cursor", json_of_text(cursor));
+    if (st->kinds)
+        json_put(o, "kinds", json_incref(st->kinds));
     call_json(c, 200, o);
 }
 
@@ -232,6 +242,16 @@ int api_actions(stint *s, struct http_call *c, struct stint_err *err)
 
 /* ---- Purging --------------------------------------------------------------- */
 
+/* A member without a value is refused, because it would match every task. */
+static bool narrowing_read(struct http_call *c, const char *name,
+                           const char **text)
+{
+    if (!member_text(c, call_body(c), name, text))
+        return false;
+    return !json_object_get(call_body(c), name) || (*text && **text) ||
+           input_refuse(c, name, "has no value, and would match every task");
+}
+
 int api_group_purge(stint *s, struct http_call *c, struct stint_err *err)
 {
     static const char *const states[] = {"QUEUED",  "COMPLETED", "FAILED",
@@ -239,7 +259,9 @@ int api_group_purge(stint *s, struct http_call *c, struct stint_err *err)
     struct step st;
     bool known = false;
     step_init(&st);
-    if (!body_allows(c, "", "status dry_run cursor") ||
+    if (!body_allows(c, "", "status kind function dry_run cursor") ||
+        !narrowing_read(c, "kind", &st.filter.kind) ||
+        !narrowing_read(c, "function", &st.filter.function) ||
         !member_text(c, call_body(c), "status", &st.filter.status) ||
         !step_read(c, &st))
         return 0;
@@ -253,5 +275,9 @@ int api_group_purge(stint *s, struct http_call *c, struct stint_err *err)
     }
     st.o.action = "delete";
     st.filter.group = call_segment(c, "group");
-    return step_run(s, c, &st, err);
+    st.kinds = kinds_json();
+    st.o.on_kind = kind_count;
+    int rc = step_run(s, c, &st, err);
+    json_decref(st.kinds);
+    return rc;
 }

@@ -19,6 +19,7 @@ static const struct {
     TEXT("from", from),           TEXT("until", until),
     TEXT("batch", batch),         TEXT("error_digest", error_digest),
     TEXT("limit_key", limit_key), TEXT("waits_for", waits_for),
+    TEXT("kind", kind),
 #undef TEXT
 };
 #define TEXTS (sizeof texts / sizeof *texts)

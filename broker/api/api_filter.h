@@ -8,7 +8,7 @@
 /* The names, for api_takes. */
 #define API_FILTER                                                             \
     "status group_name function id task_name tag error text from until "       \
-    "scheduled batch error_digest limit_key waits_for"
+    "scheduled batch error_digest limit_key waits_for kind"
 
 /* Read a filter into *o; its strings are borrowed from the request. Return
  * true, or answer with a problem and return false. The library checks the rest

@@ -20,7 +20,8 @@ static const struct {
     COUNT(queued),    COUNT(due),        COUNT(unknown),  COUNT(disabled),
     COUNT(waiting),   COUNT(broadcasts), COUNT(assigned), COUNT(running),
     COUNT(completed), COUNT(failed),     COUNT(timeout),  COUNT(stopped),
-    COUNT(expired),   COUNT(retained),   COUNT(workers),
+    COUNT(expired),   COUNT(retained),   COUNT(workers),  COUNT(failed_runs),
+    COUNT(due_held),
 #undef COUNT
 };
 #define COUNTS (sizeof counts / sizeof *counts)

@@ -90,6 +90,7 @@ static const struct route routes[] = {
     {"GET", "/api/v1/errors", ROLE_READ, ROUTE_SHARED | ROUTE_COSTLY,
      api_errors},
     {"GET", "/api/v1/backlog", ROLE_READ, ROUTE_SHARED, api_backlog},
+    {"GET", "/api/v1/kinds", ROLE_READ, ROUTE_SHARED, api_kinds},
 
     {"GET", "/api/v1/schedules", ROLE_READ, ROUTE_SHARED, api_schedules},
     {"PUT", "/api/v1/owners/{owner}/schedules", ROLE_ADMIN, ROUTE_BODY,

@@ -178,17 +178,20 @@ async function steps(title, path, body, sum, told) {
         const got = await post(path, cursor ? {...body, cursor} : body);
         for (const name of ['matched', 'done', 'failed', 'scanned'])
             sum[name] += got[name] ?? 0;
+        for (const [kind, n] of Object.entries(got.kinds ?? {}))
+            sum.kinds[kind] = (sum.kinds[kind] ?? 0) + n;
         sum.why = got.reason ?? sum.why;
         cursor = got.cursor ?? null;
         return {...told(sum), more: cursor !== null};
     });
 }
 
-const none = () => ({matched: 0, done: 0, failed: 0, scanned: 0, why: null});
+const none = () => ({matched: 0, done: 0, failed: 0, scanned: 0, why: null, kinds: {}});
 
-/* How many it would be: nothing is changed. null if the reader stopped it. */
-export async function countFirst(path, body) {
-    const sum = none();
+/* How many it would be: nothing is changed. null if the reader stopped it.
+ * A purge also adds its counts to `kinds`. */
+export async function countFirst(path, body, kinds = {}) {
+    const sum = {...none(), kinds};
     const through = await steps('Counting', path, {...body, dry_run: true}, sum,
         (n) => ({text: `${tasks(n.matched)} of ${count(n.scanned)} looked at`,
             share: null}));

@@ -57,7 +57,8 @@ export function page(ctx) {
     ctx.head('Backlog');
     ctx.root.append(
         h('p', {class: 'muted'}, 'The tasks that are due and have not started. Below each total '
-            + 'are the functions, limits and keys that hold most tasks, or hold them longest.'),
+            + 'are the functions, limits and keys that hold most tasks, or hold them longest. '
+            + 'The functions of a flood are estimated from a sample.'),
         h('div', {class: 'card flush'}, table.node, note));
     ctx.every(5000, async () => {
         const told = await get('/backlog', null, ctx.signal);

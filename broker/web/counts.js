@@ -13,6 +13,8 @@ const counted = new WeakMap(); /* a page's signal → group's name → its last 
 const sum = (g, ...names) => names.reduce((n, name) => n + (g[name] ?? 0), 0);
 export const failedTotal = (g) => sum(g, 'failed', 'timeout');
 export const queuedTotal = (g) => sum(g, 'queued', 'unknown', 'waiting', 'disabled');
+/* Also those that a limit or a breaker holds, or that no worker can run. */
+const dueTotal = (g) => sum(g, 'due', 'due_held', 'unknown');
 
 /* g: a group, or the totals of all. */
 export const listLink = (g, status, label, props) =>
@@ -50,15 +52,17 @@ export function failedLink(g) {
         {class: n ? 'bad-text' : ''});
 }
 
-/* A list by time also holds tasks that are held back, which do not count as due. */
-const dueAddress = (g) => queuedTotal(g) === g.queued
+/* A list by time also holds disabled tasks and those that wait for others. */
+const dueAddress = (g) => sum(g, 'waiting', 'disabled') === 0
     && address({group_name: g.group_name, status: 'QUEUED', until: 'now'});
 
 export const dueLink = (g) =>
-    (dueAddress(g) ? h('a', {href: dueAddress(g)}, count(g.due)) : count(g.due));
+    (dueAddress(g) ? h('a', {href: dueAddress(g)}, count(dueTotal(g))) : count(dueTotal(g)));
 
 export function dueTile(g) {
-    return tile('Due', count(g.due),
-        listLink(g, 'QUEUED', `${count(queuedTotal(g))} queued in all`),
+    const held = dueTotal(g) - g.due;
+    return tile('Due', count(dueTotal(g)),
+        [held > 0 && `${count(held)} held back, `,
+            listLink(g, 'QUEUED', `${count(queuedTotal(g))} queued in all`)],
         {href: dueAddress(g)});
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Failed tasks, a row for each function and error. */
+/* Failed and retried tasks, a row for each function and error. */
 import {h} from './dom.js';
 import {ageNote, get, madeAt} from './api.js';
 import {ACTIONS, actOnAll} from './actions.js';
@@ -13,20 +13,25 @@ const SPANS = {hours: '24 hours', days: '14 days'};
 const keyOf = (e) => `${e.function} ${e.error_digest}`;
 const filterOf = (e) =>
     ({status: 'FAILED,TIMEOUT', function: e.function, error_digest: e.error_digest});
+const retriesOf = (e) => ({...filterOf(e), status: 'QUEUED', kind: 'retrying'});
+const endedOf = (e) => e.count - e.runs - e.retrying;
 
-function actionButton(action, e, done) {
+function actionButton(action, e, filter, done) {
     return button([ACTIONS[action].label, h('span', {class: 'unseen'}, ` ${keyOf(e)}`)],
         'admin', async () => {
-            if (await actOnAll(action, filterOf(e))) await done();
+            if (await actOnAll(action, filter)) await done();
         }, {class: 'small'});
 }
 
 /* A failed run of a schedule is in no list of failed tasks, because its task is QUEUED again. */
 function counts(e) {
-    const ended = e.count - e.runs;
+    const ended = endedOf(e);
     return [ended > 0 && h('a', {href: address(filterOf(e)), class: 'bad-text'}, count(ended)),
+        e.retrying > 0 && [' ', h('a', {href: address(retriesOf(e)), class: 'bad-text'},
+            `${count(e.retrying)} retrying`)],
         e.runs > 0 && [' ', h('a', {href: '#/schedules', class: 'bad-text'},
-            `${count(e.runs)} scheduled ${e.runs === 1 ? 'run' : 'runs'}`)]];
+            `${count(e.runs)} scheduled ${e.runs === 1 ? 'run' : 'runs'}`)],
+        e.failed_runs > e.count && h('span', {class: 'sub'}, `${count(e.failed_runs)} failed runs`)];
 }
 
 export function page(ctx) {
@@ -62,8 +67,10 @@ export function page(ctx) {
         {label: 'Last', class: 'num half', cell: (e) => when(e.last_time)},
         {label: 'Chart', class: 'error-chart', cell: (e) => [spark(e[span.value]),
             `${count(e[span.value].reduce((a, b) => a + b))} in ${SPANS[span.value]}`]},
-        {say: 'What can be done', class: 'right error-actions', cell: (e) => e.count > e.runs &&
-            [actionButton('requeue', e, look), ' ', actionButton('delete', e, look)]},
+        {say: 'What can be done', class: 'right error-actions', cell: (e) => [
+            endedOf(e) > 0 && ['requeue', 'delete'].map((action) =>
+                [actionButton(action, e, filterOf(e), look), ' ']),
+            e.retrying > 0 && actionButton('run-now', e, retriesOf(e), look)]},
     ], {key: keyOf, steady: true});
     ctx.head('Errors', age, h('label', {class: 'inline'}, 'Charts show', span));
     if (release)

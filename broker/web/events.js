@@ -9,20 +9,33 @@ import {Table} from './table.js';
 
 const ROWS_MAX = 300;
 
+/* What happened to a task, by the verb of its event. */
+const HAPPENED = {
+    queue_task: 'queued', assign: 'given to a worker', start: 'started', report: 'run ended',
+    release: 'given back by its worker', heartbeat: 'taken back from its worker',
+    recover: 'lost with its worker', expire: 'expired', fire: 'sent to all workers',
+    settle: 'another task ended', deliver: 'another task ended', wake: 'woken',
+    stop_task: 'stopped', stop_run: 'run stopped', requeue_task: 'requeued',
+    resume_task: 'resumed', delete_task: 'deleted', prune: 'deleted as old',
+    enable_task: 'enabled', disable_task: 'disabled', edit_task: 'edited',
+    set_priority: 'priority changed', run_now: 'made due', signal_task: 'got a signal',
+    postpone_task: 'postponed', rewind: 'clock went back', repair: 'repaired',
+};
+
+export const happened = (e) => HAPPENED[e.verb] ?? e.verb.replaceAll('_', ' ');
+
 const keyOf = (e) => `${e.group_name}/${e.cursor}`;
 
 function table() {
     return new Table('Events, newest first', [
         {label: 'Time', class: 'nowrap', head: true, cell: (e) =>
             h('time', {datetime: e.at, title: e.at}, time(e.at, true).slice(11))},
-        {label: 'What', class: 'nowrap', cell: (e) => visible(e.verb)},
+        {label: 'What', class: 'nowrap', cell: (e) => visible(happened(e))},
         {label: 'State then', cell: (e) => badge(e.status)},
         {label: 'Task', cell: (e) => h('span', {class: 'line-cut'},
             text(e.function, 40), ' ', e.id ? taskLink(e) : '')},
         {label: 'Group', class: 'opt', cell: (e) => groupLink(e.group_name)},
         {label: 'Worker', class: 'opt', cell: (e) => text(e.worker, 60)},
-        {label: 'Fence', class: 'opt mono', cell: (e) => (Number(e.fence) > 0
-            ? e.fence : '')},
     ], {key: keyOf, most: ROWS_MAX});
 }
 
@@ -30,7 +43,7 @@ function table() {
 function fits(event, wanted) {
     if (!wanted) return true;
     const low = wanted.toLowerCase();
-    return [event.verb, event.status, event.id, event.function, event.worker,
+    return [event.verb, happened(event), event.status, event.id, event.function, event.worker,
         event.group_name].some((w) => String(w ?? '').toLowerCase().includes(low));
 }
 
@@ -44,7 +57,7 @@ export function page(ctx) {
     const groupInput = h('input', {name: 'group_name', value: group,
         autocomplete: 'off', spellcheck: 'false'});
     const wanted = h('input', {name: 'text', type: 'search', autocomplete: 'off',
-        placeholder: 'verb, state, id, function, worker', on: {input: () => draw(true)}});
+        placeholder: 'what, state, id, function, worker', on: {input: () => draw(true)}});
     const stop = h('button', {type: 'button', 'aria-pressed': 'false', on: {click: () => {
         const on = stop.getAttribute('aria-pressed') !== 'true';
         stop.setAttribute('aria-pressed', String(on));

@@ -7,8 +7,20 @@ import {short} from './format.js';
 import {STATES, field, select} from './parts.js';
 import {day, fromWall, toWall, zone} from './zone.js';
 
-const WORDS = ['status', 'text', 'group_name', 'function', 'id', 'task_name', 'tag',
+const WORDS = ['status', 'kind', 'text', 'group_name', 'function', 'id', 'task_name', 'tag',
     'batch', 'error', 'error_digest', 'limit_key', 'waits_for', 'from', 'until', 'scheduled'];
+/* The kinds of a QUEUED task, and what each says of it. */
+export const KINDS = {
+    /* begin generated: kinds */
+    due: 'It waits only for a worker, a limit or a breaker.',
+    later: 'Its start time lies ahead.',
+    waiting: 'It waits for other tasks.',
+    paused: 'It is a workflow or another task that has begun, and stands between two steps.',
+    retrying: 'Its last run has failed, and it waits for a retry.',
+    schedule: 'It has a cronline or repeats, whatever its current run waits for.',
+    disabled: 'It is disabled.',
+    /* end generated: kinds */
+};
 const WAITS = [['', 'anything'], ['limit', 'a limit'], ['parent', 'a parent'],
     ['signal', 'a signal'], ['breaker', 'a breaker'], ['worker', 'a free worker'],
     ['function', 'a worker that can run it']];
@@ -42,6 +54,7 @@ export function filterForm(change) {
             field('State', select('status', [['', 'any'], ...STATES.map((w) => [w, w]),
                 ['FAILED,TIMEOUT', 'FAILED or TIMEOUT'],
                 ['STOPPED,EXPIRED', 'STOPPED or EXPIRED']], '')),
+            field('Kind', select('kind', [['', 'any'], ...Object.keys(KINDS).map((w) => [w, w])], '')),
             field('Group', input('group_name')),
             field('Function', input('function')),
             field('Id begins with', input('id')),

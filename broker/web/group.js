@@ -6,6 +6,7 @@ import {carryOut, countFirst} from './actions.js';
 import {breakerButton, breakerCard} from './breaker.js';
 import {confirm, number} from './dialog.js';
 import {brief, count, duration, tasks, visible} from './format.js';
+import {KINDS} from './filter.js';
 import {charts, history, spanChoice} from './history.js';
 import {limits} from './limits.js';
 import {badge, button, select, text, tile} from './parts.js';
@@ -59,28 +60,37 @@ function tiles(g) {
     ];
 }
 
+/* " By kind: 12 due, 3 paused.", or nothing. */
+function kindsText(kinds) {
+    const some = Object.entries(kinds).filter(([, n]) => n > 0);
+    return some.length
+        ? ` By kind: ${some.map(([kind, n]) => `${count(n)} ${kind}`).join(', ')}.` : '';
+}
+
 /* Counts, asks for the group's name, deletes. */
 async function purge(name, look) {
-    const status = select('status', PURGED.map((w) => [w, w]), 'QUEUED',
+    const status = select('status', [...PURGED.map((w) => [w, w]),
+        ...Object.keys(KINDS).map((kind) => [kind, `QUEUED, only ${kind}`])], 'QUEUED',
         {'aria-label': 'State of the tasks to delete'});
     const go = await confirm('Purge: which tasks?',
         'Those of one state are deleted, with their runs and results. '
         + 'They are counted first.', 'Count them', {more: status});
     if (!go) return;
     const path = `/groups/${seg(name)}/purge`;
-    const body = {status: status.value};
-    const n = await countFirst(path, body);
+    const body = {[status.value in KINDS ? 'kind' : 'status']: status.value};
+    const kinds = {};
+    const n = await countFirst(path, body, kinds);
     if (n === null) return;
     if (n === 0) {
-        toast(`No task of it is ${body.status}.`);
+        toast(`No task of it is ${status.value}.`);
         return;
     }
     const sure = await confirm(`Delete ${tasks(n)}?`,
-        `All that are ${body.status} in the group. This cannot be undone.`,
+        `All that are ${status.value} in the group.${kindsText(kinds)} This cannot be undone.`,
         `Delete ${tasks(n)}`, {danger: true, typed: name});
     if (!sure) return;
     const sum = await carryOut('Purging', path, body, n);
-    const told = `${tasks(sum.done)} deleted.`;
+    const told = `${tasks(sum.done)} deleted.${kindsText(sum.kinds)}`;
     toast(told);
     say(told);
     await look();

@@ -55,8 +55,7 @@ export function groupsTable(caption, brief, done) {
 
 export function page(ctx) {
     ctx.head('Groups');
-    const empty = h('p', {class: 'empty'}, 'No group yet: one is made by the first '
-        + 'task that is queued into it.');
+    const empty = h('p', {class: 'empty'}, 'Loading…');
     const age = h('p', {class: 'muted'});
     const look = async () => {
         const {groups} = await get('/groups', null, ctx.signal);
@@ -64,6 +63,7 @@ export function page(ctx) {
         await countFailed(groups, ctx.signal, totals);
         age.textContent = failedAge(totals) && `Failed now: counted${failedAge(totals)}`;
         table.show(groups);
+        empty.textContent = 'No group yet: one is made by the first task that is queued into it.';
         empty.hidden = groups.length > 0;
     };
     const table = groupsTable('Groups', false, look);

@@ -53,12 +53,12 @@ export function charts() {
     const all = [
         new Chart('Throughput', [
             {label: 'completed', class: 's4', get: per('completed'), area: true},
-            {label: 'failed', class: 's3',
+            {label: 'failed runs', class: 's3',
                 get: (p) => ((p.failed ?? 0) + (p.timeout ?? 0)) / step},
             {label: 'queued', class: 's2', get: per('queued_total')}],
         {format: rate}),
         new Chart('Depth', [
-            {label: 'due', class: 's1', get: (p) => p.due, area: true},
+            {label: 'due for a worker', class: 's1', get: (p) => p.due, area: true},
             {label: 'running', class: 's4', get: (p) => p.running},
             {label: 'queued in all', class: 's5', get: (p) => p.queued}]),
         latencies('Time in the queue', 'queue_time'),

@@ -22,7 +22,7 @@ function measure(told) {
     const {totals} = told;
     const at = Date.parse(told.now);
     const done = totals.completed ?? 0;
-    const failed = (totals.failed ?? 0) + (totals.timeout ?? 0);
+    const failed = totals.failed_runs ?? 0;
     const s = (at - recent.at) / 1000;
     if (recent.done !== null && s > 0.2) {
         if (s < 30 && done >= recent.done && failed >= recent.failed) {
@@ -54,7 +54,7 @@ function tiles(told) {
             [`${brief(t.completed ?? 0)} in total, `, listLink(t, 'COMPLETED', 'latest')],
             {extra: spark(recent.rates, 's4')}),
         tile(`Failed now${failedAge(t)}`, failedLink(t),
-            `${count(failedTotal(t))} in total, ${rate(settled(recent.failures))}`,
+            `${count(failedTotal(t))} in total; runs fail at ${rate(settled(recent.failures))}`,
             {extra: spark(recent.failures, 's3'), bad: settled(recent.failures) > 0}),
         dueTile(t),
         tile('Running', brief(t.running ?? 0),

@@ -5,6 +5,7 @@ import {h, redraw, toast} from './dom.js';
 import {get, seg} from './api.js';
 import {ACTIONS, actOnOne, fits} from './actions.js';
 import {copy, edit} from './edit.js';
+import {happened} from './events.js';
 import {count, duration, pretty, short, tasks as some, time, visible} from './format.js';
 import {graph} from './graph.js';
 import {ENDED, badge, button, facts, groupLink, moment, text, waits, when}
@@ -63,7 +64,7 @@ function progressOf(task) {
 const APART = new Set(['id', 'function', 'status', 'args', 'vars', 'result', 'output',
     'state', 'error', 'runs', 'progress', 'group_name', 'task_name', 'start_time', 'stop_time',
     'next_run_time', 'last_run_time', 'times_run', 'times_failed', 'worker', 'reason',
-    'tags', 'cut', 'locked', 'queued_time', 'error_class', 'caller']);
+    'tags', 'cut', 'locked', 'queued_time', 'error_class', 'caller', 'kind']);
 
 const SECONDS = new Set([
     // begin generated: seconds
@@ -88,6 +89,7 @@ function allFacts(task) {
     return facts([
         ['Id', [h('span', {class: 'mono'}, task.id), ' ', copyButton(task.id)]],
         ['Group', groupLink(task.group_name)],
+        ['Kind', Boolean(task.kind) && task.kind],
         ['Called by', task.caller && refLink(task.caller)],
         ['Label', task.task_name !== task.function && text(task.task_name)],
         ['Tags', task.tags?.length > 0 && task.tags.map((tag) => [h('a', {class: 'chip',
@@ -126,7 +128,7 @@ function runsTable() {
             (Date.parse(r.stop_time) - Date.parse(r.start_time)) / 1000) : '–')},
         {label: 'Worker', class: 'opt', cell: (r) => [text(r.worker.split('+')[0], 60),
             r.release && h('span', {class: 'sub'}, 'release ', text(r.release))]},
-        {label: 'Fence', class: 'opt mono', cell: (r) => r.run_id.split('@')[1] ?? ''},
+        {label: 'Run id', class: 'opt mono', cell: (r) => r.run_id.split('@')[1] ?? ''},
         {label: 'What it left', class: 'wordy', cell: (r) => [r.error
             && (r.repeated ? h('span', {class: 'muted'}, 'The error shown above')
                 : traceback(r)),
@@ -155,11 +157,9 @@ function clockTime(at) {
 function timeline(told, error) {
     return [h('ol', {class: 'timeline'}, told.events.map((e) => h('li', {
         class: /^[A-Z]+$/.test(e.status ?? '') ? e.status : ''},
-    badge(e.status), ' ', h('b', null, text(e.verb, 60)), ' ',
+    badge(e.status), ' ', h('b', null, text(happened(e), 60)), ' ',
     e.text && e.text !== error && text(lastLine(e.text), 300),
-    h('div', {class: 'when'}, clockTime(e.at), e.worker && [' · ', text(e.worker, 60)],
-        Number(e.fence) > 0 && [' · ', h('span', {class: 'nowrap'}, 'fence ',
-            h('span', {class: 'mono'}, e.fence))])))),
+    h('div', {class: 'when'}, clockTime(e.at), e.worker && [' · ', text(e.worker, 60)]))),
     !told.complete && h('p', {class: 'muted'}, 'The beginning is no longer kept: this '
         + 'is what the event stream and the runs still have.')];
 }

@@ -5,15 +5,17 @@ import {fill, h, refill, say, toast} from './dom.js';
 import {ageNote, get, madeAt} from './api.js';
 import {ACTIONS, actOnAll, actOnSome, fits} from './actions.js';
 import {count, short, tasks as some} from './format.js';
-import {address, filterForm, read} from './filter.js';
+import {KINDS, address, filterForm, read} from './filter.js';
 import {STATES, badge, button, groupLink, select, taskLink, text, waits, when}
     from './parts.js';
 import {place} from './place.js';
+import {restUntil} from './scan.js';
 import {Table} from './table.js';
 import {lastLine} from './traceback.js';
 
 const PAGE = 100;
 const CALLS_MAX = 8; /* a search that takes more calls is not repeated by itself */
+const COUNTED_BESIDE = ['group_name', 'status', 'kind'];
 
 /* The address of the list that was shown last. */
 export let lastList = '#/tasks';
@@ -64,6 +66,9 @@ class List {
         this.form = filterForm((filter) => this.go(filter));
         this.tabs = h('div', {class: 'tabs', role: 'navigation',
             'aria-label': 'Tasks by state'});
+        this.kinds = h('div', {class: 'tabs', role: 'navigation',
+            'aria-label': 'Queued tasks by kind'});
+        this.counts = {};        /* of the kinds: the last answer, its group, and `rest` */
         this.told = h('p', {class: 'empty', role: 'status'});
         this.build();
     }
@@ -74,7 +79,8 @@ class List {
                 type: 'checkbox', checked: this.chosen.has(keyOf(task)),
                 'aria-label': `Choose ${short(task.function, 40)} ${task.id}`,
                 on: {change: (e) => this.choose(task, e.target)}})},
-            {label: 'State', class: 'early', cell: (task) => badge(task.status)},
+            {label: 'State', class: 'early', cell: (task) => [badge(task.status),
+                task.kind && h('span', {class: 'sub'}, task.kind)]},
             {label: 'Task', class: 'roomy', head: true, cell: named},
             {label: 'Group', class: 'opt', cell: (task) => groupLink(task.group_name)},
             {label: 'When', class: 'nowrap early end', cell: moment},
@@ -106,7 +112,7 @@ class List {
         h('label', {class: 'inline'}, 'With', this.scope), this.actions);
         this.ctx.head('Tasks', h('label', {class: 'check'}, this.live, 'Live'),
             h('a', {class: 'button', href: '#/queue'}, 'Queue a task'));
-        this.ctx.root.append(this.form.node, this.tabs,
+        this.ctx.root.append(this.form.node, this.tabs, this.kinds,
             h('div', {class: 'card flush'},
                 h('div', {class: 'pager top-bar'}, bulk), this.searching,
                 this.table.node, this.told,
@@ -132,6 +138,8 @@ class List {
         lastList = address(filter, cursor);
         this.form.set(filter);
         this.drawTabs();
+        this.drawKinds();
+        this.countKinds().catch((e) => this.fail(e));
         this.drawActions();
         /* After Back the same rows are there at once, and are then brought up to date. */
         const before = place.list?.result;
@@ -165,15 +173,39 @@ class List {
     drawTabs() {
         const tab = (label, status) => {
             const here = (this.filter.status ?? '').toUpperCase().split(',').includes(status);
-            return h('a', {href: address({...this.filter, status}, ''),
+            return h('a', {href: address({...this.filter, status, kind: ''}, ''),
                 'aria-current': here ? 'page' : null}, label);
         };
         refill(this.tabs, tab('All', ''), STATES.map((w) =>
             tab(w[0] + w.slice(1).toLowerCase(), w)));
     }
 
+    /* The counts are those of the group. So they are left out beside other filters,
+     * whose lists hold fewer tasks. */
+    drawKinds() {
+        const {kinds, complete, group} = this.counts;
+        const shows = kinds && group === this.filter.group_name
+            && Object.keys(this.filter).every((name) => COUNTED_BESIDE.includes(name));
+        refill(this.kinds, h('span', {class: 'muted tabs-name'}, 'Queued:'),
+            Object.entries(KINDS).map(([kind, about]) => h('a', {title: about,
+                href: address({...this.filter, status: 'QUEUED', kind}, ''),
+                'aria-current': this.filter.kind?.split(',').includes(kind) ? 'page' : null},
+            kind, shows && [' ', h('span', {class: 'number'},
+                `${complete ? '' : '≈'}${count(kinds[kind])}`)])));
+    }
+
+    async countKinds() {
+        const group = this.filter.group_name;
+        if (group === this.counts.group && Date.now() < this.counts.rest) return;
+        const told = await get('/kinds', {group_name: group}, this.ctx.signal);
+        if (group !== this.filter.group_name) return;
+        this.counts = {...told, group, rest: restUntil(told.scanned)};
+        this.drawKinds();
+    }
+
     drawActions() {
-        const states = this.filter.status?.toUpperCase().split(',') ?? STATES;
+        const states = this.filter.kind ? ['QUEUED']
+            : this.filter.status?.toUpperCase().split(',') ?? STATES;
         fill(this.actions, Object.entries(ACTIONS)
             .filter(([action]) => states.some((status) => fits(action, status)))
             .filter(([action]) => !['stop-run', 'resume'].includes(action) || this.filter.scheduled)
@@ -290,14 +322,15 @@ class List {
         this.chosen.clear();
         this.scope.value = 'some';
         this.table.rows.clear();
-        await this.look(true);
+        this.counts.rest = 0;
+        await Promise.all([this.look(true), this.countKinds()]);
     }
 
     /* Again by itself, but not under a reader's hands. */
     again() {
         if (!this.live.checked || this.live.disabled || this.loading || this.chosen.size
             || document.querySelector('dialog[open]')) return null;
-        return this.look(false);
+        return Promise.all([this.look(false), this.countKinds()]);
     }
 }
 

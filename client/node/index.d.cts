@@ -593,6 +593,9 @@ export interface TaskStatus {
     /** The state of the task: QUEUED, ASSIGNED or RUNNING, or one of the end states
      * COMPLETED, FAILED, TIMEOUT, STOPPED and EXPIRED. */
     status: Status;
+    /** What QUEUED means for this task: `due`, `later`, `waiting`, `paused`, `retrying`,
+     * `schedule` or `disabled`. It is null if the task has another status. */
+    kind: Kind | null;
     /** The positional arguments. They are null if `locked` or `cut` says so. The broker
      * shows `(hidden)` for values that the caller may not see. */
     args: any[];
@@ -782,6 +785,10 @@ export interface GroupStats {
     /** Whether the group is paused. */
     paused: boolean;
     breakers_open: number;
+    /** The runs that have ever failed or timed out, whether or not a retry followed. */
+    failed_runs: number;
+    /** The tasks that are due, but wait for a limit or a breaker. `due` does not have them. */
+    due_held: number;
 }
 
 /** The tasks of a group that are due and wait for one thing, as `stint backlog --json` prints
@@ -944,11 +951,19 @@ export interface Filter extends OfGroup {
     until?: Time;
     /** Only tasks with a cronline or repeats. */
     scheduled?: boolean;
+    /** Only QUEUED tasks of this kind, or of several with commas between them. */
+    kind?: Kind | `${Kind},${string}`;
     /** Only tasks that name this limit: NAME/KEY, or NAME with any key. */
     limit_key?: string;
     /** Only QUEUED tasks that wait for this. 'function' is a worker that can run them. */
     waits_for?: 'limit' | 'parent' | 'signal' | 'breaker' | 'function' | 'worker';
 }
+
+/** What QUEUED means for a task. */
+export type Kind =
+    // begin generated: kinds
+    'due' | 'later' | 'waiting' | 'paused' | 'retrying' | 'schedule' | 'disabled';
+    // end generated: kinds
 
 /** One event, as `stint events --json` prints it. */
 export interface TaskEvent {

@@ -64,6 +64,7 @@ enum script_id {
     SCRIPT_WAITERS,
     SCRIPT_STATS,
     SCRIPT_BACKLOG,
+    SCRIPT_KINDS,
     SCRIPT_MEASURES,
     SCRIPT_HISTORY,
     SCRIPT_EVENTS,
@@ -138,6 +139,8 @@ enum {
     STATS_REPLY_PARTS = 20,
     STATS_REPLY_DORMANT = 21,
     STATS_REPLY_BREAKERS = 22,
+    STATS_REPLY_FAILED_RUNS = 23,
+    STATS_REPLY_DUE_HELD = 24,
 };
 
 /* The positions in the reply of wake. */

@@ -14,6 +14,7 @@ target_sources(stintcore PRIVATE
   task_edit.c
   task_encode.c
   task_fields.c
+  task_kind.c
   task_meaning.c
   task_run_text.c
   task_shown.c

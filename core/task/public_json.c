@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "keyring.h"
+#include "task/task_kind.h"
 #include "text/json_build.h"
 
 /* ---- Values of users -------------------------------------------------------- */
@@ -192,6 +193,7 @@ json_t *task_json(const struct stint_status *t, const struct task_json *how)
     json_put(o, "task_name", json_of_text(t->task_name));
     json_put(o, "group_name", json_of_text(t->group_name));
     json_put(o, "status", json_of_text(t->status));
+    json_put(o, "kind", json_of_text(t->kind));
     payload_put(how, o, t);
     json_put(o, "queued_time", json_of_time(t->queued_time_ms));
     json_put(o, "start_time", json_of_time(t->start_time_ms));
@@ -289,6 +291,8 @@ json_t *failure_json(const struct stint_failure *f, bool hides_error)
     json_put(o, "locked", json_boolean(f->locked));
     json_put(o, "count", json_of_number(f->count));
     json_put(o, "runs", json_of_number(f->runs));
+    json_put(o, "retrying", json_of_number(f->retrying));
+    json_put(o, "failed_runs", json_of_number(f->failed_runs));
     json_put(o, "first_time", json_of_time(f->first_ms));
     json_put(o, "first_release", json_of_text(f->first_release));
     json_put(o, "last_time", json_of_time(f->last_ms));
@@ -297,6 +301,20 @@ json_t *failure_json(const struct stint_failure *f, bool hides_error)
     json_put(o, "hours", series_json(f->hours, STINT_FAILURE_HOURS));
     json_put(o, "days", series_json(f->days, STINT_FAILURE_DAYS));
     return o;
+}
+
+json_t *kinds_json(void)
+{
+    json_t *o = json_new_object();
+    for (int i = 0; i < TASK_KINDS; i++)
+        json_put(o, task_kinds[i], json_of_number(0));
+    return o;
+}
+
+void kinds_json_add(const char *kind, int64_t tasks, void *o)
+{
+    json_t *n = json_object_get(o, kind);
+    json_integer_set(n, json_integer_value(n) + tasks);
 }
 
 json_t *late_json(const struct stint_late *l)

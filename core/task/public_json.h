@@ -45,6 +45,10 @@ json_t *failure_json(const struct stint_failure *f, bool hides_error);
 json_t *schedule_json(json_t *o, const struct stint_schedule *c);
 json_t *sync_change_json(const struct stint_sync_change *c);
 json_t *late_json(const struct stint_late *l);
+/* Returns an object with a count of 0 for each kind of QUEUED task. The
+ * stint_kind_fn adds to such an object. */
+json_t *kinds_json(void);
+void kinds_json_add(const char *kind, int64_t tasks, void *o);
 json_t *release_json(const struct stint_release *r);
 json_t *limit_json(const struct stint_limit *t);
 /* A finding of stint_doctor, and the word for its state. */

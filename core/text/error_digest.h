@@ -6,9 +6,9 @@
 enum { ERROR_DIGEST_LEN = 12 };
 
 /* Writes a hash of the error's words in hexadecimal. It leaves out punctuation,
- * words with a digit, long hexadecimal words and mail addresses: these differ
- * from task to task. NULL is the empty text. Workers of different versions must
- * agree on the result. */
+ * words with a digit, long hexadecimal words, mail addresses, hosts and URLs:
+ * these differ from task to task. NULL is the empty text. A breaker counts errors
+ * by this hash, so a change splits its counts while workers of two versions run. */
 void error_digest(const char *error, char digest[static ERROR_DIGEST_LEN + 1]);
 
 #endif

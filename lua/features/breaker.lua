@@ -260,7 +260,6 @@ local function note_failed_trial(w, id, r, result, now)
     recent.note(r, result.status, now)
     r.failed_trials, r.was_failing = num((r.failed_trials or 0) + 1), '1'
     r.settled_as = result.status
-    measures.tally_schedule(w, r, result.fn)
     events.tell(w, id, {status = result.status, worker = r.worker, fence = r.fence}, result.fn)
 end
 
@@ -304,6 +303,7 @@ function breaker.note_run(w, id, r, result, now, outcome)
             note_failed_trial(w, id, r, result, now)
         end
         measures.tally(result, r.start, now)
+        measures.tally_requeued(w, r, result.fn, result.status)
         moves.add_to_history(w, id, r, result.status, now, outcome)
         r.stop = now
         -- The task is queued after the other held tasks, so that the next trial is another

@@ -164,7 +164,8 @@ function broadcasts.copies_ended(w, id, ended, now)
         if is_tried and r.settled_as ~= 'STOPPED' then
             events.tell_failed(w, id, r, 'FAILED')
         end
-        measures.tally_schedule(w, r, payloads.function_of(task))
+        local is_retried = is_tried and r.times_failed ~= r.earlier_failures
+        measures.tally_requeued(w, r, payloads.function_of(task), is_retried and 'FAILED')
         r.stop = now
         moves.requeue(w, id, r, due)
     end

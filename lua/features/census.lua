@@ -101,6 +101,7 @@ end
 --   queued    the tasks that wait for a worker, their time, a limit or a breaker
 --   limited   the queued tasks that wait for a limit or a breaker
 --   due       the queued tasks that are due and not counted in `limited`
+--   due_held  those of `limited` that are due. If the lines are many, all their tasks count
 --   first     the earliest due time of the queued tasks not counted in `limited`, or nil
 --   oldest    since when the oldest of the queued and parked tasks has been due, or nil
 --   parked    the tasks that no worker could run. Those that only wait for a free process count
@@ -110,7 +111,7 @@ end
 --   dormant   with `wants_dormant`: the queued tasks that are dormant (features/steps.lua)
 function census.count_tasks(base, now, wants_dormant)
     local c = {queued = 0, parked = 0, due = 0, assigned = 0, running = 0,
-               limited = 0}
+               limited = 0, due_held = 0}
     local sets, now_text = {base .. keys.QUEUED, base .. keys.SUSPECTS}, num(now)
     local later = '(' .. num(now + 1)
     local levels = priorities.levels_of(base)
@@ -134,6 +135,8 @@ function census.count_tasks(base, now, wants_dormant)
             -- A circuit breaker holds these tasks. They count as `limited`, because more workers
             -- would not help them, just as with a limit.
             c.limited = c.limited + redis.call('ZCARD', base .. keys.QUEUED_OF .. level)
+            c.due_held = c.due_held
+                + redis.call('ZCOUNT', base .. keys.QUEUED_OF .. level, '-inf', later)
         elseif fn then
             unserved[#unserved + 1] = level
         end
@@ -166,6 +169,7 @@ function census.count_tasks(base, now, wants_dormant)
     local n_held = c.limited
     for _, line in ipairs(has_many_lines and {} or lines) do
         c.limited = c.limited + redis.call('ZCARD', base .. keys.LINE_OF .. line)
+        c.due_held = c.due_held + redis.call('ZCOUNT', base .. keys.LINE_OF .. line, '-inf', later)
     end
     local held_for = longest_hold(base, now, parked, lines)
     breakers = breakers or (tonumber(redis.pcall('HLEN', base .. keys.BREAKERS)) or 0) > 0
@@ -180,7 +184,8 @@ function census.count_tasks(base, now, wants_dormant)
     -- If there were too many sets of one kind, assume that the tasks that were not counted are in
     -- sets of that kind.
     if has_many_lines then
-        c.limited = c.limited + uncounted(base, c)
+        local in_lines = uncounted(base, c)
+        c.limited, c.due_held = c.limited + in_lines, c.due_held + in_lines
     elseif has_many_parked or redis.call('ZCARD', base .. keys.LEVELS) > SETS_COUNTED then
         c.parked = c.parked + uncounted(base, c)
     elseif redis.call('ZCARD', workers) > SETS_COUNTED then

@@ -10,6 +10,7 @@
 --   L            runs that were lost with their worker, and have no known duration
 --   gC gF gT     runs of schedules that were COMPLETED, FAILED or TIMEOUT, and after which the
 --                schedule went on to its next run. No count of ended tasks has these
+--   aF aT        runs that were FAILED or TIMEOUT, and are tried again
 --   qs, rs       the sums of all waits and of all durations, in ms
 --
 -- The hash has three more kinds of fields:
@@ -100,12 +101,23 @@ function measures.tally_lost(w, fn)
     tally_untimed(w, 'L', fn)
 end
 
--- Counts the run of a schedule that is queued again, unless that run is retried or was stopped.
--- series.judge must have judged the run.
-function measures.tally_schedule(w, r, fn)
-    if r.settled_as and r.settled_as ~= 'STOPPED' then
+-- Counts a run after which its task is queued again. No count of ended tasks has such a run.
+function measures.tally_requeued(w, r, fn, status)
+    if r.settled_as and r.settled_as ~= 'STOPPED' then -- series.judge sets it for schedules.
         tally_untimed(w, 'g' .. measures.ENDS[r.settled_as], fn)
+    elseif status == 'FAILED' or status == 'TIMEOUT' then
+        tally_untimed(w, 'a' .. measures.ENDS[status], fn)
     end
+end
+
+-- Returns how many runs of the group were COMPLETED, FAILED and TIMEOUT, and have not ended their
+-- tasks.
+function measures.requeued_runs(base)
+    local n = redis.pcall('HMGET', base .. keys.MEASURES, 'gC', 'gF', 'gT', 'aF', 'aT')
+    for i = 1, 5 do
+        n[i] = tonumber(n[i] or 0) or 0
+    end
+    return n[1], n[2] + n[4], n[3] + n[5]
 end
 
 -- Adds n to a field. Returns 1 if the field is new, 0 if it is not, and nil if Redis fails.

@@ -5,7 +5,7 @@
 --   1. how many tasks are queued, due and running
 --   2. since when the oldest due task has been due, or 0
 --   3. how many tasks were ever queued, and how many have reached each state in END_STATES.
---      A run after which a schedule went on counts as a task that has ended
+--      A run that is retried, or after which a schedule went on, counts as a task that has ended
 --   4. the sums qs and rs of features/measures.lua
 --   5. qI=N for each bucket of waits that is not empty, then rI=N for those of durations
 local keys = require 'base.keys'
@@ -16,7 +16,6 @@ local census = require 'features.census'
 local measures = require 'features.measures'
 
 local END_STATES = {'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'}
-local SCHEDULE_KINDS = {'gC', 'gF', 'gT'} -- in the order of END_STATES
 local KINDS = {'q', 'C', 'F', 'T', 'S', 'H'} -- the waits, and then all kinds of durations
 
 local samples = {}
@@ -40,7 +39,7 @@ local function add_counts(words, base, now)
     for _, n in ipairs({c.queued, c.due, c.running, c.oldest or 0, math.max(total, 0)}) do
         words[#words + 1] = num(n)
     end
-    local runs = reads.fetch(base .. keys.MEASURES, SCHEDULE_KINDS)
+    local runs = {measures.requeued_runs(base)} -- in the order of END_STATES
     for i = 1, #END_STATES do
         words[#words + 1] = num((ended[i] or 0) + (runs[i] or 0))
     end

@@ -128,13 +128,13 @@ options.JSON_ORDER = {
 
 -- The fields of a status.
 options.STATUS_ORDER = {
-    'id', 'function', 'task_name', 'group_name', 'status', 'args', 'vars', 'cut', 'locked',
-    'queued_time', 'start_time', 'stop_time', 'next_run_time', 'last_run_time', 'times_run',
-    'times_failed', 'worker', 'reason', 'timeout', 'repeats', 'period', 'prevent_drift',
-    'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'immediate', 'priority',
-    'disabled', 'result_ttl', 'discard_results', 'cronline', 'timezone', 'max_crashes',
-    'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability', 'tags',
-    'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique',
+    'id', 'function', 'task_name', 'group_name', 'status', 'kind', 'args', 'vars', 'cut',
+    'locked', 'queued_time', 'start_time', 'stop_time', 'next_run_time', 'last_run_time',
+    'times_run', 'times_failed', 'worker', 'reason', 'timeout', 'repeats', 'period',
+    'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay',
+    'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results', 'cronline', 'timezone',
+    'max_crashes', 'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability',
+    'tags', 'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique',
     'unique_for', 'on_duplicate', 'caller', 'detached', 'progress', 'result', 'output', 'state',
     'error', 'error_class', 'runs'
 }
@@ -146,7 +146,7 @@ options.COUNTS = {times_run = 'times_run', times_failed = 'times_failed'}
 options.STATS_REPLY = {
     'queued', 'parked', 'disabled', 'assigned', 'running', 'due', 'completed', 'failed',
     'timeout', 'stopped', 'expired', 'retained', 'oldest_due', 'workers', 'next_due', 'waiting',
-    'broadcasts', 'paused', 'events', 'parts', 'dormant', 'breakers'
+    'broadcasts', 'paused', 'events', 'parts', 'dormant', 'breakers', 'failed_runs', 'due_held'
 }
 
 return options

@@ -186,7 +186,7 @@ function series.judge(r, status, now, next_match, advice)
         if not is_no_run then
             recent.note(r, status, now, is_retried)
         end
-        r.settled_as = not is_retried and status -- see measures.tally_schedule
+        r.settled_as = not is_retried and status -- see measures.tally_requeued
         r.dropped_due = nil
     end
     return ended, due

@@ -3,6 +3,7 @@
 // started both.
 import {discard, fail, leave, quit, setMode, summary} from './browser.mjs';
 import {errors} from './errors.mjs';
+import {kinds} from './kinds.mjs';
 import {onCall} from './on_call.mjs';
 import {agenda, ages, counts, deadWorker} from './agenda.mjs';
 import {literally, pages} from './pages.mjs';
@@ -24,7 +25,8 @@ const all = [
         events, theme, lost, roles, onCall}],
     [NARROW, {sessions, audit, redisAway, errors, steady, tracebacks, failures, labels,
         longSearch, editing, again, family, agenda, counts, ages, deadWorker}],
-    [WIDE, {pages, charts, waiting, filtered, breaker, groups, limits, workers, workflow}],
+    [WIDE, {pages, charts, waiting, filtered, breaker, groups, kinds, limits, workers,
+        workflow}],
 ].flatMap(([mode, tests]) => Object.entries(tests).map(([name, test]) => ({name, test, mode})));
 
 const wanted = process.argv.slice(2);

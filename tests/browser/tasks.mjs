@@ -80,7 +80,7 @@ export async function oneTask() {
     await press(page, 'Stop');
     await answer(page, 'Stop');
     await page.locator('.head .STOPPED').waitFor();
-    contains('its timeline names worker and fence', 'fence',
+    contains('its timeline names what happened', 'run ended',
         await page.locator('.timeline').innerText());
     expect(new RegExp(`status of 404.*${id}`));
     await use(page.getByRole('button', {name: 'Delete'}));

@@ -123,6 +123,18 @@ TEST(measures_of_all_parts_are_added)
     assert_int_equal(s.m[0].started, 0);
 }
 
+TEST(no_quantile_exceeds_the_longest_time)
+{
+    struct seen s = {0};
+    /* 100 waits of 90 s, in the bucket from one to five minutes. */
+    say("HSET {stint:slow}:measures q16 100 qs 9000000");
+    /* 50 runs of 31 s, and 50 of 61 s. */
+    say("HSET {stint:slow}:measures C15 50 C16 50 rs 4600000");
+    assert_int_equal(stint_measures(handle, "slow", see, &s, &err), 0);
+    assert_float_equal(s.m[0].queue_time.p99_s, 90, 1e-9);
+    assert_float_equal(s.m[0].run_time.p99_s, 60, 1e-9);
+}
+
 /* ---- History ---------------------------------------------------------------- */
 
 struct points {
@@ -146,10 +158,10 @@ TEST(points_of_a_group)
     int64_t step_ms = 0, now = redis_ms() / STEP;
     static const char *const rows[] = {
         "5 3 1 0 10 4 1 0 0 0 100 200 q1=4 r6=5",      /* 6 steps ago */
-        "6 2 1 0 12 7 1 0 0 0 190 500 q1=4 q7=3 r6=8", /* 5 */
+        "6 2 1 0 12 7 1 0 0 0 340 500 q1=4 q7=3 r6=8", /* 5 */
         NULL,
         NULL,
-        "1 0 0 0 12 9 1 1 2 3 190 500 q1=4 q7=3 r6=8", /* 2 */
+        "1 0 0 0 12 9 1 1 2 3 340 500 q1=4 q7=3 r6=8", /* 2 */
         "1 0 0 0 2 1 0 0 0 0 10 20 q1=1"};             /* 1: began anew */
     for (int i = 0; i < 6; i++)
         if (rows[i] != NULL) {
@@ -170,7 +182,7 @@ TEST(points_of_a_group)
     assert_int_equal(h.p[1].queued_total, 2);
     assert_int_equal(h.p[1].completed, 3);
     assert_int_equal(h.p[1].queue_time.count, 3);
-    assert_float_equal(h.p[1].queue_time.sum_s, 0.09, 1e-9);
+    assert_float_equal(h.p[1].queue_time.sum_s, 0.24, 1e-9);
     assert_true(h.p[1].queue_time.p50_s > 0.05);
     assert_float_equal(h.p[1].run_time.sum_s, 0.3, 1e-9);
     assert_int_equal(h.p[2].queued, 6);

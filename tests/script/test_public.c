@@ -107,6 +107,12 @@ static int on_audit(const char *entry, int64_t at_us, void *arg)
     return look();
 }
 
+static void on_kind(const char *kind, int64_t tasks, void *arg)
+{
+    (void)kind, (void)tasks, (void)arg;
+    look();
+}
+
 #define SHOWS(name, type)                                                      \
     static int name(const struct type *t, void *arg)                           \
     {                                                                          \
@@ -402,6 +408,7 @@ static int is_missing(int kind)
     X(stint_breakers, stint_breakers(N(s), N("g"), O(NULL), O(NULL),           \
                                      N(on_breaker), O(NULL), E))               \
     X(stint_backlog, stint_backlog(N(s), O("g"), N(on_late), O(NULL), E))      \
+    X(stint_kinds, stint_kinds(N(s), O("g"), N(on_kind), O(NULL), O(NULL), E)) \
     X(stint_releases, stint_releases(N(s), N(on_release), O(NULL), E))         \
     X(stint_task_steps,                                                        \
       stint_task_steps(N(s), O("g"), N("there"), N(on_step), O(NULL), E))      \

@@ -135,7 +135,7 @@ TEST(test_a_schedule_that_has_never_succeeded_becomes_overdue)
     }
 }
 
-TEST(test_runs_count_like_ended_tasks_unless_they_are_retried)
+TEST(test_runs_count_like_ended_tasks_also_if_they_are_retried)
 {
     rules_queue("a", "repeats=0 period=100 onward=1 retry=1 delay=1");
     run(1, "FAILED", "{1}");
@@ -145,8 +145,8 @@ TEST(test_runs_count_like_ended_tasks_unless_they_are_retried)
     run(1, "FAILED", "{4}");
     run(1, "FAILED", "{5}");
     REDIS("1 1 1", "HMGET {stint:main}:measures gC gF gT");
-    /* One task was queued, and one run each has completed, failed and timed out. */
-    assert_non_null(strstr(ASK("history", "hour", "0"), " 1 1 1 1 0 0 "));
+    /* One task was queued, one run has completed, four failed and one timed out. */
+    assert_non_null(strstr(ASK("history", "hour", "0"), " 1 1 4 1 0 0 "));
     REDIS("0", "HEXISTS {stint:main}:ended FAILED");
 }
 

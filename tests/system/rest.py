@@ -608,7 +608,7 @@ def actions(good):
             ({"action": "requeue", "filter": bulk, "reset": "yes"}, "reset")]:
         c.refused("POST", url, body, field)
     for field in ("status group_name function id task_name tag batch error "
-                  "error_digest limit_key waits_for text from until "
+                  "error_digest limit_key waits_for kind text from until "
                   "scheduled").split():
         for empty in "", None, False:
             body = {"action": "delete", "filter": {**bulk, field: empty}}
@@ -798,6 +798,8 @@ def limits():
           if row["reason"] == "limit" and row["name"]])
     same("and finds it", ["l2"], [t["id"] for t in c.get(
         f"{API}/tasks?waits_for=limit&limit_key=api/acme")["tasks"]])
+    check(c.get(f"{API}/kinds?group_name=main")["kinds"]["due"] >= 1,
+          "it is not counted as due")
     c.post(f"{API}/tasks/l1/stop")
     same("it runs", "COMPLETED", ended("l2")["status"])
     c.call("PUT", path, {"limit": "api", "waiting": 1}, 200)

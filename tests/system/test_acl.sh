@@ -164,15 +164,15 @@ stint-broker enable_task disable_task delete_task list stats why family
 stint-broker set_priority run_now search measures history fleet_command
 stint-broker pause_group resume_group keep_events postpone_task
 stint-monitor stats fleet_list measures history breakers
-stint-monitor backlog counts
+stint-monitor backlog kinds counts
 stint-client add show counts
 stint-worker add show counts
 stint-broker add show counts
 stint-admin add show counts
-stint-client backlog
-stint-worker backlog
-stint-broker backlog
-stint-admin backlog
+stint-client backlog kinds
+stint-worker backlog kinds
+stint-broker backlog kinds
+stint-admin backlog kinds
 stint-broker fleet_session fleet_set_session fleet_audit fleet_add_audit
 stint-admin fleet_session fleet_set_session fleet_audit fleet_add_audit
 stint-client breakers

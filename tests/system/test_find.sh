@@ -78,7 +78,7 @@ exits "with ids, too" 2 "$STINT" stop-task a --matching --tag m --yes
 exits "a filter without --matching" 2 "$STINT" stop-task a --tag m
 for command in {stop,delete}-task stop-run; do
     for filter in status group group-name function id task-name tag batch error \
-        error-digest limit-key waits-for text from until; do
+        error-digest limit-key waits-for kind text from until; do
         # shellcheck disable=SC2086
         "$STINT" $command --matching --scheduled "--$filter" "" --yes 2>"$tmp/err"
         [ $? -eq 2 ] || fail "$command takes an empty --$filter"

@@ -268,12 +268,18 @@ row_a_worker_must_leave() {
     let_through
 }
 row_too_much_was_queued() {
+    exits "a pause" 0 stint group main --pause
     queue echo --start-time +1h
+    local later=$id
+    queue echo
+    follow 'stint backlog' 0
     follow 'stint group' 0
     equal "a dry run keeps it" QUEUED "$(field status "$id")"
-    quoted --purge
-    exits "purge" 0 stint group main "$quote" --yes
+    passage=${passage/ F / echo }
+    follow 'stint group' 0 --yes
     exits "it is gone" 1 stint task-status "$id"
+    equal "a later one stays" later "$(field kind "$later")"
+    exits "the pause ends" 0 stint group main --resume
 }
 
 mapfile -t rows < <(sed '1,/^| you see |/d; /^$/,$d' "$manual" | grep '^| ')

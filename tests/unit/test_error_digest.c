@@ -21,6 +21,21 @@ TEST(test_numbers_and_ids_do_not_count)
     assert_true(are_same(NULL, "17"));
 }
 
+TEST(test_hosts_and_urls_do_not_count)
+{
+    assert_true(are_same("503 for url: https://hooks.acme.com/in?k=v",
+                         "503 for url: http://globex/webhook"));
+    assert_true(are_same("Pool(host='api.acme.io', port=443): Max retries",
+                         "Pool(host='initech.co.uk', port=443): Max retries"));
+    assert_true(are_same("ENOTFOUND acme.example.", "ENOTFOUND a.b-c.de."));
+    assert_true(are_same("acme.com:443 said 503", "globex.net:443 said 503"));
+    assert_false(are_same("https://a.com/x refused", "https://a.com/x reset"));
+    assert_false(are_same("in mail.py", "in bill.py"));
+    assert_false(are_same("no column user.id", "no column order.id"));
+    assert_false(are_same("os.path.join", "os.path.split"));
+    assert_false(are_same("at file:///app/a.js", "at file:///app/b.js"));
+}
+
 TEST(test_words_count)
 {
     assert_false(are_same("connection refused", "connection reset"));

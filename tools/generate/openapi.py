@@ -9,6 +9,7 @@ from typing import Any
 
 import openapi_actions
 import openapi_task
+import queued
 from source import Source
 
 PATH = 'broker/api/openapi.json'
@@ -40,4 +41,6 @@ def write(source: Source) -> str:
     for name, schema in openapi_task.schemas(source).items():
         document['components']['schemas'][name] = {
             MARK: 'schema/options.toml', **schema}
+    document['components']['schemas']['Kind'] = {
+        MARK: 'schema/queued.toml', 'enum': queued.names(source)}
     return lay_out(document) + '\n'

@@ -26,6 +26,7 @@ import openapi
 import python_actions
 import python_options
 import python_verbs
+import queued
 import reasons
 import web_actions
 import web_options
@@ -56,6 +57,16 @@ OUTPUTS: list[Output] = [
     Output('docs/reference/options.md', docs_options.options_page),
     Output('docs/reference/status.md', docs_options.status_page),
     Output('docs/keys.md', docs_options.record_tables, 'record'),
+
+    # From queued.toml:
+    Output('lua/task/kind.lua', queued.for_lua, 'kind'),
+    Output('core/task/task_kind.c', queued.c_names, 'names'),
+    Output('core/task/task_kind.c', queued.for_c, 'kind'),
+    Output('client/python/stint/_kinds.py', queued.for_python),
+    Output('client/node/lib/kinds.js', queued.for_node),
+    Output('client/node/index.d.cts', queued.typescript, 'kinds'),
+    Output('broker/web/filter.js', queued.for_web, 'kinds'),
+    Output('docs/guides/changing.md', queued.table, 'kinds'),
 
     # From the verbs and the actions:
     *lua_verbs.outputs(),

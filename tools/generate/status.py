@@ -35,6 +35,8 @@ TYPES = {
     'release': Type('text', 'string | null', {'type': ['string', 'null']},
                     'release_put(o, "NAME", t->worker);'),
     'status': Type('word', 'Status', ref('Status'), C_TEXT),
+    'kind': Type('word', 'Kind | null',
+                 {'oneOf': [ref('Kind'), {'type': 'null'}]}, C_TEXT),
     'run status': Type('word', 'string', {'enum': RUN_STATUSES}, C_TEXT),
     # payload_put also puts vars, cut and locked.
     'args': Type('array', 'any[]', {}, 'payload_put(how, o, t);'),

@@ -2,11 +2,14 @@
 /* stint errors: failed tasks, a line for each function and error. */
 #include "cli.h"
 
+#include <inttypes.h>
+
 const char cmd_errors_usage[] =
     "usage: stint errors [options]\n"
     "\n"
-    "Counts FAILED and TIMEOUT tasks by function and error, most frequent\n"
-    "first. A run of a schedule that fails without a retry counts, too.\n"
+    "Counts the tasks that have failed or are being retried, by function\n"
+    "and error, most frequent first. Each recent failed run of a schedule\n"
+    "counts, too. Before its error, a line says how many tasks are retried.\n"
     "BEGAN IN is the release in which the first of them failed.\n"
     "\n"
     "  --group G         Only tasks of this group.\n"
@@ -14,13 +17,14 @@ const char cmd_errors_usage[] =
     "  --tag T           Only tasks with this tag.\n"
     "  --batch B         Only members of this batch.\n"
     "  --error TEXT      Only tasks with this text in their error.\n"
-    "  --from T          Only tasks that ended at this time or later. Write\n"
+    "  --from T          Only tasks that failed at this time or later. Write\n"
     "                    it as for queue-task.\n"
-    "  --until T         Only tasks that ended at this time or earlier.\n"
+    "  --until T         Only tasks that failed at this time or earlier.\n"
     "  --timezone Z      The zone of such a time that has no offset.\n"
     "\n"
     "To list, requeue or delete the tasks of a line, pass its function and\n"
-    "digest as filters to list, requeue-task or delete-task.\n";
+    "digest as filters to list, requeue-task or delete-task. Add --kind\n"
+    "retrying for those that wait for a retry.\n";
 
 /* A character an hour; the busiest hour is #. */
 static const char *chart_write(const int64_t *hours,
@@ -51,7 +55,14 @@ static int row_add(const struct stint_failure *f, void *arg)
     table_add(t, f->first_release);
     table_add(t, time_text_write(f->last_ms, time));
     table_add(t, chart_write(f->hours, chart));
-    table_add(t, f->locked ? "(encrypted)" : f->error);
+    char retries[80] = "", text[500];
+    if (f->retrying > 0)
+        snprintf(retries, sizeof retries,
+                 "(%" PRId64 " retrying, %" PRId64 " failed runs) ",
+                 f->retrying, f->failed_runs);
+    snprintf(text, sizeof text, "%s%s", retries,
+             f->locked ? "(encrypted)" : f->error);
+    table_add(t, text);
     return 0;
 }
 

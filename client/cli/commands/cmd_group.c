@@ -24,8 +24,10 @@ const char cmd_group_usage[] =
     "                    Release the held tasks of this function.\n"
     "  --events N        Keep about N entries of events. 0 means none.\n"
     "  --parts N         Spread the group over N parts, from 1 to 256.\n"
-    "  --purge           Delete its QUEUED tasks, including those that are\n"
-    "                    due later or wait for other tasks.\n"
+    "  --purge           Delete its QUEUED tasks of every kind, including\n"
+    "                    schedules and paused workflows, and count them by\n"
+    "                    kind.\n" KIND_USAGE
+    "  --function F      With --purge, only tasks of this function.\n"
     "  --status COMPLETED|FAILED|TIMEOUT|STOPPED|EXPIRED\n"
     "                    With --purge, delete the tasks with this status\n"
     "                    instead. Separate several with commas.\n"
@@ -262,11 +264,14 @@ static int group_check(const struct command *c, struct group_options *g,
     if (!!g->parts + g->pause + g->resume + g->purge > 1)
         return usage_fail(c, "--parts, --pause, --resume, --purge: one at a "
                              "time");
-    if (!g->purge && (g->m.filter.status || g->m.dry_run || g->m.yes))
-        return usage_fail(c, "--status, --dry-run and --yes go with --purge");
+    if (!g->purge &&
+        (filter_is_given(&g->m.filter) || g->m.dry_run || g->m.yes))
+        return usage_fail(c, "--kind, --function, --status, --dry-run and "
+                             "--yes go with --purge");
     if (!g->purge)
         return -1;
     g->m.change = &changes[CHANGE_DELETE];
+    g->m.is_purge = true;
     g->m.filter.group = g->group;
     if (!g->m.filter.status)
         g->m.filter.status = "QUEUED";
@@ -289,6 +294,8 @@ int cmd_group_run(const struct command *c, int argc, char **argv)
         {"resume", OPTION_FLAG, &g.resume},
         {"purge", OPTION_FLAG, &g.purge},
         {"status", OPTION_TEXT, &g.m.filter.status},
+        {"kind", OPTION_LIST, &g.m.filter.kind},
+        {"function", OPTION_TEXT, &g.m.filter.function},
         {"dry-run", OPTION_FLAG, &g.m.dry_run},
         {"yes", OPTION_FLAG, &g.m.yes},
     };

@@ -51,6 +51,8 @@ static int row_json(const struct stint_stats *t, void *arg)
     json_put(o, "oldest_due_ms", json_of_number(t->oldest_due_ms));
     json_put(o, "paused", json_boolean(t->paused != 0));
     json_put(o, "breakers_open", json_of_number(t->breakers_open));
+    json_put(o, "failed_runs", json_of_number(t->failed_runs));
+    json_put(o, "due_held", json_of_number(t->due_held));
     json_print(o);
     return ferror(stdout);
 }
@@ -67,8 +69,10 @@ static void name_add(struct table *table, const struct stint_stats *t)
                                     : PAINT_NONE);
 }
 
-static int row_add(const struct stint_stats *t, void *arg)
+static int row_add(const struct stint_stats *counts, void *arg)
 {
+    struct stint_stats shown = *counts, *t = &shown;
+    shown.due += shown.due_held;
     struct table *table = arg;
     char text[TIME_TEXT_LEN];
     name_add(table, t);
@@ -88,7 +92,7 @@ static int glance_add(const struct stint_stats *t, void *arg)
     char text[TIME_TEXT_LEN];
     name_add(table, t);
     table_add_count(table, t->queued, PAINT_NONE);
-    table_add_count(table, t->due, PAINT_NONE);
+    table_add_count(table, t->due + t->due_held, PAINT_NONE);
     table_add_right(table,
                     t->oldest_due_ms ? age_text(t->oldest_due_ms, text) : NULL,
                     PAINT_NONE);

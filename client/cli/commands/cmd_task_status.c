@@ -146,6 +146,7 @@ static void status_print(const struct common *common,
     field_print("task_name", t->task_name);
     field_print("group_name", t->group_name);
     field_print("status", t->status);
+    field_print("kind", t->kind);
     field_print("reason", t->reason);
     caller_print(t);
     field_print("locked", t->locked);

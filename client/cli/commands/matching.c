@@ -4,18 +4,30 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "record.h"
+#include "task/public_json.h"
 #include "task/settings_json.h"
 #include "unused.h"
 
 enum { FAILURES_SHOWN = 10 };
 
+/* A purge asks before it deletes the other kinds. A disabled task may be a
+ * schedule or a workflow, too. */
+#define PLAIN_KINDS "due,later,waiting,retrying"
+
+struct sum {
+    struct stint_acted tasks;
+    json_t *kinds; /* see kinds_json */
+};
+
 struct going {
     struct progress bar;
     size_t failed, done;
     const struct matching *m;
+    json_t *kinds;
     json_t *old_values; /* for the audit log; NULL in a dry run */
     json_t *warned;     /* the schedules that the change ends, or NULL */
 };
@@ -69,13 +81,21 @@ static void on_found(const struct stint_status *t, void *arg)
         schedule_warn(g, t);
 }
 
-/* Changes all tasks that fit, step by step, and adds to *sum and old_values.
+static void on_kind(const char *kind, int64_t tasks, void *arg)
+{
+    const struct going *g = arg;
+    kinds_json_add(kind, tasks, g->kinds);
+}
+
+/* Changes all tasks that fit, step by step, sets *all, and adds to old_values.
  * Without old_values, it only counts. total: how many there are; 0: unknown. */
 static int all_steps(stint *s, struct matching *m, json_t *old_values,
-                     uint64_t total, struct stint_acted *sum,
-                     struct stint_err *err)
+                     uint64_t total, struct sum *all, struct stint_err *err)
 {
-    struct going g = {.m = m, .old_values = old_values};
+    json_decref(all->kinds);
+    *all = (struct sum){STINT_ACTED_INIT, kinds_json()};
+    struct stint_acted *sum = &all->tasks;
+    struct going g = {.m = m, .kinds = all->kinds, .old_values = old_values};
     char *cursor = NULL, *next = NULL;
     int rc;
     if (m->change->id == CHANGE_STOP && total == 0) /* only in the first pass */
@@ -87,6 +107,7 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
         m->act.filter = &m->filter;
         m->act.dry_run = !old_values;
         m->act.on_found = on_found;
+        m->act.on_kind = on_kind;
         m->act.cursor = cursor;
         m->act.on_task = on_task;
         m->act.arg = &g;
@@ -107,15 +128,30 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
     return rc;
 }
 
-static void sum_print(const struct common *common, const struct matching *m,
-                      const struct stint_acted *sum)
+/* Prints ": 12 due, 3 paused", without the kinds in `skipped`. */
+static void kinds_print(FILE *to, json_t *kinds, const char *skipped)
 {
+    const char *kind, *before = ": ";
+    json_t *n;
+    json_object_foreach (kinds, kind, n)
+        if (json_integer_value(n) > 0 && !strstr(skipped, kind)) {
+            fprintf(to, "%s%lld %s", before, json_integer_value(n), kind);
+            before = ", ";
+        }
+}
+
+static void sum_print(const struct common *common, const struct matching *m,
+                      const struct sum *all)
+{
+    const struct stint_acted *sum = &all->tasks;
     if (common->json) {
         json_t *o = json_new_object();
         json_put(o, "matched", json_of_number((int64_t)sum->matched));
         json_put(o, "done", json_of_number((int64_t)sum->done));
         json_put(o, "failed", json_of_number((int64_t)sum->failed));
         json_put(o, "scanned", json_of_number((int64_t)sum->scanned));
+        if (m->is_purge)
+            json_put(o, "kinds", json_incref(all->kinds));
         json_print(o);
         return;
     }
@@ -124,14 +160,15 @@ static void sum_print(const struct common *common, const struct matching *m,
            m->dry_run ? "would be " : "", m->change->became);
     if (sum->failed)
         printf(", %" PRIu64 " could not be", sum->failed);
+    if (m->is_purge)
+        kinds_print(stdout, all->kinds, "");
     putchar('\n');
 }
 
-static bool is_agreed(const struct matching *m, uint64_t n)
+static bool is_answer_yes(const char *question)
 {
     char answer[16];
-    fprintf(stderr, "%" PRIu64 " task%s will be %s. Go on? [y/N] ", n,
-            n == 1 ? "" : "s", m->change->became);
+    fprintf(stderr, ". %s [y/N] ", question);
     fflush(stderr);
     if (!fgets(answer, sizeof answer, stdin))
         return false;
@@ -140,39 +177,81 @@ static bool is_agreed(const struct matching *m, uint64_t n)
            !strcmp(answer, "yes");
 }
 
+static bool is_agreed(const struct matching *m, const struct sum *sum)
+{
+    uint64_t n = sum->tasks.matched;
+    fprintf(stderr, "%" PRIu64 " task%s will be %s", n, n == 1 ? "" : "s",
+            m->change->became);
+    if (m->is_purge)
+        kinds_print(stderr, sum->kinds, "");
+    return is_answer_yes("Go on?");
+}
+
+/* Returns true if a purge of all QUEUED tasks has met other than plain kinds,
+ * and the user wants to keep those. */
+static bool wants_plain_only(const struct matching *m, json_t *kinds)
+{
+    const char *kind;
+    json_t *n;
+    bool has_others = false;
+    json_object_foreach (kinds, kind, n)
+        has_others |= json_integer_value(n) > 0 && !strstr(PLAIN_KINDS, kind);
+    if (!has_others || !m->is_purge || m->filter.kind ||
+        strcasecmp(m->filter.status, "QUEUED") != 0)
+        return false;
+    fputs("Some tasks are schedules, paused workflows or disabled", stderr);
+    kinds_print(stderr, kinds, PLAIN_KINDS);
+    return !is_answer_yes("Delete these, too?");
+}
+
+/* Counts the tasks, and asks. Returns 1 if the user says no. */
+static int consent_ask(stint *s, struct matching *m, struct sum *sum,
+                       struct stint_err *err)
+{
+    int rc = all_steps(s, m, NULL, 0, sum, err);
+    if (!rc && wants_plain_only(m, sum->kinds)) {
+        m->filter.kind = PLAIN_KINDS;
+        rc = all_steps(s, m, NULL, 0, sum, err);
+    }
+    return rc ? rc : sum->tasks.matched && !is_agreed(m, sum);
+}
+
+static int change_run(stint *s, struct matching *m, struct sum *sum,
+                      struct stint_err *err)
+{
+    int rc = m->yes ? 0 : consent_ask(s, m, sum, err);
+    if (rc)
+        return rc;
+    json_t *old_values = json_new_object();
+    rc = all_steps(s, m, old_values, sum->tasks.matched, sum, err);
+    if (sum->tasks.done)
+        record_change(s, (struct record){m->change->name, "tasks",
+                                         .n_tasks = (int64_t)sum->tasks.done,
+                                         .filter = &m->filter,
+                                         .bulk_changes = old_values});
+    json_decref(old_values);
+    return rc;
+}
+
 int matching_run(const struct common *common, struct matching *m)
 {
     int status = EXIT_DONE;
     stint *s = common_open(common, &status);
     if (!s)
         return status;
-    struct stint_acted sum = STINT_ACTED_INIT;
+    struct sum sum = {.tasks = STINT_ACTED_INIT};
     struct stint_err err = {0};
-    bool counts = m->dry_run || !m->yes;
-    int rc = counts ? all_steps(s, m, NULL, 0, &sum, &err) : 0;
-    if (!rc && !m->dry_run) {
-        if (counts && sum.matched && !is_agreed(m, sum.matched)) {
-            message("nothing was changed");
-            stint_close(s);
-            return EXIT_FAILED;
-        }
-        uint64_t total = sum.matched;
-        sum = (struct stint_acted)STINT_ACTED_INIT;
-        json_t *old_values = json_new_object();
-        rc = all_steps(s, m, old_values, total, &sum, &err);
-        if (sum.done)
-            record_change(s, (struct record){m->change->name, "tasks",
-                                             .n_tasks = (int64_t)sum.done,
-                                             .filter = &m->filter,
-                                             .bulk_changes = old_values});
-        json_decref(old_values);
-    }
-    if (!rc && !sum.matched && m->filter.group)
+    int rc = m->dry_run ? all_steps(s, m, NULL, 0, &sum, &err)
+                        : change_run(s, m, &sum, &err);
+    if (!rc && !sum.tasks.matched && m->filter.group)
         unused_group_warn(s, m->filter.group, 0);
     stint_close(s);
-    if (!rc || sum.done)
+    if (rc > 0)
+        message("nothing was changed");
+    else if (!rc || sum.tasks.done)
         sum_print(common, m, &sum);
-    if (rc)
+    json_decref(sum.kinds);
+    if (rc < 0)
         return error_print(&err);
-    return sum.failed ? EXIT_FAILED : EXIT_DONE;
+    return rc || sum.tasks.failed ? EXIT_FAILED : EXIT_DONE;
 }

@@ -12,6 +12,7 @@ struct matching {
     struct stint_act_options act; /* priority and reset; the rest is set here */
     struct stint_search_options filter;
     int dry_run, yes;
+    bool is_purge; /* it counts by kind, and asks about those that are kept */
 };
 
 #define MATCHING_USAGE                                                         \

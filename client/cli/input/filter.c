@@ -7,6 +7,7 @@ size_t filter_rows(struct option_row *rows, struct stint_search_options *o)
 {
     const struct option_row all[FILTER_ROWS] = {
         {"status", OPTION_LIST, &o->status},
+        {"kind", OPTION_LIST, &o->kind},
         {"group", OPTION_TEXT, &o->group},
         {"function", OPTION_TEXT, &o->function},
         {"id", OPTION_TEXT, &o->id},
@@ -43,5 +44,6 @@ bool filter_is_given(const struct stint_search_options *o)
 {
     return o->status || o->group || o->function || o->id || o->task_name ||
            o->tag || o->batch || o->error || o->text || o->from || o->until ||
-           o->scheduled || o->error_digest || o->limit_key || o->waits_for;
+           o->scheduled || o->error_digest || o->limit_key || o->waits_for ||
+           o->kind;
 }

@@ -5,7 +5,7 @@
 
 #include "cli.h"
 
-enum { FILTER_ROWS = 15 };
+enum { FILTER_ROWS = 16 };
 
 /* Fills FILTER_ROWS rows, which store into *o (STINT_SEARCH_OPTIONS_INIT
  * before), and returns that number. */
@@ -15,12 +15,17 @@ const char *filter_drop_empty(struct stint_search_options *o);
 /* Is there any of them? */
 bool filter_is_given(const struct stint_search_options *o);
 
+#define KIND_USAGE                                                             \
+    "  --kind due|later|waiting|paused|retrying|schedule|disabled\n"           \
+    "                    Only QUEUED tasks of this kind. Separate several\n"   \
+    "                    with commas.\n"
+
 /* Their part of a command's usage. */
 #define FILTER_USAGE                                                           \
     "  --status "                                                              \
     "QUEUED|ASSIGNED|RUNNING|COMPLETED|FAILED|TIMEOUT|STOPPED|EXPIRED\n"       \
     "                    Only tasks with this status. Separate several with\n" \
-    "                    commas.\n"                                            \
+    "                    commas.\n" KIND_USAGE                                 \
     "  --group G         Only tasks of this group.\n"                          \
     "  --function F      Only tasks of this function.\n"                       \
     "  --id ID           Only the task with this id, or else those whose\n"    \

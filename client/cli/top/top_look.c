@@ -22,14 +22,14 @@ static int group_seen(const struct stint_stats *t, void *arg)
     memset(g, 0, sizeof *g);
     COPY(g->name, t->group);
     g->queued = t->queued + t->unknown + t->waiting + t->disabled;
-    g->due = t->due;
+    g->due = t->due + t->due_held + t->unknown;
     g->running = t->running;
     g->workers = t->workers;
     g->oldest_due_ms = t->oldest_due_ms;
     g->live = g->queued + t->assigned + t->running + t->broadcasts;
     g->done = t->completed;
-    g->failed = t->failed + t->timeout;
-    g->ended = g->done + g->failed + t->stopped + t->expired;
+    g->failed = t->failed_runs;
+    g->ended = g->done + t->failed + t->timeout + t->stopped + t->expired;
     g->queued_rate = g->done_rate = g->failed_rate = -1;
     g->paused = t->paused;
     g->breakers_open = t->breakers_open;
@@ -102,12 +102,16 @@ static int failed_seen(const struct stint_status *t, void *arg)
     return 0;
 }
 
-static int failed_look(stint *s, struct top_look *look, struct stint_err *err)
+/* Adds the failed tasks, or else the QUEUED ones of that kind. */
+static int failed_look(stint *s, const char *kind, struct top_look *look,
+                       struct stint_err *err)
 {
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
     char *cursor = NULL;
-    o.status = "FAILED,TIMEOUT";
-    o.limit = TOP_TASKS_MAX;
+    o.status = kind ? NULL : "FAILED,TIMEOUT";
+    o.kind = kind;
+    o.from = kind ? "now" : NULL; /* so that no flood stands before them */
+    o.limit = kind ? TOP_TASKS_MAX / 2 : TOP_TASKS_MAX;
     o.scan = TOP_FAILED_SCAN;
     int rc = stint_search(s, &o, failed_seen, look, &cursor, NULL, err);
     free(cursor);
@@ -122,7 +126,8 @@ int top_look_take(stint *s, struct top_look *look, struct stint_err *err)
         return -1;
     if (running_look(s, look, err))
         return -1;
-    if (look->has_failed && failed_look(s, look, err))
+    if (look->has_failed && (failed_look(s, "retrying", look, err) ||
+                             failed_look(s, NULL, look, err)))
         return -1;
     return 0;
 }

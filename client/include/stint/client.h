@@ -455,6 +455,9 @@ struct stint_status {
     const char *error_class;
     /* 1 if the task is a workflow with steps: see stint_task_steps. */
     int has_steps;
+    /* What QUEUED means for this task: "due", "later", "waiting", "paused",
+     * "retrying", "schedule" or "disabled". NULL if it has another status. */
+    const char *kind;
 };
 
 /* The flags of stint_task_status. */
@@ -537,8 +540,8 @@ struct stint_search_options {
     const char *cursor;
     /* Only the members of this batch. */
     const char *batch;
-    /* Only FAILED and TIMEOUT tasks whose error has this digest. See
-     * stint_failures. */
+    /* Only tasks whose error has this digest: see stint_failures. Without
+     * `kind`, these are FAILED and TIMEOUT tasks. */
     const char *error_digest;
     /* Only tasks that name this limit: NAME/KEY, or NAME with any key or none. */
     const char *limit_key;
@@ -546,6 +549,10 @@ struct stint_search_options {
      * "breaker", "function" (a worker that can run them) or "worker" (a free
      * one). */
     const char *waits_for;
+    /* Only QUEUED tasks of these kinds, with commas between them. See `kind` in
+     * struct stint_status. The tasks come with the error of a failed last
+     * run. */
+    const char *kind;
 };
 #define STINT_SEARCH_OPTIONS_INIT                                              \
     {sizeof(struct stint_search_options),                                      \
@@ -561,6 +568,7 @@ struct stint_search_options {
      0,                                                                        \
      0,                                                                        \
      100,                                                                      \
+     0,                                                                        \
      0,                                                                        \
      0,                                                                        \
      0,                                                                        \
@@ -588,6 +596,23 @@ STINT_API STINT_CHECKED int stint_search(stint *s,
                                          stint_list_fn fn, void *arg,
                                          char **cursor, uint64_t *scanned,
                                          struct stint_err *err);
+
+/* Receives a number of QUEUED tasks of one kind. */
+typedef void (*stint_kind_fn)(const char *kind, int64_t tasks, void *arg);
+
+/* Counts the QUEUED tasks of a group, or of all groups if `group` is NULL, and
+ * calls `fn` once for each kind.
+ *
+ * In each queue, it looks at the 20,000 tasks that are due last. It counts the
+ * others by their queue and their time alone, so that a retry among them counts
+ * as "due" or "later". After 100,000 tasks of a group it looks at none, and after
+ * about 20,000 queues it stops. In these cases it sets *complete to 0. `complete`
+ * may be NULL.
+ *
+ * Errors: those of stint_stats. `fn` still gets what was counted. */
+STINT_API STINT_CHECKED int stint_kinds(stint *s, const char *group,
+                                        stint_kind_fn fn, void *arg,
+                                        int *complete, struct stint_err *err);
 
 /* Waits until `n` tasks have ended. It passes the number of ended tasks to
  * `fn`, which may be NULL. It sets *n_not_completed to the number of tasks that
@@ -820,9 +845,12 @@ struct stint_act_options {
     /* It gets each task as it is before the change, and `arg`. It may be NULL.
      * A task may come twice, and its change may still fail. */
     void (*on_found)(const struct stint_status *t, void *arg);
+    /* It gets the kind of each QUEUED task that is changed, or would be in a
+     * dry run, and `arg`. It may be NULL. */
+    stint_kind_fn on_kind;
 };
 #define STINT_ACT_OPTIONS_INIT                                                 \
-    {sizeof(struct stint_act_options), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
+    {sizeof(struct stint_act_options), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
 
 /* The counts of one call of stint_act. Initialize it with STINT_ACTED_INIT. */
 struct stint_acted {
@@ -1008,7 +1036,7 @@ struct stint_stats {
     int64_t unknown;
     int64_t disabled;
     int64_t assigned, running;
-    /* Those of `queued` that are due now. */
+    /* Those of `queued` that are due now, and wait only for a worker. */
     int64_t due;
     /* How many tasks have ever ended with each status. */
     int64_t completed, failed, timeout, stopped, expired;
@@ -1032,6 +1060,12 @@ struct stint_stats {
     int64_t oldest_ready_ms;
     /* The breakers that are open, in the part of the group that has most. */
     int64_t breakers_open;
+    /* The runs that have ever failed or timed out, whether or not a retry
+     * followed. A task that has failed without a run counts as one. */
+    int64_t failed_runs;
+    /* Those of `queued` that are due, but wait for a limit or a breaker. If
+     * over 200 keys of limits hold tasks, all their tasks count as due. */
+    int64_t due_held;
 };
 
 /* Receives the counts of one group. Return non-zero to stop. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Counts the FAILED and TIMEOUT tasks that Redis keeps, by function and error.
- * The recent runs of schedules that failed without a retry count, too.
- * Errors count as the same if they differ only in numbers, ids and mail
- * addresses. */
+/* Counts the failures that Redis keeps, by function and error: the FAILED and
+ * TIMEOUT tasks, the tasks that are being retried, and the recent runs of
+ * schedules. Errors count as the same if they differ only in numbers, ids, mail
+ * addresses, hosts and URLs. */
 #ifndef STINT_FAILURES_H
 #define STINT_FAILURES_H
 
@@ -21,21 +21,22 @@ extern "C" {
 #define STINT_FAILURE_DAYS 14
 
 /* The tasks of one function that have failed with the same error. To find them,
- * search for `function` and `error_digest`. */
+ * search for `function` and `error_digest`, and for the kind "retrying" to find
+ * those that wait for a retry. */
 struct stint_failure {
     size_t size;
     const char *function;
     const char *error_digest;
-    /* The task that has ended last. */
+    /* The task that has failed last. */
     const char *group_name, *id;
     /* The last line of its error, up to 300 bytes. */
     const char *error;
     /* 1 if the error cannot be decrypted, and is "". */
     int locked;
     int64_t count;
-    /* When the first and the last task ended, since the epoch. */
+    /* When the first and the last run failed, since the epoch. */
     int64_t first_ms, last_ms;
-    /* How many tasks have ended in each hour and day, oldest first. The last
+    /* How many tasks have last failed in each hour and day, oldest first. The last
      * hour and the last day end now. */
     int64_t hours[STINT_FAILURE_HOURS], days[STINT_FAILURE_DAYS];
     /* How many of `count` are failed runs of schedules that have gone on. A
@@ -43,16 +44,23 @@ struct stint_failure {
     int64_t runs;
     /* The release of the worker on which the first task failed, or NULL. */
     const char *first_release;
+    /* How many of `count` are tasks that are being retried. */
+    int64_t retrying;
+    /* The failed runs of all of them. The earlier runs of a task count for the
+     * error of its last one. */
+    int64_t failed_runs;
 };
 
 /* Receives one row, which is valid during the call. Return non-zero to stop. */
 typedef int (*stint_failure_fn)(const struct stint_failure *f, void *arg);
 
 /* Counts the failed tasks that fit `o`, and passes up to 500 rows to `fn`, the
- * largest first. It ignores o->limit and o->cursor.
+ * largest first. It ignores o->limit and o->cursor. With o->status, it leaves
+ * out the tasks that are being retried.
  *
- * It looks at no more than o->scan ended tasks, where 0 means 100,000. It stops
- * after 3 s, unless o->scan is SIZE_MAX. It sets *complete to 0 if one of these
+ * It looks at no more than o->scan ended tasks, where 0 means 100,000, and at
+ * as many due ones and later ones. Each of these searches stops after 3 s,
+ * unless o->scan is SIZE_MAX. It sets *complete to 0 if one of these
  * bounds has left tasks out.
  *
  * Errors: those of stint_search. `fn` still gets the rows that were found. */

@@ -14,7 +14,8 @@ extern "C" {
 /* ---- Measures ------------------------------------------------------------ */
 
 /* A summary of times. Stint counts times in fixed buckets of 1, 2, 5, 10 ms and
- * so on, up to an hour. A quantile is an estimate within its bucket. */
+ * so on, up to an hour. A quantile is an estimate within its bucket, and never
+ * exceeds the longest time. */
 struct stint_quantiles {
     /* The number of runs. If it is 0, so are the other members. */
     int64_t count;
@@ -76,8 +77,8 @@ struct stint_point {
     int64_t oldest_due_ms;
     /* The tasks that were queued since the previous point. */
     int64_t queued_total;
-    /* The tasks that have ended since the previous point. A run after which a
-     * schedule went on counts as such a task. */
+    /* The tasks that have ended since the previous point. A run that is
+     * retried, or after which a schedule went on, counts as such a task. */
     int64_t completed, failed, timeout, stopped, expired;
     /* The times of the runs since the previous point. */
     struct stint_quantiles queue_time, run_time;

@@ -44,6 +44,8 @@ enum act_phase { PHASE_FIRST, PHASE_WALK = 2, PHASE_SWEEP };
 struct act_task {
     group_name group;
     char id[STINT_ID_LEN + 1];
+    const char
+        *kind; /* NULL if it has none, or was counted when it was doomed */
     /* For a requeue: */
     int follows; /* it is requeued after its parents */
     int is_held; /* it is requeued already, and to be released */
@@ -168,7 +170,7 @@ static int act_collect(const struct stint_status *t, void *arg)
         !(is_marked && act_is(a, CHANGE_REQUEUE)))
         a->o.on_found(t, a->o.arg);
     struct act_task *to = &a->tasks[a->n++];
-    *to = (struct act_task){0};
+    *to = (struct act_task){.kind = is_marked ? NULL : t->kind};
     snprintf(to->group, sizeof(to->group), "%s", t->group_name);
     snprintf(to->id, sizeof(to->id), "%s", t->id);
     if (act_is(a, CHANGE_REQUEUE) && !a->o.dry_run) {
@@ -245,6 +247,8 @@ static void act_count(struct acting *a, const char *group, const char *id,
 
 static void act_tell(struct acting *a, const struct act_task *t)
 {
+    if (a->o.on_kind != NULL && t->kind != NULL && !t->answer.err.code)
+        a->o.on_kind(t->kind, 1, a->o.arg);
     act_count(a, t->group, t->id, t->answer.err.code ? &t->answer.err : NULL);
 }
 

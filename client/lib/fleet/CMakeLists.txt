@@ -5,6 +5,7 @@ target_sources(stintcore PRIVATE
   backlog.c
   fleet.c
   history.c
+  kinds.c
   measures.c
   releases.c
   server.c)

@@ -394,6 +394,8 @@ static void stats_add(struct stint_stats *t, const struct redisReply *r)
     if (reply_i64(r, STATS_REPLY_WORKERS) > t->workers)
         t->workers = reply_i64(r, STATS_REPLY_WORKERS);
     t->waiting += reply_i64(r, STATS_REPLY_WAITING);
+    t->failed_runs += reply_i64(r, STATS_REPLY_FAILED_RUNS);
+    t->due_held += reply_i64(r, STATS_REPLY_DUE_HELD);
     t->broadcasts += reply_i64(r, STATS_REPLY_BROADCASTS);
     if (reply_i64(r, STATS_REPLY_PAUSED) > t->paused)
         t->paused = reply_i64(r, STATS_REPLY_PAUSED);

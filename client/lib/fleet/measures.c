@@ -81,6 +81,30 @@ static double quantile_s(const struct durations *d, int64_t count, double q)
     return bounds_s[MEASURE_BOUNDS - 1];
 }
 
+/* Returns a time that the longest one has certainly reached. It is what the sum
+ * leaves for each time of the highest bucket, if all others are as long as their
+ * buckets allow. */
+static double longest_s(const struct durations *d)
+{
+    int top = MEASURE_BUCKETS - 1;
+    while (top > 0 && d->bucket[top] == 0)
+        top--;
+    if (top == 0)
+        return bounds_s[0]; /* Times are measured in whole ms. */
+    double rest_s = (double)d->sum_ms / 1000;
+    for (int i = 0; i < top; i++)
+        rest_s -= bounds_s[i] * (double)d->bucket[i];
+    double mean_s = rest_s / (double)d->bucket[top];
+    return mean_s > bounds_s[top - 1] ? mean_s : bounds_s[top - 1];
+}
+
+/* The highest bucket may reach far beyond the times that it holds. */
+static double estimate_s(const struct durations *d, int64_t count, double q)
+{
+    double even_s = quantile_s(d, count, q), most_s = longest_s(d);
+    return even_s < most_s ? even_s : most_s;
+}
+
 void durations_tell(const struct durations *d, struct stint_quantiles *q)
 {
     int64_t count = 0;
@@ -91,9 +115,9 @@ void durations_tell(const struct durations *d, struct stint_quantiles *q)
         return;
     q->count = count;
     q->sum_s = (double)d->sum_ms / 1000;
-    q->p50_s = quantile_s(d, count, 0.5);
-    q->p95_s = quantile_s(d, count, 0.95);
-    q->p99_s = quantile_s(d, count, 0.99);
+    q->p50_s = estimate_s(d, count, 0.5);
+    q->p95_s = estimate_s(d, count, 0.95);
+    q->p99_s = estimate_s(d, count, 0.99);
 }
 
 /* ---- A group's functions -------------------------------------------------- */

@@ -22,12 +22,12 @@ static int is_failure(const char *status)
     return strcmp(status, "FAILED") == 0 || strcmp(status, "TIMEOUT") == 0;
 }
 
-/* Returns the index of the first failed run of the schedule from `at` on. */
-static size_t failure_next(const struct stint_schedule *c, size_t at)
+static int has_failure(const struct stint_schedule *c)
 {
-    while (at < c->n_runs && !is_failure(c->runs[at].status))
-        at++;
-    return at;
+    for (size_t i = 0; i < c->n_runs; i++)
+        if (is_failure(c->runs[i].status))
+            return 1;
+    return 0;
 }
 
 /* -1: out of memory. */
@@ -46,25 +46,12 @@ static int run_tell(const struct failed_runs *f, const struct stint_status *t,
     return fits < 0 ? -1 : 0;
 }
 
-/* The history `t` has the errors, and the schedule `c` knows which runs were
- * retried. Both list the failed runs in the same order. */
-static int runs_tell(const struct failed_runs *f,
-                     const struct stint_schedule *c,
-                     const struct stint_status *t)
+static int runs_tell(const struct failed_runs *f, const struct stint_status *t)
 {
-    size_t at = 0;
-    int is_counted = is_failure(t->status); /* the last run, as a failed task */
-    for (size_t i = 0; i < t->n_runs; i++) {
-        if (!is_failure(t->runs[i].status)) {
-            is_counted = 0;
-            continue;
-        }
-        at = failure_next(c, at);
-        int is_retried = at < c->n_runs && c->runs[at++].is_retried;
-        if (!is_retried && !is_counted && run_tell(f, t, &t->runs[i], 0))
+    /* A schedule that has failed is counted as a task, with its last run. */
+    for (size_t i = is_failure(t->status); i < t->n_runs; i++)
+        if (is_failure(t->runs[i].status) && run_tell(f, t, &t->runs[i], 0))
             return -1;
-        is_counted = 0;
-    }
     return 0;
 }
 
@@ -91,10 +78,7 @@ static int schedule_look(const struct stint_schedule *c, void *arg)
 {
     struct finding *x = arg;
     struct stint_err why = {0};
-    size_t at = failure_next(c, 0);
-    while (at < c->n_runs && c->runs[at].is_retried)
-        at = failure_next(c, at + 1);
-    if (at == c->n_runs)
+    if (!has_failure(c))
         return 0;
     if (clock_mono_ms() > x->until_ms)
         return x->f->is_cut = 1;
@@ -102,7 +86,7 @@ static int schedule_look(const struct stint_schedule *c, void *arg)
         x->s, c->task->group_name, c->task->id, STINT_WITH_RUNS, &why);
     if (t == NULL && why.code != STINT_NOT_FOUND)
         x->err = why;
-    if (t != NULL && (runs_tell(x->f, c, t) || first_tell(x->f, c, t)))
+    if (t != NULL && (runs_tell(x->f, t) || first_tell(x->f, c, t)))
         err_set(&x->err, STINT_NOMEM, "out of memory");
     stint_status_free(t);
     return x->err.code != STINT_OK;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the runs of schedules that have failed and had no retry left. A search
- * for failed tasks misses them, because their schedule is QUEUED again. */
+/* Finds the runs of schedules that have failed. A search for failed tasks
+ * misses them, because their schedule is QUEUED again. */
 #ifndef STINT_LIB_FAILED_RUNS_H
 #define STINT_LIB_FAILED_RUNS_H
 

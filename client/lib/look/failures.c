@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Groups what a search for failed tasks finds. Redis keeps no index of errors:
+/* Groups what searches for failed and retried tasks find. Redis keeps no index of errors:
  * so reports pay nothing, and counts agree with lists after every requeue,
  * delete and pruning. */
 #include <stdbool.h>
@@ -14,6 +14,7 @@
 #include "text/error_digest.h"
 #include "text/last_line.h"
 #include "text/name_map.h"
+#include "text/time_text.h"
 #include "time/clock.h"
 
 enum {
@@ -36,11 +37,18 @@ struct row {
     char id[STINT_ID_LEN + STINT_NAME_LEN + 2]; /* ID@WORKER of a broadcast */
     char line[LINE_BYTES_MAX + 1];
     char first_worker[STINT_NAME_LEN + 1];
+    /* The task that has failed most often, and so may have failed first. */
+    struct {
+        group_name group;
+        char id[STINT_ID_LEN + 1];
+        int64_t failures, last_ms;
+    } oldest;
 };
 
 struct tally {
     struct search q;
-    struct row *rows; /* room for ROWS_MAX */
+    struct search_filter filter; /* what the caller has asked for */
+    struct row *rows;            /* room for ROWS_MAX */
     size_t n;
     struct name_map by_key;
     int64_t now_ms;
@@ -58,7 +66,8 @@ static void row_set_latest(struct row *r, const struct stint_status *t)
 static void row_set_first(struct row *r, const struct stint_status *t,
                           int64_t ms)
 {
-    if (ms < r->pub.first_ms) {
+    if (ms < r->pub.first_ms ||
+        (ms == r->pub.first_ms && r->first_worker[0] == '\0')) {
         r->pub.first_ms = ms;
         snprintf(r->first_worker, sizeof(r->first_worker), "%s", t->worker);
     }
@@ -108,18 +117,63 @@ static struct row *tally_count(struct tally *y, const struct stint_status *t,
     return r;
 }
 
+static bool task_is_schedule(const struct task_state *st)
+{
+    return st->cron || st->repeats != 1;
+}
+
+static void row_note_runs(struct row *r, const struct stint_status *t,
+                          const struct task_state *st)
+{
+    /* The earlier runs of a schedule are counted one by one. */
+    int64_t n = task_is_schedule(st) ? 1 : task_attempt(st) - 1;
+    r->pub.failed_runs += n > 1 ? n : 1;
+    if (n < r->oldest.failures ||
+        (n == r->oldest.failures && st->stop_ms >= r->oldest.last_ms))
+        return;
+    snprintf(r->oldest.group, sizeof(r->oldest.group), "%s", t->group_name);
+    snprintf(r->oldest.id, sizeof(r->oldest.id), "%s", t->id);
+    r->oldest.failures = n;
+    r->oldest.last_ms = st->stop_ms;
+}
+
 static int tally_add(const struct stint_status *t, void *arg)
 {
     struct tally *y = arg;
-    tally_count(y, t, y->q.st->stop_ms);
+    struct row *r = tally_count(y, t, y->q.st->stop_ms);
+    if (r != NULL)
+        row_note_runs(r, t, y->q.st);
     return y->lacks_memory;
+}
+
+/* Counts a task that has not ended, if it is being retried. The filter applies
+ * as if the task had ended with its last run. */
+static int tally_add_retried(const struct stint_status *t, void *arg)
+{
+    struct tally *y = arg;
+    struct task_state st = *y->q.st;
+    struct stint_status failed = *t;
+    if (task_is_schedule(&st) || task_attempt(&st) <= 1)
+        return 0;
+    snprintf(st.status, sizeof(st.status), "FAILED");
+    failed.status = st.status;
+    st.stop_ms = st.stop_ms != 0 ? st.stop_ms : st.next_ms;
+    int fits = search_fits(&y->filter, &failed, &st, y->now_ms);
+    struct row *r = fits == 1 ? tally_count(y, t, st.stop_ms) : NULL;
+    if (r != NULL) {
+        r->pub.retrying++;
+        row_note_runs(r, t, &st);
+    }
+    return y->lacks_memory |= fits < 0;
 }
 
 static void tally_add_run(const struct stint_status *t, int64_t ms, void *arg)
 {
     struct row *r = tally_count(arg, t, ms);
-    if (r != NULL)
+    if (r != NULL) {
         r->pub.runs++;
+        r->pub.failed_runs++;
+    }
 }
 
 static void tally_note_first(const struct stint_status *t, int64_t ms,
@@ -133,11 +187,11 @@ static void tally_note_first(const struct stint_status *t, int64_t ms,
         row_set_first(r, t, ms);
 }
 
-/* Call it after the search, which has read the filter. */
 static int tally_runs(struct tally *y, stint *s, const char *group,
                       struct stint_err *err)
 {
-    struct failed_runs runs = {&y->q.f, tally_add_run, tally_note_first, y, 0};
+    struct failed_runs runs = {&y->filter, tally_add_run, tally_note_first, y,
+                               0};
     if (failed_runs_find(s, group, &runs, err))
         return -1;
     y->is_cut |= runs.is_cut;
@@ -145,7 +199,8 @@ static int tally_runs(struct tally *y, stint *s, const char *group,
 }
 
 static int tally_search(struct tally *y, stint *s,
-                        struct stint_search_options o, struct stint_err *err)
+                        struct stint_search_options o, stint_list_fn fn,
+                        struct stint_err *err)
 {
     char cursor[sizeof(y->q.cursor)] = "";
     size_t left = o.scan != 0 ? o.scan : SCAN_USUAL;
@@ -157,9 +212,11 @@ static int tally_search(struct tally *y, stint *s,
     do {
         struct stint_err why = {0};
         o.scan = left < SCAN_PAGE ? left : SCAN_PAGE;
-        if (search_open(&y->q, s, &o, tally_add, y, err) ||
-            search_filter_failures(&y->q.f, err))
+        if (search_open(&y->q, s, &o, fn, y, err))
             return -1;
+        if (fn == tally_add)
+            y->q.f = y->filter;
+        y->q.how = " FAILING";
         y->q.is_listing = 1; /* so the bounds leave out the oldest tasks */
         if (search_page(&y->q, &why) && rc == 0)
             rc = err_set(err, why.code, "%s", why.text);
@@ -170,6 +227,63 @@ static int tally_search(struct tally *y, stint *s,
     } while (*cursor && left > 0 && clock_mono_ms() < end_ms);
     y->is_cut |= *cursor != '\0';
     return rc;
+}
+
+/* Searches the later tasks and the due ones apart, so that a flood of due tasks
+ * does not hide those that wait for the time of their retry. */
+static int tally_retried(struct tally *y, stint *s,
+                         struct stint_search_options o, struct stint_err *err)
+{
+    char now[TIME_TEXT_LEN], later[TIME_TEXT_LEN];
+    o.status = "QUEUED,ASSIGNED,RUNNING";
+    o.error_digest = NULL;
+    o.from = time_text_write(y->now_ms + 1, later);
+    o.until = NULL;
+    if (tally_search(y, s, o, tally_add_retried, err))
+        return -1;
+    o.from = NULL;
+    o.until = time_text_write(y->now_ms, now);
+    return tally_search(y, s, o, tally_add_retried, err);
+}
+
+/* Finds when and on which worker the error of each row first came. A search
+ * knows only the last run of a task, and no worker of a QUEUED one. */
+static void tally_find_firsts(struct tally *y, stint *s)
+{
+    int64_t end_ms = clock_mono_ms() + LOOK_MS_MAX;
+    for (struct row *r = y->rows; r < y->rows + y->n; r++) {
+        if ((r->oldest.failures <= 1 && r->pub.retrying == 0) ||
+            clock_mono_ms() > end_ms)
+            continue;
+        struct stint_status *t = stint_task_status(
+            s, r->oldest.group, r->oldest.id, STINT_WITH_RUNS, NULL);
+        for (size_t i = 0; t != NULL && i < t->n_runs; i++) {
+            struct stint_status run = *t;
+            int64_t ms = t->runs[i].stop_time_ms;
+            run.error = t->runs[i].error;
+            run.worker = t->runs[i].worker;
+            if (run.error != NULL && ms >= y->filter.from_ms)
+                tally_note_first(&run, ms, y);
+        }
+        stint_status_free(t);
+    }
+}
+
+static int tally_all(struct tally *y, stint *s,
+                     const struct stint_search_options *o,
+                     struct stint_err *err)
+{
+    if (search_filter_read(&y->filter, o, err) ||
+        search_filter_failures(&y->filter, err))
+        return -1;
+    search_filter_settle(&y->filter, y->now_ms);
+    if (tally_search(y, s, *o, tally_add, err) ||
+        ((o->status == NULL || *o->status == '\0') &&
+         tally_retried(y, s, *o, err)) ||
+        tally_runs(y, s, o->group, err))
+        return -1;
+    tally_find_firsts(y, s);
+    return y->lacks_memory ? err_set(err, STINT_NOMEM, "out of memory") : 0;
 }
 
 static int row_compare(const void *a, const void *b)
@@ -211,9 +325,7 @@ int stint_failures(stint *s, const struct stint_search_options *o,
     y.rows = malloc(ROWS_MAX * sizeof(*y.rows));
     if (y.rows == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
-    int rc = tally_search(&y, s, full, err);
-    if (rc == 0)
-        rc = tally_runs(&y, s, full.group, err);
+    int rc = tally_all(&y, s, &full, err);
     name_map_close(&y.by_key);
     tally_tell(&y, fn, arg);
     if (complete != NULL)

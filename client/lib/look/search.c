@@ -138,7 +138,7 @@ struct redisReply *search_call(struct search *q, const char *part,
 {
     const struct search_filter *f = &q->f;
     char tag[WORD_CAP], batch[WORD_CAP], limit[WORD_CAP];
-    char states[sizeof(f->states) + 80 + WORD_CAP];
+    char states[sizeof(f->states) + sizeof(f->kinds) + 80 + WORD_CAP];
     int has_line =
         !strcmp(f->waits_for, "LIMIT") && strchr(f->limit, '/') != NULL;
     struct args a;
@@ -147,7 +147,7 @@ struct redisReply *search_call(struct search *q, const char *part,
         step = most;
     if (q->scanned < q->o.scan && step > q->o.scan - q->scanned)
         step = q->o.scan - q->scanned;
-    snprintf(states, sizeof(states), "%s%s%s%s%s%s%s", f->states,
+    snprintf(states, sizeof(states), "%s%s%s%s%s%s%s%s", f->states, f->kinds,
              *f->states && !q->is_listing && !f->whole_errors ? " BRIEF" : "",
              q->how != NULL ? q->how : "", *f->waits_for ? " " : "",
              f->waits_for, has_line ? " /" : "", has_line ? f->limit : "");

@@ -15,6 +15,7 @@
 #include "bounds.h"
 #include "err.h"
 #include "search_waits.h"
+#include "task/task_kind.h"
 #include "text/error_digest.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
@@ -157,7 +158,33 @@ static int digest_read(struct search_filter *f, const char *text,
         strspn(f->digest, "0123456789abcdef") != ERROR_DIGEST_LEN)
         return err_set(err, STINT_INVALID,
                        "error_digest: must be 12 of 0-9a-f");
-    return search_filter_failures(f, err);
+    f->whole_errors = 1;
+    return f->kinds[0] ? 0 : search_filter_failures(f, err);
+}
+
+static int kinds_read(struct search_filter *f, const char *text,
+                      struct stint_err *err)
+{
+    if (text == NULL || *text == '\0')
+        return 0;
+    for (size_t n;; text += n + 1) {
+        n = strcspn(text, ",");
+        int i = task_kind_find(text, n);
+        if (i < 0)
+            return err_set(err, STINT_INVALID,
+                           "kind: must be due, later, waiting, paused, "
+                           "retrying, schedule or disabled");
+        size_t len = strlen(f->kinds);
+        if (strstr(f->kinds, task_kinds[i]) == NULL)
+            snprintf(f->kinds + len, sizeof(f->kinds) - len, " +%s",
+                     task_kinds[i]);
+        if (text[n] == '\0')
+            break;
+    }
+    if (!search_filter_narrow(f, "QUEUED"))
+        return err_set(err, STINT_INVALID,
+                       "kind: only QUEUED tasks have a kind");
+    return 0;
 }
 
 static int waits_read(struct search_filter *f,
@@ -188,7 +215,8 @@ int search_filter_read(struct search_filter *f,
 {
     *f = (struct search_filter){.scheduled = o->scheduled != 0};
     if (states_read(f, o->status, err) || names_read(f, o, err) ||
-        digest_read(f, o->error_digest, err) || waits_read(f, o, err) ||
+        kinds_read(f, o->kind, err) || digest_read(f, o->error_digest, err) ||
+        waits_read(f, o, err) ||
         text_read(f->name, "task_name", o->task_name, err) ||
         text_read(f->error, "error", o->error, err) ||
         text_read(f->text, "text", o->text, err) ||
@@ -210,6 +238,7 @@ const char *search_filter_empty(const struct stint_search_options *o)
         {"from", o->from},           {"until", o->until},
         {"batch", o->batch},         {"error_digest", o->error_digest},
         {"limit_key", o->limit_key}, {"waits_for", o->waits_for},
+        {"kind", o->kind},
     };
     for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++)
         if (fields[i].value != NULL && *fields[i].value == '\0')
@@ -391,6 +420,7 @@ int search_fits(const struct search_filter *f, const struct stint_status *t,
     if ((f->states[0] && !word_is_in(f->states, t->status)) ||
         (*f->function && strcmp(f->function, t->function) != 0) ||
         strncmp(f->id, t->id, strlen(f->id)) != 0 || !time_fits(f, st) ||
+        (f->kinds[0] && (!t->kind || !strstr(f->kinds, t->kind))) ||
         (*f->digest && !digest_fits(f->digest, t)) ||
         (*f->batch && !batch_fits(f->batch, t)) ||
         (*f->waits_for &&

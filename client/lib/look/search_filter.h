@@ -11,7 +11,8 @@
 #include "task/task.h"
 
 struct search_filter {
-    char states[100];     /* words with blanks between them; "": all */
+    char states[100]; /* words with blanks between them; "": all */
+    char kinds[80];   /* as search.lua takes them: " +due +later"; "": all */
     const char *function; /* borrowed from the options, as is id; "": any */
     const char *id;       /* how it begins */
     const char *tag, *batch;

@@ -16,6 +16,7 @@
 #include "names/task_name.h"
 #include "redis/part.h"
 #include "task/seal.h"
+#include "task/task_kind.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
 
@@ -490,6 +491,7 @@ int status_fill(struct status_box *b, struct task_state *st, const char *group,
     b->pub.id = box_printf(b, "%s", id);
     b->pub.group_name = box_keep(b, group, part_group_len(group));
     b->pub.status = box_printf(b, "%s", st->status);
+    b->pub.kind = task_kind(st, reply_i64(r, 0) / 1000);
     b->pub.worker =
         box_printf(b, "%s", strcmp(st->worker, "-") ? st->worker : "");
     status_task(b, st, r, i);

@@ -563,7 +563,7 @@ export class Client {
             const row = {
                 group: name, ...Object.fromEntries(Object.keys(COUNTS).map((key) => [key, 0])),
                 workers: 0, waiting: 0, broadcasts: 0, oldest_due_ms: 0,
-                paused: false, breakers_open: 0};
+                paused: false, breakers_open: 0, failed_runs: 0, due_held: 0};
             // A group that had more parts keeps their counts there.
             for (let k = 0, parts = this.#groups.partsOf(name); k < parts;
                  k++) {
@@ -581,6 +581,8 @@ export class Client {
                 row.broadcasts += n[AT.BROADCASTS];
                 row.paused ||= n[AT.PAUSED] > 0;
                 row.breakers_open = Math.max(row.breakers_open, n[AT.BREAKERS] ?? 0);
+                row.failed_runs += n[AT.FAILED_RUNS] ?? 0;
+                row.due_held += n[AT.DUE_HELD] ?? 0;
             }
             rows.push(row);
         }

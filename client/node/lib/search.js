@@ -2,6 +2,7 @@
 // Finds tasks by a filter, as client/lib/look/search.c does. Redis leaves out what
 // certainly does not fit; this file decides about the rest.
 import {StintError} from './errors.js';
+import {KINDS} from './kinds.js';
 import {groupOf, namesCheck} from './names.cjs';
 import {valuesRead} from './options.js';
 import {sealReady} from './seal.js';
@@ -34,17 +35,31 @@ function waitsRead({limit_key: limit, waits_for: waits}, states) {
     return {limit_key: limit, waits_for: waits, ...waits && {states: ['QUEUED']}};
 }
 
+/** Checks the filter kind, and returns what it adds to a filter.
+ * @param {Record<string, any>} given
+ * @param {string[]} states */
+function kindsRead({kind}, states) {
+    if ((kind ?? '') === '')
+        return {};
+    const kinds = String(kind).toLowerCase().split(',');
+    if (!kinds.every((one) => KINDS.includes(one)))
+        throw new StintError('INVALID', `kind: must be of ${KINDS.join(', ')}`);
+    if (!states.includes('QUEUED'))
+        throw new StintError('INVALID', 'kind: only QUEUED tasks have a kind');
+    return {kinds, states: ['QUEUED']};
+}
+
 /** Checks a filter, and returns it with its times in ms.
  * @param {import('./caller.js').Caller} caller
  * @param {Record<string, any>} given */
 export async function filterRead(caller, given) {
-    namesCheck(given, ['status', 'group', 'scheduled', 'limit_key', 'waits_for', ...TEXTS,
+    namesCheck(given, ['status', 'kind', 'group', 'scheduled', 'limit_key', 'waits_for', ...TEXTS,
                        ...Object.keys(LIKE)]);
     const states = String(given.status ?? STATUSES).toUpperCase().split(',');
     if (!states.every((state) => STATUSES.includes(state)))
         throw new StintError('INVALID', `status: no such status: ${given.status}`);
     const filter = {states, group: groupOf(given), scheduled: given.scheduled,
-                    ...waitsRead(given, states)};
+                    ...waitsRead(given, states), ...kindsRead(given, states)};
     for (const name of TEXTS) {
         const text = given[name] ?? '';
         if (typeof text !== 'string' || Buffer.byteLength(text) > TEXT_BYTES_MAX)
@@ -96,6 +111,7 @@ function waitsFor({status, next, rules}, nowMs) {
 function fits(f, {task: t, st, nowMs}) {
     const places = [t.id, t.function, t.task_name, t.error, t.args, t.vars, t.unique];
     return f.states.includes(t.status) && timeFits(f, st) &&
+        (!f.kinds || f.kinds.includes(t.kind)) &&
         (!f.function || t.function === f.function) &&
         (!f.batch || t.batch === f.batch) && (!f.tag || t.tags.includes(f.tag)) &&
         (!f.waits_for || f.waits_for === waitsFor(st, nowMs)) &&
@@ -143,12 +159,13 @@ export async function* searchPages(caller, groups, f) {
     const waits = f.waits_for ? [f.waits_for.toUpperCase()] : [];
     if (f.waits_for === 'limit' && f.limit_key?.includes('/'))
         waits.push(`/${f.limit_key}`);
+    const kinds = (f.kinds ?? []).map((kind) => `+${kind}`);
     const args = [f.function, f.id, f.from, f.until, f.scheduled ? 1 : '',
                   f.error, f.text, ...[f.task_name, ...words].filter(Boolean)]
         .map((arg) => String(arg ?? ''));
     const read = async (part, states, cursor) => {
         const reply = await caller.call('search', part,
-            [`${STEP}`, cursor, [...states, ...waits].join(' '), ...args]);
+            [`${STEP}`, cursor, [...states, ...kinds, ...waits].join(' '), ...args]);
         const rows = [];
         for (let i = 3; i + 5 < reply.length; i += 6)
             rows.push({...rowRead(part, reply.slice(i, i + 5), replyMs(reply)),

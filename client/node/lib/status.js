@@ -5,6 +5,7 @@
 import {COUNTS, FIELDS, SHOWN} from './generated.js';
 import {idTime} from './id.js';
 import {jsonRead} from './json.js';
+import {kindOf} from './kinds.js';
 import {groupOfPart} from './parts.js';
 import {unseal} from './seal.js';
 import {span, timeWrite} from './time.js';
@@ -192,6 +193,7 @@ export function statusMake(id, part, st, text, error, nowMs) {
     const status = {
         id, function: fn, task_name: stringOr(task.task_name, fn),
         group_name: groupOfPart(part), status: st.status,
+        kind: st.status === 'QUEUED' ? kindOf(st, nowMs) : null,
         args: task.args ?? [], vars: task.vars ?? {},
         queued_time: time(st.rules.queued || Math.min(idTime(id) || begin, begin)),
         start_time: time(begin),

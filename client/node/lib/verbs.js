@@ -9,12 +9,12 @@
  *     'disable_task' | 'set_priority' | 'run_now' | 'postpone_task' | 'edit_task' |
  *     'signal_task' | 'watch' | 'stop_run' | 'resume_task' | 'retire_schedule' |
  *     'task_status' | 'list' | 'search' | 'why' | 'family' | 'waiters' | 'stats' |
- *     'backlog' | 'measures' | 'history' | 'events' | 'event_functions' | 'schedules' |
- *     'pause_group' | 'resume_group' | 'keep_events' | 'parts' | 'set_parts' |
- *     'set_limit' | 'limits' | 'set_breaker' | 'close_breaker' | 'breakers' |
- *     'join_batch' | 'change_batch' | 'batches' | 'wake' | 'expire' | 'fire' | 'settle'
- *     | 'recover' | 'rewind' | 'prune' | 'sample' | 'messages' | 'deliver' |
- *     'fleet_heartbeat' | 'fleet_list' | 'fleet_command' | 'fleet_reader' |
+ *     'backlog' | 'kinds' | 'measures' | 'history' | 'events' | 'event_functions' |
+ *     'schedules' | 'pause_group' | 'resume_group' | 'keep_events' | 'parts' |
+ *     'set_parts' | 'set_limit' | 'limits' | 'set_breaker' | 'close_breaker' |
+ *     'breakers' | 'join_batch' | 'change_batch' | 'batches' | 'wake' | 'expire' |
+ *     'fire' | 'settle' | 'recover' | 'rewind' | 'prune' | 'sample' | 'messages' |
+ *     'deliver' | 'fleet_heartbeat' | 'fleet_list' | 'fleet_command' | 'fleet_reader' |
  *     'fleet_session' | 'fleet_set_session' | 'fleet_audit' | 'fleet_add_audit' |
  *     'fleet_owner' | 'fsck' | 'repair' | 'fsck_keys' | 'repair_keys' |
  *     'repair_parents' | 'fsck_batches' | 'repair_batch' | 'quarantine'} Verb */
@@ -43,4 +43,6 @@ export const STATS_REPLY = {
     PARTS: 20,
     DORMANT: 21,
     BREAKERS: 22,
+    FAILED_RUNS: 23,
+    DUE_HELD: 24,
 };

@@ -106,7 +106,9 @@ def stats(link: Link, group: str) -> dict[str, Any]:
             "workers": max(int(r[At.WORKERS]) for r in rows),
             "oldest_due_ms": max([0, *ages]),
             "paused": any(int(r[At.PAUSED]) for r in rows),
-            "breakers_open": max(_extra(r, At.BREAKERS) for r in rows)}
+            "breakers_open": max(_extra(r, At.BREAKERS) for r in rows),
+            "failed_runs": sum(_extra(r, At.FAILED_RUNS) for r in rows),
+            "due_held": sum(_extra(r, At.DUE_HELD) for r in rows)}
 
 
 def setting_change(link: Link, verb: Verb, group: str, *args: str) -> None:

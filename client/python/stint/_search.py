@@ -11,6 +11,7 @@ from typing import Any, TypedDict
 
 from . import _json
 from ._errors import Refused
+from ._kinds import KINDS
 from ._link import Link
 from ._status import ENDED, State, _outcome, status_dict
 from ._task import options_read
@@ -25,6 +26,7 @@ class Filter(TypedDict, total=False):
     """The options of `stint list`; `since` is its --from."""
 
     status: str | None
+    kind: str | None
     group: str | None
     function: str | None
     id: str | None
@@ -70,6 +72,10 @@ def _read(link: Link, name: str, value: Any) -> Any:
         raise Refused({name: "must be one of " + ", ".join(WAITS)})
     if name == "limit_key" and not _LIMIT.fullmatch(value):
         raise Refused({name: "must be NAME or NAME/KEY of A-Za-z0-9_.-"})
+    if name == "kind":
+        value = value.lower().split(",")
+        if not set(KINDS).issuperset(value):
+            raise Refused({name: "must be of " + ",".join(KINDS)})
     if name == "status":
         value = value.upper().split(",")
         if not STATES.issuperset(value):
@@ -99,6 +105,7 @@ def _fits(f: dict[str, Any], t: dict[str, Any], st: State,
     return bool(
         st.status in f.get("status", [st.status])
         and all(t[k] == f[k] for k in ("function", "batch") if k in f)
+        and t["kind"] in f.get("kind", [t["kind"]])
         and t["id"].startswith(f.get("id", ""))
         and f.get("since", ms) <= ms <= f.get("until", ms)
         and (not f.get("scheduled") or t["repeats"] != 1 or t["cronline"])
@@ -134,6 +141,7 @@ def _candidates(link: Link, f: dict[str, Any],
     words = [f["waits_for"].upper()] if "waits_for" in f else []
     if words == ["LIMIT"] and "/" in f.get("limit_key", ""):
         words.append("/" + f["limit_key"])
+    words[:0] = ["+" + kind for kind in f.get("kind", ())]
 
     def walk(part: str, states: set[str]) -> Iterator[tuple[str, ...]]:
         cursor = None
@@ -158,9 +166,12 @@ def search(link: Link, given: Mapping[str, Any], sweeps: bool = False
            ) -> Iterator[tuple[dict[str, Any], State]]:
     """sweeps: misses no task that moves meanwhile, but yields many twice."""
     f = {k: _read(link, k, v) for k, v in given.items() if v not in (None, "")}
-    if "waits_for" in f:
+    for name, what in (("waits_for", "wait for something"),
+                       ("kind", "have a kind")):
+        if name not in f:
+            continue
         if "QUEUED" not in f.get("status", STATES):
-            raise Refused({"waits_for": "only QUEUED tasks wait for something"})
+            raise Refused({name: "only QUEUED tasks " + what})
         f["status"] = ["QUEUED"]
     for row in _candidates(link, f, sweeps):
         part, now, id, record, text, due, outcome = row

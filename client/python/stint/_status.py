@@ -10,6 +10,7 @@ import math
 from typing import Any
 
 from ._generated import COUNTS, FIELDS, SHOWN
+from ._kinds import kind_of
 from ._seal import unseal
 from ._task import FUNCTION
 from ._text import id_time, release_of, span, time_write
@@ -203,6 +204,8 @@ def status_dict(id: str, part: str, st: State, text: str, now_ms: int,
         "id": id, "function": function,
         "task_name": task.get("task_name", function),
         "group_name": part.partition("~")[0], "status": st.status,
+        "kind": kind_of(st.rules, st.next_ms, now_ms)
+        if st.status == "QUEUED" else None,
         "args": task.get("args", []), "vars": task.get("vars", {}),
         "queued_time": _time(queued_ms), "start_time": _time(begin_ms),
         "stop_time": _time(st.rule("expire")),

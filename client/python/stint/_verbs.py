@@ -11,7 +11,7 @@ Verb = Literal[
     "stop_task", "requeue_task", "delete_task", "enable_task", "disable_task",
     "set_priority", "run_now", "postpone_task", "edit_task", "signal_task",
     "watch", "stop_run", "resume_task", "retire_schedule", "task_status",
-    "list", "search", "why", "family", "waiters", "stats", "backlog",
+    "list", "search", "why", "family", "waiters", "stats", "backlog", "kinds",
     "measures", "history", "events", "event_functions", "schedules",
     "pause_group", "resume_group", "keep_events", "parts", "set_parts",
     "set_limit", "limits", "set_breaker", "close_breaker", "breakers",
@@ -47,3 +47,5 @@ class StatsReply:
     PARTS = 20
     DORMANT = 21
     BREAKERS = 22
+    FAILED_RUNS = 23
+    DUE_HELD = 24

@@ -15,8 +15,10 @@
 --             that the reaper counts them.
 --   complete  0 if the numbers may be too small, because the count has not reached all tasks.
 -- end generated: call
+local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
+local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local priorities = require 'task.priorities'
@@ -27,6 +29,10 @@ local max = math.max
 
 local LEVELS_READ = 200 -- how many queues are searched for parked tasks
 local NAMES_SHOWN = 20  -- how many functions, or names of limits, get a row for their size
+-- More due tasks than SLICES * SLICE are a *flood*. Its functions are estimated from SLICES evenly
+-- spaced runs of SLICE tasks. Single tasks at equal distances could all miss a function that takes
+-- turns with another.
+local SLICES, SLICE = 20, 10
 
 -- A *row* has the `tasks` and the longest `wait` of one `reason` and one `name`. The row with the
 -- name '' is the total of its reason. `rows` is a list, and also maps "REASON NAME" to each row.
@@ -59,16 +65,65 @@ local function add_largest(rows, some)
     end
 end
 
+-- Returns the ids and the waits of a sample of a flood. `queues` lists the `key` and the due
+-- `tasks` of each queue. The slices take turns, so the first ids are a fair sample, too.
+local function sample_flood(queues, total, now)
+    local slices, q, before = {}, 1, 0
+    for i = 1, SLICES do
+        local rank = math.floor((i - 1) * total / SLICES)
+        while rank >= before + queues[q].tasks do
+            before, q = before + queues[q].tasks, q + 1
+        end
+        local last = math.min(rank - before + SLICE, queues[q].tasks) - 1
+        slices[i] = redis.call('ZRANGE', queues[q].key, num(rank - before), num(last), 'WITHSCORES')
+    end
+    local ids, waits = {}, {}
+    for turn = 0, SLICE - 1 do
+        for i, slice in ipairs(slices) do
+            local at = 2 * ((turn + i) % SLICE) + 1
+            if slice[at] then
+                ids[#ids + 1], waits[#waits + 1] = slice[at], now - math.floor(slice[at + 1])
+            end
+        end
+    end
+    return ids, waits
+end
+
+-- Adds a row for each function that has at least a twentieth of a flood.
+local function add_flood(rows, base, now, reason, queues, total)
+    local ids, waits = sample_flood(queues, total, now)
+    local key, n, sample = base .. keys.TASK, #ids, {}
+    if reads.has_large(base) then
+        n = reads.fitting(key, ids, 1, bounds.ROOM)
+    end
+    for i, task in ipairs(reads.fetch(key, {unpack(ids, 1, n)})) do
+        local fn = payloads.function_of(task or '')
+        if fn ~= '' then
+            add(sample, reason, fn, 1, waits[i])
+        end
+    end
+    for _, row in ipairs(sample) do
+        if row.tasks * SLICES >= n then
+            add(rows, reason, row.name, math.floor(row.tasks * total / n), row.wait)
+        end
+    end
+end
+
 -- Adds the tasks that any worker may take. `reason` is 'worker' or 'paused'.
 local function add_queues(rows, base, now, reason)
-    for _, name in ipairs({keys.QUEUED, keys.SUSPECTS, keys.BROADCAST}) do
-        add_set(rows, reason, base .. name, now)
-    end
-    local levels = priorities.levels_of(base)
+    local names, levels = {keys.QUEUED, keys.SUSPECTS, keys.BROADCAST}, priorities.levels_of(base)
     for i = 1, #levels, 2 do
         if not string.find(levels[i], ':', 1, true) then
-            add_set(rows, reason, base .. keys.QUEUED_OF .. levels[i], now)
+            names[#names + 1] = keys.QUEUED_OF .. levels[i]
         end
+    end
+    local queues, total = {}, 0
+    for i, name in ipairs(names) do
+        queues[i] = {key = base .. name, tasks = (add_set(rows, reason, base .. name, now))}
+        total = total + queues[i].tasks
+    end
+    if total > SLICES * SLICE then
+        add_flood(rows, base, now, reason, queues, total)
     end
 end
 

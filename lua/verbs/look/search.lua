@@ -20,6 +20,10 @@
 --                       among them:
 --                       - WAITING takes only those QUEUED tasks that wait for parents or for a
 --                         limit.
+--                       - `+KIND`, such as `+due`, takes only the tasks of the kinds that are
+--                         named. Pass QUEUED as the only status.
+--                       - FAILING leaves out the tasks that have not ended and have had no
+--                         failure since their last success.
 --                       - BRIEF returns outcomes only if the filter searches for a text.
 --                       - OLDEST returns ended tasks in the order in which they will be deleted.
 --                       - RECORDS searches all tasks that have a record, in no order.
@@ -58,6 +62,7 @@ local protocol = require 'base.protocol'
 local ranges = require 'base.ranges'
 local reads = require 'base.reads'
 local ENDED = require('base.records').ENDED
+local kind_of = require('task.kind').of
 local retention = require 'task.retention'
 local walk = require 'task.walk'
 
@@ -107,19 +112,24 @@ local FIRST_QUEUED, FINISHED, RECORDED = 4, 11, 12
 
 -- A call may go through thousands of records, so the filters read them without decoding them.
 
-local function read_filter(argv)
-    local words = {} -- the statuses, and WAITING, BRIEF, OLDEST and RECORDS
+local function read_filter(argv, now)
+    local words = {} -- the statuses, and WAITING, FAILING, BRIEF, OLDEST and RECORDS
     local limit, waits_in, waits_with = match(argv[5], ' /(%S+)$'), nil, nil
     for word in gmatch(match(argv[5], '^[^/]*'), '%u+') do
         words[word] = true
         waits_in, waits_with = waits_in or WAITS_IN[word], waits_with or WAITS_WITH[word]
+    end
+    local task_kinds
+    for name in gmatch(match(argv[5], '^[^/]*'), '%+(%l+)') do
+        task_kinds = task_kinds or {}
+        task_kinds[name] = true
     end
     local in_payload = {}
     for i = 13, #argv do
         in_payload[i - 12] = argv[i]
     end
     return {
-        words = words, any_status = argv[5] == '',
+        words = words, any_status = argv[5] == '', task_kinds = task_kinds, now = now,
         limit = limit, waits_in = waits_in, waits_with = waits_with,
         -- The client may look for tasks that it has changed itself, by a field such as "
         -- doomed=1795476318834". `mark` is that text. A task whose record contains it has to fit
@@ -197,6 +207,8 @@ local function fits_record(filter, record, score)
     end
     return (filter.any_status or filter.words[status]) and fits_time(filter, record, status, score)
         and (not filter.waits_with or record and find(record, filter.waits_with, 1, true))
+        and (not filter.task_kinds or filter.task_kinds[kind_of(record, score, filter.now)])
+        and (not filter.words.FAILING or may_have_error(record, status))
         and (not filter.only_schedules or is_schedule(record))
         and (filter.in_error == '' or may_have_error(record, status))
 end
@@ -216,12 +228,13 @@ end
 
 -- Returns the outcome of the task's last run if that outcome may hold an error, and otherwise ''.
 -- Outcomes are costly to read. So if the filter searches for no text in them, this reads only
--- those of FAILED and TIMEOUT tasks, for the client to show. With the word BRIEF in the filter,
--- it skips even those.
+-- those of FAILED and TIMEOUT tasks, and those of tasks that are chosen by their kind or by
+-- FAILING, for the client to show. With the word BRIEF in the filter, it skips even those.
 local function read_outcome(base, filter, id, record)
     local status = record and match(record, '^%u+')
     local is_needed = filter.in_error ~= '' or filter.in_any ~= ''
-        or not filter.words.BRIEF and (status == 'FAILED' or status == 'TIMEOUT')
+        or not filter.words.BRIEF and (status == 'FAILED' or status == 'TIMEOUT'
+                                       or filter.task_kinds or filter.words.FAILING)
     if not is_needed or not may_have_error(record, status) then
         return ''
     elseif ENDED[status] then
@@ -454,8 +467,8 @@ return function(KEYS, ARGV)
     local base, count = KEYS[1], tonumber(ARGV[3])
     local now, now_us = protocol.enter(ARGV, base)
     local reply = {num(now_us), '', '0'}
-    local call = {base = base, filter = read_filter(ARGV), reply = reply, left = count, bytes = 0,
-                  has_large = reads.has_large(base)}
+    local call = {base = base, filter = read_filter(ARGV, now), reply = reply, left = count,
+                  bytes = 0, has_large = reads.has_large(base)}
     local kind, word, at, id = match(ARGV[4], '^(%d+),([^,]*),([^,]*),([^,]*)$')
     kind = tonumber(kind or '0')
     if call.filter.words.RECORDS then

@@ -6,34 +6,39 @@
 --   ARGV[3] extra  A further count that the reply is to have.
 -- Reply: <now_us> <queued> <parked> <disabled> <assigned> <running> <due> <completed> <failed>
 --        <timeout> <stopped> <expired> <retained> <oldest_due> <workers> <next_due> <waiting>
---        <broadcasts> <paused> <events> [<parts> [<dormant> [<breakers>]]]
---   queued      How many tasks are QUEUED.
---   parked      How many due tasks are set aside, because no worker could run them. Those whose
---               function a live worker has named in `offer` count as queued and due, unless the
---               call asks for `dormant`.
---   disabled    How many tasks are disabled.
---   assigned    How many tasks are ASSIGNED.
---   running     How many tasks are RUNNING.
---   due         How many QUEUED tasks are due.
---   completed   How many tasks have ever ended COMPLETED.
---   failed      How many tasks have ever ended FAILED.
---   timeout     How many tasks have ever ended TIMEOUT.
---   stopped     How many tasks have ever ended STOPPED.
---   expired     How many tasks have ever ended EXPIRED.
---   retained    How many ended tasks are still kept.
---   oldest_due  Since when the oldest due task has been due, in ms since the epoch, or 0. It may
---               wait for a worker, a limit or a breaker.
---   workers     How many workers have a lease on the group.
---   next_due    When the next task is due, in ms since the epoch, or 0.
---   waiting     How many tasks wait for other tasks.
---   broadcasts  How many broadcasts are queued or running.
---   paused      Since when the group has been paused, in ms since the epoch, or 0.
---   events      How many entries of events the group keeps. It is empty if that was never set.
---   parts       How many parts the group once had, if that was more than today. The parts that it
---               has given up still hold their counts of ended tasks.
---   dormant     How many tasks are due in over five years. The reply has this only if the call
---               asks for it.
---   breakers    How many breakers are open. The reply has this only if the call asks for it.
+--        <broadcasts> <paused> <events> [<parts> [<dormant> [<breakers> <failed_runs>
+--        <due_held>]]]
+--   queued       How many tasks are QUEUED.
+--   parked       How many due tasks are set aside, because no worker could run them. Those whose
+--                function a live worker has named in `offer` count as queued and due, unless the
+--                call asks for `dormant`.
+--   disabled     How many tasks are disabled.
+--   assigned     How many tasks are ASSIGNED.
+--   running      How many tasks are RUNNING.
+--   due          How many QUEUED tasks are due.
+--   completed    How many tasks have ever ended COMPLETED.
+--   failed       How many tasks have ever ended FAILED.
+--   timeout      How many tasks have ever ended TIMEOUT.
+--   stopped      How many tasks have ever ended STOPPED.
+--   expired      How many tasks have ever ended EXPIRED.
+--   retained     How many ended tasks are still kept.
+--   oldest_due   Since when the oldest due task has been due, in ms since the epoch, or 0. It may
+--                wait for a worker, a limit or a breaker.
+--   workers      How many workers have a lease on the group.
+--   next_due     When the next task is due, in ms since the epoch, or 0.
+--   waiting      How many tasks wait for other tasks.
+--   broadcasts   How many broadcasts are queued or running.
+--   paused       Since when the group has been paused, in ms since the epoch, or 0.
+--   events       How many entries of events the group keeps. It is empty if that was never set.
+--   parts        How many parts the group once had, if that was more than today. The parts that
+--                it has given up still hold their counts of ended tasks.
+--   dormant      How many tasks are due in over five years. The reply has this only if the call
+--                asks for it.
+--   breakers     How many breakers are open. The reply has this only if the call asks for it.
+--   failed_runs  How many runs have ever failed or timed out, whether or not a retry followed. A
+--                task that has failed without a run counts as one.
+--   due_held     How many tasks are due, but wait for a limit or a breaker. `due` does not have
+--                them.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -41,6 +46,7 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local breaker = require 'features.breaker'
 local census = require 'features.census'
+local measures = require 'features.measures'
 
 local function count_open_breakers(base, now)
     local all, n = breaker.read_breakers(base, now), 0
@@ -79,6 +85,9 @@ return function(KEYS, ARGV)
         reply[#reply + 1] = num(counts.dormant)
     elseif ARGV[3] == 'breakers' then
         reply[#reply + 1], reply[#reply + 2] = '', num(count_open_breakers(base, now))
+        local _, failed_runs, timeout_runs = measures.requeued_runs(base)
+        reply[#reply + 1] = num((failed or 0) + (timeout or 0) + failed_runs + timeout_runs)
+        reply[#reply + 1] = num(counts.due_held)
     end
     return reply
 end

@@ -1,0 +1,54 @@
+# SPDX-License-Identifier: MIT
+"""For test_kinds.sh: Python and Node.js must see the kinds that the command
+line sees in STINT_URL, and filter by them."""
+import json
+import os
+import pathlib
+import subprocess
+
+import stint
+
+KINDS = ["due", "later", "waiting", "paused", "retrying", "schedule",
+         "disabled", "due,paused"]
+NODE = """
+import {Client} from '%s';
+const client = new Client(), answers = [];
+for (const kind of process.env.KINDS.split(' ')) {
+    const found = [];
+    for await (const task of client.search({kind})) found.push(task);
+    answers.push([found, await client.act('delete', {kind}, {dry_run: true})]);
+}
+const refusal = await client.act('delete', {kind: 'soon'}).catch((e) => e.code);
+console.log(JSON.stringify([answers, refusal]));
+await client.close();
+""" % (pathlib.Path(__file__).resolve().parents[2] / "client/node/index.js")
+
+
+def essence(tasks: list[dict[str, str]]) -> list[tuple[str, str, str]]:
+    return sorted((t["id"], t["kind"], t["error"]) for t in tasks)
+
+
+def main() -> None:
+    client = stint.Client()
+    of_node, refusal = json.loads(subprocess.check_output(
+        ["node", "--input-type=module", "-e", NODE],
+        env={**os.environ, "KINDS": " ".join(KINDS)}))
+    for kind, (found, counted) in zip(KINDS, of_node, strict=True):
+        out = subprocess.check_output(
+            [os.environ["STINT"], "list", "--kind", kind, "--json"])
+        wanted = essence([json.loads(line) for line in out.splitlines()])
+        assert {one[1] for one in wanted} == set(kind.split(",")), wanted
+        assert essence(found) == wanted, (kind, found)
+        assert essence(list(client.search(kind=kind))) == wanted, kind
+        assert counted["matched"] == len(wanted), kind
+        counted = client.act("delete", kind=kind, dry_run=True)
+        assert counted["matched"] == len(wanted), kind
+    assert refusal == "INVALID", refusal
+    try:
+        client.act("delete", kind="soon")
+    except stint.Refused:
+        return
+    raise AssertionError("Python takes an unknown kind")
+
+
+main()
