@@ -31,6 +31,7 @@
 #define COUNT_MAX           1e15          /* `repeats`, `retry_failed`,
                                              `max_crashes` */
 #define DEPENDS_MAX         1000          /* parents */
+#define KEY_BYTES_MAX       512           /* a limit's key, a unique key */
 #define TAGS_MAX            16            /* tags */
 #define TASK_LIMITS_MAX     3             /* limits that it names */
 #define TAG_LEN_MAX         64            /* bytes of a tag */

@@ -421,6 +421,9 @@ export class Cancelled extends Error {
  * seconds since the epoch. */
 export type Time = string | number | Date;
 
+/** The id of a task. An integer stands for its text. */
+export type Id = string | number | bigint;
+
 /** The options of a task. */
 export interface TaskOptions extends OfGroup {
     // begin generated: options
@@ -428,7 +431,7 @@ export interface TaskOptions extends OfGroup {
     vars?: Record<string, unknown>;
     /** The id of the task. A second task with the same id in the same group is refused.
      * Default: a new id. */
-    id?: string;
+    id?: Id;
     /** A label for the task, which lists show and searches find. Default: the name of the
      * function. */
     task_name?: string;
@@ -487,7 +490,7 @@ export interface TaskOptions extends OfGroup {
     max_crashes?: number;
     /** The task waits until the tasks with these ids are COMPLETED. Write `GROUP/ID` for
      * a task of another group. */
-    depends_on?: string[];
+    depends_on?: Id[];
     /** What the task does if a task or batch that it waits for does not complete. With
      * `fail` it fails too, and with `run` it runs anyway. Default: `fail`. */
     on_dependency?: 'fail' | 'run';
@@ -696,7 +699,7 @@ export interface TaskStatus {
     max_crashes: number;
     /** The task waits until the tasks with these ids are COMPLETED. Write `GROUP/ID` for
      * a task of another group. */
-    depends_on: string[];
+    depends_on: Id[];
     /** What the task does if a task or batch that it waits for does not complete. With
      * `fail` it fails too, and with `run` it runs anyway. Default: `fail`. */
     on_dependency: 'fail' | 'run';

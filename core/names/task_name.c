@@ -44,16 +44,6 @@ int task_batch_is_valid(const char *name, size_t len)
     return name_is_of(name, len, BATCH_NAME_LEN, "_.:-");
 }
 
-int task_limit_is_valid(const char *s, size_t len)
-{
-    const char *slash = memchr(s, '/', len);
-    size_t name = slash != NULL ? (size_t)(slash - s) : len;
-    return len <= STINT_NAME_LEN &&
-           name_is_of(s, name, STINT_NAME_LEN, "_.-") &&
-           (slash == NULL ||
-            name_is_of(slash + 1, len - name - 1, STINT_NAME_LEN, "_.:@-"));
-}
-
 int task_ref_is_valid(const char *ref, size_t len)
 {
     const char *slash = memchr(ref, '/', len);

@@ -11,8 +11,6 @@ int task_id_is_valid(const char *id, size_t len);      /* A-Za-z0-9_.:- */
 int task_name_is_valid(const char *name, size_t len);  /* A-Za-z0-9_.:/- */
 int task_group_is_valid(const char *name, size_t len); /* A-Za-z0-9_.- */
 
-/* A limit: NAME or NAME/KEY, of A-Za-z0-9_.-; a key may also have : and @. */
-int task_limit_is_valid(const char *s, size_t len);
 int task_ref_is_valid(const char *ref, size_t len); /* ID or GROUP/ID */
 
 /* Makes a UUIDv7 that sorts by time, to the microsecond, written as 26

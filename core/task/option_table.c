@@ -387,7 +387,7 @@ const struct field option_table[FIELDS_N] = {
      .flag = "limit",
      .kind = FIELD_LIMITS,
      .form = FORM_LIST,
-     .text = "must be an array of up to three limits, each NAME or NAME/KEY of A-Za-z0-9_.-, in a KEY also : and @",
+     .text = "must be an array of up to three limits, each NAME or NAME/KEY: a NAME of A-Za-z0-9_.-, a KEY of 1 to 512 bytes",
      .usual = "[]",
      .announce = "limit",
      .is_shown = true,
@@ -397,7 +397,7 @@ const struct field option_table[FIELDS_N] = {
      .flag = "unique",
      .kind = FIELD_UNIQUE,
      .form = FORM_KEY,
-     .text = "must be true, or 1 to 128 visible characters of ASCII",
+     .text = "must be true, or 1 to 512 bytes of text",
      .usual = "false",
      .rule = "unique",
      .is_shown = true,
@@ -562,6 +562,7 @@ _Static_assert(PUBLIC_IS(detached, int), "detached must be int");
 
 /* schema/limits.toml must agree with core/bounds.h. */
 _Static_assert((int64_t)WORD_BYTES_MAX == 128, "WORD_BYTES_MAX");
+_Static_assert((int64_t)KEY_BYTES_MAX == 512, "KEY_BYTES_MAX");
 _Static_assert((int64_t)ARGS_BYTES_MAX == 1048432, "ARGS_BYTES_MAX");
 _Static_assert((int64_t)JSON_DEPTH_MAX == 64, "JSON_DEPTH_MAX");
 _Static_assert((int64_t)CRON_TEXT_LEN == 500, "CRON_TEXT_LEN");

@@ -13,6 +13,7 @@
 #include "bounds.h"
 #include "err.h"
 #include "keyed_digest.h"
+#include "names/key_text.h"
 #include "redis/part.h"
 #include "seal.h"
 #include "sized.h"
@@ -30,7 +31,8 @@
 static int task_write_rules(struct stint_task *t, const struct task_fields *f,
                             const char *key, int64_t seal)
 {
-    char text[RULES_CAP] = "";
+    char text[RULES_CAP];
+    *text = '\0';
     struct rules r = {text, 0, sizeof(text)};
     struct task_fields all = *f;
     all.unique = *key != '\0' ? key : NULL;
@@ -150,14 +152,14 @@ static int task_write_text(struct stint_task *t, const struct task_fields *f,
     return t->text != NULL ? 0 : -1;
 }
 
-/* "": it has none. -1: out of memory. */
-static int task_find_key(char key[static STINT_ID_LEN + 1],
+/* Writes the stored form of the unique key. "": it has none. -1: out of memory. */
+static int task_find_key(char key[static KEY_STORED_CAP],
                          const struct task_fields *f,
                          const struct keyring *keys)
 {
     *key = '\0';
     if (f->unique != NULL && *f->unique != '\0')
-        snprintf(key, STINT_ID_LEN + 1, "%s", f->unique);
+        key_unique_encode(key, f->unique);
     else if (f->unique != NULL || f->unique_for_ms > 0)
         return unique_key_make(key, f->function, f->args, f->vars) ||
                        keyed_digest(keys, key)
@@ -181,7 +183,7 @@ static const char *task_obstacle(const struct task_fields *f, const char *key)
 static int task_fill(struct stint_task *t, const struct task_fields *f,
                      const struct keyring *keys, struct stint_err *err)
 {
-    char key[STINT_ID_LEN + 1];
+    char key[KEY_STORED_CAP];
     if (task_copy_texts(t, f) || task_find_key(key, f, keys))
         return err_set(err, STINT_NOMEM, "out of memory");
     t->durability = f->durability;

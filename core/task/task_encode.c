@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "err.h"
+#include "names/key_text.h"
 
 static const void *member_of(const struct task_fields *f, const struct field *d)
 {
@@ -83,9 +84,11 @@ static void announce(struct rules *r, const struct task_fields *f,
 {
     size_t i;
     json_t *one;
-    if (d->form == FORM_LIST) {
+    char stored[KEY_STORED_CAP];
+    if (d->kind == FIELD_LIMITS) {
         json_array_foreach (tree_of(f, d), i, one)
-            rules_add(r, d->announce, json_string_value(one));
+            rules_add(r, d->announce,
+                      key_limit_encode(stored, json_string_value(one)));
     } else if (text_of(f, d) != NULL) {
         rules_add(r, d->announce, d->kind == FIELD_CRON ? "1" : text_of(f, d));
     }

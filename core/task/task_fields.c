@@ -9,6 +9,7 @@
 
 #include "bounds.h"
 #include "err.h"
+#include "names/key_text.h"
 #include "names/task_name.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
@@ -208,8 +209,8 @@ static int limits_read(json_t *v, json_t **out)
         return -1;
     json_array_foreach (v, i, one)
         if (!json_is_string(one) ||
-            !task_limit_is_valid(json_string_value(one),
-                                 json_string_length(one)))
+            !key_limit_is_valid(json_string_value(one),
+                                json_string_length(one)))
             return -1;
     *out = v;
     return 0;
@@ -253,10 +254,7 @@ static int unique_read(const json_t *v, const char **out)
         *out = json_is_true(v) ? "" : NULL;
         return 0;
     }
-    for (size_t i = 0; s != NULL && i < json_string_length(v); i++)
-        if (s[i] < '!' || s[i] > '~')
-            return -1;
-    if (s == NULL || *s == '\0' || json_string_length(v) > STINT_ID_LEN)
+    if (s == NULL || !key_is_valid(s, json_string_length(v)))
         return -1;
     *out = s;
     return 0;
@@ -416,13 +414,32 @@ static int times_localize(json_t *object)
     return 0;
 }
 
+static json_t *id_text(const json_t *v)
+{
+    return json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(v));
+}
+
+/* Rewrites the ids that are integers as text. -1: out of memory. */
+static int ids_spell(json_t *object)
+{
+    size_t i;
+    json_t *v = json_object_get(object, "id");
+    json_t *parents = json_object_get(object, "depends_on");
+    if (json_is_integer(v) && json_object_set_new(object, "id", id_text(v)))
+        return -1;
+    json_array_foreach (parents, i, v)
+        if (json_is_integer(v) && json_array_set_new(parents, i, id_text(v)))
+            return -1;
+    return 0;
+}
+
 int task_fields_read(struct task_fields *f, json_t *object,
                      struct stint_errors *errors)
 {
     const char *key;
     json_t *v;
     *f = task_defaults;
-    if (times_localize(object))
+    if (ids_spell(object) || times_localize(object))
         return -1;
     if (json_object_get(object, "function") == NULL)
         errors_add(errors, "function", "is required");

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "bounds.h"
+#include "names/key_text.h"
 #include "option_table.h"
 #include "task.h"
 #include "text/buf.h"
@@ -62,7 +63,9 @@ static int key_add(struct buf *to, const char *record, size_t len)
     const char *at = len > 0 ? memmem(record, len, " unique=", 8) : NULL;
     if (at == NULL)
         return buf_add_str(to, "false");
-    json_t *key = json_stringn(at + 8, strcspn(at + 8, " "));
+    char text[KEY_STORED_CAP];
+    json_t *key =
+        json_stringn(text, key_unique_decode(text, at + 8, record + len));
     int rc = key != NULL ? kept_add(to, key) : -1;
     json_decref(key);
     return rc;

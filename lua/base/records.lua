@@ -10,7 +10,8 @@
 --   start, stop  when the last run began and ended
 --
 -- 0 and "-" mean "none yet". The key=value pairs hold the task's rules and counts, and
--- schema/record.toml explains each of them. An absent pair has its default value.
+-- schema/record.toml explains each of them. An absent pair has its default value. Workers refuse
+-- a value of over 150 bytes, so a longer one goes on in pairs with the key `more`.
 --
 -- A decoded record is a table, always called `r`. It has each pair under a readable name, with
 -- the value as text: for example, keeps=1 becomes r.keeps_place == '1'. encode() ignores names
@@ -32,6 +33,8 @@ for i = 1, #NAMES do
     local key = STORED[i]
     NAME_BY_KEY[key], INDEX_BY_NAME[NAMES[i]], PREFIXES[i] = NAMES[i], i, ' ' .. key .. '='
 end
+
+local VALUE_MAX = 150
 
 local records = {}
 
@@ -78,6 +81,9 @@ function records.decode(text)
     local r = {status = head[1], fence = head[2], token = head[3], worker = head[4],
                next = head[5], start = head[6], stop = head[7], was_simple = true,
                start_time = nil}
+    if #text > VALUE_MAX and find(text, ' more=', 1, true) then
+        text = string.gsub(text, ' more=', '')
+    end
     return equals and add_pairs(r, sub(text, head[8])) or r
 end
 
@@ -106,6 +112,16 @@ end
 -- only the entries that it has just written.
 local present = {}
 
+local function in_pieces(pairs_text)
+    return (string.gsub(pairs_text, '=(%S+)', function(value)
+        local pieces = {}
+        for at = 1, #value, VALUE_MAX do
+            pieces[#pieces + 1] = sub(value, at, at + VALUE_MAX - 1)
+        end
+        return '=' .. table.concat(pieces, ' more=')
+    end))
+end
+
 -- Returns the key=value pairs of a record, each with a blank before it, in the order of
 -- base/fields.lua. A record has few of the fields, so this sorts those that it has, which is
 -- quicker than looking for all.
@@ -125,6 +141,9 @@ function records.encode_pairs(r)
     for i = 1, n do
         local prefix, value = PREFIXES[present[i]], r[NAMES[present[i]]]
         text = text .. prefix .. value
+    end
+    if #text > VALUE_MAX and (#(r.limits or '') > VALUE_MAX or #(r.unique or '') > VALUE_MAX) then
+        text = in_pieces(text)
     end
     return r.unknown_pairs and text .. r.unknown_pairs or text
 end

@@ -11,6 +11,7 @@ local numbers = require 'base.numbers'
 local num = require('base.numbers').num
 local reads = require 'base.reads'
 local records = require 'base.records'
+local texts = require 'base.texts'
 local placement = require 'task.placement'
 local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
@@ -134,7 +135,7 @@ function facts.limit_wait(t)
         i, lack = 1, 'order'
     end
     other = other or lack == 'running' and obstacles.slot_holder(w, head.names[i]) or nil
-    return {limit = head.names[i], lack = lack, room_at = room_at,
+    return {limit = texts.limit_shown(head.names[i]), lack = lack, room_at = room_at,
             ahead = redis.call('ZRANK', line, t.id) or 0,
             other = other, doing = other and doing(t, other)}
 end
@@ -144,7 +145,7 @@ function facts.unset_limit(t)
     local w = {base = t.base}
     for _, name in ipairs(limits.names(t.r and t.r.limits or '')) do
         if not limits.of(w, name).is_set then
-            return name
+            return texts.limit_shown(name)
         end
     end
     return nil

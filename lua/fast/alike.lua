@@ -16,6 +16,7 @@ local num = require('base.numbers').num
 local batch_of = require('base.payloads').batch_of
 local IN_BYTES = require('base.turns').IN_BYTES
 local list = require('base.writer').list
+local is_plain_unique = require('base.texts').is_plain_unique
 local request = require 'task.request'
 local batches = require 'features.batches'
 local events = require 'features.events'
@@ -66,7 +67,8 @@ function alike.validate(q, from)
     local record_rules, batch, line = all_rules[from], q.batches[from], q.lines[from]
     local ending = batch and #tasks[from] <= LARGE and batch_ending(tasks[from], batch)
     local before, after
-    if batch and not ending or q.unique_keys[from] and q.parts ~= '1' then
+    if batch and not ending or q.unique_keys[from]
+        and (q.parts ~= '1' or not is_plain_unique(q.unique_keys[from])) then
         return from
     elseif q.unique_keys[from] then
         before, after = around_key(rules)
@@ -84,7 +86,7 @@ function alike.validate(q, from)
             break
         elseif before then
             local key = key_between(argv[at + 4], before, after)
-            if not key or not unique.is_key(key) then
+            if not key or not is_plain_unique(key) then
                 break
             end
             q.unique_keys[last + 1] = key
@@ -253,7 +255,8 @@ function alike.report(c, from, result, r)
     -- A task with result_ttl may be deleted soon, so its event has to name its function.
     local fn = r.result_ttl and result.fn
     if argv[at + 5] ~= argv[at + 1] or argv[at + 6] ~= argv[at + 2] or fn == measures.OTHER
-        or c.records[from + 1] ~= c.records[from] and not r.unique then
+        or c.records[from + 1] ~= c.records[from] and not r.unique
+        or r.unique and not is_plain_unique(r.unique) then
         return from
     end
     local last, unique_keys = end_tasks(c, from, from + 1, result, r, c.states[#c.states],

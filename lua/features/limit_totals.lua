@@ -222,7 +222,8 @@ local function count_running(c, base, budget)
         local ids
         ids, at = ranges.some_of(base .. name, at, 100)
         for _, text in ipairs(reads.fetch(base .. keys.STATE, ids)) do
-            for t in pairs(totals_for(c, limits.names(match(text or '', ' limits=(%S+)') or ''))) do
+            local line = match(string.gsub(text or '', ' more=', ''), ' limits=(%S+)')
+            for t in pairs(totals_for(c, limits.names(line or ''))) do
                 t.running = t.running + 1
             end
         end

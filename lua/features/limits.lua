@@ -55,7 +55,6 @@ local placement = require 'task.placement'
 
 local find, format, match = string.find, string.format, string.match
 
-local NAME_MAX = 128    -- bytes in the name of a limit
 local NAMES_STEP = 40   -- how many limits the tasks of one call may name; each costs up to 80 us
 local SINGLE_READS = 3  -- how many limits a call reads one by one: see stored_values()
 local SMALL_HASH = 32   -- entries of :limits
@@ -81,12 +80,6 @@ limits.names = memo.of(function(line)
     end
     return names
 end)
-
--- Returns a true value if `name` is a valid name for a limit: NAME or NAME/KEY.
-function limits.is_name(name)
-    return #name <= NAME_MAX
-        and (find(name, '^[%w_.-]+$') or find(name, '^[%w_.-]+/[%w_.:@-]+$'))
-end
 
 -- Returns the NAME of NAME/KEY.
 local plain_name = memo.of(function(name)

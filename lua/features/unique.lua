@@ -22,6 +22,7 @@ local payloads = require 'base.payloads'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
+local texts = require 'base.texts'
 local list = require('base.writer').list
 local put = require('base.writer').put
 local moves = require 'task.moves'
@@ -37,15 +38,9 @@ local find, format, match, sub = string.find, string.format, string.match, strin
 local unique = {}
 
 local KEEP, REFUSE, REPLACE = '0', '1', '2' -- the values of r.on_duplicate
-local KEY_MAX = 128         -- bytes in a unique key
 -- How many bytes of payloads a call hashes for r.origin. Further tasks get no origin.
 local ORIGIN_BYTES = 131072
 local ORIGIN_DIGITS = 12
-
--- Returns a true value if `key` is a valid unique key.
-function unique.is_key(key)
-    return #key <= KEY_MAX and find(key, '^[!-~]+$')
-end
 
 -- Returns true if the task still owns its key. If the clock was set back by more than
 -- unique_for, the key counts as free. That frees the key too early, but otherwise it could stay
@@ -143,8 +138,8 @@ end
 function unique.read_key(base, text, n_parts)
     local key = match(' ' .. text, ' unique=(%S+)') or ''
     local rest = string.gsub(text, 'unique=%S* ?', '', 1)
-    if not unique.is_key(key) then
-        return key, rest, 'unique', 'must be 1 to 128 visible characters of ASCII'
+    if not texts.is_unique(key) then
+        return key, rest, 'unique', 'must be 1 to 128 visible characters of ASCII, or encoded'
     elseif not partition.is_in_part(base, key, n_parts) then
         return key, rest, 'id', 'is in another part of the group than its unique '
             .. 'key: leave it out'

@@ -1,5 +1,6 @@
 -- Writes checked options as the rules and the JSON that queue_task takes, with the same bytes as
 -- core/task/task_encode.c. Only the arguments stay as the user has spelled them.
+local texts = require 'base.texts'
 local canonical = require 'public.canonical'
 local options = require 'public.options'
 local syntax = require 'public.syntax'
@@ -12,7 +13,9 @@ local function rule_value(option, value)
     for i, choice in ipairs(option.choices or {}) do
         value = value == choice and i - 1 or value
     end
-    if type(value) ~= 'number' then
+    if option.kind == 'limits' then
+        return texts.limit_stored(value)
+    elseif type(value) ~= 'number' then
         return value == true and '1' or value
     elseif option.kind == 'seconds' then
         return format('%.0f', value * 1000)

@@ -2,6 +2,7 @@
 -- client/lib/look/status.c does the same in C, and tests/system/public_calls.py compares the two.
 local num = require('base.numbers').num
 local records = require 'base.records'
+local texts = require 'base.texts'
 local options = require 'public.options'
 local place = require 'public.place'
 local syntax = require 'public.syntax'
@@ -64,7 +65,7 @@ local function option_value(name, r, queued)
     if not stored then
         return not option.field and queued[name] or option.usual
     elseif option.kind == 'unique' then
-        return quote(stored)
+        return quote(texts.unique_shown(stored))
     end
     local n = count(stored)
     if option.choices then -- A number that no word has stands for the last word.

@@ -2,6 +2,8 @@
 -- A value is always handled as its text, so that a large integer stays exact.
 --
 -- The rule that must not break: check() accepts nothing that a worker's parser refuses.
+local is_utf8 = require('base.texts').is_utf8
+
 local byte, char, find, format = string.byte, string.char, string.find, string.format
 local gsub, match, sub = string.gsub, string.match, string.sub
 local floor = math.floor
@@ -12,11 +14,6 @@ local SPACE = '^[ \t\r\n]*()'
 local UNESCAPED = {b = '\b', f = '\f', n = '\n', r = '\r', t = '\t'}
 local ESCAPED = {['"'] = '\\"', ['\\'] = '\\\\', ['\b'] = '\\b', ['\f'] = '\\f', ['\n'] = '\\n',
                  ['\r'] = '\\r', ['\t'] = '\\t'}
-local SEQUENCES = { -- of UTF-8, the most usual first
-    '[\194-\223][\128-\191]', '[\225-\236\238\239][\128-\191][\128-\191]',
-    '\240[\144-\191][\128-\191][\128-\191]', '\224[\160-\191][\128-\191]',
-    '\237[\128-\159][\128-\191]', '[\241-\243][\128-\191][\128-\191][\128-\191]',
-    '\244[\128-\143][\128-\191][\128-\191]'}
 
 local syntax = {}
 
@@ -24,17 +21,6 @@ local syntax = {}
 syntax.VALUES_MAX, syntax.MARKS_MAX = 2000, 6000
 
 -- ---- Strings ----------------------------------------------------------------------
-
-local function is_utf8(text)
-    local rest = gsub(text, '[^\128-\255]+', ' ')
-    for _, sequence in ipairs(SEQUENCES) do
-        if not find(rest, '[^ ]') then
-            return true
-        end
-        rest = gsub(rest, sequence, ' ')
-    end
-    return not find(rest, '[^ ]')
-end
 
 local function utf8_of(code)
     if code < 128 then

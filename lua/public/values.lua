@@ -1,5 +1,6 @@
 -- Checks the options of a task in public JSON, with a reader for each kind of schema/kinds.toml.
 -- core/task/task_fields.c does the same in C, and tests/vectors/queue_task.json holds both to it.
+local texts = require 'base.texts'
 local options = require 'public.options'
 local syntax = require 'public.syntax'
 local times = require 'public.times'
@@ -62,20 +63,25 @@ local function flag(json)
     end
 end
 
+-- An id may also be given as an integer.
+local function id_text(json)
+    return syntax.text_of(json) or json == '-0' and '0' or match(json, '^-?%d+$') or ''
+end
+
 local function read_reference(json)
-    local text = syntax.text_of(json) or ''
+    local text = id_text(json)
     local group, id = match(text, '^([%w_.-]+)/(.*)$')
     return #(group or '') <= 128 and #(id or text) <= 128 and find(id or text, '^[%w_.:-]+$')
         and text or nil
 end
 
 local function read_limit(json)
-    return word('^[%w_.-]+$', 128)(json) or word('^[%w_.-]+/[%w_.:@-]+$', 128)(json)
+    local text = syntax.text_of(json)
+    return texts.limit_stored(text) and text
 end
 
 local READERS = {
     ['function'] = word('^[%w_.:/-]+$', 128),
-    id = word('^[%w_.:-]+$', 128),
     label = word('^[^%z\1-\31\127]+$', 128),
     group = word('^[%w_.-]+$', 128),
     ids = list_of(read_reference, options.DEPENDS_MAX),
@@ -89,6 +95,11 @@ local READERS = {
 function READERS.caller(json)
     local text = word('^[%w_.-]+~?%d?%d?%d?/[%w_.:-]+@%d+%.?%d*$', 288)(json)
     return text and match(text, '^.*%d$')
+end
+
+function READERS.id(json)
+    local text = read_reference(json)
+    return text and match(text, '^[^/]*$')
 end
 
 function READERS.array(json)
@@ -135,8 +146,9 @@ function READERS.trace(json)
         and sub(json, 2, -2) or nil
 end
 
+-- Returns the stored form of a key.
 function READERS.unique(json)
-    return word('^[!-~]+$', 128)(json) or flag(json)
+    return texts.unique_stored(syntax.text_of(json) or '') or flag(json)
 end
 
 -- ---- The object -------------------------------------------------------------------

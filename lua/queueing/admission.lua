@@ -2,16 +2,13 @@
 -- and batches accept more tasks.
 local memo = require 'base.memo'
 local num = require('base.numbers').num
+local texts = require 'base.texts'
 local request = require 'task.request'
 local batches = require 'features.batches'
 local limits = require 'features.limits'
 local parents = require 'features.parents'
 
 local refuse = request.refuse
-
--- The most bytes that the names of a task's limits may have together. The names go into the
--- task's record, and workers read only records of a bounded size.
-local LIMITS_LEN = 150
 
 local admission = {}
 
@@ -24,7 +21,7 @@ local parse_limits = memo.of(function(rules)
     local names, is_named = {}, {}
     local rest = string.gsub(rules, 'limit=%S+ ?', '')
     for name in string.gmatch(rules, 'limit=(%S+)') do
-        if not limits.is_name(name) then
+        if not texts.is_limit(name) then
             return {rest = rest}
         elseif not is_named[name] then
             names[#names + 1], is_named[name] = name, true
@@ -39,8 +36,8 @@ end)
 function admission.read_limits(q, i, rules)
     local parsed = parse_limits(rules)
     if not parsed.line then
-        refuse(q, i, 'INVALID', 'limits', 'are not NAME or NAME/KEY, of up to 128 '
-               .. 'of A-Za-z0-9_.-')
+        refuse(q, i, 'INVALID', 'limits', 'are not NAME or NAME/KEY of A-Za-z0-9_.-, with %XX '
+               .. 'for the other bytes of a KEY')
         return parsed.rest
     elseif parsed.n_names > 3 then
         refuse(q, i, 'INVALID', 'limits', 'are more than three')
@@ -48,9 +45,6 @@ function admission.read_limits(q, i, rules)
         refuse(q, i, 'INVALID', 'limits', 'need a group in one part')
     elseif string.find(rules, 'cast=', 1, true) then
         refuse(q, i, 'INVALID', 'limits', 'do not go with broadcast')
-    end
-    if #parsed.line > LIMITS_LEN then
-        refuse(q, i, 'INVALID', 'limits', 'are over ' .. num(LIMITS_LEN) .. ' bytes together')
     end
     q.lines[i] = parsed.line
     return parsed.rest
@@ -97,7 +91,8 @@ local function count_against(w, q, i, name, counts)
     else
         local own = count.waiting - count.stored
         refuse(q, i, 'STATE', 'limits', string.format(
-            'at most %s may wait for %s; waiting now: %s%s', num(most), name, num(count.stored),
+            'at most %s may wait for %s; waiting now: %s%s', num(most), texts.limit_shown(name),
+            num(count.stored),
             own > 0 and ', and before this task in the same call: ' .. num(own) or ''))
     end
 end

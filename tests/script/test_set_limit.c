@@ -353,20 +353,21 @@ TEST(test_more_than_may_wait_are_refused)
 
 TEST(test_refused)
 {
+    static const char no_name[] =
+        "are not NAME or NAME/KEY of A-Za-z0-9_.-, with %XX "
+        "for the other bytes of a KEY";
     static const struct {
         const char *rules, *text;
-    } rows[] = {
-        {"limit=a//b",
-         "are not NAME or NAME/KEY, of up to 128 of A-Za-z0-9_.-"},
-        {"limit=a+b", "are not NAME or NAME/KEY, of up to 128 of A-Za-z0-9_.-"},
-        {"limit=a limit=b limit=c limit=d", "are more than three"},
-        {"limit=a cast=1", "do not go with broadcast"}};
+    } rows[] = {{"limit=a//b", no_name},
+                {"limit=a+b", no_name},
+                {"limit=a limit=b limit=c limit=d", "are more than three"},
+                {"limit=a cast=1", "do not go with broadcast"}};
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
         EXPECT(rules_text("0 INVALID limits %s", rows[i].text), "queue_task",
                "0", "t", "f", "+0", "", rows[i].rules, "{}");
-    EXPECT("-INVALID a limit is NAME or NAME/KEY, of up to 128 of "
-           "A-Za-z0-9_.-, in a KEY also : and @",
+    EXPECT("-INVALID a limit is NAME or NAME/KEY, with a NAME of "
+           "A-Za-z0-9_.- and any KEY of up to 512 bytes",
            "set_limit", "a b", "running", "1");
     EXPECT("-INVALID the settings of a limit are running, rate, per, burst and "
            "waiting",

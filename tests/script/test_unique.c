@@ -353,8 +353,8 @@ TEST(test_keys)
                         "");
     assert_string_equal(rules_field("c", "unique"), "x=1,@.!");
     assert_string_equal(rules_field("c", "retry"), "1");
-    const char *no =
-        "0 INVALID unique must be 1 to 128 visible characters of ASCII";
+    const char *no = "0 INVALID unique must be 1 to 128 visible characters of "
+                     "ASCII, or encoded";
     assert_string_equal(queue("d", "+0", "unique=", ""), no);
     assert_string_equal(queue("d", "+0", "unique=\xc3\xa4", ""), no);
     assert_string_equal(queue("d", "+0", rules_text("%s0", longest), ""), no);

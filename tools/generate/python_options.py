@@ -24,8 +24,10 @@ OPTIONS = '''\
 values."""
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import datetime, timedelta
 from typing import Literal, TypedDict
+from uuid import UUID
 
 
 class Options(TypedDict, total=False):

@@ -139,8 +139,13 @@ static char *list_write(const char *name, const struct words *words,
     if (!words->n)
         return NULL;
     json_t *list = json_array();
-    for (size_t i = 0; i < words->n; i++)
-        for (const char *p = words->at[i];; p++) {
+    for (size_t i = 0; i < words->n; i++) {
+        /* Only a JSON array can have a comma in the key of a limit. */
+        json_t *items =
+            *words->at[i] == '[' ? json_loads(words->at[i], 0, NULL) : NULL;
+        bool is_array = json_array_extend(list, items) == 0;
+        json_decref(items);
+        for (const char *p = words->at[i]; !is_array; p++) {
             size_t len = strcspn(p, ",");
             json_t *word = json_stringn(p, len);
             if (word)
@@ -151,6 +156,7 @@ static char *list_write(const char *name, const struct words *words,
             if (!*p)
                 break;
         }
+    }
     char *text = json_dumps(list, JSON_COMPACT);
     json_decref(list);
     return text;

@@ -204,11 +204,15 @@ static json_t *flag_value(const char *text)
     return json_string(text);
 }
 
-/* No id and no tag holds one of these. */
+/* No id and no tag holds a separator. The key of a limit may, and then the cell
+ * must be a JSON array. */
 static json_t *list_value(const char *text)
 {
     static const char between[] = ",; \t\n";
-    json_t *list = json_array();
+    json_t *list = *text == '[' ? json_loads(text, 0, NULL) : NULL;
+    if (list)
+        return list;
+    list = json_array();
     for (text += strspn(text, between); *text; text += strspn(text, between)) {
         size_t len = strcspn(text, between);
         json_t *word = json_stringn(text, len);

@@ -8,6 +8,7 @@
 #include "err.h"
 #include "handle/missing.h"
 #include "handle/parts.h"
+#include "names/key_text.h"
 #include "redis/part.h"
 
 enum { ROW = 6, ROWS_MAX = 1000 };
@@ -19,7 +20,7 @@ enum { REASONS = sizeof(reasons) / sizeof(*reasons) };
 
 struct row {
     size_t reason;
-    char name[STINT_NAME_LEN + 1];
+    char name[LIMIT_TEXT_CAP];
     struct stint_late pub;
 };
 

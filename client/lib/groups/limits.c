@@ -7,6 +7,7 @@
 #include "err.h"
 #include "handle/client.h"
 #include "handle/parts.h"
+#include "names/key_text.h"
 #include "names/task_name.h"
 #include "sized.h"
 
@@ -16,10 +17,8 @@ static int limit_check(const char *group, const char *limit,
     if (group == NULL || !task_group_is_valid(group, strlen(group)))
         return err_set(err, STINT_INVALID,
                        "that is not a valid name of a group");
-    if (limit != NULL && !task_limit_is_valid(limit, strlen(limit)))
-        return err_set(err, STINT_INVALID,
-                       "a limit is NAME or NAME/KEY of A-Za-z0-9_.-, in a KEY "
-                       "also : and @");
+    if (limit != NULL && !key_limit_is_valid(limit, strlen(limit)))
+        return err_set(err, STINT_INVALID, "a limit is " LIMIT_TEXT_RULE);
     return 0;
 }
 

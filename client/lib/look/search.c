@@ -12,6 +12,7 @@
 #include "err.h"
 #include "handle/missing.h"
 #include "handle/parts.h"
+#include "names/key_text.h"
 #include "redis/part.h"
 #include "sized.h"
 #include "status.h"
@@ -138,7 +139,11 @@ struct redisReply *search_call(struct search *q, const char *part,
 {
     const struct search_filter *f = &q->f;
     char tag[WORD_CAP], batch[WORD_CAP], limit[WORD_CAP];
-    char states[sizeof(f->states) + sizeof(f->kinds) + 80 + WORD_CAP];
+    char states[sizeof(f->states) + sizeof(f->kinds) + 80 + KEY_STORED_CAP];
+    char stored[KEY_STORED_CAP], plain[STINT_NAME_LEN + 1];
+    /* JSON may spell the rest of the limit's key in several ways. */
+    snprintf(plain, sizeof(plain), "%.*s",
+             (int)strcspn(key_limit_encode(stored, f->limit), "%"), f->limit);
     int has_line =
         !strcmp(f->waits_for, "LIMIT") && strchr(f->limit, '/') != NULL;
     struct args a;
@@ -150,7 +155,7 @@ struct redisReply *search_call(struct search *q, const char *part,
     snprintf(states, sizeof(states), "%s%s%s%s%s%s%s%s", f->states, f->kinds,
              *f->states && !q->is_listing && !f->whole_errors ? " BRIEF" : "",
              q->how != NULL ? q->how : "", *f->waits_for ? " " : "",
-             f->waits_for, has_line ? " /" : "", has_line ? f->limit : "");
+             f->waits_for, has_line ? " /" : "", has_line ? stored : "");
     args_init(&a);
     args_add_i64(&a, (int64_t)step);
     args_add_str(&a, rest);
@@ -166,7 +171,7 @@ struct redisReply *search_call(struct search *q, const char *part,
         args_add_str(&a, f->name);
     word_add(&a, tag, f->tag, "\"");
     word_add(&a, batch, f->batch, "\"");
-    word_add(&a, limit, f->limit, "");
+    word_add(&a, limit, plain, "");
     struct redisReply *r = client_call(q->s, SCRIPT_SEARCH, part, &a, err);
     args_close(&a);
     if (r != NULL)

@@ -14,6 +14,7 @@
 
 #include "bounds.h"
 #include "err.h"
+#include "names/key_text.h"
 #include "search_waits.h"
 #include "task/task_kind.h"
 #include "text/error_digest.h"
@@ -193,9 +194,9 @@ static int waits_read(struct search_filter *f,
 {
     f->limit = o->limit_key != NULL ? o->limit_key : "";
     f->waits_for = "";
-    if (*f->limit && !task_limit_is_valid(f->limit, strlen(f->limit)))
+    if (*f->limit && !key_limit_is_valid(f->limit, strlen(f->limit)))
         return err_set(err, STINT_INVALID,
-                       "limit_key: must be NAME or NAME/KEY of A-Za-z0-9_.-");
+                       "limit_key: must be " LIMIT_TEXT_RULE);
     if (o->waits_for == NULL || *o->waits_for == '\0')
         return 0;
     f->waits_for = search_waits_word(o->waits_for);

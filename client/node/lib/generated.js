@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Generated from schema/ by tools/generate. Do not edit.
 export const WORD_BYTES_MAX = 128;
+export const KEY_BYTES_MAX = 512;
 export const ARGS_BYTES_MAX = 1048432;
 export const JSON_DEPTH_MAX = 64;
 export const CRON_TEXT_LEN = 500;
@@ -34,7 +35,7 @@ export const STEP_VALUE_BYTES_MAX = 524288;
 export const STEP_CHILDREN_MAX = 250;
 export const JOURNAL_BYTES_MAX = 16777216;
 export const MAP_CHILDREN_MAX = 50000;
-export const SCRIPT_LIBRARY = 3;
+export const SCRIPT_LIBRARY = 4;
 
 /** An option of a task.
  * @typedef {object} Field
@@ -83,8 +84,8 @@ export const FIELDS = {
     batch: {kind: "BATCH", error: "must be 1 to 64 of A-Za-z0-9_.:-", least: 0, most: 0, usual: null, choices: [], rule: ""},
     after_batch: {kind: "BATCH", error: "must be 1 to 64 of A-Za-z0-9_.:-", least: 0, most: 0, usual: null, choices: [], rule: ""},
     on_failure: {kind: "CHOICE", error: "must be next or end", least: 0, most: 0, usual: "end", choices: ["end", "next"], rule: "onward"},
-    limits: {kind: "LIMITS", error: "must be an array of up to three limits, each NAME or NAME/KEY of A-Za-z0-9_.-, in a KEY also : and @", least: 0, most: 0, usual: [], choices: [], rule: ""},
-    unique: {kind: "UNIQUE", error: "must be true, or 1 to 128 visible characters of ASCII", least: 0, most: 0, usual: false, choices: [], rule: "unique"},
+    limits: {kind: "LIMITS", error: "must be an array of up to three limits, each NAME or NAME/KEY: a NAME of A-Za-z0-9_.-, a KEY of 1 to 512 bytes", least: 0, most: 0, usual: [], choices: [], rule: ""},
+    unique: {kind: "UNIQUE", error: "must be true, or 1 to 512 bytes of text", least: 0, most: 0, usual: false, choices: [], rule: "unique"},
     unique_for: {kind: "SECONDS", error: "must be a number of seconds >= 0", least: 0, most: 10000000000, usual: 0, choices: [], rule: "hold"},
     on_duplicate: {kind: "CHOICE", error: "must be keep, refuse or replace", least: 0, most: 0, usual: "keep", choices: ["keep", "refuse", "replace"], rule: "dup"},
     caller: {kind: "CALLER", error: "must be PART/ID@LIFE, as the step of a workflow has returned it", least: 0, most: 0, usual: null, choices: [], rule: ""},

@@ -30,4 +30,11 @@ function namesCheck(options, known) {
             throw new StintError('INVALID', `${name}: unknown option`);
 }
 
-module.exports = {AWAIT_YOUNG, CALLEE, GROUPS, QUEUE_AWAITED, UNIQUE_ARGS, groupOf, namesCheck};
+/** Returns the text of an id that is an integer. Any other value stays as it is.
+ * @param {any} v */
+function idText(v) {
+    return typeof v === 'bigint' || Number.isSafeInteger(v) ? String(v) : v;
+}
+
+module.exports = {AWAIT_YOUNG, CALLEE, GROUPS, QUEUE_AWAITED, UNIQUE_ARGS, groupOf, idText,
+                  namesCheck};

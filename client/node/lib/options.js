@@ -5,6 +5,8 @@ import {CronError, cronParse} from './cron.js';
 import {DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX, TASK_LIMITS_MAX,
         WORD_BYTES_MAX} from './generated.js';
 import {JsonError, jsonWrite} from './json.js';
+import {isKey, isLimit} from './key_text.js';
+import {idText} from './names.cjs';
 import {dateRead, timeIsOut, timeRead, timeWrite} from './time.js';
 import {warnOnce} from './warn.js';
 import {firstS, zoneIsKnown} from './zone.js';
@@ -31,10 +33,14 @@ function matching(pattern) {
     return (v) => typeof v === 'string' && whole.test(v) ? v : undefined;
 }
 
-function list(pattern, most) {
-    const item = matching(pattern);
+function id(pattern) {
+    const read = matching(pattern);
+    return (v) => read(idText(v));
+}
+
+function list(item, most) {
     return (v) => Array.isArray(v) && v.length <= most &&
-        v.every((one) => item(one) !== undefined) ? [...v] : undefined;
+        v.every((one) => item(one) !== undefined) ? Array.from(v, (one) => item(one)) : undefined;
 }
 
 function label(v) {
@@ -126,23 +132,22 @@ function timeout(v, least, most) {
 }
 
 const READERS = {
-    FUNCTION: matching('[A-Za-z0-9_.:/-]{1,128}'), ID: matching(ID),
+    FUNCTION: matching('[A-Za-z0-9_.:/-]{1,128}'), ID: id(ID),
     LABEL: label, GROUP: matching(GROUP), ARRAY: tree(Array.isArray),
     OBJECT: tree(isObject), TIME: time, SECONDS: seconds, COUNT: count,
     TIMEOUT: timeout,
     FACTOR: (v, least, most) => rounded(v, least, most, 100000), FLAG: flag,
-    IDS: list(`(${GROUP}/)?${ID}`, DEPENDS_MAX), CRON: cronline,
+    IDS: list(id(`(${GROUP}/)?${ID}`), DEPENDS_MAX), CRON: cronline,
     ZONE: (v) => typeof v === 'string' && zoneIsKnown(v) ? v : undefined,
-    DURABILITY: durability, TAGS: list('[A-Za-z0-9_.:/-]{1,64}', TAGS_MAX),
-    LIMITS: list('(?=.{1,128}$)[A-Za-z0-9_.-]+(/[A-Za-z0-9_.:@-]+)?',
-                 TASK_LIMITS_MAX),
+    DURABILITY: durability, TAGS: list(matching('[A-Za-z0-9_.:/-]{1,64}'), TAGS_MAX),
+    LIMITS: list((v) => isLimit(v) ? v : undefined, TASK_LIMITS_MAX),
     BATCH: matching('[A-Za-z0-9_.:-]{1,64}'),
     CALLER: matching('[A-Za-z0-9_.-]{1,128}(~[0-9]{1,3})?/' +
                      '[A-Za-z0-9_.:-]{1,128}@[0-9]{1,16}([.][0-9]{1,7})?'),
     // W3C Trace Context, version 00: no id is all zeros.
     TRACE: matching('00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-' +
                     '[0-9a-f]{2}'),
-    UNIQUE: (v) => typeof v === 'boolean' ? v : matching('[!-~]{1,128}')(v),
+    UNIQUE: (v) => typeof v === 'boolean' || isKey(v) ? v : undefined,
     CHOICE: (v, _least, _most, choices) => choices.includes(v) ? v : undefined};
 
 // ---- All of them ------------------------------------------------------------

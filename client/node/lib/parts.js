@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Tells in which part of a group a task lives (docs/keys.md, Groups in parts).
+import {uniqueStored} from './key_text.js';
 
 // CRC-16/XMODEM, as Redis Cluster has it. Ids are short and ASCII.
 function crc16(text) {
@@ -26,7 +27,7 @@ const PATTERNS = [0x0158, 0x0aad, 0x27b3, 0x11c4, 0x31fb, 0x22aa, 0x0881, 0x27b7
 // Changes the end of a new id so that it has the slot of a unique key.
 export function idJoin(id, key) {
     const head = id.slice(0, -4);
-    const differ = partSlot(`${head}0000`) ^ partSlot(key);
+    const differ = partSlot(`${head}0000`) ^ partSlot(uniqueStored(key));
     const bits = PATTERNS.reduce((sum, pattern, i) =>
         differ >> i & 1 ? sum ^ pattern : sum, 0);
     return head + [12, 8, 4, 0].map((shift) =>

@@ -2,6 +2,7 @@
 // Finds tasks by a filter, as client/lib/look/search.c does. Redis leaves out what
 // certainly does not fit; this file decides about the rest.
 import {StintError} from './errors.js';
+import {isLimit, LIMIT_RULE, limitStored} from './key_text.js';
 import {KINDS} from './kinds.js';
 import {groupOf, namesCheck} from './names.cjs';
 import {valuesRead} from './options.js';
@@ -14,7 +15,6 @@ const TEXT_BYTES_MAX = 200;
 const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
 const TEXTS = ['task_name', 'error', 'text'];
 const WAITS = ['limit', 'parent', 'signal', 'breaker', 'function', 'worker'];
-const LIMIT = /^(?=.{1,128}$)[\w.-]+(\/[\w.:@-]+)?$/;
 // Filters that have the form of a task's option.
 const LIKE = {function: 'function', id: 'id', batch: 'batch', tag: 'function',
               from: 'start_time', until: 'start_time'};
@@ -26,8 +26,8 @@ const lower = (text = '') => text.replace(/[A-Z]+/g, (s) => s.toLowerCase());
  * @param {Record<string, any>} given
  * @param {string[]} states */
 function waitsRead({limit_key: limit, waits_for: waits}, states) {
-    if (limit && !LIMIT.test(limit))
-        throw new StintError('INVALID', 'limit_key: must be NAME or NAME/KEY of A-Za-z0-9_.-');
+    if (limit && !isLimit(limit))
+        throw new StintError('INVALID', `limit_key: must be ${LIMIT_RULE}`);
     if (waits && !WAITS.includes(waits))
         throw new StintError('INVALID', `waits_for: must be one of ${WAITS.join(', ')}`);
     if (waits && !states.includes('QUEUED'))
@@ -155,10 +155,10 @@ export async function* searchPages(caller, groups, f) {
         return;
     }
     const words = [f.tag, f.batch].map((word) => word && `"${lower(word)}"`);
-    words.push(f.limit_key && `"${lower(f.limit_key)}`);
+    words.push(f.limit_key && `"${lower(limitStored(f.limit_key).split('%')[0])}`);
     const waits = f.waits_for ? [f.waits_for.toUpperCase()] : [];
     if (f.waits_for === 'limit' && f.limit_key?.includes('/'))
-        waits.push(`/${f.limit_key}`);
+        waits.push(`/${limitStored(f.limit_key)}`);
     const kinds = (f.kinds ?? []).map((kind) => `+${kind}`);
     const args = [f.function, f.id, f.from, f.until, f.scheduled ? 1 : '',
                   f.error, f.text, ...[f.task_name, ...words].filter(Boolean)]

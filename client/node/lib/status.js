@@ -5,6 +5,7 @@
 import {COUNTS, FIELDS, SHOWN} from './generated.js';
 import {idTime} from './id.js';
 import {jsonRead} from './json.js';
+import {uniqueShown} from './key_text.js';
 import {kindOf} from './kinds.js';
 import {groupOfPart} from './parts.js';
 import {unseal} from './seal.js';
@@ -29,13 +30,13 @@ export function isThere(text) {
 // Decodes a state record. A task that nobody has touched has none, but `due`.
 export function stateRead(text, due = '') {
     const [status, fence, token, worker, next, start, stop, ...rules] =
-        (text || `QUEUED 0 - - ${due || 0} 0 0`).split(' ');
+        (text || `QUEUED 0 - - ${due || 0} 0 0`).replaceAll(' more=', '').split(' ');
     return {status, fence, token, worker, next: Number(next),
             start: Number(start), stop: Number(stop),
             rules: Object.fromEntries(rules.map((rule) => {
                 const at = rule.indexOf('='), key = rule.slice(0, at);
                 const value = rule.slice(at + 1);
-                return [key, key === 'unique' ? value : Number(value)];
+                return [key, key === 'unique' ? uniqueShown(value) : Number(value)];
             }))};
 }
 

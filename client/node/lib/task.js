@@ -9,6 +9,7 @@ import {ANNOUNCED, ARGS_BYTES_MAX, CONTEXT_BYTES_MAX, CRONLINE_DEFAULTS, FIELDS,
         STORED} from './generated.js';
 import {idMake} from './id.js';
 import {jsonRead, jsonSorted, jsonWrite, realWrite} from './json.js';
+import {limitStored, uniqueStored} from './key_text.js';
 import {UNIQUE_ARGS} from './names.cjs';
 import {optionsRead, valueRead, valuesRead} from './options.js';
 import {idJoin} from './parts.js';
@@ -64,6 +65,8 @@ function ruleValue({kind, choices}, value) {
         return choices.indexOf(value);
     case 'SECONDS':
         return Math.round(value * 1000);
+    case 'UNIQUE':
+        return uniqueStored(value);
     case 'FLAG':
         return 1;
     default:
@@ -86,7 +89,8 @@ function rulesWrite(given) {
     }
     for (const [name, key] of ANNOUNCED)
         if (f[name] !== undefined)
-            rules.push(...[f[name]].flat().map((value) => `${key}=${value}`));
+            rules.push(...(name === 'limits' ? f.limits.map(limitStored) : [f[name]])
+                .map((value) => `${key}=${value}`));
     return rules.join(' ');
 }
 

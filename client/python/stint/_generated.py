@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 WORD_BYTES_MAX = 128
+KEY_BYTES_MAX = 512
 ARGS_BYTES_MAX = 1048432
 JSON_DEPTH_MAX = 64
 CRON_TEXT_LEN = 500
@@ -38,7 +39,7 @@ STEP_VALUE_BYTES_MAX = 524288
 STEP_CHILDREN_MAX = 250
 JOURNAL_BYTES_MAX = 16777216
 MAP_CHILDREN_MAX = 50000
-SCRIPT_LIBRARY = 3
+SCRIPT_LIBRARY = 4
 
 
 class Field(NamedTuple):
@@ -89,8 +90,8 @@ FIELDS = {
     'batch': Field('BATCH', 'must be 1 to 64 of A-Za-z0-9_.:-'),
     'after_batch': Field('BATCH', 'must be 1 to 64 of A-Za-z0-9_.:-'),
     'on_failure': Field('CHOICE', 'must be next or end', default='end', choices=('end', 'next'), rule='onward'),
-    'limits': Field('LIMITS', 'must be an array of up to three limits, each NAME or NAME/KEY of A-Za-z0-9_.-, in a KEY also : and @', default=[]),
-    'unique': Field('UNIQUE', 'must be true, or 1 to 128 visible characters of ASCII', default=False, rule='unique'),
+    'limits': Field('LIMITS', 'must be an array of up to three limits, each NAME or NAME/KEY: a NAME of A-Za-z0-9_.-, a KEY of 1 to 512 bytes', default=[]),
+    'unique': Field('UNIQUE', 'must be true, or 1 to 512 bytes of text', default=False, rule='unique'),
     'unique_for': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=0, rule='hold'),
     'on_duplicate': Field('CHOICE', 'must be keep, refuse or replace', default='keep', choices=('keep', 'refuse', 'replace'), rule='dup'),
     'caller': Field('CALLER', 'must be PART/ID@LIFE, as the step of a workflow has returned it'),

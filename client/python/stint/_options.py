@@ -4,8 +4,10 @@
 values."""
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import datetime, timedelta
 from typing import Literal, TypedDict
+from uuid import UUID
 
 
 class Options(TypedDict, total=False):
@@ -14,7 +16,7 @@ class Options(TypedDict, total=False):
 
     group: str | None
     """The same as `group_name`."""
-    id: str | None
+    id: str | int | UUID | None
     """The id of the task. A second task with the same id in the same group is
     refused. Default: a new id."""
     task_name: str | None
@@ -73,7 +75,7 @@ class Options(TypedDict, total=False):
     max_crashes: int | None
     """The task becomes FAILED when this many of its runs in a row are lost with
     their worker. With -1, it is always run again. Default: 3."""
-    depends_on: list[str] | tuple[str, ...] | None
+    depends_on: Sequence[str | int | UUID] | None
     """The task waits until the tasks with these ids are COMPLETED. Write
     `GROUP/ID` for a task of another group."""
     on_dependency: Literal["fail", "run"] | None

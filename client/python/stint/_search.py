@@ -4,13 +4,13 @@ cannot fit; the client decides about the rest."""
 from __future__ import annotations
 
 import heapq
-import re
 from collections.abc import Iterator, Mapping
 from datetime import datetime, timedelta
 from typing import Any, TypedDict
 
 from . import _json
 from ._errors import Refused
+from ._key_text import LIMIT_RULE, is_limit, limit_stored
 from ._kinds import KINDS
 from ._link import Link
 from ._status import ENDED, State, _outcome, status_dict
@@ -19,7 +19,6 @@ from ._task import options_read
 STEP = 150  # tasks that Redis looks at in a call
 STATES = {"QUEUED", "ASSIGNED", "RUNNING", *ENDED}
 WAITS = ("limit", "parent", "signal", "breaker", "function", "worker")
-_LIMIT = re.compile(r"(?=.{1,128}$)[\w.-]+(/[\w.:@-]+)?", re.ASCII)
 
 
 class Filter(TypedDict, total=False):
@@ -70,8 +69,8 @@ def _read(link: Link, name: str, value: Any) -> Any:
         raise Refused({name: "must be text"})
     if name == "waits_for" and value not in WAITS:
         raise Refused({name: "must be one of " + ", ".join(WAITS)})
-    if name == "limit_key" and not _LIMIT.fullmatch(value):
-        raise Refused({name: "must be NAME or NAME/KEY of A-Za-z0-9_.-"})
+    if name == "limit_key" and not is_limit(value):
+        raise Refused({name: "must be " + LIMIT_RULE})
     if name == "kind":
         value = value.lower().split(",")
         if not set(KINDS).issuperset(value):
@@ -134,13 +133,14 @@ def _candidates(link: Link, f: dict[str, Any],
             "1" if f.get("scheduled") else "",
             *(f.get(k, "") for k in ("error", "text")),
             *(_lower('"%s"' % f[k]) for k in ("tag", "batch") if k in f),
-            *([_lower('"' + f["limit_key"])] if "limit_key" in f else []),
+            *([_lower('"' + limit_stored(f["limit_key"]).partition("%")[0])]
+              if "limit_key" in f else []),
             *([f["task_name"]] if "task_name" in f else [])]
     parts = [] if is_exact else list(link.parts(groups))
     wanted = set(f.get("status", STATES))
     words = [f["waits_for"].upper()] if "waits_for" in f else []
     if words == ["LIMIT"] and "/" in f.get("limit_key", ""):
-        words.append("/" + f["limit_key"])
+        words.append("/" + limit_stored(f["limit_key"]))
     words[:0] = ["+" + kind for kind in f.get("kind", ())]
 
     def walk(part: str, states: set[str]) -> Iterator[tuple[str, ...]]:

@@ -10,6 +10,7 @@ import math
 from typing import Any
 
 from ._generated import COUNTS, FIELDS, SHOWN
+from ._key_text import unique_shown
 from ._kinds import kind_of
 from ._seal import unseal
 from ._task import FUNCTION
@@ -30,7 +31,7 @@ class State:
         self.rules: dict[str, str] = {}
         try:
             (self.status, self.fence, self.token, self.worker, after, start,
-             stop, *rules) = (text or "QUEUED 0 - - %s 0 0"
+             stop, *rules) = (text.replace(" more=", "") or "QUEUED 0 - - %s 0 0"
                               % (due or "0")).split(" ")
             self.next_ms, self.start_ms, self.stop_ms = (
                 int(float(ms)) for ms in (after, start, stop))
@@ -177,7 +178,7 @@ def _option(name: str, st: State, task: dict[str, Any]) -> Any:
     if rule not in st.rules:
         return usual
     if kind == "UNIQUE":
-        return st.rules[rule]
+        return unique_shown(st.rules[rule])
     n = float(st.rules[rule])
     if choices:  # a number that no word has stands for the last word
         return choices[int(n) if 0 <= n < len(choices) else -1]

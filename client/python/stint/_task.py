@@ -13,7 +13,7 @@ from collections.abc import Callable, Mapping
 from datetime import datetime, timedelta
 from typing import Any
 
-from . import _cron, _json, _text
+from . import _cron, _json, _key_text, _text
 from ._errors import Refused
 from ._generated import (
     ANNOUNCED,
@@ -76,9 +76,18 @@ def _matching(pattern: str | re.Pattern[str]) -> _Reader:
     return read
 
 
-def _list(pattern: str, most: int) -> _Reader:
-    item = _matching(pattern)
+def _id(pattern: str) -> _Reader:
+    read = _matching(pattern)
+    return lambda v, *_: read(_text.id_text(v), 0, 0)
 
+
+def _limit(v: Any, *_: float) -> Any:
+    if not _key_text.is_limit(v):
+        raise Wrong
+    return v
+
+
+def _list(item: _Reader, most: int) -> _Reader:
     def read(v: Any, *_: float) -> list[str]:
         if not isinstance(v, (list, tuple)) or len(v) > most:
             raise Wrong
@@ -214,7 +223,9 @@ def _zone(v: Any, *_: float) -> str:
 
 
 def _unique(v: Any, *_: float) -> bool | str:
-    return v if isinstance(v, bool) else _matching("[!-~]{1,128}")(v, 0, 0)
+    if not isinstance(v, bool) and not _key_text.is_key(v):
+        raise Wrong
+    return v if isinstance(v, bool) else str(v)
 
 
 def _durability(v: Any, *_: float) -> int | str:
@@ -225,15 +236,14 @@ def _durability(v: Any, *_: float) -> int | str:
 
 
 _READERS: dict[str, _Reader] = {
-    "FUNCTION": _matching(FUNCTION), "ID": _matching(_ID), "LABEL": _label,
+    "FUNCTION": _matching(FUNCTION), "ID": _id(_ID), "LABEL": _label,
     "GROUP": _matching(GROUP), "ARRAY": _json_text(list, tuple),
     "OBJECT": _json_text(dict), "TIME": _time, "TIMEOUT": _timeout,
     "SECONDS": _seconds, "COUNT": _count, "FACTOR": _factor, "FLAG": _flag,
-    "IDS": _list("(%s/)?%s" % (GROUP.pattern, _ID), DEPENDS_MAX),
+    "IDS": _list(_id("(%s/)?%s" % (GROUP.pattern, _ID)), DEPENDS_MAX),
     "CRON": _cronline, "ZONE": _zone, "DURABILITY": _durability,
-    "TAGS": _list("[A-Za-z0-9_.:/-]{1,64}", TAGS_MAX),
-    "LIMITS": _list("(?=.{1,128}$)[A-Za-z0-9_.-]+(/[A-Za-z0-9_.:@-]+)?",
-                    TASK_LIMITS_MAX),
+    "TAGS": _list(_matching("[A-Za-z0-9_.:/-]{1,64}"), TAGS_MAX),
+    "LIMITS": _list(_limit, TASK_LIMITS_MAX),
     "BATCH": _matching("[A-Za-z0-9_.:-]{1,64}"),
     "CALLER": _matching("[A-Za-z0-9_.-]{1,128}(~[0-9]{1,3})?/"
                         "[A-Za-z0-9_.:-]{1,128}@[0-9]{1,16}([.][0-9]{1,7})?"),
@@ -354,7 +364,9 @@ def _context(values: Mapping[str, Any], index: int) -> str:
 def _rule_value(field: Field, value: Any) -> str:
     if field.choices:
         return str(field.choices.index(value))
-    if field.kind == "UNIQUE" or type(value) is int:
+    if field.kind == "UNIQUE":  # True stands for a key that is made later
+        return _key_text.unique_stored(str(value))
+    if type(value) is int:
         return str(value)
     if field.kind == "SECONDS":
         return str(round(value * 1000))
@@ -374,7 +386,8 @@ def _rules(f: Options) -> str:
             rules.append("%s=%s" % (field.rule, _rule_value(field, value)))
     for name in ANNOUNCED:
         if name in f:
-            values = f[name] if isinstance(f[name], list) else [f[name]]
+            values = (map(_key_text.limit_stored, f[name]) if name == "limits"
+                      else [f[name]])
             rules += ["%s=%s" % (ANNOUNCED[name], value) for value in values]
     return " ".join(rules)
 

@@ -6,8 +6,12 @@ import binascii
 import calendar
 import os
 import re
+import sys
 import time
 from datetime import datetime, timedelta, timezone
+from typing import Any
+
+from ._key_text import unique_stored
 
 TIME_MS_MAX = 253402300799999  # 9999-12-31T23:59:59.999Z
 EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
@@ -132,9 +136,19 @@ _PATTERNS = (0x0158, 0x0AAD, 0x27B3, 0x11C4, 0x31FB, 0x22AA, 0x0881,
              0x27B7, 0x1104, 0x22C0, 0x0048, 0x088D, 0x23F3, 0x022E)
 
 
+def id_text(v: Any) -> Any:
+    """Returns the text of an id that is an integer or a UUID. Any other value
+    stays as it is."""
+    uuid = sys.modules.get("uuid")  # importing it is slow
+    if isinstance(v, int) and not isinstance(v, bool) and v.bit_length() < 400:
+        return "%d" % v
+    return str(v) if uuid and isinstance(v, uuid.UUID) else v
+
+
 def id_join(id: str, key: str) -> str:
     """Changes the end of a new id so that it has the slot of a unique key."""
-    differ, bits = part_slot(id[:-4] + "0000") ^ part_slot(key), 0
+    stored = unique_stored(key)
+    differ, bits = part_slot(id[:-4] + "0000") ^ part_slot(stored), 0
     for i, pattern in enumerate(_PATTERNS):
         bits ^= pattern if differ >> i & 1 else 0
     return id[:-4] + "".join("01234567pqrstuvw"[bits >> shift & 15]

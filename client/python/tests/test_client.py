@@ -439,7 +439,7 @@ class Queueing(WithServer):
         self.client.queue_task("f", id="b")
         self.assertEqual(self.shown("b")["status"], "QUEUED")
         with open(os.environ["STINT_LIBRARY"]) as f:
-            old = f.read().replace("LIBRARY = '3 ", "LIBRARY = '0 ")
+            old = f.read().replace("LIBRARY = '4 ", "LIBRARY = '0 ")
         self.server.redis.execute_command("FUNCTION", "LOAD", "REPLACE", old)
         stint.Client(self.server.url).queue_task("f", id="c")
         name = self.server.redis.execute_command(
@@ -447,7 +447,7 @@ class Queueing(WithServer):
         self.assertTrue(name.startswith(b"3 "))
         self.server.redis.execute_command(  # another build of our version
             "FUNCTION", "LOAD", "REPLACE", old.replace(
-                "LIBRARY = '0 ", "LIBRARY = '3 0"))
+                "LIBRARY = '0 ", "LIBRARY = '4 0"))
         stint.Client(self.server.url).queue_task("f", id="other")
         name = self.server.redis.execute_command(
             "FCALL", "stint_fleet_list", 1, "{stint}", "1", "0", "0")[2]

@@ -19,6 +19,7 @@ local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
+local texts = require 'base.texts'
 local writer = require 'base.writer'
 local put = require('base.writer').put
 local hooks = require 'features.hooks'
@@ -62,11 +63,11 @@ local function needs_new_order(base, name, plain_name, values)
 end
 
 return function(KEYS, ARGV)
-    local base, name = KEYS[1], ARGV[3]
+    local base, name = KEYS[1], texts.limit_stored(ARGV[3])
     local now, now_us = protocol.enter(ARGV, base)
-    if not limits.is_name(name) then
-        return redis.error_reply('INVALID a limit is NAME or NAME/KEY, of up to 128 of '
-                                 .. 'A-Za-z0-9_.-, in a KEY also : and @')
+    if not name then
+        return redis.error_reply('INVALID a limit is NAME or NAME/KEY, with a NAME of '
+                                 .. 'A-Za-z0-9_.- and any KEY of up to 512 bytes')
     elseif (redis.call('GET', base .. keys.PARTS) or '1') ~= '1' then
         return redis.error_reply('STATE limits need a group in one part')
     end

@@ -20,6 +20,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
+local texts = require 'base.texts'
 local reads = require 'base.reads'
 local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
@@ -176,7 +177,8 @@ local function add_limits(rows, base, now, c)
         local in_line, line_wait = limit_totals.due_in(base .. keys.LINE_OF .. line, now)
         longest, most = max(longest, line_wait), max(most, in_line)
         if max(tasks, in_line) > 0 then
-            add(named, 'limit', entry.limit, max(tasks, in_line), max(wait, line_wait))
+            add(named, 'limit', texts.limit_shown(entry.limit), max(tasks, in_line),
+                max(wait, line_wait))
         end
     end
     if most > 0 then

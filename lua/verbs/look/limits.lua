@@ -21,6 +21,7 @@ local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
+local texts = require 'base.texts'
 local hooks = require 'features.hooks'
 local limit_totals = require 'features.limit_totals'
 local limits = require 'features.limits'
@@ -39,7 +40,7 @@ end
 local function add_limit(reply, w, name, settings, now)
     local base, n, keyed = w.base, #reply, totals_of_keys(w, name, now)
     local slots, rate_window = base .. keys.SLOTS_OF .. name, limits.of(w, name).per or 0
-    reply[n + 1] = name
+    reply[n + 1] = texts.limit_shown(name)
     reply[n + 2] = settings -- such as "running=5 rate=100 per=60000", or ''
     reply[n + 3] = num(redis.call('ZCARD', slots) + keyed.running) -- the tasks that have a slot
     reply[n + 4] = num(redis.call('ZCOUNT', slots, '1', '+inf') + keyed.running) -- and have started
@@ -49,9 +50,9 @@ local function add_limit(reply, w, name, settings, now)
 end
 
 return function(KEYS, ARGV)
-    local base, cursor, name = KEYS[1], ARGV[3], ARGV[4]
+    local base, cursor, name = KEYS[1], ARGV[3], texts.limit_stored(ARGV[4])
     local now, now_us = protocol.enter(ARGV, base)
-    if name and not limits.is_name(name) then
+    if ARGV[4] and not name then
         return redis.error_reply('INVALID a limit is NAME or NAME/KEY')
     elseif cursor == 'unset' then
         return {num(now_us), '0', unpack(redis.call('ZRANGEBYSCORE', base .. keys.UNSET,

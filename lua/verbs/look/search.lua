@@ -224,6 +224,7 @@ local function fits_texts(filter, id, record, task, outcome)
         or outcome ~= '' and may_contain(outcome, in_any)
         or find(lower(id), in_any, 1, true)
         or record and find(record, ' unique=', 1, true) and may_contain(record, in_any)
+        or record and find(record, ' unique=\127', 1, true) -- Only the client decodes the key.
 end
 
 -- Returns the outcome of the task's last run if that outcome may hold an error, and otherwise ''.

@@ -23,7 +23,8 @@
 --                     - `batch=NAME` names the batch of which the task is a member.
 --                     - `behind=NAME` names a batch for whose end the task waits.
 --                     - `limit=NAME` or `limit=NAME/KEY` names a limit. A task may have three.
---                     - `unique=KEY` is the task's unique key.
+--                     - `unique=KEY` is the task's unique key. Both kinds of KEY have the stored
+--                       form that docs/keys.md describes.
 --                     - `caller=PART/ID@LIFE` names the workflow that calls the task.
 --                     - `watch=NAME` says that the client NAME waits for the task, as with the
 --                       verb `watch`. It must be the last rule of the call's only task, and only
