@@ -229,10 +229,11 @@ static int fields_count(const char *text, struct stint_err *err)
                        "day of month, month, day of week)",
                        n, kinds[n].name);
     if (word.len > 0)
-        return err_set(err, STINT_INVALID,
-                       "more than five fields: \"%.*s\" is left over. There "
-                       "are none for seconds, years or users: leave them out",
-                       shown_len(word), word.at);
+        return err_set(
+            err, STINT_INVALID,
+            "more than five fields: \"%.*s\" is left over. For "
+            "seconds, use --period instead; leave out a year or a user",
+            shown_len(word), word.at);
     return 0;
 }
 

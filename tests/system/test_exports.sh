@@ -34,8 +34,21 @@ exits "an index of R, in a file of tasks" 0 "$STINT" queue-task --file r.csv --d
 equal "is left out, too" '{"function":"say"}' "$out"
 printf 'Name,\nAnn,1\n' >nameless.csv
 exits "another column without a name" 2 "$STINT" queue-task say --file nameless.csv
-printf 'a,a\n1,2\n' >twice.csv
-exits "a column that comes twice" 2 "$STINT" queue-task say --file twice.csv
+printf 'Label,Key,Label,Label\na,J-1,,b\n,J-2\n' >jira.csv
+exits "columns of one name" 0 "$STINT" queue-task say --file jira.csv --dry-run
+equal "make a list" '{"vars":{"Label":["a","b"],"Key":"J-1"},"function":"say"}
+{"vars":{"Label":[],"Key":"J-2"},"function":"say"}' "$out"
+names_cause() { # WHAT, the file, the exit status, a part of the message
+    printf '%b' "$2" >cause.csv
+    exits "$1" "$3" "$STINT" queue-task say --file cause.csv --dry-run
+    contains "is named" "$4" "$errout"
+}
+names_cause "addresses without a header" 'ann@example.org\nbob@example.org\n' 0 "looks like data"
+names_cause "numbers without a header" 'Ann,4711\nBob,4712\n' 0 "looks like data"
+names_cause "a title" 'Customers\nName,Town\nAnn,Rome\n' 2 "is a title"
+names_cause "a title above semicolons" 'Customers\nName;Town\nAnn;Rome\n' 0 "is a title"
+names_cause "a decimal comma between commas" 'Name,Sum\nAnn,1,50\n' 2 "decimal comma"
+names_cause "a decimal comma in a number" 'Name;Sum:json\nAnn;1,50\n' 2 "decimal point"
 exits "one id for all rows" 2 "$STINT" queue-task say --file customers.csv --id x
 exits "a wrong option for all rows" 2 "$STINT" queue-task say --file customers.csv --vars '[1]'
 printf 'Name,sum\nAnn,1\nTotal,1\n' >sum.csv

@@ -32,6 +32,8 @@ equal "its schedules" '{"id":"say-it","function":"say-it","cronline":"0 0 1 1 *"
 {"id":"cat","function":"cat","cronline":"@yearly","timezone":"Europe/Rome","group_name":"cron","timeout":315360000}
 {"id":"cat-2","function":"cat-2","cronline":"0 0 1 1 *","timezone":"Europe/Rome","group_name":"cron","timeout":315360000}' "$out"
 contains "MAILTO is named" "crontab:2: warning: MAILTO is not carried over" "$errout"
+contains "and the PATH" "crontab:6: warning: the jobs get PATH=/usr/bin:/bin" "$errout"
+contains "and CRON_TZ" "crontab:7: warning: CRON_TZ moves the times" "$errout"
 contains "and @reboot" "crontab:11: warning: @reboot is not carried over: use a systemd" "$errout"
 contains "and an id that depends on the order" "crontab:15: cat-2: warning: an earlier job" "$errout"
 equal "the configuration is private" 600 "$(stat -c %a worker.json)"
@@ -68,13 +70,17 @@ equal "and cron's flags are no command" "[('mirror', 'update')]" \
 printf '%s\n' '0 0 * January,may Sunday-WEDNESDAY a' '*/90 1-5/100,7 */31 * */10 b' >lax
 exits "what only cron reads" 0 "$STINT" schedules import lax --json --timezone UTC
 equal "is rewritten, with a warning for the step" \
-    "['0 0 * Jan,may Sun-WED', '*/60 1-5/24,7 */31 * */7'] [2]" \
+    "['0 0 * Jan,may Sun-WED', '*/60 1-5/24,7 */31 * */7'] [1, 2]" \
     "$(pick "[s['cronline'] for s in j['schedules']], [n['line'] for n in j['notes']]")"
 
 printf '%s\n' '61 * * * * a' '* * *' '@daily good' 'CRON_TZ=Nowhere/Atall' '@daily b' >wrong
 exits "wrong lines" 1 "$STINT" schedules import wrong --json --timezone UTC
-equal "are named, and the rest is printed" "[1, 2, 5] ['good']" \
+equal "are named, and the rest is printed" "[1, 2, 3, 4, 5] ['good']" \
     "$(pick "[n['line'] for n in j['notes']], [s['id'] for s in j['schedules']]")"
+printf '%s\n' PATH=/bin '*/10 * * * * * poll' '@daily good' >seconds
+exits "a field for seconds" 1 "$STINT" schedules import seconds --json --timezone UTC
+contains "is left out" "seconds:2: left out: the job has six fields" "$errout"
+equal "and a PATH of its own gets no note" 1 "$(pick "len(j['notes'])")"
 seq 1001 | sed 's/^/@daily job/' >long
 exits "too many jobs" 1 "$STINT" schedules import long --config long.json --timezone UTC
 contains "the first that does not fit" "long:1001: left out" "$errout"

@@ -144,7 +144,8 @@ TEST(what_is_wrong_in_csv_has_a_place)
     static const struct row rows[] = {
         {"Tasks of May\nfunction\nf\n",
          "1 !!neither JSON objects nor CSV: the first row of CSV names the "
-         "columns, and one of them is function; for an export, use "
+         "columns, and one of them is function; delete a title above it; "
+         "for an export, use "
          "queue-task FUNCTION --file\n"},
         {"function,colour,args.x,args.1000,vars.,size\n",
          "1 !colour: unknown option\n1 !args.x: must be args.0 to args.999\n"

@@ -22,6 +22,8 @@ _Static_assert(STINT_SYNC_MAX <= FUNCTIONS_MAX, "each job is a function");
 
 enum { SLUG_BYTES = 48, ID_BYTES = 80, VARIABLES_MAX = 256, NOTES_MAX = 1000 };
 
+#define USUAL_PATH "/usr/bin:/bin"
+
 /* As cron does, these start in the home directory, and pass no task on stdin. */
 #define START      "cd 2>/dev/null; "
 #define COMMAND    "\"$SHELL\" -c \"$CRON_COMMAND\" 3>&-"
@@ -33,8 +35,7 @@ void crontab_import_open(struct crontab_import *c)
     c->schedules = json_new_array();
     c->tasks = json_new_object();
     c->notes = json_new_array();
-    c->variables =
-        json_pack("{ssss}", "SHELL", "/bin/sh", "PATH", "/usr/bin:/bin");
+    c->variables = json_pack("{ssss}", "SHELL", "/bin/sh", "PATH", USUAL_PATH);
 }
 
 void crontab_import_close(struct crontab_import *c)
@@ -77,10 +78,14 @@ static void variable_take(struct crontab_import *c)
          "webhook with the alert schedule_failing"},
         {"RANDOM_DELAY", "RANDOM_DELAY is not carried over: give the jobs "
                          "different minutes, or a limit"},
+        {"CRON_TZ", "CRON_TZ moves the times of the jobs below it. The cron of "
+                    "Debian, Ubuntu and BusyBox ignores it: if the jobs ran "
+                    "there, delete this line to keep their times"},
         {"TZ", "TZ is passed to the commands, but does not move their times: "
                "use CRON_TZ or --timezone for that"},
     };
     const struct crontab_line *l = &c->line;
+    c->is_path_known |= !strcmp(l->name, "PATH");
     for (size_t i = 0; i < sizeof advice / sizeof *advice; i++)
         if (l->text[0] && !strcmp(l->name, advice[i].name))
             note_add(c, "warning", advice[i].text);
@@ -159,6 +164,12 @@ static void job_add(struct crontab_import *c, const char *zone)
                  "warning: an earlier job has the same name, so their ids "
                  "depend on their order, and removing one gives its id to "
                  "the next; put a comment of its own above each");
+    if (!c->is_path_known)
+        note_add(c, "warning",
+                 "the jobs get PATH=" USUAL_PATH ", although some crons also "
+                 "search /usr/local/bin and /usr/sbin; set PATH in the crontab "
+                 "to choose");
+    c->is_path_known = true;
     json_t *schedule =
         json_pack("{sssssssssssI}", "id", id, "function", id, "cronline",
                   c->line.when, "timezone", zone, "group_name", c->group,
@@ -212,6 +223,13 @@ static bool steps_shorten(char *when)
     return has_changed;
 }
 
+/* No user and no command is called * or ?. */
+static bool has_sixth_field(const struct crontab_line *l)
+{
+    const char *word = l->user[0] ? l->user : l->text;
+    return (*word == '*' || *word == '?') && strchr(" \t", word[1]);
+}
+
 static void job_take(struct crontab_import *c)
 {
     const struct crontab_line *l = &c->line;
@@ -228,6 +246,10 @@ static void job_take(struct crontab_import *c)
         note_add(c, "warning",
                  "@reboot is not carried over: use a systemd unit, or let the "
                  "host run stint queue-task when it starts");
+    else if (has_sixth_field(l))
+        line_refuse(c, "the job has six fields, and none is for seconds: for "
+                       "every 10 seconds, declare a task with --period 10 "
+                       "--repeats 0");
     else if (cron_parse(&cron, l->when, &err) ||
              !(zone = zone_open(name, &err)))
         line_refuse(c, err.text);

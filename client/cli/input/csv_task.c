@@ -11,6 +11,7 @@
 #include "cli.h"
 #include "task/option_table.h"
 
+#define DIGITS   "0123456789"
 #define NOT_UTF8 "is not UTF-8: save the file as CSV UTF-8"
 
 /* ---- Columns ------------------------------------------------------------------ */
@@ -22,6 +23,7 @@ struct csv_column {
     size_t place;    /* in args */
     const char *key; /* in the task or in vars; part of `own` */
     char *own;
+    bool is_list; /* of an export: other columns have the same name */
 };
 
 static void fault_add(struct stint_errors *errors, const char *field,
@@ -130,10 +132,14 @@ static void column_add(struct csv_head *h, const char *text,
     if (!*col->name)
         return;
     const char *why = h->is_export ? export_column_read(col) : column_read(col);
-    for (size_t i = 0; !why && i + 1 < h->n; i++)
-        if (*h->columns[i].name && columns_clash(&h->columns[i], col))
-            why = h->is_export ? "an earlier column has the same name"
-                               : "an earlier column sets the same option";
+    for (size_t i = 0; !why && i + 1 < h->n; i++) {
+        if (!*h->columns[i].name || !columns_clash(&h->columns[i], col))
+            continue;
+        if (h->is_export)
+            h->columns[i].is_list = col->is_list = true;
+        else
+            why = "an earlier column sets the same option";
+    }
     if (why)
         fault_add(errors, col->name, why);
 }
@@ -148,6 +154,26 @@ bool csv_head_is(const struct csv *row)
         if (is_it)
             return true;
     }
+    return false;
+}
+
+/* An address, a URL, a path, a number, a date or a telephone number. */
+static bool is_like_data(const char *cell)
+{
+    const char *at = strchr(cell, '@');
+    return (at && at > cell && strchr(at, '.')) || strstr(cell, "://") ||
+           (*cell == '/' && cell[1]) ||
+           (strpbrk(cell, DIGITS) &&
+            !cell[strspn(cell, DIGITS " +-./:,()TZ")] && *cell != 'T' &&
+            *cell != 'Z');
+}
+
+bool csv_head_is_like_data(const struct csv *row)
+{
+    const char *cell = row->text;
+    for (size_t i = 0; i < row->cells; i++, cell += strlen(cell) + 1)
+        if (is_like_data(cell))
+            return true;
     return false;
 }
 
@@ -194,6 +220,15 @@ static json_t *number_value(const char *text)
     return number_parse(text, &number) ? json_real(number) : json_string(text);
 }
 
+/* Such as 1,5 and -1.000,25. */
+static bool has_decimal_comma(const char *text)
+{
+    text += *text == '-';
+    const char *comma = text + strspn(text, DIGITS ".");
+    return comma > text && *comma == ',' && comma[1] &&
+           !comma[1 + strspn(comma + 1, DIGITS)];
+}
+
 /* TRUE is how spreadsheets write it. */
 static json_t *flag_value(const char *text)
 {
@@ -237,6 +272,15 @@ static json_t *cell_value(const struct csv_column *col, const char *cell,
     if (col->to != TO_TASK && col->form == FORM_TEXT)
         return json_string(cell); /* blanks within quotes are meant */
     char *text = trimmed(cell);
+    if ((col->form == FORM_COUNT || col->form == FORM_NUMBER ||
+         col->form == FORM_JSON) &&
+        has_decimal_comma(text)) {
+        snprintf(why, STINT_ERROR_LEN,
+                 "has a comma: write a number with a "
+                 "decimal point, and with nothing between its thousands");
+        free(text);
+        return NULL;
+    }
     switch (col->form) {
     case FORM_TEXT: value = json_string(text); break;
     case FORM_COUNT:
@@ -267,6 +311,12 @@ static void value_put(json_t *task, const struct csv_column *col, json_t *value)
         to = col->to == TO_ARGS ? json_array() : json_object();
         json_object_set_new(task, wholes[col->to], to);
     }
+    if (col->is_list) {
+        if (!json_object_get(to, col->key))
+            json_object_set_new(to, col->key, json_array());
+        json_array_append_new(json_object_get(to, col->key), value);
+        return;
+    }
     if (col->to != TO_ARGS) {
         json_object_set_new(to, col->key, value);
         return;
@@ -277,15 +327,47 @@ static void value_put(json_t *task, const struct csv_column *col, json_t *value)
     json_array_set_new(to, col->place, value);
 }
 
-/* In an export, a cell that is empty or missing is an empty text. */
+/* In an export, a cell that is empty or missing is an empty text. A list
+ * leaves such cells out. */
 static json_t *export_vars(const struct csv_head *h, const json_t *task)
 {
     json_t *vars = json_object();
     for (size_t i = 0; i < h->n; i++)
         if (*h->columns[i].name)
-            json_object_set_new(vars, h->columns[i].key, json_string(""));
+            json_object_set_new(vars, h->columns[i].key,
+                                h->columns[i].is_list ? json_array()
+                                                      : json_string(""));
     json_object_update(vars, json_object_get(task, "vars"));
     return vars;
+}
+
+/* Returns true if two neighbouring cells may be the halves of a number. */
+static bool has_split_number(const struct csv *row)
+{
+    const char *cell = row->text;
+    for (size_t i = 1; row->separator == ',' && i < row->cells; i++) {
+        const char *whole = cell + (*cell == '-');
+        cell += strlen(cell) + 1;
+        if (*whole && !whole[strspn(whole, DIGITS ".")] && *cell &&
+            !cell[strspn(cell, DIGITS)])
+            return true;
+    }
+    return false;
+}
+
+/* Says why a row may have a cell under no name. */
+static const char *nameless_cause(const struct csv_head *h,
+                                  const struct csv *row)
+{
+    size_t n_named = 0;
+    for (size_t i = 0; i < h->n; i++)
+        n_named += *h->columns[i].name != '\0';
+    if (has_split_number(row))
+        return "has no name in the first row; if a number has a decimal comma, "
+               "write a point, or put it in quotes";
+    return n_named == 1 ? "has no name in the first row; if that row is a "
+                          "title, delete it"
+                        : "has no name in the first row";
 }
 
 char *csv_task(const struct csv_head *h, const struct csv *row,
@@ -302,7 +384,7 @@ char *csv_task(const struct csv_head *h, const struct csv *row,
         if (!*cell || (i == 0 && csv_head_has_index(h)))
             continue;
         if (i >= h->n || !*h->columns[i].name) {
-            fault_add_cell(errors, i + 1, "has no name in the first row");
+            fault_add_cell(errors, i + 1, nameless_cause(h, row));
             continue;
         }
         json_t *value = cell_value(&h->columns[i], cell, why);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Rows of CSV as tasks. The first row names the options: id, priority, args.0,
  * vars.NAME; with ":json" behind it a column of arguments holds JSON instead of
- * text. In an export, every column is one of the vars. */
+ * text. In an export, every column is one of the vars, and columns with the same
+ * name make a list. */
 #ifndef STINT_CLI_CSV_TASK_H
 #define STINT_CLI_CSV_TASK_H
 
@@ -17,6 +18,8 @@ struct csv_head {
 
 /* Does the row name a column "function"? */
 bool csv_head_is(const struct csv *row);
+/* Does a cell look like a value, and not like the name of a column? */
+bool csv_head_is_like_data(const struct csv *row);
 /* Does the first column lack a name? It is left out then, because pandas and R
  * number their rows in such a column. */
 bool csv_head_has_index(const struct csv_head *h);

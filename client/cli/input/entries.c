@@ -243,6 +243,9 @@ static const char *doubt_find(const struct csv *head, bool is_told)
     if (csv_head_is(head))
         return "all columns become vars, also the column function; for a file "
                "of tasks, name no FUNCTION on the command line";
+    if (csv_head_is_like_data(head))
+        return "the first row names the columns and is no task, but it looks "
+               "like data; if it is, add a row of names above it";
     return NULL;
 }
 
@@ -262,15 +265,21 @@ static ssize_t csv_begin(struct entries *e, int c)
     }
     if (!e->is_export && !csv_head_is(&e->csv))
         return fail(e, "neither JSON objects nor CSV: the first row of CSV "
-                       "names the columns, and one of them is function; for "
+                       "names the columns, and one of them is function; delete "
+                       "a title above it; for "
                        "an export, use queue-task FUNCTION --file");
     e->head.is_export = e->is_export;
     e->doubt = e->is_export ? doubt_find(&e->csv, is_told) : NULL;
-    if (e->is_export && !e->csv.separator) /* it has only one column */
+    bool is_single = e->is_export && !e->csv.separator; /* one column */
+    if (is_single)
         e->csv.separator = ',';
     bool fits = !csv_head_read(&e->head, &e->csv, &e->errors);
     e->form = fits ? ENTRIES_CSV : ENTRIES_END;
-    return fits ? csv_entry(e) : 0;
+    ssize_t len = fits ? csv_entry(e) : 0;
+    if (len > 0 && is_single && !e->doubt && strpbrk(e->csv.text, ";\t"))
+        e->doubt = "the first row names one column, but the next one has a "
+                   "semicolon or a tab; if the first row is a title, delete it";
+    return len;
 }
 
 /* ---------------------------------------------------------------------------- */

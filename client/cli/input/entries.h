@@ -34,7 +34,7 @@ struct entries {
     struct csv_head head;
     const char *doubt; /* about the first row of an export; NULL: none */
     struct stint_errors errors; /* of a row: the text is empty then */
-    char fault[160]; /* why there are no more; "": the file has ended */
+    char fault[200]; /* why there are no more; "": the file has ended */
     size_t count;    /* of entries so far */
 };
 

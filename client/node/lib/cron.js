@@ -133,8 +133,7 @@ export function cronParse(text) {
             'month, month, day of week)');
     if (words.length > KINDS.length)
         throw new CronError(`more than five fields: "${shown(words[5])}" is ` +
-            'left over. There are none for seconds, years or users: leave ' +
-            'them out');
+            'left over. For seconds, use --period instead; leave out a year or a user');
     const [minutes, hours, days, months, weekdays] =
         KINDS.map((kind, i) => fieldRead(kind, words[i]));
     const either = words[2][0] !== '*' && words[4][0] !== '*';

@@ -140,8 +140,9 @@ class Cron:
                                                 _KINDS[len(words)][0]))
         if len(words) > 5:
             raise CronError(
-                'more than five fields: "%s" is left over. There are none for '
-                "seconds, years or users: leave them out" % cut(words[5], 40))
+                'more than five fields: "%s" is left over. For seconds, use '
+                "--period instead; leave out a year or a user"
+                % cut(words[5], 40))
         minutes, hours, self.days, self.months, self.weekdays = (
             _field_read(i, word) for i, word in enumerate(words))
         self.minutes = sorted(h * 60 + m for h in hours for m in minutes)
