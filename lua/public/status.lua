@@ -3,6 +3,7 @@
 local num = require('base.numbers').num
 local records = require 'base.records'
 local texts = require 'base.texts'
+local kind = require 'task.kind'
 local options = require 'public.options'
 local place = require 'public.place'
 local syntax = require 'public.syntax'
@@ -106,6 +107,7 @@ end
 -- `reply` is that of task_status with the detail "runs 0".
 function status.write(group, id, reply)
     local r = reply[2] ~= '' and records.decode(reply[2]) or records.fresh(count(reply[4]))
+    local now = math.floor(reply[1] / 1000)
     local budget, fn, at = {}, match(reply[3], '^(%S*) ?()')
     local queued = syntax.members(string.sub(reply[3], at), budget)
     local last = syntax.members(last_outcome(r, reply[5], reply[6][1]), budget)
@@ -113,11 +115,12 @@ function status.write(group, id, reply)
     local fields = {
         id = quote(id), ['function'] = quote(fn), task_name = queued.task_name or quote(fn),
         group_name = quote(group), status = quote(r.status),
+        kind = r.status == 'QUEUED' and quote(kind.of(reply[2], r.next, now)) or 'null',
         args = queued.sealed and 'null' or queued.args or '[]',
         vars = queued.sealed and 'null' or queued.vars or '{}',
         locked = (queued.sealed or last.sealed or saved.sealed) and LOCKED,
         worker = quote(r.worker == '-' and '' or r.worker),
-        reason = reason(r, fn, last.error, math.floor(reply[1] / 1000)),
+        reason = reason(r, fn, last.error, now),
         result = last.result or 'null', output = last.output or 'null', state = saved.state,
         error = last.error or 'null', error_class = last.error_class or 'null'}
     add_times(fields, id, r)

@@ -35,6 +35,8 @@ return function(KEYS, ARGV)
     text = text .. string.format(',"oldest_due_ms":%s,"paused":%s,"breakers_open":%s',
                                  num(math.max(age, 0)), counts.paused > 0 and 'true' or 'false',
                                  num(counts.breakers))
+    text = text .. string.format(',"failed_runs":%s,"due_held":%s', num(counts.failed_runs),
+                                 num(counts.due_held))
     if here.parts ~= 1 then
         text = text .. string.format(',"part":%d,"parts":%d', here.part, here.parts)
     end
