@@ -4,4 +4,6 @@ target_sources(stintreaper PRIVATE
   duties.c
   reaper.c
   reaper_list.c
-  reaper_settings.c)
+  reaper_memory.c
+  reaper_settings.c
+  shard.c)

@@ -230,6 +230,7 @@ static int duties_open(struct stint_duties *d, struct stint_err *err)
         return err_set(err, STINT_NOMEM, "out of memory");
     reaper_init(&d->reaper, &d->caller, &d->log, d->name, 2 * d->heartbeat_ms,
                 d->lease_ms, clock_mono_ms);
+    reaper_watch_memory(&d->reaper);
     d->reaper.want_tick = duties_want_tick;
     d->reaper.want_arg = d;
     d->reaper.apart = d->conf.n_nodes > 0;

@@ -718,18 +718,21 @@ static int64_t reaper_ask_due(struct reaper *r, int64_t now_ms)
 
 int64_t reaper_tick(struct reaper *r, int64_t now_mono_ms)
 {
-    int64_t listed = reaper_list(r, now_mono_ms);
+    int64_t other = reaper_list(r, now_mono_ms);
+    int64_t memory = reaper_memory_tick(r, now_mono_ms);
+    other = memory < other ? memory : other;
     int64_t again = r->ticked_mono_ms + r->n_groups / GROUPS_PER_MS;
     if (now_mono_ms < again && now_mono_ms >= r->ticked_mono_ms)
         return again;
     r->ticked_mono_ms = now_mono_ms;
     reaper_follow_back(r, now_mono_ms);
     int64_t next = reaper_ask_due(r, now_mono_ms);
-    return listed < next ? listed : next;
+    return other < next ? other : next;
 }
 
 void reaper_close(struct reaper *r)
 {
+    reaper_memory_close(r);
     for (int i = 0; i < r->n_groups; i++)
         free(r->groups[i]);
     free(r->groups);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The reaper does what is due by time: wake, expire, recover, rewind, prune,
- * fire, settle and sample, and it delivers messages between groups. It runs
- * inside every worker, and a lease in Redis elects the one that works. The
+ * fire, settle and sample, it delivers messages between groups, and it makes
+ * ended tasks give way when Redis is short of memory. It runs inside every worker, and a lease in Redis elects the one that works. The
  * election only saves work: each duty is an atomic, bounded script that several
  * may call. */
 #ifndef STINT_BROKER_REAPER_H
@@ -14,6 +14,7 @@
 #include "text/name_map.h"
 
 struct reaper_group;
+struct reaper_memory;
 
 /* A clock of Redis's against ours. */
 struct reaper_clock {
@@ -52,6 +53,7 @@ struct reaper {
     int n_samples;                /* so many samples */
     int n_steps;                  /* and so many further steps of counting */
     int script_losses;            /* how often Redis lacked sample's script */
+    struct reaper_memory *memory; /* owned; NULL: memory is not watched */
     int64_t n_calls;              /* it has made */
     int64_t n_reaped;             /* tasks expired, recovered and pruned */
     int64_t (*clock)(void);       /* mono ms, for replies */
@@ -62,6 +64,8 @@ struct reaper {
 void reaper_init(struct reaper *r, struct script_caller *caller,
                  const struct log *log, const char *worker, int64_t period_ms,
                  int64_t lease_ms, int64_t (*clock)(void));
+/* Makes the reaper watch the memory of Redis, which needs INFO. */
+void reaper_watch_memory(struct reaper *r);
 /* Adds a group to look after: "main", or "main 8" if it has 8 parts. It may be
  * known already. */
 void reaper_add_group(struct reaper *r, const char *text, size_t len);

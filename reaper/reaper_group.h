@@ -37,6 +37,10 @@ struct reaper_group {
     char sampled[48];   /* was taken */
     int has_settings;   /* it is an open part of a group in parts */
     char settings[112]; /* as wake last told them */
+    int64_t sweep;      /* the last sweep of a shard that has come here */
+    int64_t sweep_rank; /* where that goes on; -1: it is done here */
+    struct shard
+        *trimming; /* for which a call of trim is outstanding, or NULL */
 };
 
 /* reaper.c. Call it when a duty is over: it begins the next one that is due. */
@@ -47,6 +51,10 @@ void reaper_go_on(struct reaper_group *g);
 int reaper_hear_settings(struct reaper_group *g, const struct redisReply *wake);
 /* Gives the part the present settings of part 0. */
 void reaper_copy_settings(struct reaper_group *g);
+
+/* reaper_memory.c. Does what is due about memory, and returns the next deadline. */
+int64_t reaper_memory_tick(struct reaper *r, int64_t now_ms);
+void reaper_memory_close(struct reaper *r);
 
 /* reaper_list.c. NULL: not looked after. */
 struct reaper_group *reaper_find(const struct reaper *r, const char *name);

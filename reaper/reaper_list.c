@@ -110,7 +110,7 @@ static int group_stays(const struct reaper *r, const struct reaper_group *g,
 {
     long part;
     const struct reaper_group *first = group_first(r, g, &part);
-    return g->busy || g->named_mono_ms >= since_ms ||
+    return g->busy || g->trimming != NULL || g->named_mono_ms >= since_ms ||
            (part > 0 && first != NULL && first->named_mono_ms >= since_ms &&
             (part < first->parts || part < first->most_parts));
 }

@@ -250,6 +250,7 @@ static void reaper_fill(stint_worker *sw)
     struct worker *w = &sw->w;
     reaper_init(&w->reaper, &sw->caller, &sw->log, w->name,
                 2 * w->times.heartbeat_ms, w->times.lease_ms, clock_mono_ms);
+    reaper_watch_memory(&w->reaper);
     w->reaper.want_tick = w->driver.want_tick;
     w->reaper.want_arg = w->driver.arg;
     w->reaper.apart = w->redis.is_cluster;

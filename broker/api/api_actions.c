@@ -65,6 +65,8 @@ static void step_answer(struct http_call *c, const struct step *st,
     json_put(o, "failed", json_of_number((int64_t)acted->failed));
     json_put(o, "reason", json_of_text(acted->failed ? st->why : NULL));
     json_put(o, "scanned", json_of_number((int64_t)acted->scanned));
+    if (acted->needed)
+        json_put(o, "needed", json_of_number((int64_t)acted->needed));
     json_put(o, "cursor", json_of_text(cursor));
     if (st->kinds)
         json_put(o, "kinds", json_incref(st->kinds));

@@ -39,6 +39,7 @@ static const struct command commands[] = {
     COMMAND("stats", stats, "show all counts of each group"),
     COMMAND("groups", groups, "show a summary of all groups"),
     COMMAND("group", group, "show, pause, purge or set up a group"),
+    COMMAND("memory", memory, "show or set when ended tasks give way"),
     COMMAND("limit", limit, "set how many tasks may run, start or wait"),
     COMMAND("limits", limits, "show all limits"),
     COMMAND("events", events, "show what has happened to tasks"),

@@ -1095,10 +1095,11 @@ export class Client {
     /** Applies an action to all tasks that fit the filter, and returns the counts. The
      * filter {} means every task. With `ids`, it changes these tasks, so that none of them
      * runs or fails because another was changed first. An id without a task then counts as
-     * failed, and neither dry_run nor the action requeue is possible. */
+     * failed, and neither dry_run nor the action requeue is possible. A deletion by `status`
+     * leaves the ended tasks that something needs, and counts them as `needed`. */
     act(action: Action, filter: Filter | OfGroup & {ids: string[]},
         options?: {priority?: number; reset?: boolean; dependents?: boolean; dry_run?: boolean}):
-        Promise<Record<'matched' | 'done' | 'failed' | 'scanned', number>>;
+        Promise<Record<'matched' | 'done' | 'failed' | 'scanned', number> & {needed?: number}>;
     /** Sends a command to workers, and returns those that got it. Throws NOTFOUND if no
      * live worker fits. */
     command(verb: 'disable' | 'resume' | 'terminate' | 'kill',

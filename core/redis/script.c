@@ -20,6 +20,7 @@
 #include "bounds.h"
 #include "err.h"
 #include "lua_scripts.h"
+#include "redis/url/conf.h"
 
 #define KEY_CAP (2 * STINT_NAME_LEN + 16)
 
@@ -65,6 +66,31 @@ static void script_base_key(const struct script_caller *c, char key[KEY_CAP],
         snprintf(key, KEY_CAP, "{%s:%s}", c->base, group);
     else
         snprintf(key, KEY_CAP, "{%s}", c->base);
+}
+
+int script_shard_of(const struct script_caller *c, const char *group,
+                    char *name, size_t cap)
+{
+    char key[KEY_CAP];
+    snprintf(name, cap, "-");
+    if (c->store->ops->node_of == NULL)
+        return 0;
+    script_base_key(c, key, group);
+    const struct conf_node *node = c->store->ops->node_of(c->store, key);
+    if (node == NULL)
+        return -1;
+    snprintf(name, cap, "%s:%d", node->host, node->port);
+    return 0;
+}
+
+void script_ask_info(struct script_caller *c, const char *group,
+                     const char *section, store_reply_fn fn, void *arg)
+{
+    char key[KEY_CAP];
+    const char *argv[] = {"INFO", section};
+    const size_t len[] = {4, strlen(section)};
+    script_base_key(c, key, group);
+    store_call_at(c->store, key, 2, argv, len, fn, arg);
 }
 
 int reply_lacks_command(const struct redisReply *r)

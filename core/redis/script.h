@@ -73,6 +73,7 @@ enum script_id {
     SCRIPT_PAUSE_GROUP,
     SCRIPT_RESUME_GROUP,
     SCRIPT_KEEP_EVENTS,
+    SCRIPT_SET_RETENTION,
     SCRIPT_PARTS,
     SCRIPT_SET_PARTS,
     SCRIPT_SET_LIMIT,
@@ -90,6 +91,7 @@ enum script_id {
     SCRIPT_RECOVER,
     SCRIPT_REWIND,
     SCRIPT_PRUNE,
+    SCRIPT_TRIM,
     SCRIPT_SAMPLE,
     SCRIPT_MESSAGES,
     SCRIPT_DELIVER,
@@ -99,6 +101,8 @@ enum script_id {
     SCRIPT_FLEET_READER,
     SCRIPT_FLEET_SESSION,
     SCRIPT_FLEET_SET_SESSION,
+    SCRIPT_FLEET_MEMORY,
+    SCRIPT_FLEET_SET_MEMORY,
     SCRIPT_FLEET_AUDIT,
     SCRIPT_FLEET_ADD_AUDIT,
     SCRIPT_FLEET_OWNER,
@@ -156,6 +160,19 @@ enum {
     WAKE_REPLY_PARTS = 9,
     WAKE_REPLY_SETTINGS = 10,
 };
+
+/* The positions in the reply of trim. */
+enum {
+    TRIM_REPLY_DELETED = 1,
+    TRIM_REPLY_NEXT = 2,
+    TRIM_REPLY_FREED = 3,
+    TRIM_REPLY_NEWEST = 4,
+    TRIM_REPLY_COMPLETED_BYTES = 5,
+    TRIM_REPLY_COMPLETED_OLDEST = 6,
+    TRIM_REPLY_FAILED_BYTES = 7,
+    TRIM_REPLY_FAILED_OLDEST = 8,
+    TRIM_REPLY_ASKED = 9,
+};
 /* end generated: positions */
 
 /* reply: an array with at least one element, or NULL and err. Every call can be
@@ -212,6 +229,14 @@ void script_call_at(struct script_caller *c, enum script_id id,
 /* Sends another command; the first argument is its name. */
 void script_command(struct script_caller *c, const struct args *args,
                     store_reply_fn fn, void *arg);
+
+/* Writes HOST:PORT of the primary that has the group's keys, or "-" if this is no
+ * cluster. Returns -1 if the map of the cluster names no primary for them. */
+int script_shard_of(const struct script_caller *c, const char *group,
+                    char *name, size_t cap);
+/* Asks that primary for a section of INFO. */
+void script_ask_info(struct script_caller *c, const char *group,
+                     const char *section, store_reply_fn fn, void *arg);
 
 /* Writes the key that an idle worker waits for; function NULL: that of the
  * group. Returns its length. */

@@ -64,17 +64,29 @@ static int breaker_keep(const struct stint_breaker *b, void *arg)
 
 static int group_read(stint *s, const char *group, json_t *o)
 {
-    int64_t failures = 0;
+    int64_t failures = 0, retention = 0;
     double window_s = 0;
     json_t *open = json_new_array();
     json_put(o, "open_breakers", open);
     if (stint_parts(s, group, part_keep, o, NULL) ||
+        stint_retention(s, group, &retention, NULL) ||
         stint_breakers(s, group, &failures, &window_s, breaker_keep, open,
                        NULL))
         return -1;
+    json_put(o, "retention", json_of_number(retention));
     json_put(o, "breaker_failures", json_of_number(failures));
     json_put(o, "breaker_window",
              json_of_seconds((int64_t)(window_s * 1000 + 0.5)));
+    return 0;
+}
+
+static int memory_read(stint *s, json_t *o)
+{
+    struct stint_memory m = STINT_MEMORY_INIT;
+    if (stint_memory(s, &m, NULL, NULL, NULL))
+        return -1;
+    json_put(o, "share", json_of_number(m.share));
+    json_put(o, "budget_bytes", json_of_number(m.budget_bytes));
     return 0;
 }
 
@@ -86,7 +98,8 @@ json_t *settings_read(stint *s, const char *kind, const char *group,
     if (strcmp(kind, "tasks") == 0)
         return task_read(s, group, name);
     json_t *o = json_new_object();
-    int rc = strcmp(kind, "groups") == 0 ? group_read(s, name, o)
+    int rc = strcmp(kind, "groups") == 0   ? group_read(s, name, o)
+             : strcmp(kind, "memory") == 0 ? memory_read(s, o)
              : strcmp(kind, "limits") == 0
                  ? stint_limits(s, group, name, limit_keep, o, NULL)
                  : -1;

@@ -28,6 +28,8 @@ services:
       - redis-server
       - --appendonly
       - "yes"
+      - --maxmemory
+      - 1gb
       - --maxmemory-policy
       - noeviction
       - --aclfile

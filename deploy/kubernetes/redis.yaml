@@ -11,6 +11,8 @@ data:
     appendonly yes
     appendfsync everysec
     save ""
+    # Half of the container's limit, as rewriting the file may take as much again.
+    maxmemory 1gb
     maxmemory-policy noeviction
     dir /data
     aclfile /etc/redis-users/users.acl

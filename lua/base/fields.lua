@@ -19,7 +19,8 @@ fields.KEYS = {
     'sigkey', 'again', 'born', 'onward', 'past', 'late', 'limits', 'slot', 'keeps',
     'unique', 'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew',
     'batch', 'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'continued', 'skip',
-    'dropped', 'owner', 'arrives', 'move', 'leaves', 'began', 'failing', 'trials'
+    'dropped', 'owner', 'arrives', 'move', 'leaves', 'began', 'failing', 'trials',
+    'woke'
 }
 
 -- The names, in the same order.
@@ -46,7 +47,8 @@ fields.NAMES = {
     'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
     'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at', 'owed_since',
     'continued_since', 'stops_run', 'dropped_due', 'owner', 'arrives_from',
-    'move_generation', 'leaves_for', 'first_failure', 'was_failing', 'failed_trials'
+    'move_generation', 'leaves_for', 'first_failure', 'was_failing', 'failed_trials',
+    'woke'
 }
 
 -- The keys of the fields that the shortcuts in fast/ can handle.

@@ -44,7 +44,7 @@ keys.IDS = ':ids'                   -- zset: deleted tasks whose ids an older ve
 
 -- The group
 keys.LEVELS = ':levels'             -- zset: each LEVEL that has a set QUEUED_OF, by priority
-keys.SETTINGS = ':settings'         -- hash: the pause, and the settings of events and breakers
+keys.SETTINGS = ':settings'         -- hash: the pause, retention, events and breakers
 keys.PARTS = ':parts'               -- string: how many parts the group has; a hash in the fleet
 keys.ENDED = ':ended'               -- hash: end state -> how many tasks have reached it
 keys.LARGE = ':large'               -- string: exists once the group has had a large task
@@ -78,6 +78,7 @@ keys.ENDINGS = ':endings'           -- zset: ended tasks whose children have not
 keys.ENDING_OF = ':ending:'         -- ENTRY, zset: the children of one entry of ENDINGS
 keys.MESSAGES = ':messages'         -- zset: messages to other groups and parts
 keys.BATCH_OF = ':batch:'           -- NAME, hash: a batch, in the group main
+keys.AFTER_OF = ':after:'           -- NAME, zset: the tasks that have waited for a batch
 keys.BATCHES = ':batches'           -- zset: batch -> when the verb prune next checks the batch
 keys.BATCHED = ':batched'           -- hash: batch -> the counts of its members in this part
 
@@ -106,6 +107,7 @@ keys.READERS = ':readers'           -- hash: how far each webhook has read the e
 keys.OWNERS = ':owners'             -- hash: which schedules each owner has, and where
 keys.SESSIONS = ':sessions'         -- zset: logins
 keys.RELEASES = ':releases'         -- zset: release -> when its first worker started
+keys.MEMORY = ':memory'             -- hash: when ended tasks give way, and where memory is short
 keys.AUDIT = ':audit'               -- zset: changes by administrators
 
 return keys

@@ -303,6 +303,7 @@ function lone.report(base, worker, argv, now, now_us)
     if not text or not complete(base, worker, id, outcome, now + kept_ms) then
         return nil
     end
+    text = waiter and text .. ' woke=' .. waiter or text
     redis.call('HSET', base .. keys.STATE, id, text)
     if waiter then -- Send a small result along, so that the waiting client need not fetch it.
         watch.post(base, waiter,

@@ -21,7 +21,8 @@
 --   round   the number of the round that is under way
 --   again   the mark of the last requeue of a member (verbs/change/requeue_task.lua)
 --   /PART   the last news from each part: "VERSION WORD ROUND"
--- The set :batches says when prune has to look at each batch.
+-- The set :batches says when prune has to look at each batch. The set :after:NAME lists the tasks
+-- that wait for the batch or have done so, because they need its members (features/needs.lua).
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -194,6 +195,7 @@ function batch_home.on_link(w, now, name, child, word)
                                  mark and 'GONE@' .. mark or 'GONE')
     end
     redis.call('ZADD', w.base .. keys.CHILDREN_OF .. '@' .. name, dependencies.untold(mark), child)
+    put(w, 'ZADD', w.base .. keys.AFTER_OF .. name, dependencies.TOLD, child)
     set_field(w, b, 'round', nil)
     return decide(w, now, b)
 end
@@ -266,6 +268,7 @@ end
 -- batch are told that it was DELETED.
 function batch_home.delete(w, now, b)
     put(w, 'UNLINK', b.key)
+    put(w, 'UNLINK', format('%s%s%s', w.base, keys.AFTER_OF, b.name))
     put(w, 'ZREM', w.base .. keys.BATCHES, b.name)
     for _, part in ipairs(b.parts) do
         batches.send(w, now, 'drop', part, b.name, b.life)

@@ -219,6 +219,12 @@ function callers.share(w, id, caller)
     moves.save(w, id, r)
 end
 
+-- Returns a true value if the task's caller is in this part.
+function callers.is_near(base, r)
+    local _, _, near = caller_of(base, r)
+    return near
+end
+
 -- Returns true if the ended task has to stay for its caller. A caller in another part is asked, and
 -- the task stays until the answer is there.
 function callers.must_keep(w, id, r, now)

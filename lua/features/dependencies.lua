@@ -9,7 +9,7 @@
 -- Keys:
 --   :parents:ID    the refs of the parents for which the task still waits
 --   :children:ID   the refs of its children. The score is 1 if the child has been told of the
---                  end, and otherwise 0 or less: see untold()
+--                  end, 2 if it is known to have ended, too, and otherwise 0 or less: see untold()
 --   :endings       the ended tasks whose children have not all been told yet
 --   :ending:ENTRY  the children of a life that is over: see end_life()
 --   :messages      the messages to other groups and parts: see post()
@@ -48,7 +48,11 @@ local EARLY_WAKINGS_MAX = 50
 dependencies.LINKS_MAX = 250
 
 local CHILDREN_STEP = 150 -- how many children a call tells; each costs 20 us
-local TOLD = '1'          -- the score in :children of a child that has been told
+
+-- The scores in :children of a child that has been told, and of one that does not need its parent
+-- any more (features/needs.lua).
+dependencies.TOLD, dependencies.DONE = '1', '2'
+local TOLD = dependencies.TOLD
 
 -- Returns the name of the group that has this base. Parts other than the first are called
 -- GROUP~PART.
@@ -109,9 +113,11 @@ end
 
 -- Notes at a parent in this part that `child` waits for it. `record` is the parent's record as
 -- text. There may be hundreds of parents, so the function does not decode the record. It appends
--- the field has_children as text, which is kids=1.
-function dependencies.add_child(w, parent, record, child, waiting_since)
-    put(w, 'ZADD', w.base .. keys.CHILDREN_OF .. parent, dependencies.untold(waiting_since), child)
+-- the field has_children as text, which is kids=1. With `is_told`, the parent has ended, and the
+-- child only needs its result.
+function dependencies.add_child(w, parent, record, child, waiting_since, is_told)
+    put(w, 'ZADD', w.base .. keys.CHILDREN_OF .. parent,
+        is_told and TOLD or dependencies.untold(waiting_since), child)
     if not find(record, ' kids=1', 1, true) then
         put(w, 'HSET', w.base .. keys.STATE, parent, record .. ' kids=1')
     end

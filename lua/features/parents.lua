@@ -175,20 +175,37 @@ local function add_child(q, states, p, score, child)
     end
 end
 
--- Returns the parents of task i that have not ended, and one that has ended badly, if any.
+-- Returns the parents of task i that have not ended, the others whose results it may read, and one
+-- that has ended so that the task fails, if any.
 local function sort_parents(q, i, r)
-    local open, failed = {}, nil
+    local open, ended, failed = {}, {}, nil
     for _, p in ipairs(q.parents[i]) do
-        if records.ENDED[p.status] then
-            if p.status ~= 'COMPLETED' and not r.run_if_parent_failed then
-                failed = p
-            end
+        local has_ended = records.ENDED[p.status]
+        if has_ended and p.status ~= 'COMPLETED' and not r.run_if_parent_failed then
+            failed = p
         elseif p.last_child ~= i then -- A task may name a parent twice.
-            p.last_child = i
-            open[#open + 1] = p
+            local to = has_ended and ended or open
+            p.last_child, to[#to + 1] = i, p
         end
     end
-    return open, failed
+    return open, ended, failed
+end
+
+-- Tells the parents that have ended that task i needs their results (features/needs.lua). If the
+-- task has too many parents for one call, they are told by messages.
+local function note_at_ended(w, q, i, ended, states)
+    local refs, has_many = {}, #q.parents[i] > dependencies.LINKS_MAX
+    for _, p in ipairs(ended) do
+        if has_many then
+            refs[#refs + 1] = p.ref
+        elseif p.links or not p.record
+            or redis.call('HSTRLEN', q.base .. keys.TASK, p.id) > 1 then
+            add_child(q, states, p, dependencies.TOLD, q.group .. '/' .. q.ids[i])
+        end
+    end
+    if refs[1] then
+        dependencies.link_later(w, q.now, q.ids[i], refs, string.format('@%d', q.now_us + i - 1))
+    end
 end
 
 -- Makes the new task i wait for the parents in `open`, and tells those parents about their new
@@ -227,8 +244,9 @@ function parents.wait_for(w, q, i, r)
     local n_tasks = q.parents[i].n_tasks or #q.parents[i]
     r.parents = n_tasks > 0 and num(n_tasks) or nil
     local states = writer.list(w, 'HSET', q.base .. keys.STATE)
-    local open, failed = sort_parents(q, i, r)
+    local open, ended, failed = sort_parents(q, i, r)
     if not failed then
+        note_at_ended(w, q, i, ended, states)
         if #open > 0 then
             wait_for_open(w, q, i, r, open, states)
         end

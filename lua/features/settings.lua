@@ -1,5 +1,5 @@
 -- Keeps the settings of a group the same in all of its parts. The settings are in the hash
--- :settings: the pause, how many events are kept, and when breakers open.
+-- :settings: the pause, the retention, how many events are kept, and when breakers open.
 --
 -- Part 0 has the original. No script sees two parts, so every other part has a copy. A
 -- client reads the settings of part 0 as text, and passes that to the verb set_parts of each
@@ -18,7 +18,7 @@ local find, match = string.find, string.match
 
 local settings = {}
 
-local SETTINGS = {'paused', 'events', 'breaker', 'window', 'version'}
+local SETTINGS = {'paused', 'events', 'breaker', 'window', 'retention', 'version'}
 
 -- Returns the settings that are set, as text such as "paused=1795476318834 events=1000".
 function settings.settings_text(base)

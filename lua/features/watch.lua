@@ -7,7 +7,8 @@
 --
 -- To wake a waiter, a script adds the task's id to the waiter's inbox, which is a sorted set.
 -- fast/lone.lua may append the record and the outcome to the id, each after a line feed. After a
--- wake-up, the waiter no longer watches that task.
+-- wake-up, the waiter no longer watches that task. When the task ends, `watch` becomes the field
+-- `woke`, by which is_unheard() finds the waiter.
 --
 -- A task may have more waiters than one call can wake. The id then gets the score 1 instead of 0.
 -- A waiter that sees this score calls the verb watch, which wakes further waiters.
@@ -27,6 +28,7 @@ local KEPT = '60000'     -- how long a watch and both keys last, in ms
 -- Once a call has woken this many waiters, it wakes only one more for each further task.
 local WAKES_MAX = 250
 local EXPIRED_STEP = '4' -- adding a watch deletes up to so many expired watches
+local LOOK_MS = 25000    -- within so many ms, a waiter looks at its task without a wake-up
 local NAME_MAX = 20      -- digits in the name of a waiter
 
 -- The two values of r.watch that are not the name of a waiter: see the top of this file.
@@ -68,8 +70,17 @@ function watch.note(w, id, r, is_gone)
     if is_gone or ENDED[r.status] or r.watch == watch.FOLLOWED then
         w.watched = w.watched or {}
         w.watched[#w.watched + 1] = {id, r.watch or SEVERAL}
-        r.watch = nil
+        r.watch, r.woke = nil, ENDED[r.status] and r.watch or nil
     end
+end
+
+-- Returns a true value if a client has waited for the ended task, and may not have heard of the end
+-- yet. Of several waiters that is not known, so they get the time until their next look.
+function watch.is_unheard(base, id, r, now)
+    if #r.woke == 1 then
+        return now < r.stop + LOOK_MS
+    end
+    return type(redis.pcall('ZSCORE', base .. keys.INBOX_OF .. r.woke, id)) == 'string'
 end
 
 -- Wakes the waiters of the tasks that note() has collected. The flush calls this.

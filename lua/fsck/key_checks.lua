@@ -123,7 +123,7 @@ local function check_group_key(f, name, key)
     elseif kind == 'wake' or kind == 'history' or kind == 'kept'
         or kind == 'inbox' or kind == 'watchers' then
         return -- These hold only hints or samples, or expire by themselves.
-    elseif kind == 'batch' or kind == 'children' and find(rest, '^@') then
+    elseif kind == 'batch' or kind == 'after' or kind == 'children' and find(rest, '^@') then
         batch_checks.check_batch_key(f, key, match(rest, '^@?(.*)'))
     elseif kind == 'ending' then
         dependency_checks.check_ending(f, key, rest)

@@ -38,7 +38,7 @@ known_keys.KINDS = {
     turns = {type = 'zset'}, claims = {type = 'zset'}, starts = {type = 'zset'},
     parents = {type = 'set'}, children = {type = 'zset'}, ending = {type = 'zset'},
     run = {type = 'list'}, step = {type = 'hash'}, batch = {type = 'hash'},
-    journal = {type = 'hash'}, called = {type = 'zset'},
+    journal = {type = 'hash'}, called = {type = 'zset'}, after = {type = 'zset'},
     inbox = {type = 'zset'}, watchers = {type = 'zset'},
     signal = {type = 'zset'}, wake = {type = 'zset'},
     history = {type = 'list'}, kept = {type = 'zset'},
@@ -50,7 +50,7 @@ known_keys.FLEET = {
     {keys.WORKERS, 'hash'}, {keys.LEASES, 'zset'}, {keys.GROUPS, 'zset'},
     {keys.PARTS, 'hash'}, {keys.COMMAND, 'string'}, {keys.LEADER, 'string'},
     {keys.FORMAT, 'string'}, {keys.READERS, 'hash'}, {keys.QUARANTINE, 'hash'},
-    {keys.OWNERS, 'hash'},
+    {keys.OWNERS, 'hash'}, {keys.MEMORY, 'hash'},
 }
 
 -- Returns true if the list GROUP or FLEET has this name.

@@ -111,7 +111,7 @@ function series.reopen(w, id, r)
     end
     put(w, 'ZREM', w.base .. keys.FINISHED, id)
     series.reset_failures(r, r.status)
-    r.token = '-'
+    r.token, r.woke = '-', nil
 end
 
 local function judge_success(r, now, next_match)

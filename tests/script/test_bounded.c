@@ -153,6 +153,15 @@ static void just_ended(void)
          NULL, NULL);
 }
 
+static void ended_lately(void)
+{
+    just_ended();
+    eval("local at = (redis.call('TIME')[1] - 60) .. '000'"
+         "for i = 1, 250 do redis.call('HSET', '" G ":state', 'e' .. i,"
+         "    ('COMPLETED 5 t w1 %s %s %s run=1'):format(at, at, at)) end",
+         NULL, NULL);
+}
+
 /* As many ids as two hours keep in their first buckets. */
 static void kept_ids(void)
 {
@@ -791,6 +800,13 @@ static const struct one ones[] = {
     {"fleet_list", "1,000 workers", KNOWN, .prepare = fleet},
     {"fleet_session", "one", .args = {"s"}},
     {"fleet_set_session", "one", .args = {"s", "5000", "1"}},
+    {"fleet_memory", "none", .args = {NULL}},
+    {"fleet_set_memory", "both", .args = {"limits", "70", "1000"}},
+    {"set_retention", "an hour", .args = {"3600"}},
+    {"trim", "250, whose ids are kept", .prepare = ended_lately,
+     .args = {"completed", "0", "99999999", "99999999999999", "0"}},
+    {"trim", "measuring 250", .prepare = ended_lately,
+     .args = {"none", "0", "1", "0", "0"}},
     {"fleet_audit", "none", .args = {"0"}},
     {"fleet_add_audit", "one", .args = {"entry"}},
     {"fleet_reader", "one", .args = {"r", "who", "5000", "5-0"}},

@@ -40,6 +40,7 @@ static struct stint_repair_options repair = STINT_REPAIR_OPTIONS_INIT;
 static struct stint_repaired repaired = STINT_REPAIRED_INIT;
 static struct stint_events_options events = STINT_EVENTS_OPTIONS_INIT;
 static struct stint_server_usage usage = STINT_SERVER_USAGE_INIT;
+static struct stint_memory memory_set = STINT_MEMORY_INIT;
 static struct stint_spool_status spool = STINT_SPOOL_STATUS_INIT;
 static struct stint_cron_options cron = STINT_CRON_OPTIONS_INIT;
 static struct stint_worker_options works = STINT_WORKER_OPTIONS_INIT;
@@ -419,6 +420,10 @@ static int is_missing(int kind)
                               N(on_requeued), O(NULL), E))                     \
     X(stint_release_of, -(stint_release_of(O("w")) != NULL))                   \
     X(stint_close_breaker, stint_close_breaker(N(s), N("g"), N("f"), E))       \
+    X(stint_memory, stint_memory(N(s), O(&memory_set), O(NULL), O(NULL), E))   \
+    X(stint_set_memory, stint_set_memory(N(s), 80, -1, E))                     \
+    X(stint_retention, stint_retention(N(s), N("g"), N(&(int64_t){0}), E))     \
+    X(stint_set_retention, stint_set_retention(N(s), N("g"), 0, E))            \
     X(stint_set_breaker, stint_set_breaker(N(s), N("g"), 20, 60, E))           \
     X(stint_set_limit,                                                         \
       stint_set_limit(N(s), N("main"), N("l"), O(&limited), E))                \
@@ -559,6 +564,7 @@ static const struct {
     {"STINT_REPAIR_OPTIONS_INIT", "stint_repair", &repair.size},
     {"STINT_REPAIRED_INIT", "stint_repair", &repaired.size},
     {"STINT_SERVER_USAGE_INIT", "stint_server_usage", &usage.size},
+    {"STINT_MEMORY_INIT", "stint_memory", &memory_set.size},
     {"STINT_CRON_OPTIONS_INIT", "stint_cron_next", &cron.size},
     {"STINT_EVENTS_OPTIONS_INIT", "stint_events", &events.size},
     {"STINT_WORKER_OPTIONS_INIT", "stint_worker_new", &works.size},

@@ -501,14 +501,15 @@ static void follow_stopped_run(const struct sim_call_view *c,
         t->n_failed = t->n_past;
 }
 
-/* A failed task gets its first child: kids=1 is all that its record gains. */
+/* An ended task gets its first child: kids=1 is all that its record gains. */
 static int is_late_parent(const struct sim_call_view *c,
                           const struct sim_task *t, const char *text)
 {
     const char *at = strstr(text, " kids=1");
     return at != NULL &&
-           (status_bit(t->before.status) & S_ENDED & ~S_COMPLETED) &&
+           (status_bit(t->before.status) & S_ENDED) &&
            (strcmp(c->verb, "queue_task") == 0 ||
+            strcmp(c->verb, "requeue_task") == 0 ||
             strcmp(c->verb, "deliver") == 0) &&
            strncmp(text, t->text, (size_t)(at - text)) == 0 &&
            strcmp(at + strlen(" kids=1"), t->text + (at - text)) == 0;

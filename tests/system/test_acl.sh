@@ -173,6 +173,11 @@ stint-client backlog kinds
 stint-worker backlog kinds
 stint-broker backlog kinds
 stint-admin backlog kinds
+stint-monitor fleet_memory
+stint-client fleet_memory
+stint-worker fleet_memory fleet_set_memory trim
+stint-broker fleet_memory fleet_set_memory trim set_retention
+stint-admin fleet_memory fleet_set_memory set_retention
 stint-broker fleet_session fleet_set_session fleet_audit fleet_add_audit
 stint-admin fleet_session fleet_set_session fleet_audit fleet_add_audit
 stint-client breakers

@@ -71,3 +71,7 @@ foreach(name test_reshard_clients test_hung_primary)
     endforeach()
   endforeach()
 endforeach()
+
+# The soak at its full size: ten times as many bytes as a Redis of 64 MB holds.
+system_test(system/test_memory_soak_many test_memory_soak
+  ENV SOAK_MB=64 SOAK_TIMES=10 SOAK_RESULT_BYTES=4096)

@@ -22,6 +22,9 @@ const char cmd_group_usage[] =
     "                    the same error within that time. 0 means never.\n"
     "  --close-breaker FUNCTION\n"
     "                    Release the held tasks of this function.\n"
+    "  --retention SECONDS\n"
+    "                    Keep ended tasks for at most this long, also those\n"
+    "                    that have ended already. 0 lifts that.\n"
     "  --events N        Keep about N entries of events. 0 means none.\n"
     "  --parts N         Spread the group over N parts, from 1 to 256.\n"
     "  --purge           Delete its QUEUED tasks of every kind, including\n"
@@ -30,7 +33,8 @@ const char cmd_group_usage[] =
     "  --function F      With --purge, only tasks of this function.\n"
     "  --status COMPLETED|FAILED|TIMEOUT|STOPPED|EXPIRED\n"
     "                    With --purge, delete the tasks with this status\n"
-    "                    instead. Separate several with commas.\n"
+    "                    instead, unless something needs their results.\n"
+    "                    Separate several with commas.\n"
     "  --dry-run         Only count the tasks that --purge would delete.\n"
     "  --yes             Do not ask. Without it, stdin must be a terminal.\n"
     "\n"
@@ -161,8 +165,12 @@ static int parts_show(stint *s, const char *group, bool json, bool colour,
     struct showing g = {.json = json};
     g.table.colour = colour;
     table_heads(&g.table, heads, sizeof heads / sizeof *heads);
-    int rc = stint_parts(s, group, part_show, &g, err);
+    int64_t retention = 0;
+    int rc = stint_parts(s, group, part_show, &g, err) ||
+             stint_retention(s, group, &retention, err);
     if (g.all) {
+        if (retention > 0)
+            json_put(g.all, "retention", json_of_number(retention));
         if (!rc)
             rc = breakers_put(s, group, g.all, err);
         json_print(g.all);
@@ -170,6 +178,8 @@ static int parts_show(stint *s, const char *group, bool json, bool colour,
         printf("group %s: %d part%s%s\n", group, g.parts,
                g.parts == 1 ? "" : "s", g.paused ? ", paused" : "");
         table_print(&g.table);
+        if (retention > 0)
+            printf("retention: at most %" PRId64 " s\n", retention);
         rc = breakers_show(s, group, colour, err);
     }
     table_free(&g.table);
@@ -180,6 +190,7 @@ struct group_options {
     const char *group;
     int64_t parts;       /* 0: not given */
     int64_t keep;        /* events; -1: as it is */
+    int64_t retention;   /* seconds; -1: as it is */
     const char *breaker; /* NULL: as it is; else these two: */
     int64_t failures;
     double window_s;
@@ -210,7 +221,7 @@ static int group_show(const struct common *common,
         return status;
     struct record r = {.kind = "groups", .name = g->group};
     if (g->parts || g->keep >= 0 || g->breaker || g->close || g->pause ||
-        g->resume)
+        g->resume || g->retention >= 0)
         r = record_begin(s, r);
     int rc =
         g->parts
@@ -223,6 +234,9 @@ static int group_show(const struct common *common,
     if (!rc && g->keep >= 0)
         rc = group_record(s, &r, "events",
                           stint_keep_events(s, g->group, g->keep, &err));
+    if (!rc && g->retention >= 0)
+        rc = group_record(s, &r, "retention",
+                          stint_set_retention(s, g->group, g->retention, &err));
     if (!rc && g->breaker)
         rc = group_record(
             s, &r, "breaker",
@@ -259,6 +273,8 @@ static int group_check(const struct command *c, struct group_options *g,
     if (g->breaker && !rate_parse(g->breaker, &g->failures, &g->window_s))
         return usage_fail(c,
                           "--breaker: must be N/SECONDS, such as 20/60, or 0");
+    if (g->purge && g->retention >= 0)
+        return usage_fail(c, "--purge changes no retention");
     if (g->purge && (g->breaker || g->close))
         return usage_fail(c, "--purge changes no breaker");
     if (!!g->parts + g->pause + g->resume + g->purge > 1)
@@ -282,12 +298,14 @@ int cmd_group_run(const struct command *c, int argc, char **argv)
 {
     struct common common = {0};
     struct group_options g = {.keep = -1,
+                              .retention = -1,
                               .m = {.act = STINT_ACT_OPTIONS_INIT,
                                     .filter = STINT_SEARCH_OPTIONS_INIT}};
-    const char *parts = NULL, *events = NULL;
+    const char *parts = NULL, *events = NULL, *retention = NULL;
     const struct option_row rows[] = {
         {"parts", OPTION_TEXT, &parts},
         {"events", OPTION_TEXT, &events},
+        {"retention", OPTION_TEXT, &retention},
         {"breaker", OPTION_TEXT, &g.breaker},
         {"close-breaker", OPTION_TEXT, &g.close},
         {"pause", OPTION_FLAG, &g.pause},
@@ -306,6 +324,9 @@ int cmd_group_run(const struct command *c, int argc, char **argv)
     g.group = common.words.n ? common.words.at[0] : NULL;
     if (status < 0 && events && (!count_parse(events, &g.keep) || g.keep < 0))
         status = usage_fail(c, "--events: must be 0 or more");
+    if (status < 0 && retention &&
+        (!count_parse(retention, &g.retention) || g.retention < 0))
+        status = usage_fail(c, "--retention: must be whole seconds, or 0");
     if (status < 0)
         status = group_check(c, &g, parts);
     if (status < 0)

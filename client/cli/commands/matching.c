@@ -118,6 +118,7 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
         sum->done += step.done;
         sum->failed += step.failed;
         sum->scanned += step.scanned;
+        sum->needed += step.needed;
         progress_update(g.done, g.done, &g.bar);
     } while (!rc && cursor);
     free(cursor);
@@ -146,6 +147,8 @@ static void sum_print(const struct common *common, const struct matching *m,
     const struct stint_acted *sum = &all->tasks;
     if (common->json) {
         json_t *o = json_new_object();
+        if (sum->needed)
+            json_put(o, "needed", json_of_number((int64_t)sum->needed));
         json_put(o, "matched", json_of_number((int64_t)sum->matched));
         json_put(o, "done", json_of_number((int64_t)sum->done));
         json_put(o, "failed", json_of_number((int64_t)sum->failed));
@@ -163,6 +166,10 @@ static void sum_print(const struct common *common, const struct matching *m,
     if (m->is_purge)
         kinds_print(stdout, all->kinds, "");
     putchar('\n');
+    if (sum->needed)
+        printf("%" PRIu64 " %s still needed by a dependent task, a workflow, a "
+               "batch or a waiting client\n",
+               sum->needed, sum->needed == 1 ? "is" : "are");
 }
 
 static bool is_answer_yes(const char *question)

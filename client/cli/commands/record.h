@@ -8,9 +8,10 @@
 
 struct record {
     const char *action; /* "delete" */
-    const char *kind;   /* "tasks", "groups", "workers", "batches", "limits" */
-    const char *name;   /* of one of these; NULL: of several */
-    int64_t n_tasks;    /* 0: not known, or not about tasks */
+    const char *
+        kind; /* "tasks", "groups", "workers", "batches", "limits" or "memory" */
+    const char *name;                    /* of one of these; NULL: of several */
+    int64_t n_tasks;                     /* 0: not known, or not about tasks */
     struct stint_search_options *filter; /* NULL: none */
     const char *group;                   /* of the task or limit; NULL: any */
     json_t *old;                         /* see record_begin */

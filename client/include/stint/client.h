@@ -861,8 +861,12 @@ struct stint_acted {
     uint64_t matched, done, failed;
     /* The tasks that the call has looked at. */
     uint64_t scanned;
+    /* If the filter of "delete" names a status, ended tasks stay while a dependent
+     * task, a workflow, a batch or a waiting client needs them. They count only
+     * here. */
+    uint64_t needed;
 };
-#define STINT_ACTED_INIT {sizeof(struct stint_acted), 0, 0, 0, 0}
+#define STINT_ACTED_INIT {sizeof(struct stint_acted), 0, 0, 0, 0, 0}
 
 /* Applies an action to the tasks that fit a filter. One call looks at up to
  * filter->scan tasks. It skips those to whose status the action does not apply,

@@ -15,6 +15,10 @@
  *
  *   And it reports the tasks that cannot be changed because a worker has them.
  *
+ * A deletion by status leaves the ended tasks that something needs
+ * (lua/features/needs.lua). The sweep tries them again and counts them, as the walk
+ * may have deleted what needed them.
+ *
  * All steps have one mark, which the cursor carries. By the mark, the scripts
  * change no task twice: see change_mark and requeue.h. */
 #include "change_matching.h"
@@ -29,14 +33,17 @@
 #include "change_task.h"
 #include "err.h"
 #include "handle/parts.h"
+#include "links/parents.h"
 #include "look/status.h"
 #include "requeue.h"
 #include "sized.h"
 
-#define ACT_MAX      500
-#define ORDERED_MAX  10000  /* tasks of a page whose order counts */
-#define ORDERED_SCAN 100000 /* that such a page looks at */
-#define FLIGHT       100    /* calls at once */
+#define ACT_MAX       500
+#define ORDERED_MAX   10000  /* tasks of a page whose order counts */
+#define ORDERED_SCAN  100000 /* that such a page looks at */
+#define FLIGHT        100    /* calls at once */
+#define ASKS_MAX      3      /* questions whether another part needs a task */
+#define READERS_STEPS 10000  /* calls that check the dependents of one task */
 
 /* See above. The cursor has the number. */
 enum act_phase { PHASE_FIRST, PHASE_WALK = 2, PHASE_SWEEP };
@@ -46,6 +53,7 @@ struct act_task {
     char id[STINT_ID_LEN + 1];
     const char
         *kind; /* NULL if it has none, or was counted when it was doomed */
+    int is_spared; /* it is deleted only if nothing needs it */
     /* For a requeue: */
     int follows; /* it is requeued after its parents */
     int is_held; /* it is requeued already, and to be released */
@@ -173,6 +181,8 @@ static int act_collect(const struct stint_status *t, void *arg)
     *to = (struct act_task){.kind = is_marked ? NULL : t->kind};
     snprintf(to->group, sizeof(to->group), "%s", t->group_name);
     snprintf(to->id, sizeof(to->id), "%s", t->id);
+    to->is_spared = act_is(a, CHANGE_DELETE) && a->q.o.status != NULL &&
+                    strcmp(t->status, "QUEUED") != 0;
     if (act_is(a, CHANGE_REQUEUE) && !a->o.dry_run) {
         to->is_held = is_marked;
         to->follows = is_marked || st->parents > 0;
@@ -191,6 +201,8 @@ static enum script_id act_args(const struct acting *a, const struct act_task *t,
         change_args(&a->order, t->id, args);
         if (act_is(a, CHANGE_REQUEUE))
             requeue_add_rule(&a->order, args);
+        if (t->is_spared)
+            args_add_str(args, a->o.dry_run ? "dry" : "unneeded");
         return a->order.change->script;
     }
     args_init(args);
@@ -252,12 +264,30 @@ static void act_tell(struct acting *a, const struct act_task *t)
     act_count(a, t->group, t->id, t->answer.err.code ? &t->answer.err : NULL);
 }
 
-/* Had this change reached the task before? Then it has counted the task, too. */
-static int act_has_met(const struct act_task *t)
+static int act_has_heard(const struct act_task *t, const char *verdict)
 {
     size_t len;
     return t->answer.reply != NULL &&
-           strcmp(reply_str(t->answer.reply, 1, &len), "AGAIN") == 0;
+           strcmp(reply_str(t->answer.reply, 1, &len), verdict) == 0;
+}
+
+/* Repeats a deletion until it is known whether something needs the task. Only the
+ * last phase waits for other parts: the walk has asked them about all tasks. */
+static int act_settle_need(struct acting *a, struct act_task *t, int is_last,
+                           struct stint_err *err)
+{
+    for (int asks = 0, steps = 0; steps < READERS_STEPS; steps++) {
+        group_name part;
+        parts_route(a->q.s, t->group, t->id, part);
+        if (act_has_heard(t, "ASKED") && is_last && asks++ < ASKS_MAX)
+            parents_deliver(a->q.s, part);
+        else if (!act_has_heard(t, "MORE"))
+            break;
+        client_reply_free(t->answer.reply);
+        if (act_again(a, t, err))
+            return -1;
+    }
+    return 0;
 }
 
 /* n of them at once. */
@@ -265,15 +295,22 @@ static int act_flight(struct acting *a, struct act_task *t, size_t n,
                       struct stint_err *err)
 {
     int rc = 0;
+    int is_last = a->phase == PHASE_SWEEP || a->q.is_exact || a->o.dry_run;
     for (size_t i = 0; i < n; i++)
         act_send(a, &t[i]);
     a->q.s->store->ops->wait(a->q.s->store);
     for (size_t i = 0; i < n; i++) {
-        int has_met = act_has_met(&t[i]);
+        /* If this change has reached the task before, it has counted it, too. */
+        int has_met = act_has_heard(&t[i], "AGAIN");
         if (rc == 0 && t[i].answer.reply == NULL &&
             client_may_retry(t[i].answer.err.code))
             rc = act_again(a, &t[i], err);
-        if (rc == 0 && !has_met)
+        if (rc == 0 && t[i].is_spared)
+            rc = act_settle_need(a, &t[i], is_last, err);
+        if (t[i].is_spared && t[i].answer.reply != NULL &&
+            !act_has_heard(&t[i], "OK"))
+            a->sum.needed += (uint64_t)is_last;
+        else if (rc == 0 && !has_met)
             act_tell(a, &t[i]);
         client_reply_free(t[i].answer.reply);
     }
@@ -354,7 +391,7 @@ static int act_all(struct acting *a, struct stint_err *err)
     for (size_t i = 0, n; i < a->n && rc == 0; i += n) {
         char ref[TASK_REF_CAP];
         n = 1;
-        if (a->o.dry_run) {
+        if (a->o.dry_run && !a->tasks[i].is_spared) {
             act_tell(a, &a->tasks[i]);
         } else if (a->tasks[i].follows) {
             act_ref(a, i, ref);
@@ -363,6 +400,7 @@ static int act_all(struct acting *a, struct stint_err *err)
                      : requeue_with_ancestors(&q, ref, err);
         } else if (!act_has_seen(a, &q, i)) {
             while (n < FLIGHT && i + n < a->n && !a->tasks[i + n].follows &&
+                   (!a->o.dry_run || a->tasks[i + n].is_spared) &&
                    !act_has_seen(a, &q, i + n))
                 n++;
             rc = act_flight(a, &a->tasks[i], n, err);

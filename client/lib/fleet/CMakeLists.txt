@@ -7,5 +7,6 @@ target_sources(stintcore PRIVATE
   history.c
   kinds.c
   measures.c
+  memory.c
   releases.c
   server.c)

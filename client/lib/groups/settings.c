@@ -7,6 +7,7 @@
 #include "settings.h"
 
 #include <hiredis/hiredis.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "err.h"
@@ -170,6 +171,37 @@ int stint_keep_events(stint *s, const char *group, int64_t keep,
         rc = part_tell(s, SCRIPT_KEEP_EVENTS, group, k, &a, err);
     args_close(&a);
     return rc ? -1 : 0;
+}
+
+int stint_set_retention(stint *s, const char *group, int64_t seconds,
+                        struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL)
+        return err_null(err, "s");
+    struct args a;
+    args_init(&a);
+    args_add_i64(&a, seconds);
+    int rc = group_check(s, group, err) ||
+             part_tell(s, SCRIPT_SET_RETENTION, group, 0, &a, err) ||
+             client_register(s, group, err) || settings_spread(s, group, err);
+    args_close(&a);
+    return rc ? -1 : 0;
+}
+
+int stint_retention(stint *s, const char *group, int64_t *seconds,
+                    struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || seconds == NULL)
+        return err_null(err, "s, seconds");
+    static const char mark[] = "retention=";
+    char text[SETTINGS_CAP];
+    if (group_check(s, group, err) || settings_see(s, group, text, err))
+        return -1;
+    const char *at = strstr(text, mark);
+    *seconds = at != NULL ? strtoll(at + sizeof(mark) - 1, NULL, 10) : 0;
+    return 0;
 }
 
 int stint_set_breaker(stint *s, const char *group, int64_t failures,

@@ -119,11 +119,14 @@ static int message_deliver(struct courier *c, const char *text, int answers)
     int rc = r != NULL ? 0 : -1;
     args_close(&a);
     client_reply_free(r);
-    /* The answer to a link may be that the parent has ended already. After an
+    /* The answer to a link may be that the parent has ended already, and a
+     * deletion waits for the answer to its question. After an
      * interruption any answer is delivered: Redis may have lost the name of that
      * group, and then no reaper looks there. */
-    if (rc == 0 && answers &&
-        (strcmp(words[0], "link") == 0 || c->n_breaks > 0))
+    int is_question = strcmp(words[0], "link") == 0 ||
+                      strcmp(words[0], "needed") == 0 ||
+                      strcmp(words[0], "wanted") == 0;
+    if (rc == 0 && answers && (is_question || c->n_breaks > 0))
         return deliver(c, words[1], 0);
     return rc;
 }

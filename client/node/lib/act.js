@@ -8,12 +8,15 @@ import {ACTIONS} from './actions.js';
 import {StintError} from './errors.js';
 import {namesCheck} from './names.cjs';
 import {isObject, valuesRead} from './options.js';
+import {deliver} from './parents.js';
 import {byQueueing, dependentsFind, refOf, requeueAll} from './requeue.js';
 import {filterRead, searchPages} from './search.js';
 import {warnOnce} from './warn.js';
 
 const POSTPONE_MS = 600000;
 const FLIGHT = 100; // calls at once
+const ASKS_MAX = 3; // questions whether another part needs a task
+const LIVING = ['QUEUED', 'ASSIGNED', 'RUNNING'];
 const REFUSALS = ['NOTFOUND', 'STATE', 'EXISTS'];
 // They destroy nothing, as change_destroys in core/task/changes.h says.
 const HARMLESS = ['requeue', 'resume', 'enable', 'disable', 'priority', 'run-now'];
@@ -55,6 +58,45 @@ async function attemptAll(caller, rows, verb, args, done) {
         failed += are.filter((isDone) => !isDone).length;
     }
     return failed;
+}
+
+// Returns the verdict of delete_task, or FAILED if another client was quicker.
+async function deleteUnneeded(caller, {part, id}, how) {
+    try {
+        let verdict;
+        do
+            [, verdict] = await caller.call('delete_task', part, [id, how]);
+        while (verdict === 'MORE');
+        return verdict;
+    } catch (err) {
+        if (!REFUSALS.includes(err.code))
+            throw err;
+        return err.code === 'NOTFOUND' ? 'OK' : 'FAILED';
+    }
+}
+
+// Deletes the ended tasks that nothing needs, and adds them to `sum`. The others get further
+// tries, as what needed them may have gone meanwhile, and other parts may have answered.
+async function deleteEnded(caller, ended, isDry, sum) {
+    let rows = ended;
+    for (let round = 0; round <= (isDry ? 0 : ASKS_MAX); round++) {
+        const verdicts = [];
+        for (let i = 0; i < rows.length; i += FLIGHT)
+            verdicts.push(...await Promise.all(rows.slice(i, i + FLIGHT).map(
+                (row) => deleteUnneeded(caller, row, isDry ? 'dry' : 'unneeded'))));
+        const [done, failed] = ['OK', 'FAILED'].map(
+            (word) => verdicts.filter((verdict) => verdict === word).length);
+        sum.matched += done + failed;
+        sum.done += isDry ? 0 : done;
+        sum.failed += isDry ? 0 : failed;
+        const asked = new Set(rows.filter((_, i) => verdicts[i] === 'ASKED').map((row) => row.part));
+        rows = rows.filter((_, i) => !['OK', 'FAILED'].includes(verdicts[i]));
+        for (const part of asked)
+            await deliver(caller, part);
+        if (asked.size === 0 && done === 0)
+            break;
+    }
+    return rows.length > 0 ? {...sum, needed: rows.length} : sum;
 }
 
 // Does nothing if `how` is undefined.
@@ -161,14 +203,18 @@ export async function act(caller, groups, action, given, options, partOf) {
                                            (action === 'enable' && isDoomed(st))))
                 found.set(`${part}/${task.id}`, {part, id: task.id, st});
     }
-    const rows = [...found.values()].sort(action === 'enable' ? keepersFirst : byQueueing);
+    const isSpared = ({st}) =>
+        action === 'delete' && kept.status !== undefined && !LIVING.includes(st.status);
+    const ended = [...found.values()].filter(isSpared);
+    const rows = [...found.values()].filter((row) => !isSpared(row))
+        .sort(action === 'enable' ? keepersFirst : byQueueing);
     const refs = rows.map(refOf);
     const more = options.dependents
         ? await dependentsFind(caller, refs.filter((_, i) => rows[i].st.rules.kids)) : [];
     const dependents = more.filter((row) => !found.has(refOf(row)));
     sum.matched = rows.length + dependents.length;
     if (options.dry_run)
-        return sum;
+        return deleteEnded(caller, ended, true, sum);
     await postponeAll(caller, rows.filter(mayWait), postpones);
     sum.failed = action === 'requeue'
         ? (await requeueAll(caller, groups, [...rows, ...dependents].sort(byQueueing).map(refOf),
@@ -176,5 +222,5 @@ export async function act(caller, groups, action, given, options, partOf) {
             new Set(refs.filter((_, i) => !rows[i].st.rules.parents)))).length
         : await attemptAll(caller, rows, verb, args, doneIn);
     sum.done = sum.matched - sum.failed;
-    return sum;
+    return deleteEnded(caller, ended, false, sum);
 }

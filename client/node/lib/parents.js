@@ -145,8 +145,8 @@ export async function deliver(caller, part, isBoth = true) {
         for (const message of messages) {
             const [kind, to, ...rest] = message.split(' ');
             await caller.once('deliver', to, [kind, ...rest]);
-            if (isBoth && kind === 'link')
-                await deliver(caller, to, false); // it has ended already?
+            if (isBoth && ['link', 'needed', 'wanted'].includes(kind)) // These are questions.
+                await deliver(caller, to, false);
         }
         told = messages;
     }

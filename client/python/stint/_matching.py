@@ -13,12 +13,14 @@ from ._actions import ACTIONS
 from ._batches import POSTPONE_MS
 from ._errors import Error, NotFound, Refused, StateError
 from ._link import Link
+from ._parents import deliver
 from ._requeue import dependents_find, order_of, requeue_all
 from ._search import search
-from ._status import State
+from ._status import ENDED, State
 
 # They destroy nothing, as change_destroys in core/task/changes.h says.
 _HARMLESS = ("requeue", "resume", "enable", "disable", "priority", "run-now")
+_ASKS_MAX = 3  # questions whether another part needs a task
 
 
 def _may_wait(st: State) -> bool:
@@ -54,6 +56,39 @@ def _change_all(keys: list[tuple[str, str]],
                 raise
             counts["failed"] += 1
     return counts
+
+
+def _delete_unneeded(link: Link, part: str, id: str, how: str) -> str:
+    """Returns OK, NEEDED, or FAILED if another client was quicker."""
+    asks = 0
+    while True:
+        try:
+            verdict = link.call("delete_task", part, id, how)[1]
+        except NotFound:  # by an earlier try of this call, or by the reaper
+            return "OK"
+        except StateError:
+            return "FAILED"
+        if verdict == "ASKED" and asks < _ASKS_MAX:
+            asks += 1
+            deliver(link, part)
+        elif verdict != "MORE":
+            return "OK" if verdict == "OK" else "NEEDED"
+
+
+def _delete_ended(link: Link, keys: list[tuple[str, str]], is_dry: bool,
+                  counts: dict[str, int]) -> dict[str, int]:
+    """Deletes the ended tasks that nothing needs, and adds them to `counts`.
+    The others get a second try, as what needed them may have gone meanwhile."""
+    for how in ("dry",) if is_dry else ("unneeded", "unneeded"):
+        verdicts = [_delete_unneeded(link, link.route(*key), key[1], how)
+                    for key in keys]
+        keys = [key for key, verdict in zip(keys, verdicts)
+                if verdict == "NEEDED"]
+        counts["matched"] += len(verdicts) - len(keys)
+        if not is_dry:
+            counts["done"] += verdicts.count("OK")
+            counts["failed"] += verdicts.count("FAILED")
+    return {**counts, "needed": len(keys)} if keys else counts
 
 
 def act_on_ids(link: Link, action: str, ids: Iterable[str],
@@ -93,10 +128,12 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     filter = {name: filter[name] for name in filter if name not in empty}
     if dependents and action != "requeue":
         raise Refused({"dependents": "applies only to the action requeue"})
+    spares = action == "delete" and "status" in filter
     filter = {**filter, "status": filter.get("status", ",".join(states))}
     found = {(t["group_name"], t["id"]): (order_of(st, t["id"]), _may_wait(st),
                                           (_is_doomed(st),
-                                           "keeps" not in st.rules))
+                                           "keeps" not in st.rules),
+                                          spares and st.status in ENDED)
              for t, st in search(link, filter, sweeps=True)
              if st.status in states and "@" not in t["id"]
              and (all(t[field] != value for field, value in skips.items())
@@ -107,13 +144,15 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
         keys = sorted(found, key=lambda key: found[key][2])
     else:
         keys = sorted(found, key=found.__getitem__)
+    ended = [key for key in keys if found[key][3]]
+    keys = [key for key in keys if not found[key][3]]
     refs = ["%s/%s" % (link.route(group, id), id) for group, id in keys]
     refs, more = dependents_find(link, refs) if dependents else (refs, [])
     counts = {"matched": len(keys) + len(more), "done": 0, "failed": 0}
     if change is None:
-        return counts
+        return _delete_ended(link, ended, True, counts)
     if action == "requeue":
         failed = len(requeue_all(link, refs, reset, more))
         return {**counts, "done": counts["matched"] - failed, "failed": failed}
     _postpone(link, postpones, (key for key in keys if found[key][1]))
-    return _change_all(keys, change)
+    return _delete_ended(link, ended, False, _change_all(keys, change))

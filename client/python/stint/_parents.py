@@ -117,5 +117,5 @@ def deliver(link: Link, part: str, answers: bool = True) -> None:
         for message in told:
             kind, to, *rest = message.split(" ")
             once("deliver", to, kind, *rest)
-            if answers and kind == "link":  # the parent may have ended
+            if answers and kind in ("link", "needed", "wanted"):  # questions
                 deliver(link, to, False)

@@ -25,6 +25,7 @@
 struct redisReply;
 struct event_base;
 struct conf;
+struct conf_node;
 struct store;
 
 typedef void (*store_reply_fn)(const struct redisReply *reply,
@@ -59,6 +60,9 @@ struct store_ops {
     void (*reset)(struct store *s);
     /* Asks for the map of the cluster soon. NULL: there is none. */
     void (*refresh)(struct store *s);
+    /* Returns the primary that has `key`, valid until the next reply, or NULL if
+     * the map names none. NULL: this is no cluster on an event loop. */
+    const struct conf_node *(*node_of)(const struct store *s, const char *key);
 };
 
 struct store {

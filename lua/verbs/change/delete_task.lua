@@ -1,11 +1,19 @@
 -- delete_task: deletes a task that is QUEUED or has ended, together with its runs. Its id
--- is free at once. For the children of a QUEUED task, the deletion counts as a failure.
+-- is free at once. For the children of a QUEUED task, the deletion counts as a failure. A bulk
+-- deletion asks the verb to leave an ended task that something needs (features/needs.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
--- Arguments: <id>
---   ARGV[3] id  The id of a task.
--- Reply: <now_us> OK
+-- Arguments: <id> [<how:unneeded|dry>]
+--   ARGV[3] id   The id of a task.
+--   ARGV[4] how  With `unneeded`, the call leaves an ended task that something still needs. With
+--                `dry`, it changes nothing, and only answers NEEDED or OK.
+-- Reply: <now_us> <verdict:OK|NEEDED|ASKED|MORE>
+--   verdict  OK means that the task is deleted. With `how`, the other words say why it is not:
+--            - NEEDED: a dependent task, a workflow, a batch or a waiting client needs it.
+--            - ASKED: another part has to say whether it needs the task. Deliver the `messages`
+--              and their answers, and call again.
+--            - MORE: the task has too many dependent tasks for one call. Call again.
 -- Refuses: NOTFOUND, STATE
 -- end generated: call
 local keys = require 'base.keys'
@@ -22,6 +30,7 @@ local dependencies = require 'features.dependencies'
 local events = require 'features.events'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
+local needs = require 'features.needs'
 
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]
@@ -35,6 +44,13 @@ return function(KEYS, ARGV)
     end
 
     local w = hooks.writer(base, 'delete_task')
+    local need = ARGV[4] and ENDED[r.status] and needs.of(w, id, r, now)
+    if ARGV[4] == 'dry' then
+        return {num(now_us), need == 'NEEDED' and need or 'OK'}
+    elseif need then
+        writer.flush(w, now)
+        return {num(now_us), need}
+    end
     moves.leave(w, id, r, task)
     if r.limits and not ENDED[r.status] then
         limits.free_slots(w, id, r)

@@ -158,6 +158,8 @@ local function wait_for_parents(w, id, r, argv, batch, counts, now, now_us)
             failed = failed or fails and {parent, status}
             open[#open + 1] = own .. '/' .. parent
             dependencies.add_child(w, parent, record, own .. '/' .. id, r.waiting_since)
+        elseif record and redis.call('HSTRLEN', base .. keys.TASK, parent) > 1 then
+            dependencies.add_child(w, parent, record, own .. '/' .. id, nil, true)
         end
     end
     open[#open + 1] = batch

@@ -6,7 +6,8 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
--- Arguments: [<kind:link|ended|moved|called|stop|needed|freed> <id> <from> <word>]...
+-- Arguments: [<kind:link|ended|moved|called|stop|needed|freed|wanted|unwanted> <id> <from>
+--            <word>]...
 --   ARGV[3] kind  `link` says that the task `from` waits for the task `id`. `ended` says that the
 --                 task `from` has ended. `moved` says that the schedule `id` has left the group
 --                 of `from`, and then `word` says how it goes on. The other kinds pass between a
@@ -15,6 +16,8 @@
 --                   task `id` that its workflow was stopped.
 --                 - `needed` asks the workflow `id` whether it still needs the task `from`, and
 --                   `freed` answers that it does not.
+--                 - `wanted` asks the dependent task or the batch `id` whether it still needs
+--                   `from`, and `unwanted` answers that it does not.
 --   ARGV[4] id    The id of a task of this group, or `@NAME` of a batch.
 --   ARGV[5] from  `GROUP/ID` of the task in the other group.
 --   ARGV[6] word  The content of the message. BORN is the time in us when the child began to
@@ -47,11 +50,10 @@ local callers = require 'features.callers'
 local dependencies = require 'features.dependencies'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.kept_ids'
+local needs = require 'features.needs'
 local owners = require 'features.owners'
 
 local find, match, sub = string.find, string.match, string.sub
-
-local TOLD = '1' -- in CHILDREN_OF, the score of a child that knows of its parent's end
 
 -- Returns what is left of the record of a task that prune has deleted, or a false value.
 local function record_of_pruned(base, id, now)
@@ -95,10 +97,11 @@ local function link(w, own, id, child, word, now, decoded)
     local status = status_for_child(r, born, counts)
     dependencies.post(w, now, 'ended', child, own .. '/' .. id,
                       born and status .. '@' .. born or status)
-    -- A failed parent remembers the child, so that a user can requeue the two together.
-    if decoded[id] and status ~= 'COMPLETED'
-        and not redis.call('ZSCORE', w.base .. keys.CHILDREN_OF .. id, child) then
-        add_child(w, id, r, child, TOLD)
+    -- The parent remembers the child, which needs its result. If the parent has failed, a user can
+    -- requeue the two together.
+    if decoded[id] and (redis.call('ZSCORE', w.base .. keys.CHILDREN_OF .. id, child)
+                        or dependencies.DONE) == dependencies.DONE then
+        add_child(w, id, r, child, dependencies.TOLD)
     end
 end
 
@@ -119,7 +122,8 @@ end
 -- The functions for the kinds of message that read a record afresh. One task may get several such
 -- messages, so each is written by itself.
 local APPLIED_ALONE = {moved = owners.arrive, called = note_called, stop = stop_called,
-                       needed = callers.answer, freed = callers.release}
+                       needed = callers.answer, freed = callers.release,
+                       wanted = needs.answer, unwanted = needs.release}
 
 local function apply_alone(base, argv, now)
     for i = 3, #argv, 4 do
@@ -141,7 +145,7 @@ return function(KEYS, ARGV)
     for i = 3, #ARGV, 4 do
         local kind, id, from, word = ARGV[i], ARGV[i + 1], ARGV[i + 2], ARGV[i + 3]
         n = n + 1
-        if find(id, '^@') then
+        if find(id, '^@') and not APPLIED_ALONE[kind] then
             batches.send(w, now, kind, own, sub(id, 2), word, from)
         elseif kind == 'ended' then
             dependencies.parent_ended(w, id, from, word, now, decoded)

@@ -1,7 +1,8 @@
 -- prune: deletes the ended tasks whose retention is over. If there are none, and the group keeps
 -- too many ended tasks, prune deletes the oldest ones. The id of a deleted task stays known for
 -- an hour or two after its end, so that a repeated queue_task cannot run the task again
--- (features/kept_ids.lua).
+-- (features/kept_ids.lua). A call that has little else to do applies the group's own retention
+-- (features/trimming.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -22,6 +23,9 @@ local batches = require 'features.batches'
 local dependencies = require 'features.dependencies'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.kept_ids'
+local trimming = require 'features.trimming'
+
+local FEW = 20 -- a call that has handled fewer tasks has time for the group's own retention
 
 local function append(ids, more)
     for _, id in ipairs(more) do
@@ -76,5 +80,10 @@ return function(KEYS, ARGV)
         batch_home.prune(w, now)
     end
     writer.flush(w, now)
+    -- A busy group always has a few tasks whose own retention has just ended.
+    if n < FEW and not has_more then
+        local trimmed, goes_on = trimming.follow_retention(base, now)
+        n, has_more = n + trimmed, goes_on
+    end
     return {num(now_us), num(n), has_more and '1' or '0'}
 end

@@ -37,6 +37,7 @@ local breaker = require 'features.breaker'
 local dependencies = require 'features.dependencies'
 local hooks = require 'features.hooks'
 local settings = require 'features.settings'
+local trimming = require 'features.trimming'
 
 local format = string.format
 
@@ -68,8 +69,12 @@ end
 
 -- Returns the time when prune next has old tasks, ids of deleted tasks or batches to handle, or
 -- nil.
-local function next_prune(base)
+local function next_prune(base, now)
     local first, is_home = next_end_of_retention(base), dependencies.own_group(base) == batches.HOME
+    local step = first and trimming.next_step(base, now)
+    if step and step < tonumber(first) then
+        first = num(step)
+    end
     for _, name in ipairs({keys.IDS, is_home and keys.BATCHES or nil}) do
         local at = ranges.first_score(base .. name)
         if at and (not first or tonumber(at) < tonumber(first)) then
@@ -113,7 +118,7 @@ return function(KEYS, ARGV)
     return {num(now_us),
             ranges.first_score(base .. keys.EXPIRY) or '',
             next_end_of_lease(base, ARGV[3]) or '',
-            next_prune(base) or '',
+            next_prune(base, now) or '',
             next_broadcast or '',
             num(redis.call('ZCARD', base .. keys.FINISHED)),
             num(redis.call('ZCARD', base .. keys.MESSAGES)),

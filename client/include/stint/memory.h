@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: MIT */
+/* Ended tasks give way to living ones. While a shard of Redis uses more than a
+ * share of its maxmemory, the reaper deletes the oldest ended tasks that nothing
+ * needs, completed ones before failed ones. A Redis without a cluster is one
+ * shard. */
+#ifndef STINT_MEMORY_H
+#define STINT_MEMORY_H
+
+#include <stint/client.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* ---- Memory and retention ------------------------------------------------ */
+
+/* When ended tasks give way. Initialize it with STINT_MEMORY_INIT. */
+struct stint_memory {
+    size_t size;
+    /* Above so many percent of a shard's maxmemory. 0 means never. */
+    int share;
+    /* The bytes that stand for maxmemory where that is 0. 0 means none. */
+    int64_t budget_bytes;
+};
+#define STINT_MEMORY_INIT {sizeof(struct stint_memory), 0, 0}
+
+/* A shard that is short of memory. It is valid during the callback. */
+struct stint_shortage {
+    size_t size;
+    /* HOST:PORT of a primary, or "" without a cluster. */
+    const char *shard;
+    /* What it uses, and its maxmemory or the budget. */
+    int64_t used_bytes, limit_bytes;
+    /* It keeps ended tasks only for about so long. This is 0 if none has been
+     * deleted early within the last hour. */
+    double kept_s;
+    /* 1 if it is above the share, and deleting ended tasks gains nothing: living
+     * tasks, needed results or other data fill it. */
+    int is_stuck;
+};
+
+/* Receives one shard. Return non-zero to stop. */
+typedef int (*stint_shortage_fn)(const struct stint_shortage *shortage,
+                                 void *arg);
+
+/* Fills `memory`, and calls `fn` for each shard that the reaper has found short of
+ * memory. `memory` and `fn` may be NULL. */
+STINT_API STINT_CHECKED int stint_memory(stint *s, struct stint_memory *memory,
+                                         stint_shortage_fn fn, void *arg,
+                                         struct stint_err *err);
+
+/* Sets the share, from 0 to 99, and the budget for all shards. Pass -1 for a value
+ * that is to stay. At first the share is 80, and there is no budget.
+ *
+ * Errors: INVALID. */
+STINT_API STINT_CHECKED int stint_set_memory(stint *s, int share,
+                                             int64_t budget_bytes,
+                                             struct stint_err *err);
+
+/* Makes a group keep its ended tasks for at most so many seconds, unless something
+ * needs them. This also applies to tasks that have ended already. With 0, each task
+ * is kept as its result_ttl says.
+ *
+ * Errors: INVALID. */
+STINT_API STINT_CHECKED int stint_set_retention(stint *s, const char *group,
+                                                int64_t seconds,
+                                                struct stint_err *err);
+
+/* Sets *seconds to what stint_set_retention has set for the group, or to 0. */
+STINT_API STINT_CHECKED int stint_retention(stint *s, const char *group,
+                                            int64_t *seconds,
+                                            struct stint_err *err);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

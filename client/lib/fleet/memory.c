@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: MIT */
+/* When ended tasks give way, and the shards that the reaper has found short of
+ * memory (reaper/reaper_memory.c). */
+#include <string.h>
+
+#include "err.h"
+#include "handle/client.h"
+#include "sized.h"
+
+enum { SHARE = 1, BUDGET, FIRST_ROW };         /* in the reply */
+enum { SHARD, USED, LIMIT, KEPT, STUCK, ROW }; /* in each of its rows */
+
+int stint_memory(stint *s, struct stint_memory *memory, stint_shortage_fn fn,
+                 void *arg, struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL)
+        return err_null(err, "s");
+    if (memory != NULL && sized_check(memory, "stint_memory", err))
+        return -1;
+    struct args none;
+    args_init(&none);
+    struct redisReply *r =
+        client_call(s, SCRIPT_FLEET_MEMORY, NULL, &none, err);
+    args_close(&none);
+    if (r == NULL)
+        return -1;
+    struct stint_memory found = {sizeof(found), (int)reply_i64(r, SHARE),
+                                 reply_i64(r, BUDGET)};
+    sized_write(memory, &found);
+    for (size_t i = FIRST_ROW; fn != NULL && i + ROW <= reply_n(r); i += ROW) {
+        size_t len;
+        const char *shard = reply_str(r, i + SHARD, &len);
+        const struct stint_shortage shortage = {
+            .size = sizeof(shortage),
+            .shard = strcmp(shard, "-") != 0 ? shard : "",
+            .used_bytes = reply_i64(r, i + USED),
+            .limit_bytes = reply_i64(r, i + LIMIT),
+            .kept_s = (double)reply_i64(r, i + KEPT) / 1000,
+            .is_stuck = reply_i64(r, i + STUCK) == 1};
+        if (fn(&shortage, arg) != 0)
+            break;
+    }
+    client_reply_free(r);
+    return 0;
+}
+
+static void value_add(struct args *a, int64_t value)
+{
+    if (value == -1)
+        args_add_str(a, "");
+    else
+        args_add_i64(a, value);
+}
+
+int stint_set_memory(stint *s, int share, int64_t budget_bytes,
+                     struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL)
+        return err_null(err, "s");
+    struct args a;
+    args_init(&a);
+    args_add_str(&a, "limits");
+    value_add(&a, share);
+    value_add(&a, budget_bytes);
+    struct redisReply *r =
+        client_call(s, SCRIPT_FLEET_SET_MEMORY, NULL, &a, err);
+    args_close(&a);
+    client_reply_free(r);
+    return r != NULL ? 0 : -1;
+}

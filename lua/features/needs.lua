@@ -1,0 +1,151 @@
+-- Says whether something still needs an ended task. Whatever deletes ended tasks before their time
+-- asks here: features/trimming.lua, and delete_task in a bulk deletion. A task is needed
+-- - by a task that depends on it, until that task has ended;
+-- - by the workflow that has called it, until that workflow has completed (features/callers.lua);
+-- - by its batch, until the batch and the tasks that wait for it have ended;
+-- - by a client that has waited for it, until that client has been woken (features/watch.lua).
+--
+-- The tasks that may read a result are its *readers*. They are listed in :children:ID, and those of
+-- a batch in :after:NAME. A reader that is known to have ended has the score DONE there. A reader
+-- or a batch in another part is asked by the message "wanted". It answers "unwanted", or never.
+--
+-- The functions return nil if nothing needs the task, and otherwise one of three words:
+--   NEEDED  something needs it
+--   ASKED   another part has been asked, and the task stays until the answer is there
+--   MORE    it has more readers than one call can check, and the next call goes on with them
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local reads = require 'base.reads'
+local ENDED = require('base.records').ENDED
+local put = require('base.writer').put
+local batch_home = require 'features.batch_home'
+local batches = require 'features.batches'
+local callers = require 'features.callers'
+local dependencies = require 'features.dependencies'
+local watch = require 'features.watch'
+
+local find, format, match, sub = string.find, string.format, string.match, string.sub
+
+local needs = {}
+
+local TOLD, DONE = dependencies.TOLD, dependencies.DONE
+local READERS_STEP = 100 -- how many readers of one task a call checks
+local UNWANTED = ' unwanted' -- follows a batch's counts in :batched, until they next change
+
+-- Takes a record as text, or a false value for a task that is gone.
+local function is_alive(text)
+    return text and not ENDED[match(text, '^%u+')]
+end
+
+local function ref_of(w, id)
+    return dependencies.own_group(w.base) .. '/' .. id
+end
+
+-- Checks the readers in the set `key`, which belongs to the task or batch `id`. It adds their
+-- number to w.readers_checked.
+local function by_readers(w, key, id, now)
+    local refs = redis.call('ZRANGEBYSCORE', key, TOLD, TOLD, 'LIMIT', '0', num(READERS_STEP))
+    local own, near, far = ref_of(w, ''), {}, {}
+    w.readers_checked = (w.readers_checked or 0) + #refs
+    for _, ref in ipairs(refs) do
+        if find(ref, own, 1, true) == 1 then
+            near[#near + 1] = sub(ref, #own + 1)
+        elseif find(ref, '^[^/ ]+/[^/ ]+$') then
+            far[#far + 1] = ref
+        end
+    end
+    local ended, need = {}, far[1] and 'ASKED' or #refs == READERS_STEP and near[1] and 'MORE'
+    for i, text in ipairs(reads.fetch(w.base .. keys.STATE, near)) do
+        if is_alive(text) then
+            need = 'NEEDED'
+        else
+            ended[#ended + 1] = ref_of(w, near[i])
+        end
+    end
+    if not need then
+        return nil -- The set may be deleted in this call, so nothing is written to it.
+    end
+    for _, ref in ipairs(ended) do
+        put(w, 'ZADD', key, DONE, ref)
+    end
+    for _, ref in ipairs(need == 'ASKED' and far or {}) do
+        dependencies.post(w, now, 'wanted', ref, ref_of(w, id), '-')
+    end
+    return need
+end
+
+local function by_children(w, id, now)
+    local key = w.base .. keys.CHILDREN_OF .. id
+    if redis.call('ZCOUNT', key, '-inf', '0') > 0
+        or redis.call('ZSCORE', w.base .. keys.ENDINGS, id) then
+        return 'NEEDED' -- Some of them have not heard of its end yet.
+    end
+    return by_readers(w, key, id, now)
+end
+
+-- Runs in the home of the batches.
+local function by_home(w, name, now)
+    local b = batch_home.load(w.base, name)
+    return b and (not b.ended and 'NEEDED'
+                  or by_readers(w, w.base .. keys.AFTER_OF .. name, '@' .. name, now))
+end
+
+local function by_batch(w, name, now)
+    local counts = redis.call('HGET', w.base .. keys.BATCHED, name)
+    if not counts or find(counts, UNWANTED, 1, true) then
+        return nil
+    elseif batches.decode(counts).pending > 0 then
+        return 'NEEDED'
+    elseif dependencies.own_group(w.base) == batches.HOME then
+        return by_home(w, name, now)
+    end
+    dependencies.post(w, now, 'wanted', format('%s/@%s', batches.HOME, name),
+                      ref_of(w, '@' .. name), '-')
+    return 'ASKED'
+end
+
+-- Returns whether something needs the ended task: see the top of this file.
+function needs.of(w, id, r, now)
+    if r.woke and watch.is_unheard(w.base, id, r, now) then
+        return 'NEEDED'
+    elseif r.caller and callers.must_keep(w, id, r, now) then
+        return callers.is_near(w.base, r) and 'NEEDED' or 'ASKED'
+    end
+    if r.batch then
+        w.batch_needs = w.batch_needs or {}
+        if w.batch_needs[r.batch] == nil then
+            w.batch_needs[r.batch] = by_batch(w, r.batch, now) or false
+        end
+        if w.batch_needs[r.batch] then
+            return w.batch_needs[r.batch]
+        end
+    end
+    return r.has_children and by_children(w, id, now) or nil
+end
+
+-- Applies the message "wanted", by which `from` asks the task `id`, or the batch @NAME.
+function needs.answer(w, id, from, _, now)
+    local name = match(id, '^@(.*)')
+    if name and not by_home(w, name, now)
+        or not name and not is_alive(redis.call('HGET', w.base .. keys.STATE, id)) then
+        dependencies.post(w, now, 'unwanted', from, ref_of(w, id), '-')
+    end
+end
+
+-- Applies the message "unwanted", which `from` has sent to the task `id`, or to the batch @NAME.
+function needs.release(w, id, from)
+    local name = match(id, '^@(.*)')
+    if name and find(from, '/@', 1, true) then
+        local counts = redis.call('HGET', w.base .. keys.BATCHED, name)
+        if counts and not find(counts, UNWANTED, 1, true) then
+            put(w, 'HSET', w.base .. keys.BATCHED, name, format('%s%s', counts, UNWANTED))
+        end
+        return
+    end
+    local key = name and w.base .. keys.AFTER_OF .. name or w.base .. keys.CHILDREN_OF .. id
+    if tonumber(redis.call('ZSCORE', key, from) or 0) == tonumber(TOLD) then
+        put(w, 'ZADD', key, DONE, from)
+    end
+end
+
+return needs

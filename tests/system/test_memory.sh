@@ -1,0 +1,137 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Ended tasks give way to living ones: in a Redis that is full already and has no CONFIG,
+# under a budget, beside other data, and in one shard of a cluster. A group's retention
+# and a purge leave what is needed, too.
+. "$(dirname "$0")/lib.sh"
+. "$here/nodes.sh"
+cd "$tmp" || exit 1
+
+cat >worker.json <<END
+{"concurrency": 4, "tasks": {"sleep_ms": {"module": "$NOOP_MODULE"}}}
+END
+padding=$(head -c 20000 /dev/zero | tr '\0' x)
+# queue N PREFIX GROUP [MEMBERS]: tasks of 20 KB
+queue() {
+    seq "$1" | sed "s/.*/{\"function\":\"sleep_ms\",\"args\":[0,\"$padding\"],\"id\":\"$2&\",\"group_name\":\"$3\"${4:-}}/" |
+        "$STINT" queue-task --file - >/dev/null 2>>queue.log || fail "queueing"
+}
+drain() { # GROUP
+    exits "$1 is drained" 0 "$STINT" worker --config worker.json --group "$1" --drain --heartbeat 20
+}
+kept() { "$STINT" stats --group "$1" --json | json_field retained; }
+keeps() { [ "$(kept "$1")" = "$2" ]; }
+is_there() { "$STINT" task-status "$@" >/dev/null 2>&1; }
+says() { "$STINT" memory | grep -q "$1"; }
+used() { "$@" INFO memory | sed -n 's/^used_memory:\([0-9]*\).*/\1/p'; }
+is_below() { [ "$(used "${@:2}")" -lt "$1" ]; } # BYTES COMMAND...
+mib=1048576
+
+# ---- One Redis
+start_redis "$tmp/redis/socket" --rename-command CONFIG HIDDEN
+export STINT_URL=unix://$tmp/redis/socket
+exits "a share of 100" 2 "$STINT" memory --share 100
+exits "a budget without a number" 2 "$STINT" memory --budget G
+exits "the rule is switched off" 0 "$STINT" memory --share off --json
+equal "and shown" '{"share":0,"budget_bytes":0,"short":[]}' "${out// /}"
+
+exits "a parent" 0 "$STINT" queue-task sleep_ms --args '[0]' --id parent
+exits "a task to stop" 0 "$STINT" queue-task sleep_ms --id stopped --start-time +1h
+exits "its child, in another group" 0 "$STINT" queue-task sleep_ms --args '[0]' --id child \
+    --group far --depends-on main/parent
+queue 100 bad main ',"depends_on":["stopped"]'
+exits "tasks fail" 0 "$STINT" stop-task stopped
+queue 300 old quiet
+drain quiet
+sleep 2
+queue 500 new main
+drain main
+test_redis HIDDEN SET maxmemory 18mb >/dev/null
+exits "a full Redis refuses tasks" 3 "$STINT" queue-task sleep_ms
+start_reaper
+sleep 2
+equal "nothing goes while the rule is off" "300 602" "$(kept quiet) $(kept main)"
+
+exits "the rule is switched on" 0 "$STINT" memory --share 80
+until_true 20 "Redis has room again" is_below $((18 * mib * 8 / 10)) test_redis
+exits "it takes tasks" 0 "$STINT" queue-task sleep_ms --group far
+equal "the oldest have gone, whatever their group" 0 "$(kept quiet)"
+equal "failed tasks stay" 100 "$(count_status FAILED)"
+is_there new500 && is_there parent || fail "a new or a needed task has gone"
+exits "an id stays taken" 2 "$STINT" queue-task sleep_ms --id old1 --group quiet
+until_true 20 "the fleet knows" says 'keeps ended tasks for about [0-9]* s$'
+until_true 20 "and the log" grep -q 'event=memory.* kept_s=[0-9]' reaper.log
+test_redis HIDDEN SET maxmemory 0 >/dev/null
+until_true 20 "with room, the shortage is over" eval '! says uses'
+
+# Other data fill the budget. Failed tasks go last, and a little of each kind stays.
+test_redis SETRANGE other $((20 * mib)) x >/dev/null
+exits "a budget" 0 "$STINT" memory --budget 20M
+until_true 30 "deleting gains nothing" says 'gains nothing'
+left="$(count_status COMPLETED) $(count_status FAILED)"
+[[ $left =~ ^[23][0-9]\ [23][0-9]$ ]] || fail "3 % of each kind should stay: $left"
+sleep 2
+equal "and so nothing more goes" "$left" "$(count_status COMPLETED) $(count_status FAILED)"
+exits "no budget" 0 "$STINT" memory --budget 0
+
+exits "a purge" 0 "$STINT" group main --purge --status COMPLETED --yes
+contains "says what it has left" "1 is still needed" "$out"
+exits "a retention" 0 "$STINT" group main --retention 1
+contains "is shown" "retention: at most 1 s" "$out"
+until_true 20 "and applies to tasks that have ended" keeps main 1
+exits "it is lifted" 0 "$STINT" group main --retention 0
+kill_hard "$reaper_pid"
+exits "the child ends" 0 "$STINT" stop-task child --group far
+exits "another purge" 0 "$STINT" group main --purge --status COMPLETED --yes
+equal "asks the other group, and deletes the parent" "1 task deleted" "$out"
+
+# The packages do the same. Each prints the counts of a dry run, and of the deletion.
+delete_in_python() {
+    PYTHONPATH=$here/../../client/python /usr/bin/python3 -B -c 'import stint
+for is_dry in True, False:
+    n = stint.Client().act("delete", group="main", status="STOPPED", dry_run=is_dry)
+    print(n["matched"], n["done"], n.get("needed", 0))' | xargs
+}
+delete_in_node() {
+    NODE_PATH=/usr/share/nodejs timeout 120 node --input-type=module -e "
+import {Client} from '$here/../../client/node/index.js';
+const client = new Client();
+for (const dry_run of [true, false]) {
+    const n = await client.act('delete', {group: 'main', status: 'STOPPED'}, {dry_run});
+    console.log([n.matched, n.done, n.needed ?? 0].join(' '));
+}
+await client.close();" | xargs
+}
+for language in python node; do
+    for id in free near far; do
+        "$STINT" queue-task sleep_ms --id "$language-$id" &&
+            "$STINT" stop-task "$language-$id"
+    done >/dev/null 2>&1
+    for group in main far; do
+        "$STINT" queue-task sleep_ms --id "$language-child" --group "$group" \
+            --on-dependency run --depends-on "main/$language-${group/main/near}"
+    done >/dev/null 2>&1
+    equal "$language leaves needed tasks" "2 0 1 1 1 2" "$("delete_in_$language")"
+    for group in main far; do
+        "$STINT" delete-task "$language-child" --group "$group" >/dev/null
+    done
+    equal "and deletes them later" "2 0 0 2 2 0" "$("delete_in_$language")"
+done
+fsck_clean
+
+# ---- A cluster, in which one shard is full
+cluster_start
+export STINT_URL
+full=$(group_at 0) roomy=$(group_at 1)
+queue 100 a "$roomy"
+drain "$roomy"
+queue 500 b "$full"
+drain "$full"
+node 0 CONFIG SET maxmemory 10mb >/dev/null
+node 1 CONFIG SET maxmemory 100mb >/dev/null
+STINT_HEARTBEAT=0.5 "$STINT" broker --listen 127.0.0.1:0 >/dev/null 2>>reaper.log </dev/null &
+pids+=($!)
+until_true 30 "the full shard has room again" is_below $((8 * mib)) node 0
+until_true 20 "it is named" says ":$(port_of 0) uses"
+equal "the other shard keeps its older tasks" 100 "$(kept "$roomy")"
+passed
