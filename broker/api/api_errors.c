@@ -19,9 +19,9 @@ static int row_add(const struct stint_failure *f, void *arg)
 
 enum { SCAN_MAX = 100000 };
 
-static int ended_add(const struct stint_stats *t, void *arg)
+static int tasks_add(const struct stint_stats *t, void *arg)
 {
-    *(int64_t *)arg += t->retained;
+    *(int64_t *)arg += t->retained + t->queued;
     return 0;
 }
 
@@ -29,7 +29,7 @@ static int ended_add(const struct stint_stats *t, void *arg)
 static int64_t errors_cost(stint *s, const char *group)
 {
     int64_t n = 0;
-    return stint_stats(s, group, ended_add, &n, NULL) || n > SCAN_MAX ? SCAN_MAX
+    return stint_stats(s, group, tasks_add, &n, NULL) || n > SCAN_MAX ? SCAN_MAX
                                                                       : n;
 }
 
