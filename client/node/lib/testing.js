@@ -36,6 +36,10 @@ async function outcome(runs) {
     return jsonRead(await current.storage.run(run, invoke, run));
 }
 
+function stopHooksCall() {
+    return hooksStop((err) => process.stderr.write(`stint: onStop: ${traceback(err)}\n`));
+}
+
 export class Worker {
     #call;
     #isEager;
@@ -65,11 +69,17 @@ export class Worker {
         }
     }
 
-    /** Calls the stop hooks. Returns null if there is none to call. */
+    /** Calls the stop hooks. Returns null if there is none to call now. Without a start hook,
+     * nothing could open again for the next test what they close. So they wait for the end
+     * of the process then. */
     stop() {
-        return this.#phase === 'started' && registry.hooks.onStop.length > 0
-            ? hooksStop((err) => process.stderr.write(`stint: onStop: ${traceback(err)}\n`))
-            : null;
+        if (this.#phase !== 'started' || registry.hooks.onStop.length === 0)
+            return null;
+        process.off('beforeExit', stopHooksCall);
+        if (registry.hooks.onStart.length > 0)
+            return stopHooksCall();
+        process.once('beforeExit', stopHooksCall);
+        return null;
     }
 
     // Is the caller a task or a start hook? It has the turn already.

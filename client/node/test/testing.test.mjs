@@ -156,6 +156,19 @@ test('each test calls the start hooks before its first run, and the stop hooks',
     assert.deepEqual(calls, ['start', 'run', 'run', 'stop', 'start', 'run', 'stop']);
 });
 
+test('without a start hook, a stop hook closes nothing between two tests', async (c) => {
+    let isOpen = true;
+    c.after(onStop(() => { isOpen = false; }));
+    for (const _ of 'ab') {
+        const t = await testing();
+        await (await echo.delay(_)).result();
+        await t.close();
+        assert.ok(isOpen);
+    }
+    process.listeners('beforeExit').find((one) => one.name === 'stopHooksCall')();
+    assert.ok(!isOpen);
+});
+
 test('a start hook that fails lets no task run', async (c) => {
     c.after(onStart(() => { throw new Error('no db'); }));
     const t = await testing(), job = await echo.delay(1);

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import atexit
+import atexit
 import contextlib
 import contextvars
 import copy
@@ -16,7 +17,7 @@ from datetime import datetime, timedelta
 from functools import cached_property
 from typing import Any, TypeVar
 
-from . import _default, _memory, _outcome, _perform, _run, _task
+from . import _default, _hooks, _memory, _outcome, _perform, _run, _task
 from ._client import Client
 from ._errors import Error, WaitTimeout
 from ._gate import Gate
@@ -46,6 +47,10 @@ def _lasting_loop() -> Loop:
     loop = Loop(asyncio.new_event_loop())
     atexit.register(loop.close)
     return loop
+
+
+def _stop_in(context: contextvars.Context) -> None:
+    _with_loop(lambda loop: _perform.stop(loop, context))
 
 
 def _with_loop(fn: Callable[[Loop], T]) -> T:
@@ -167,9 +172,13 @@ class Testing:
         return self._set_up
 
     def _stop(self) -> None:
-        context = self._set_up
-        if context is not None:
-            _with_loop(lambda loop: _perform.stop(loop, context))
+        """Calls the stop hooks. Without a start hook, nothing could open again
+        for the next test what they close, so they wait for the process's end."""
+        if self._set_up is not None and _hooks.starts:
+            _stop_in(self._set_up)
+        elif self._set_up is not None:
+            atexit.unregister(_stop_in)
+            atexit.register(_stop_in, self._set_up)
 
     def _do(self, taken: list[list[str]]) -> None:
         handler = handlers[taken[0][4]]

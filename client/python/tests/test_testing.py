@@ -224,3 +224,16 @@ class Applications(unittest.TestCase):
                 Path(folder, name).write_text(code)
                 subprocess.run([sys.executable, "-m", "pytest", "-q", "-p",
                                 "stint.pytest_plugin"], cwd=folder, check=True)
+
+
+class Hooks(unittest.TestCase):
+    def test_without_a_start_hook_the_stop_hooks_wait_for_the_end(self):
+        done = subprocess.run([sys.executable, "-c", """
+import stint
+stint.on_stop(lambda: print("stop"))
+job = stint.task(name="job")(lambda: 1)
+for _ in "ab":
+    with stint.testing():
+        print(job.delay().get())
+"""], capture_output=True, text=True, timeout=100)
+        self.assertEqual(done.stdout.split(), ["1", "1", "stop"], done.stderr)
