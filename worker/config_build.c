@@ -27,21 +27,18 @@ static int concurrency_default(const struct config *c)
     return most > CONCURRENCY_MAX ? CONCURRENCY_MAX : most;
 }
 
-/* Spreads the worker's concurrency over the processes of a pool. The cores do
- * not decide which runs share a process: with a run for each core, the default,
- * none do. Otherwise all do, until they saturate it. */
-static void pool_spread(struct child_pool *p, int concurrency, int is_default)
+/* Decides how many processes a pool keeps, and how many runs each may have. */
+static void pool_size(struct child_pool *p, int concurrency)
 {
-    if (p->reports && p->concurrency == 0) {
-        int n = p->processes > 0 ? p->processes : 1, cores = cores_count();
-        if (p->processes == 0 && is_default && concurrency <= cores)
-            n = concurrency;
-        else if (p->processes == 0 && concurrency > 1)
-            p->widest = cores < concurrency ? cores : concurrency;
-        p->concurrency = (concurrency + n - 1) / n;
-    }
-    if (p->concurrency > 1 && p->processes == 0)
-        p->at_first = (concurrency + p->concurrency - 1) / p->concurrency;
+    int cores = cores_count();
+    if (p->processes > 0)
+        p->n_kept = p->processes;
+    else if (p->concurrency > 1 || p->threads > 0)
+        p->n_kept = (concurrency + p->concurrency - 1) / p->concurrency;
+    else
+        p->n_kept = cores < concurrency ? cores : concurrency;
+    if (p->reports && p->concurrency == 0)
+        p->concurrency = (concurrency + p->n_kept - 1) / p->n_kept;
 }
 
 static int options_add(const stint_worker *sw, struct config *c,
@@ -59,11 +56,10 @@ static int options_add(const stint_worker *sw, struct config *c,
         return -1;
     if (sw->concurrency > 0)
         c->concurrency = sw->concurrency;
-    int is_default = c->concurrency == 0;
-    if (is_default)
+    if (c->concurrency == 0)
         c->concurrency = concurrency_default(c);
     for (int i = 0; i < c->n_pools; i++)
-        pool_spread(c->pools[i], c->concurrency, is_default);
+        pool_size(c->pools[i], c->concurrency);
     return 0;
 }
 

@@ -272,9 +272,13 @@ static int loop_set_up(stint_worker *sw, struct stint_err *err)
         executors_open(sw, err) < 0 || connections_open(sw, err) < 0)
         return -1;
     reaper_fill(sw);
+    int n_processes = 0;
+    for (int i = 0; i < sw->config->n_pools; i++)
+        n_processes += sw->config->pools[i]->n_kept;
     log_info(&sw->log, log_event("worker"), log_text("status", "ACTIVE"),
              log_text("worker", sw->w.name),
              log_n("concurrency", sw->config->concurrency),
+             log_n_if(n_processes > 0, "processes", n_processes),
              log_n_if(!sw->config->awaits_functions, "functions",
                       sw->config->n_types),
              log_text("redis", sw->conf.shown),

@@ -103,6 +103,7 @@ static const struct state_field state_fields[] = {
     STATE_FIELD("doomed", NUMBER, doomed_ms),
     STATE_FIELD("lenient", NUMBER, lenient),
     STATE_FIELD("apart", FLAG, apart),
+    STATE_FIELD("unshared", FLAG, unshared),
     STATE_FIELD("turn", NUMBER, turn),
     STATE_FIELD("discard", FLAG, discard),
     STATE_FIELD("cron", FLAG, cron),

@@ -72,6 +72,9 @@ struct task_state {
     /* The task was in a collected call that failed as a whole, so workers give
      * it a call of its own. */
     int apart;
+    /* A run of the task went back from a disturbed process, so workers give it
+     * a process to itself. */
+    int unshared;
     /* The task's place among those that were queued in the same millisecond. A
      * task with limits keeps it for a later requeue. */
     int64_t turn;

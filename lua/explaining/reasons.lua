@@ -235,6 +235,9 @@ local function explain_running(e)
     else
         say(e, 'running', {worker = r.worker, past = past, since = r.start})
     end
+    if r.run_waits then
+        say(e, 'run_waits_' .. r.run_waits)
+    end
     if r.stopping then
         say(e, 'stopping')
     end

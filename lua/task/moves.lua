@@ -62,7 +62,7 @@ end
 function moves.forget_output(w, id, r)
     if r.has_live_output then
         put(w, 'HDEL', w.base .. keys.RUN, id)
-        r.has_live_output = nil
+        r.has_live_output, r.run_waits = nil, nil
     end
 end
 
@@ -138,7 +138,7 @@ function moves.finish(w, id, r, status, now, outcome, next_match)
     end
     r.status, r.stop = status, now
     if r.parked or r.zone_was_missing or r.has_live_output then
-        r.parked, r.zone_was_missing, r.has_live_output = nil, nil, nil
+        r.parked, r.zone_was_missing, r.has_live_output, r.run_waits = nil, nil, nil, nil
     end
     moves.save(w, id, r)
     put(w, 'ZADD', w.base .. keys.FINISHED, num(now + (r.result_ttl or DAY)), id)

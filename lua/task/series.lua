@@ -70,10 +70,10 @@ function series.reset_failures(r, status)
     -- Test the fields before clearing them. That saves time, because Lua may grow a table even to
     -- store nil in a field that the table does not have.
     if r.times_failed or r.earlier_failures or r.free_failures or r.suspect_losses or r.losses
-        or r.blameless_losses or r.runs_alone or r.key_was_missing then
+        or r.blameless_losses or r.runs_alone or r.runs_unshared or r.key_was_missing then
         r.times_failed, r.earlier_failures, r.free_failures = nil, nil, nil
         r.suspect_losses, r.losses, r.blameless_losses = nil, nil, nil
-        r.runs_alone, r.key_was_missing = nil, nil
+        r.runs_alone, r.runs_unshared, r.key_was_missing = nil, nil, nil
     end
     r.planned = false
 end

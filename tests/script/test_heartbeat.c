@@ -49,7 +49,12 @@ TEST(test_from_every_state)
             rules_clean(NULL);
             const char *ticket = rules_bring("a", rules_states[i], rules);
             const char *record = rules_text("%s", rules_record("a"));
-            EXPECT(held ? "OK 0 0 1 0" : rules_text("OK 0 0 0 1 a %s", ticket),
+            int is_given_up = strcmp(rules_states[i], "FAILED") == 0 ||
+                              (strcmp(rules_states[i], "EXPIRED") == 0 &&
+                               atoll(ticket) == rules_number("a", "fence"));
+            EXPECT(held          ? "OK 0 0 1 0"
+                   : is_given_up ? "OK 0 0 0 0"
+                                 : rules_text("OK 0 0 0 1 a %s", ticket),
                    "heartbeat", "w1", "9000000", "1", "a", ticket);
             assert_string_equal(rules_record("a"), record);
             /* Not listed. */
@@ -79,9 +84,9 @@ TEST(test_reconcile)
     rules_queue("d", "");
     assert_string_equal(rules_assign("w2", 1, 0, "f"), "d");
     REDIS("1", "DEL {stint:main}:wake");
-    EXPECT(rules_text("OK 0 0 1 2 d %s nowhere 1 x", rules_ticket("b")),
-           "heartbeat", "w1", "1000", "1", "b", rules_ticket("b"), "d",
-           rules_ticket("b"), "nowhere", "1 x");
+    EXPECT(rules_text("OK 0 0 1 1 d %s", rules_ticket("b")), "heartbeat", "w1",
+           "1000", "1", "b", rules_ticket("b"), "d", rules_ticket("b"),
+           "nowhere", "1 x");
     assert_string_equal(rules_status("a"), "QUEUED");
     assert_string_equal(rules_status("b"), "RUNNING");
     assert_string_equal(rules_status("c"), "QUEUED");
@@ -99,6 +104,20 @@ TEST(test_old_ticket_of_its_own_task)
     EXPECT(rules_text("OK 0 0 0 1 a %s", old), "heartbeat", "w1", "1000", "1",
            "a", old);
     assert_string_equal(rules_status("a"), "QUEUED");
+}
+
+/* A run is ended only if another one can take its place. */
+TEST(test_a_run_that_nobody_repeats_goes_on)
+{
+    const char *ticket = rules_bring("a", "RUNNING", "crashes=1");
+    ASK("heartbeat", "w1", "0", "0");
+    EXPECT("1 0", "recover", "100", "0");
+    assert_string_equal(rules_status("a"), "FAILED");
+    EXPECT("NEW 0 0 0 0", "heartbeat", "w1", "1000", "1", "a", ticket, "gone",
+           ticket);
+    EXPECT("OK", "requeue_task", "a", "0");
+    EXPECT(rules_text("OK 0 0 0 1 a %s", ticket), "heartbeat", "w1", "1000",
+           "1", "a", ticket, "gone", ticket);
 }
 
 TEST(test_leaves)
@@ -177,6 +196,8 @@ TEST(test_reply)
 {
     const char *ticket = rules_bring("a", "RUNNING", "");
     EXPECT("STOPPING", "stop_task", "a");
+    rules_queue("x", "");
+    rules_queue("y", "");
     rules_queue("b", "cast=1");
     EXPECT("1 0", "fire", "9");
     ASK("heartbeat", "w2", "1000", "0");

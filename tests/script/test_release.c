@@ -24,6 +24,20 @@ TEST(test_from_every_state)
     }
 }
 
+TEST(test_a_disturbed_task_runs_alone_until_it_succeeds)
+{
+    const char *ticket = rules_bring("a", "RUNNING", "repeats=2");
+    EXPECT("OK", "progress", "w1", "a", rules_text("%s timeout", ticket), "{}");
+    assert_string_equal(rules_field("a", "stuck"), "timeout");
+    EXPECT("OK", "release", "w1", "a", rules_text("%s disturbed", ticket));
+    assert_string_equal(rules_field("a", "failed"), "");
+    assert_string_equal(rules_field("a", "stuck"), "");
+    assert_string_equal(rules_assign("w2", 1, 0, "f"), "a");
+    assert_string_equal(rules_field("a", "unshared"), "1");
+    EXPECT("OK", "report", "w2", "a", rules_ticket("a"), "COMPLETED", "{}");
+    assert_string_equal(rules_field("a", "unshared"), "");
+}
+
 TEST(test_stale)
 {
     const char *old = rules_bring("a", "RUNNING", "");

@@ -51,7 +51,7 @@ equal "it went back at its timeout" "2 0" \
     "$(count_notes "run hangs") $(field times_failed hangs)"
 queue breaks shared '["broken"]' --timeout 0.5
 ends TIMEOUT breaks
-equal "a run that breaks each process goes back twice" 3 \
+equal "a run that breaks each process goes back once" 2 \
     "$(count_notes "run breaks")"
 
 # Without the name, the report waits for the end of the process.
@@ -75,6 +75,9 @@ queue deaf shared '["deaf", "never"]' --timeout 0.2
 until_true 10 "the process takes no more" logged one "does not end within"
 queue next shared '["pid"]'
 equal "all wait" "100 QUEUED" "$(count_status RUNNING) $(field status next)"
+until_true 20 "why says that it has timed out" why_says deaf "has timed out, but"
+contains "and so does its status" "has timed out, but" "$("$STINT" task-status deaf)"
+contains "and the log" "event=linger id=deaf" "$(<one.log)"
 until_true 20 "why names the cause" why_says next "runs of a retired process"
 touch go3
 ends TIMEOUT deaf
@@ -106,6 +109,27 @@ ends FAILED large
 equal "a child's result that is too large fails once" 1 \
     "$(field times_failed large)"
 leave
+
+# A worker that was away ends only the runs that others can repeat.
+serve away --python x --concurrency 2 --heartbeat 0.3
+queue last alone '["wait", "go4"]' --timeout 900 --max-crashes 1
+queue repeated alone '["wait", "go4"]' --timeout 900 --max-crashes -1
+until_true 20 "two runs begin" noted "run (last|repeated)" 2
+first=$(last_note "run repeated")
+away=$worker_pid
+kill -STOP "$away"
+echo '{"tasks": {"idle": {"exec": ["true"]}}}' >worker.json
+serve reaps --config worker.json --heartbeat 0.3
+ends FAILED last
+until_true 20 "the other is queued again" has_status QUEUED repeated
+leave
+kill -CONT "$away"
+until_true 20 "its run is ended" gone "$first"
+gone "$(last_note "run last")" && fail "the last run was killed"
+touch go4
+until_true 20 "the last run finishes" logged away 'id=last function=alone text="its run has ended'
+ends COMPLETED repeated
+leave "$away"
 
 echo '{"tasks": {"bad": {"exec": ["sh", "-c", "echo NaN >&3"]}}}' >worker.json
 queue bad bad '[]' --retry-failed 2 --retry-delay 0.01

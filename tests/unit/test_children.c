@@ -3,6 +3,7 @@
  * test looks at what is reported, at whom it costs what, and at what is left
  * behind. */
 #include "children_fixture.h"
+#include "run/pool/pools.h"
 
 #include <jansson.h>
 #include <signal.h>
@@ -541,6 +542,27 @@ TEST(functions_of_hello_are_all_it_knows)
 }
 
 /* ---- Pools --------------------------------------------------------------- */
+
+TEST(further_processes_end_after_a_minute_without_work)
+{
+    struct fixture f;
+    struct job jobs[3];
+    begin(&f);
+    pool_add(&f, "good", NULL, 3)->n_kept = 1;
+    go(&f);
+    struct pool *pool = ((struct pools *)f.e)->pools;
+    assert_int_equal(sharing_census(pool).n_staying, 1);
+    (void)runs_count_pids(&f, jobs, 3);
+    for (int i = 0; i < LATE_MS / 10 && sharing_census(pool).n_idle < 3; i++)
+        loop(&f, 10);
+    assert_int_equal(sharing_census(pool).n_staying, 3);
+    (void)f.e->ops->tick(f.e, clock_mono_ms() + 61000);
+    for (int i = 0; i < LATE_MS / 10 && sharing_census(pool).n_unused < 2; i++)
+        loop(&f, 10);
+    assert_int_equal(sharing_census(pool).n_staying, 1);
+    works(&f, 0);
+    teardown(&f);
+}
 
 TEST(max_tasks_is_kept)
 {

@@ -3,6 +3,7 @@
 #include "calls/calls.h"
 
 #include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,8 +21,9 @@ static void on_progress(const struct redisReply *reply,
     worker_wake(w);
 }
 
-/* A task's output and progress as JSON; free it. NULL: nothing is new. */
-static char *progress_text(struct held *h)
+/* Returns a task's output and progress as JSON, which the caller frees, or NULL
+ * if nothing is new. Sets *waits as in struct run_news. */
+static char *progress_text(struct held *h, const char **waits)
 {
     struct executor *e = h->config->executors[h->type->runs_on];
     struct buf text;
@@ -45,6 +47,7 @@ static char *progress_text(struct held *h)
         json_decref(o);
     }
     buf_close(&text);
+    *waits = news.waits;
     return json;
 }
 
@@ -62,11 +65,15 @@ void call_progress(struct worker *w, struct worker_group *g, int64_t now_ms)
         if (h->group != g || h->live_ms == 0 || h->live_mono_ms > now_ms)
             continue;
         h->live_mono_ms = now_ms + h->live_ms;
-        texts[n] = held_seal(w, h, progress_text(h));
+        const char *waits;
+        char ticket[sizeof(h->record.ticket) + 16];
+        texts[n] = held_seal(w, h, progress_text(h, &waits));
         if (texts[n] == NULL)
             continue;
         args_add_str(&a, h->run.id);
-        args_add_str(&a, h->record.ticket);
+        snprintf(ticket, sizeof(ticket), "%s%s%s", h->record.ticket,
+                 waits != NULL ? " " : "", waits != NULL ? waits : "");
+        args_add_str(&a, ticket);
         args_add_str(&a, texts[n]);
         bytes += strlen(texts[n++]);
     }

@@ -109,7 +109,9 @@ void held_run(struct worker *w, struct held *h)
         return;
     }
     struct executor *e = held_executor(h);
-    h->run.may_go_back = h->type->room != INT_MAX && !h->is_cast;
+    h->run.is_alone = h->record.unshared != 0;
+    h->run.may_go_back =
+        h->type->room != INT_MAX && !h->is_cast && !h->run.is_alone;
     if (h->type->collect.tasks == 0)
         e->ops->start(e, &h->run);
     else if (h->type->runs_on == EXECUTOR_PROGRAM &&
@@ -189,6 +191,19 @@ void held_kill_all(struct worker *w)
 
 /* ---- What executors say -------------------------------------------------- */
 
+/* Releases a task whose run may have suffered from another one. */
+static void held_try_alone(const struct worker *w, struct held *h,
+                           const char *disturbance)
+{
+    log_warn(w->log, log_event("release"), log_text("id", h->run.id),
+             log_text("function", h->run.function),
+             log_text("cause", disturbance),
+             log_text("text", "its process was disturbed, so it loses no "
+                              "attempt and runs alone next time"));
+    snprintf(h->release, sizeof(h->release), "%s disturbed", h->record.ticket);
+    h->is_released = 1;
+}
+
 void held_on_done(struct run *run, const struct run_result *result, void *arg)
 {
     struct worker *w = arg;
@@ -218,11 +233,8 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
         held_free(w, h);
     } else {
         char told[RESULT_UNRUN_CAP];
-        if (result->is_displaced && !h->is_released)
-            log_warn(w->log, log_event("release"), log_text("id", h->run.id),
-                     log_text("function", h->run.function),
-                     log_text("text", "the process that it shared has ended, "
-                                      "or another run may have failed it"));
+        if (result->disturbance != NULL && !h->is_released)
+            held_try_alone(w, h, result->disturbance);
         if (result->is_unrun && !h->is_released)
             log_warn(
                 w->log, log_event("release"), log_text("id", h->run.id),
@@ -234,7 +246,7 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
         if (result->is_unrun && !h->is_released)
             snprintf(h->release, sizeof(h->release), "%s unrun",
                      h->record.ticket);
-        h->is_released |= result->is_displaced || result->is_unrun;
+        h->is_released |= result->is_unrun;
         held_await_key(w, h, result);
         if (!h->is_released)
             h->is_released = common_signal_judge(w, h, result);

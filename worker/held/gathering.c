@@ -234,8 +234,7 @@ static void member_part(const struct worker *w, struct member *m,
 {
     struct held *h = (struct held *)m->run;
     if (m->collection->n == 1 || !member_is_open(m) || h->is_released ||
-        r->is_displaced || r->is_unrun ||
-        (r->outcome != RUN_FAILED && r->outcome != RUN_TIMEOUT))
+        r->is_unrun || (r->outcome != RUN_FAILED && r->outcome != RUN_TIMEOUT))
         return;
     log_info(w->log, log_event("release"), log_text("id", h->run.id),
              log_text("function", h->run.function),

@@ -67,8 +67,9 @@ struct run_result {
     int64_t retry_ms;        /* RETRY_AFTER: >= 0, from its end */
     int overstays;           /* 1: its function goes on, and uses the run until
                            on_return */
-    int is_displaced; /* it ended with a process that it shared: release it */
-    int is_unrun;     /* FAILED before it reached its function: release it */
+    const char *disturbance; /* what disturbed its process, if the task is to be
+                                released for that; otherwise NULL */
+    int is_unrun; /* FAILED before it reached its function: release it */
     struct run_again again;
     const struct run_progress *progress; /* its last; NULL: unknown */
     /* Of processes that failed: */
@@ -96,6 +97,8 @@ struct run_news {
     int has_progress;
     double percent; /* < 0: not given */
     char text[PROGRESS_BYTES_MAX + 1];
+    const char
+        *waits; /* a word for the verb progress; NULL: it does not wait */
 };
 
 /* What the settings of its function say about a run. 0: nothing. */
@@ -129,8 +132,9 @@ struct run {
     void *slot;             /* the executor's; NULL: not running */
     struct collection *collection; /* it is a call for many tasks; or NULL */
     struct run_settings settings;
-    int is_secret;   /* its task is encrypted */
-    int is_echoed;   /* its output goes to the worker's, too */
+    int is_alone;  /* it must have its process to itself, and its end counts */
+    int is_secret; /* its task is encrypted */
+    int is_echoed; /* its output goes to the worker's, too */
     int may_go_back; /* it is "unrun" if it waits long for a process */
     int is_recalled; /* it is stopped because the worker shuts down */
     int must_leave;  /* the worker shuts down: it is to begin no new step */
@@ -145,13 +149,13 @@ struct room_query {
     int collects;
     int64_t look; /* the same number: nothing has changed since */
     /* The answer: */
-    int n;             /* less those that wait; so it may be below 0 */
-    int n_taken;       /* runs that its processes have, or that wait */
-    int is_down;       /* none, and no end of a run changes that */
-    int is_loading;    /* no process is ready, and their start takes long */
-    int is_stalled;    /* all processes are retired, and their runs take long */
-    int is_brisk;      /* its processes have just ended runs */
-    int n_ahead;       /* so many more may wait then: its runs are quick */
+    int n;          /* less those that wait; so it may be below 0 */
+    int n_taken;    /* runs that its processes have, or that wait */
+    int is_down;    /* none, and no end of a run changes that */
+    int is_loading; /* no process is ready, and their start takes long */
+    int is_stalled; /* retired processes have long kept it from taking runs */
+    int is_brisk;   /* its processes have just ended runs */
+    int n_ahead;    /* so many more may wait then: its runs are quick */
     const char *fault; /* why its processes do not start; borrowed, or NULL */
     const char *lack;  /* why they cannot run this function; the same */
 };
@@ -257,11 +261,9 @@ void thread_executor_abandon(struct executor *e);
 /* The settings of a pool of processes that stay. */
 struct child_pool {
     char **argv;     /* NULL-terminated, owned; NULL: C functions */
-    int processes;   /* 0: as many as the worker's concurrency */
-    int at_first;    /* start so many, and the rest when runs wait; 0: all */
-    int concurrency; /* runs at once in a process that can; 0: one */
-    int widest;   /* runs that can share use as few processes as they need, and
-                   at most so many; 0: they use all */
+    int processes;   /* the most that it has; 0: the worker's concurrency */
+    int n_kept;      /* how many it keeps even without work; 0: all */
+    int concurrency; /* the most runs that share one process; 0: one */
     int reports;  /* the worker serves the functions that its children name */
     int threads;  /* the child is asked to run plain functions on so many */
     int preloads; /* its processes are forks of one that has loaded the tasks */

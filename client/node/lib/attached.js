@@ -5,17 +5,16 @@ import {spawn} from 'node:child_process';
 
 import {Child, GRACE_S} from './child.js';
 import {Client} from './client.js';
-import {callerGuess, connectionsUnwatch} from './connections.js';
 import {current} from './current.cjs';
 import {embeddedUrl} from './default_client.cjs';
 import {StintError} from './errors.js';
 import {traceback} from './failure.js';
 import {hooksStart, hooksStop} from './hooks.cjs';
-import {intervalsUnwatch} from './intervals.js';
 import {groupOf, namesCheck} from './names.cjs';
 import {ownProgram} from './program.cjs';
 import {registry} from './registry.cjs';
-import {handledWatch, runsSuspect, uncaughtJudge} from './uncaught.js';
+import {sharedCaller, sharedUnwatch} from './shared_callbacks.js';
+import {handledWatch, uncaughtJudge} from './uncaught.js';
 
 const FLAGS = ['concurrency', 'group', 'name', 'namespace', 'prefetch', 'heartbeat',
                'grace', 'shutdown', 'release', 'log', 'log_level'];
@@ -39,13 +38,13 @@ function errorsGuard() {
         const [event, err, origin] = args;
         if (event !== 'uncaughtException')
             return Reflect.apply(emit, self, args);
-        const {run, isConnection} = callerGuess();
-        if (run !== undefined) {
+        const shared = sharedCaller();
+        if (current.storage.getStore() !== undefined || shared?.isUsedByRun) {
             uncaughtJudge([...children], err, origin === 'unhandledRejection');
             return true;
         }
-        if (isConnection) // runs may share it, and a listener may keep the process alive
-            runsSuspect([...children], err);
+        if (shared !== undefined) // a listener may keep the process alive
+            children.forEach((child) => child.errorNote(err, false));
         return Reflect.apply(emit, self, args);
     }});
 }
@@ -67,8 +66,7 @@ async function hooksLeave() {
     await hooksDone;
     if (nWorkers === 0 && children.size === 0) { // these slow down every promise
         current.storage.disable();
-        connectionsUnwatch();
-        intervalsUnwatch();
+        sharedUnwatch();
     }
 }
 

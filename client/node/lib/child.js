@@ -4,11 +4,9 @@
 // is a guest in an application.
 import fs from 'node:fs';
 
-import {connectionsWatch} from './connections.js';
 import {current} from './current.cjs';
 import {failureFrame, traceback} from './failure.js';
 import {FrameReader, frameBytes} from './frames.js';
-import {intervalsWatch} from './intervals.js';
 import {answerFrame, bareFrame, failedFrame, invoke, invokeBare} from './invoke.js';
 import {moduleName, sourceChecksum} from './origin.cjs';
 import {Outcomes} from './outcomes.js';
@@ -17,16 +15,15 @@ import {programsEnd, programsGone, programsMark} from './programs.js';
 import {registry} from './registry.cjs';
 import {Roster} from './roster.js';
 import {Run} from './run.js';
+import {sharedUseForget, sharedWatch} from './shared_callbacks.js';
 
 const {writeSync} = fs; // before output.js watches it
 const PROTOCOL = 1;
 export const GRACE_S = 5; // unless the worker has been given another
-// After an error that nobody caught, a handler has this long to end. While other
-// runs keep its process busy anyway, it has the grace.
-const FAULT_MS = 1000;
-// A handler usually goes on after a rejection. Nobody can end it in an application's
-// process, where its next try would run beside it, so it has this long.
-const GUEST_REJECTION_MS = 30000;
+// A handler usually goes on after an error that it has not caught. Nobody can end it in an
+// application's process, where its next try would run beside it, so it has this long.
+const GUEST_FAULT_MS = 30000;
+const FAULT_MS = 1000; // elsewhere, or the grace while other runs keep the process busy anyway
 const BLOCK_MS = 1000; // a handler that keeps other runs waiting so long is logged
 const ROOM_MS = 0.2; // between two tries to write to a full socket
 const NEVER_SET = new Int32Array(new SharedArrayBuffer(4)); // to sleep on
@@ -38,21 +35,19 @@ const NEVER_SET = new Int32Array(new SharedArrayBuffer(4)); // to sleep on
  * @property {(fault?: string) => void} onEnd the worker is done, or breaks the protocol
  * @property {() => import('./client.js').Client} [clientGet] for the children of workflows
  * @property {() => void} [onReady]
- * @property {() => void} [onIdle] the last run has ended
- * @property {() => void} [onUnsure] a run is about to be given up; see suspectAll */
+ * @property {() => void} [onIdle] the last run has ended */
 
 /** @typedef {object} Going a run that has not been answered
  * @property {Run} run
  * @property {boolean} isSole
  * @property {boolean} hasDrafts the worker takes a draft of its answer
  * @property {string} [early] its last frame, by its own answer()
- * @property {number} [number] how many handlers had begun here, with its own
- * @property {{error: unknown, isSure: boolean}} [fault] what it threw where nobody
- *     caught it. The run may only have started something that serves later runs too
+ * @property {{error: unknown}} [fault] what it threw where nobody caught it
+ * @property {{error: unknown}} [disturbance] an error that no run under way explained
+ * @property {boolean} [isExcused] the worker has heard of that
  * @property {(error: unknown) => void} [giveUp] ends the wait for its handler; it
  *     is there as long as the handler goes on
- * @property {NodeJS.Timeout} [timer] calls giveUp
- * @property {NodeJS.Timeout} [limit] ends the run; see suspectAll */
+ * @property {NodeJS.Timeout} [timer] calls giveUp */
 
 /** @param {boolean} isGuest a guest has told its worker which Redis to serve */
 function helloFrame(isGuest) {
@@ -95,7 +90,8 @@ export class Child {
     #isOver = false;
     #nTaken = 0; // runs
     #nBegun = 0; // their handlers
-    #hasErred = false; // an error that nobody caught may have broken what runs share
+    /** @type {{error: unknown} | undefined} the last error that nobody caught */
+    #erred;
 
     /** @param {import('node:stream').Duplex} socket @param {Host} host */
     constructor(socket, host) {
@@ -104,18 +100,13 @@ export class Child {
         this.#host = host;
         outputWatch();
         programsMark(host.isGuest);
-        intervalsWatch();
-        connectionsWatch(socket);
+        sharedWatch(socket);
         socket.on('data', (chunk) => this.#hear(chunk));
         socket.on('end', () => this.end(this.#reader.rest.length > 0
             ? 'the socket ended within a frame' : undefined));
         socket.on('error', (err) => this.end(err.message));
         registry.nAnnounced++;
         this.send(hello);
-    }
-
-    get nRuns() {
-        return this.#runs.size;
     }
 
     get isIdle() {
@@ -237,9 +228,12 @@ export class Child {
      * @param {string} runId @param {string} reason */
     #cancel(runId, reason) {
         const named = this.#runs.get(runId);
-        if (reason === 'timeout' && this.#hasErred && named && !named.fault?.isSure)
-            this.send({type: 'retire', broken: true,
-                       reason: 'a run has timed out after an error that nobody caught'});
+        if (named && reason === 'timeout' && !named.fault) {
+            named.disturbance ??= this.#erred; // it may have ended a loop that runs wait for
+            this.#excuse(named);
+        }
+        if (named?.disturbance) // the callback that its handler waits for may never come
+            this.#giveUpAfter(named, named.disturbance.error, this.#host.graceMs / 2);
         if (named)
             programsEnd(named.run, this.#host.graceMs / 2);
         for (const {run: owner} of named ? [named] : this.#runs.values())
@@ -261,7 +255,7 @@ export class Child {
                 typeof more === 'string' ? more : {...more, run: one.runId}),
             (one, value) => this.#answer(one, value), this.#host.clientGet);
         const going = {run, isSole, hasDrafts: frame.drafts === true && !isGuest,
-                       number: 0, giveUp: undefined};
+                       giveUp: undefined};
         this.#runs.set(run.runId, going);
         if (isSole)
             current.sole = run;
@@ -287,7 +281,8 @@ export class Child {
     #perform(going) {
         this.#outcomes.release();
         const {run} = going, startMs = performance.now();
-        going.number = ++this.#nBegun;
+        this.#nBegun++;
+        sharedUseForget();
         const bare = invokeBare(run);
         if (bare === undefined) {
             invoke(run, (working) => new Promise((resolve, reject) =>
@@ -313,19 +308,18 @@ export class Child {
 
     /** Finishes a run when its output has left, and its programs have ended.
      * @param {Going} going @param {string} frame */
-    #settle(going, frame, lingers = false) {
+    #settle(going, frame) {
         clearTimeout(going.timer);
-        clearTimeout(going.limit);
         const waiting = going.isSole ? outputFlushed() : programsGone(going.run);
         if (waiting === undefined)
-            this.#finish(going, frame, lingers);
+            this.#finish(going, frame);
         else
-            waiting.then(() => this.#finish(going, frame, lingers));
+            waiting.then(() => this.#finish(going, frame));
     }
 
     /** Sends the last frame of a run, unless the run has had one.
-     * @param {Going} going @param {string} frame @param {boolean} lingers */
-    #finish(going, frame, lingers) {
+     * @param {Going} going @param {string} frame */
+    #finish(going, frame) {
         const {run} = going;
         if (this.#going(run) === undefined)
             return;
@@ -334,8 +328,9 @@ export class Child {
         this.#runs.delete(run.runId);
         if (going.isSole)
             current.sole = null;
-        const last = going.fault?.isSure === false ? `{"unsure":true,${frame.slice(1)}` : frame;
-        this.#sendLast(run, going.early ?? last, lingers || going.giveUp !== undefined);
+        if (going.disturbance && !going.fault && JSON.parse(frame).type === 'failed')
+            this.#excuse(going);
+        this.#sendLast(run, going.early ?? frame, going.giveUp !== undefined);
         if (this.isIdle)
             this.#host.onIdle?.();
     }
@@ -357,8 +352,6 @@ export class Child {
     #watch(going, working, resolve, reject, prepare) {
         const settle = (how, outcome) => this.#outcomes.hold(() => {
             going.giveUp = undefined;
-            if (going.fault && how === resolve) // its work must not be done again
-                going.fault.isSure = true;
             if (going.fault)
                 reject(going.fault.error);
             else
@@ -370,53 +363,57 @@ export class Child {
                    (err) => settle(reject, err));
     }
 
-    /** Notes an error that nobody caught, whether or not it fails a run. */
-    errorNote() {
-        this.#hasErred = true;
+    // ---- Errors that nobody caught ------------------------------------------
+
+    /** Notes such an error. If no run explains it, it disturbs the runs under way.
+     * @param {unknown} error @param {boolean} isExplained */
+    errorNote(error, isExplained) {
+        if (!isExplained || !this.#host.isGuest) // only a new process would mend a dead loop
+            this.#erred = {error};
+        for (const going of isExplained ? [] : this.#runs.values())
+            going.disturbance ??= this.#erred;
     }
 
-    /** Fails a run by an error that nobody caught. Returns false if its handler has
-     * ended, or if it is no run of ours.
-     * @param {Run | undefined} run @param {unknown} error
-     * @param {boolean} isOwnRejection a promise of that run has rejected */
-    blame(run, error, isOwnRejection) {
+    /** Tells the worker of a disturbance once a run has failed or timed out after it.
+     * @param {Going} going */
+    #excuse(going) {
+        if (going.disturbance === undefined || going.isExcused)
+            return;
+        going.isExcused = true;
+        this.#erred = undefined;
+        this.send({type: 'retire', broken: true, reason: 'an error that nobody caught: ' +
+                   failureFrame(going.disturbance.error).error});
+    }
+
+    /** Fails a run by such an error. Returns false if its handler has ended, or if it is no
+     * run of ours.
+     * @param {Run | undefined} run @param {unknown} error @param {boolean} isRejection */
+    blame(run, error, isRejection) {
         const going = this.#going(run);
         if (going?.giveUp === undefined)
             return false;
         if (going.fault) {
-            uncaughtLog(error, `task ${going.run.id} fails because of an earlier ` +
-                               `error`);
+            uncaughtLog(error, `task ${going.run.id} fails because of an earlier error`);
             return true;
         }
-        // The last frame of the run has the stack.
-        going.fault = {error, isSure: going.number === this.#nBegun};
-        say(`uncaught: ${failureFrame(error).error}: that ${
-            going.fault.isSure ? 'fails' : 'ends the run of'} task ${going.run.id}`);
+        going.fault = {error}; // the last frame of the run has the stack
+        say(`uncaught: ${failureFrame(error).error}: that fails task ${going.run.id}`);
         current.storage.run(run, Run.abort, run, error);
         const {isGuest, graceMs} = this.#host;
-        going.timer = setTimeout(() => {
-            const ms = isGuest && isOwnRejection ? Math.max(graceMs, GUEST_REJECTION_MS)
-                : this.#runs.size > 1 ? graceMs : 0;
-            going.timer = setTimeout(() => going.giveUp?.(error),
-                                     Math.max(0, ms - FAULT_MS)).unref();
-        }, FAULT_MS).unref();
+        this.#giveUpAfter(going, error, Math.max(isGuest && isRejection ? GUEST_FAULT_MS : FAULT_MS,
+                                                 this.#runs.size > 1 ? graceMs : 0));
         return true;
     }
 
-    /** An error that nobody caught may have cut off the callback that any run waits
-     * for. Gives up each run that is under way and does not end within `ms`, or
-     * within the grace if that is longer.
-     * @param {unknown} error @param {number} ms */
-    suspectAll(error, ms) {
-        for (const going of this.#runs.values())
-            going.limit ??= setTimeout(() => {
-                this.#host.onUnsure?.();
-                const frame = going.fault ? failureFrame(going.fault.error)
-                                          : {...failureFrame(error), unsure: true};
-                this.#settle(going, JSON.stringify(frame), true);
-                // In an application's process nothing else ends the handler.
-                current.storage.run(going.run, Run.cancel, going.run, 'shutdown');
-            }, Math.max(ms, this.#host.graceMs)).unref();
+    /** Returns the run that is under way, if there is only one. */
+    get onlyRun() {
+        return this.#runs.size === 1 ? [...this.#runs.values()][0].run : undefined;
+    }
+
+    /** Ends the run with that error unless its handler settles in time.
+     * @param {Going} going @param {unknown} error @param {number} ms */
+    #giveUpAfter(going, error, ms) {
+        going.timer ??= setTimeout(() => going.giveUp?.(error), ms).unref();
     }
 
     /** @param {Run} run @param {unknown} value */

@@ -8,7 +8,7 @@
 import {AsyncLocalStorage, createHook} from 'node:async_hooks';
 import {Socket} from 'node:net';
 
-import {isOwnSocket} from './connections.js';
+import {isOwnSocket} from './shared_callbacks.js';
 import {current} from './current.cjs';
 
 /** @typedef {import('./run.js').Run} Run */

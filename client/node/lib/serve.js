@@ -40,12 +40,6 @@ function childStart(socket, fd, options) {
         }
     };
     const child = new Child(socket, {isGuest: false, fd, graceMs, onIdle: leaveIfSpoilt,
-        onUnsure() {
-            if (options === null) { // this worker gives runs back only if we exit
-                status = 1;
-                child.end();
-            }
-        },
         async onEnd(fault) {
             if (fault !== undefined)
                 process.stderr.write(`stint: from the worker: ${fault}\n`);

@@ -207,8 +207,8 @@ const HOSTS = [(t) => {
     return {...all, log: () => all.said.stderr};
 }];
 
-async function failsByBug(end, name) {
-    const {status, error} = await end(name);
+async function failsByBug(end, name, options = {}) {
+    const {status, error} = await end(name, [], options);
     assert.deepEqual([status, error], ['FAILED', 'Error: bug']);
 }
 
@@ -228,8 +228,8 @@ async function sparesOpener(t, host, name) {
     const {client, ended, end, gate, log} = host(t);
     const id = await client.queueTask('asks', [gate]);
     await until(() => existsSync(`${gate}.asked`), log);
-    const guilty = failsByBug(end, name);
-    await until(() => /release/.test(log()), log);
+    const guilty = failsByBug(end, name, {timeout: 5});
+    await until(() => /event=(retire|release)/.test(log()), log);
     writeFileSync(gate, '');
     const {status, times_failed} = await ended(id);
     assert.deepEqual([status, times_failed], ['COMPLETED', 0]);

@@ -16,12 +16,8 @@ import {promisify} from 'node:util';
 import {Worker} from 'node:worker_threads';
 import {serve, task} from 'stint';
 
-if (process.env.HURRIES) { // the runner's limits of 10 s and more are over at once
-    const plain = setTimeout;
-    globalThis.setTimeout = (call, ms) => plain(call, ms < 10000 ? ms : 0);
-}
 if (process.env.LISTENS)
-    process.on('unhandledRejection', () => {});
+    process.on('unhandledRejection', () => writeSync(2, 'heard'));
 const gate = new EventTarget();
 const outside = once(gate, 'outside');
 outside.then(() => { throw new Error('nobody\\'s'); });
@@ -97,8 +93,8 @@ test('an unhandled rejection fails its own run, and the process stays', async ()
     });
 });
 
-test('the rejection of a run\'s own promise sets other runs no limit', async () => {
-    const d = await started(true, {HURRIES: '1'});
+test('the rejection of a run\'s own promise disturbs no other', async () => {
+    const d = await started();
     await beside(d, async () => {
         for (const call of [['hasty'], ['leaves'], ['open', ['late']], ['naps']]) {
             const run = d.run(...call);
@@ -110,26 +106,21 @@ test('the rejection of a run\'s own promise sets other runs no limit', async () 
 test('an error in the callback of a shared thread fails the run that asked it', async () => {
     const d = await started();
     await d.result('open', ['thread']);
-    const {error, unsure} = await d.result('posts');
-    assert.deepEqual([error, unsure], ['Error: answered', undefined]);
+    assert.equal((await d.result('posts')).error, 'Error: answered');
     await d.end();
 });
 
-test('a listener for rejections leaves no run waiting for its callback', async () => {
-    const d = await started(true, {HURRIES: '1', LISTENS: '1'});
-    assert.equal((await d.result('hasty')).type, 'done');
-    await d.result('open', ['thread']);
-    const {error, unsure} = await d.result('posts');
-    assert.deepEqual([error, unsure], ['Error: answered', true]);
-    await d.end();
-});
-
-for (const LISTENS of ['', '1'])
-test(`a rejection in a shared interval leaves no run waiting; listener: ${LISTENS}`, async () => {
-    const d = await started(true, {HURRIES: '1', LISTENS});
-    await d.result('ticks');
-    const {error, unsure} = await d.result('batches');
-    assert.deepEqual([error, unsure], ['Error: tick', true]);
+for (const [LISTENS, setUp, name, error] of [['1', ['open', ['thread']], 'posts', 'answered'],
+    ['', ['ticks'], 'batches', 'tick'], ['1', ['ticks'], 'batches', 'tick']])
+test(`a run whose callback was cut off is excused at its timeout: ${name} ${LISTENS}`, async () => {
+    const d = await started(true, {LISTENS});
+    await d.result(...setUp);
+    const erred = once(d.process.stderr, 'data'), run = d.run(name);
+    await erred;
+    d.send({type: 'cancel', run, reason: 'timeout'});
+    assert.deepEqual(await d.next(), {type: 'retire', broken: true,
+                                      reason: `an error that nobody caught: Error: ${error}`});
+    assert.deepEqual(brief(await d.next()), ['failed', `Error: ${error}`, true]);
     await d.end();
 });
 
@@ -145,14 +136,14 @@ test('a rejection in a shared interval does not fail the run that started it', a
     await d.end();
 });
 
-for (const [name, isUnsure] of [['loops', true], ['ends', undefined]])
-test(`a rejection after later runs have begun: the handler ${name}`, async () => {
+test('a run that fails after an error of no run is excused', async () => {
     const d = await started();
-    const run = d.run(name);
+    const run = d.run('loops');
     await d.next();
-    d.run('open', ['bad']);
-    const {type, unsure} = [await d.next(), await d.next()].find((one) => one.run === run);
-    assert.deepEqual([type, unsure], ['failed', isUnsure]);
+    await d.result('open', ['outside']);
+    d.send({type: 'cancel', run, reason: 'stopped'});
+    assert.equal((await d.next()).broken, true);
+    assert.equal((await d.next()).run, run);
     await d.end();
 });
 
@@ -248,16 +239,15 @@ test('runs that come together each have their own outcome', async () => {
             {type: 'run', run: `${i}`, concurrent: true, task: {function: 'f', args: [how]}}))));
         const found = [];
         for (let n = 0; n < all.length; n++) {
-            const {run, result, error, unsure} = await d.next();
-            found[run] = result ?? [error, unsure];
+            const {run, result, error} = await d.next();
+            found[run] = result ?? error;
         }
         return found;
     };
     assert.deepEqual(await outcomes(Array(1000).fill('')),
                      Array.from({length: 1000}, (_, i) => `é${i}`));
     assert.deepEqual(await outcomes(['', 'throws', 'nan', '', 'rejects']), [
-        'é0', ['Error: throws', undefined], ['TypeError: the result holds NaN', undefined],
-        'é3', ['Error: rejects', undefined]]);
+        'é0', 'Error: throws', 'TypeError: the result holds NaN', 'é3', 'Error: rejects']);
     await d.end();
 });
 

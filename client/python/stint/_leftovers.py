@@ -3,11 +3,13 @@
 task that has failed or was cancelled. A run that completes may leave anything.
 
 - A program gets STINT_RUN in its environment, and the worker ends it.
-- A thread or an asyncio task may serve other runs too, so it is left alone. The
-  process is replaced when those have ended, and then the run is reported.
+- An asyncio task is cancelled. It may have served other runs too, so the process
+  counts as disturbed.
+- Nothing can end a thread. The process is replaced when its other runs have
+  ended, and then the run is reported.
 - Nobody replaces an application's process, and a library may keep a program
   for the life of that process. So there a program is ended only if the run
-  waits for its end.
+  waits for its end, and asyncio tasks are left alone.
 
 Python has no hooks for the start of threads and programs, so `install` wraps
 the calls that start them. Outside a run the wrappers change nothing."""
@@ -207,6 +209,13 @@ def of(run: Run) -> list[object]:
     process to itself, work that waits for a thread of a pool is cancelled."""
     return [started for started in (one() for one in run._started.copy())
             if _goes_on(started, run)]
+
+
+def tasks_of(run: Run) -> list[asyncio.Task[Any]]:
+    """Returns the asyncio tasks of the run that go on on this event loop."""
+    loop = asyncio.get_running_loop()
+    return [one for one in of(run) if isinstance(one, asyncio.Task)
+            and one.get_loop() is loop and one is not asyncio.current_task()]
 
 
 async def linger(run: Run, seconds: float) -> bool:

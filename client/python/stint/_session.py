@@ -413,8 +413,16 @@ class Session:
             _leftovers.of(run))
 
     async def _clear_up(self, active: _Active, out: Frame) -> Frame:
-        grace = active.handler.settings.get("grace", self._grace)
-        lingers = await _leftovers.linger(active.run, min(SETTLE_S, grace / 4))
+        run = active.run
+        seconds = min(
+            SETTLE_S, active.handler.settings.get("grace", self._grace) / 4)
+        lingers = await _leftovers.linger(run, seconds)
+        if not self.is_guest and (tasks := _leftovers.tasks_of(run)):
+            self._send({"type": "retire", "broken": True, "reason":
+                        "asyncio tasks of a run had to be cancelled"}, run)
+            for task in tasks:
+                task.cancel()
+            lingers = await _leftovers.linger(run, seconds)
         return dict(out, lingers=True) if lingers else out
 
     async def _do_async(self, active: _Active) -> Frame:

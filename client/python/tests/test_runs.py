@@ -396,16 +396,21 @@ class WithAsync(InEachMode):
     def test_work_on_a_thread_lingers_after_a_cancel(self):
         self.assertIs(self.cancel("in_thread")["lingers"], True)
 
-    def test_tasks_of_a_failed_run_linger_and_end_with_the_process(self):
+    def test_tasks_of_a_failed_run_are_cancelled_before_it_is_reported(self):
         self.d = self.start()
-        self.assertIs(self.ask_plain("leaves_task")["lingers"], True)
-        self.assertNotIn("sibling ends", self.history())
-        self.d.send(type="exit")
-        self.assertIn("the sibling ends", self.d.end(60)[1])
+        first = self.ask_plain("leaves_task")
+        self.assertEqual((first["type"], first["broken"], first["run"]),
+                         ("retire", True, "t@1"))
+        while (answer := self.d.get())["type"] == "output":
+            pass
+        self.assertEqual(answer["error"], "KeyError")
+        self.assertNotIn("lingers", answer)
+        self.assertIn("sibling ends", self.history())
 
-    def test_a_task_that_runs_share_outlives_the_cancel_of_the_first(self):
-        self.assertIs(self.cancel("shares", False)["lingers"], True)
-        self.assertEqual(self.ask_plain("shares", True)["result"], "token")
+    def test_the_cancel_of_a_task_that_runs_may_share_disturbs(self):
+        self.d = self.start()
+        self.assertIs(self.cancel("shares", False)["broken"], True)
+        self.assertNotIn("lingers", self.d.get())
 
 
 class DefAlone(WithDef, Case):

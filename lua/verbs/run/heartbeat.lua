@@ -2,7 +2,8 @@
 --
 -- When a connection breaks, replies may be lost, so the worker and Redis may disagree about what
 -- the worker holds. The worker then sends the list of its tasks. Redis takes back the tasks that
--- are missing from the list, and names the listed ones that the worker has lost.
+-- are missing from the list, and names the listed ones whose runs the worker must end. A run that
+-- nobody will repeat goes on. The worker keeps listing it, and so learns if that changes.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -26,8 +27,9 @@
 --               idle worker is waiting, and `signal` if one for this worker is.
 --   broadcasts  1 if broadcasts wait for this worker.
 --   held        How many tasks the worker has, as Redis sees it.
---   lost        How many of the listed tasks the worker has lost. The id and the ticket of each
---               follow, and then the ids of the tasks that it must stop.
+--   lost        How many of the listed runs the worker must end, because their tasks were stopped
+--               or another run can take their place. The id and the ticket of each follow, and
+--               then the ids of the tasks that it must stop.
 -- end generated: call
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
@@ -47,6 +49,7 @@ local offers = require 'features.offers'
 local byte, find, format, match = string.byte, string.find, string.format, string.match
 
 local HELD_MAX = 5000 -- how many tasks a worker may hold
+local GIVEN_UP = {FAILED = true, EXPIRED = true, LOST = true}
 local BLANK, R, A = byte(' RA', 1, 3)
 
 -- Returns true if the record begins with "RUNNING TICKET " or "ASSIGNED TICKET ". A list may have
@@ -57,8 +60,19 @@ local function is_held_by(record, ticket)
         and (at == 9 and byte(record) == R or at == 10 and byte(record) == A)
 end
 
--- Checks the worker's list. Appends the id and the ticket of each lost task to the reply, and
--- returns the set of the other ids. An id may be listed twice, with an old and a new ticket.
+-- Returns true if no other run will follow the one with this ticket: Redis has lost the task, or
+-- has given it up together with that run. Ending such a run halfway would gain nothing.
+local function is_last_run(base, id, record, ticket)
+    if not record then
+        return redis.call('HSTRLEN', base .. keys.TASK, id) == 0
+    end
+    local status, fence = match(record, '^(%u+) (%S+)')
+    return GIVEN_UP[status] and fence == match(ticket, '^%S+')
+end
+
+-- Checks the worker's list. Appends the id and the ticket of each run that must end to the reply,
+-- and returns the set of the ids that the worker holds.
+-- An id may be listed twice, with an old and a new ticket.
 local function check_list(base, argv, reply)
     local held, ids = {}, {}
     for i = 6, #argv, 2 do
@@ -69,7 +83,7 @@ local function check_list(base, argv, reply)
         local ticket = argv[5 + 2 * i]
         if is_held_by(states[i], ticket) then
             held[id] = true
-        else
+        elseif not is_last_run(base, id, states[i], ticket) then
             reply[#reply + 1] = id
             reply[#reply + 1] = ticket
         end

@@ -5,8 +5,11 @@
 -- Arguments: <worker> [<id> <ticket> <json>]...
 --   ARGV[3] worker  The name of a worker.
 --   ARGV[4] id      The id of a task.
---   ARGV[5] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
---                   in the record that the worker was given.
+--   ARGV[5] ticket  `FENCE TOKEN`, the ticket of the run. If the run waits in its worker, a blank
+--                   and one of these words follow:
+--                   - `turn`: the run has not begun, because it waits for a process to itself.
+--                   - `timeout`, `failure`, `cancel`: the run has ended in that way, but is
+--                     reported only when its process has ended.
 --   ARGV[6] json    The output so far, as a JSON object.
 -- Reply: <now_us> [<verdict:OK|STALE>]...
 --   verdict  One word for each task. STALE means that the run no longer belongs to the worker.
@@ -22,6 +25,8 @@ local moves = require 'task.moves'
 local hooks = require 'features.hooks'
 local watch = require 'features.watch'
 
+local WAITS = {turn = true, timeout = true, failure = true, cancel = true}
+
 return function(KEYS, ARGV)
     local base, worker = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV)
@@ -32,15 +37,16 @@ return function(KEYS, ARGV)
     local states = reads.fetch(base .. keys.STATE, ids)
     local w, reply = hooks.writer(base, 'progress'), {num(now_us)}
     for i, id in ipairs(ids) do
-        local ticket, output = ARGV[2 + 3 * i], ARGV[3 + 3 * i]
+        local ticket, word = string.match(ARGV[2 + 3 * i] or '', '^(%S+ %S+) ?(.*)$')
+        local output, waits = ARGV[3 + 3 * i], WAITS[word] and word
         local r = states[i] and records.decode(states[i])
         local verdict = 'STALE'
         if r and r.status == 'RUNNING' and r.worker == worker
             and r.fence .. ' ' .. r.token == ticket then
             verdict = 'OK'
             -- Saving the record also wakes the clients that follow the task's output.
-            if not r.has_live_output or r.watch == watch.FOLLOWED then
-                r.has_live_output = '1'
+            if not r.has_live_output or r.watch == watch.FOLLOWED or r.run_waits ~= waits then
+                r.has_live_output, r.run_waits = '1', waits
                 moves.save(w, id, r)
             end
             put(w, 'HSET', base .. keys.RUN, id, output)

@@ -14,6 +14,8 @@
 --                   - `unrun`: the worker could not start the run.
 --                   - `apart`: the worker ran the task together with others in one call of their
 --                     function, and that call has failed. The task will next be run by itself.
+--                   - `disturbed`: the run did not complete in a process that was disturbed. The
+--                     task will next have a process to itself.
 -- Reply: <now_us> [<verdict:OK|STALE>]...
 --   verdict  One word for each task. STALE means that the task no longer belongs to the worker.
 -- end generated: call
@@ -62,6 +64,7 @@ end
 local function outcome_of(reason)
     return format('{"error":"released: %s"}',
         reason == 'apart' and 'its call of many tasks has failed, and it is tried alone'
+        or reason == 'disturbed' and 'its process was disturbed, and it is tried alone'
         or reason == 'unrun' and 'its worker could not start it, and logs why'
         or find(reason, '^@%d+$') and 'its worker lacks key ' .. sub(reason, 2)
         or 'its worker was shut down or reloaded, or its shared process ended')
@@ -77,6 +80,8 @@ local function release(w, id, r, task, now, turn, reason)
     end
     if reason == 'apart' then
         r.runs_alone = '1'
+    elseif reason == 'disturbed' then
+        r.runs_unshared = '1'
     end
     local key = match(reason, '^@([1-9]%d*)$')
     if reason == '!zone' then

@@ -2,6 +2,7 @@
 # The executor whose processes stay and take run after run.
 target_sources(stintworker PRIVATE
   nursery.c
+  pool_disturb.c
   pool_end.c
   pool_fork.c
   pool_place.c
@@ -10,7 +11,6 @@ target_sources(stintworker PRIVATE
   pool_sharing.c
   pool_start.c
   pool_step.c
-  pool_width.c
   pools.c
   resident.c
   resident_start.c

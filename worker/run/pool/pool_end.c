@@ -4,24 +4,25 @@
  * must not run beside it.
  *
  * - Programs that a cancelled run has started are signalled. The process may
- *   have kept them for later runs, so it is retired. Its other runs may share
- *   them, so they are exposed: see pool_sharing.c.
+ *   have kept them for other runs, so that disturbs it, and it is retired.
  * - What cannot be ended by itself lingers: a run that ignores its cancel, a
  *   thread, a program that may be a neighbour's. The process is retired, its
  *   other runs finish, it ends, and then the run is reported.
  * - An attached process is never ended. Such a run overstays there. */
 #include <jansson.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "err.h"
 #include "pools.h"
 #include "run/process/offspring.h"
+#include "text/log.h"
 #include "time/clock.h"
 
-#define LOOK_MS   2 /* SIGKILL takes a moment */
-#define LOOKS_MAX 500
-#define WATCH_MS  10000 /* for each pong of a process with a lingering run */
+#define LOOK_MS        2 /* SIGKILL takes a moment */
+#define LOOKS_MAX      500
+#define PROGRAMS_ENDED "programs of a run had to be ended"
 
 static int is_attached(const struct pool_run *e)
 {
@@ -31,7 +32,8 @@ static int is_attached(const struct pool_run *e)
 void pool_run_set_due(struct pool_run *e, struct place *p, int64_t due_ms)
 {
     e->due_ms = due_ms;
-    if (p->state == PLACE_BUSY && (p->n_held == 1 || due_ms < p->due_ms))
+    e->is_late = 0;
+    if (p->state == PLACE_BUSY && due_ms < p->due_ms)
         place_set_due(p, due_ms);
 }
 
@@ -55,9 +57,8 @@ static struct offspring programs_signal(struct pool_run *e, int signal_number)
     offspring_signal(&found, signal_number);
     if (found.n_own > 0 && signal_number != 0) {
         e->has_programs = 1;
-        for (struct pool_run *n = e->place->run; n != NULL; n = n->next)
-            n->is_exposed |= n != e && n->ending == RUN_COMPLETED;
-        place_retire(e->place, "programs of a run had to be ended");
+        place_disturb(e->place, PROGRAMS_ENDED, e);
+        place_retire(e->place, PROGRAMS_ENDED);
     }
     return found;
 }
@@ -80,8 +81,30 @@ void place_review(struct place *p)
         place_kill(p);
 }
 
+/* Tells the log and the task's status how the run has ended, since its report
+ * may have to wait long. */
+static void linger_tell(struct pool_run *e)
+{
+    static const struct {
+        const char *word, *text;
+    } ends[] = {[RUN_COMPLETED] = {"failure", "has failed"},
+                [RUN_TIMEOUT] = {"timeout", "has timed out"},
+                [RUN_STOPPED] = {"cancel", "was cancelled"}};
+    char text[PROGRESS_BYTES_MAX + 1];
+    snprintf(text, sizeof(text),
+             "The run %s, but some of its work goes on. It is reported when "
+             "the other runs of process %d have ended.",
+             ends[e->ending].text, (int)e->place->resident.kid.pid);
+    log_warn(e->pool->pools->o.log, log_event("linger"),
+             log_text("id", e->run->id), log_text("function", e->run->function),
+             log_text("text", text));
+    pool_run_say_wait(e, ends[e->ending].word, text);
+}
+
 static void run_linger(struct pool_run *e, const char *why)
 {
+    if (e->waits == NULL && e->place->n_held > 1)
+        linger_tell(e);
     e->lingers = 1;
     e->due_ms = INT64_MAX;
     place_retire(e->place, why);
@@ -148,10 +171,6 @@ void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms)
 {
     struct place *p = e->place;
     pool_run_set_due(e, p, now_ms + run_grace_ms(e->run, &p->pool->pools->o));
-    if (e->is_concurrent) { /* to learn whether another run blocks it */
-        e->cancel_ping = e->last_ping = ++p->n_pings;
-        place_tell(p, "ping", e->cancel_ping);
-    }
     pool_run_cancel(e, why);
     (void)programs_signal(e, SIGTERM);
 }
@@ -169,35 +188,56 @@ void place_cut(struct pool_run *e, int64_t now_ms)
     pool_run_set_due(e, e->place, now_ms);
 }
 
-/* Its grace period is over. Its neighbours can finish only as long as the
- * process answers, and the run may begin to block it at any time. */
-static void run_overdue(struct pool_run *e)
+/* Its grace period is over. Its neighbours may finish, unless the event loop
+ * stands still. That can begin at any time, so this is called again. */
+static void run_overdue(struct pool_run *e, int64_t now_ms)
 {
     struct place *p = e->place;
     if (is_attached(e) && cancelled_look(e) == LEFT_DYING) {
-        e->due_ms = clock_mono_ms() + LOOK_MS;
+        e->due_ms = now_ms + LOOK_MS;
     } else if (is_attached(e)) {
         e->due_ms = INT64_MAX;
+        p->takes_more |= e->is_concurrent; /* even if it was to be alone */
         pool_run_give_up(e);
-    } else if (e->is_concurrent && p->n_pongs >= e->last_ping) {
-        (void)programs_signal(e, SIGKILL);
-        run_linger(e, "a run does not end within its grace period");
-        if (p->state == PLACE_BUSY) {
-            e->due_ms = clock_mono_ms() + WATCH_MS;
-            e->last_ping = ++p->n_pings;
-            place_tell(p, "ping", e->last_ping);
-        }
-    } else {
+    } else if (!e->had_company || stall_is_lasting(e, now_ms)) {
         place_kill(p);
+    } else {
+        if (!e->lingers)
+            (void)programs_signal(e, SIGKILL);
+        run_linger(e, "a run does not end within its grace period");
+        e->due_ms = now_ms + stall_patience_ms(e);
     }
+}
+
+/* Its time is up. If it shares an event loop, its result may only be held up by
+ * another run. So it is cancelled when that loop has answered a ping. */
+static void run_time_out(struct pool_run *e, int64_t now_ms)
+{
+    if (!e->had_company) {
+        place_cancel(e, RUN_TIMEOUT, now_ms);
+    } else if (!e->is_late) {
+        e->is_late = 1;
+        e->due_ms = now_ms + stall_patience_ms(e);
+        place_ping(e->place, now_ms);
+    } else {
+        place_cancel(e, RUN_TIMEOUT, now_ms);
+        run_overdue(e, now_ms);
+    }
+}
+
+void place_cancel_late(struct place *p, int64_t now_ms)
+{
+    for (struct pool_run *e = p->run; e != NULL; e = e->next)
+        if (e->is_late && e->answer == NULL && e->ending == RUN_COMPLETED)
+            place_cancel(e, RUN_TIMEOUT, now_ms);
 }
 
 static void run_due(struct pool_run *e, int64_t now_ms)
 {
     if (e->answer == NULL && e->ending == RUN_COMPLETED) {
-        place_cancel(e, RUN_TIMEOUT, now_ms);
+        run_time_out(e, now_ms);
     } else if (e->answer == NULL) {
-        run_overdue(e);
+        run_overdue(e, now_ms);
     } else {
         enum leftover left = cancelled_look(e);
         if (left == LEFT_NOTHING)
@@ -211,6 +251,7 @@ static void run_due(struct pool_run *e, int64_t now_ms)
 void place_runs_due(struct place *p, int64_t now_ms)
 {
     struct pool_run *e, *next;
+    stall_look(p, now_ms);
     for (e = p->run; e != NULL && p->state == PLACE_BUSY; e = next) {
         next = e->next;
         if (e->due_ms <= now_ms)
@@ -218,7 +259,7 @@ void place_runs_due(struct place *p, int64_t now_ms)
     }
     if (p->state != PLACE_BUSY)
         return;
-    int64_t due_ms = INT64_MAX;
+    int64_t due_ms = p->watch_ms;
     for (e = p->run; e != NULL; e = e->next)
         if (e->due_ms < due_ms)
             due_ms = e->due_ms;

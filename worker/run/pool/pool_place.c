@@ -19,8 +19,9 @@
 #include "text/log.h"
 #include "time/clock.h"
 
-#define PING_MS     10000
+#define PING_MS     10000 /* between two pings of an idle process */
 #define PONG_MS     10000
+#define UNUSED_MS   60000 /* without work, then a further process ends */
 #define STREAM_RUNS 80
 
 /* ---- The timer ----------------------------------------------------------- */
@@ -83,12 +84,11 @@ static void idle_remove(struct place *p)
 static void idle_add(struct place *p)
 {
     p->state = PLACE_IDLE;
-    p->is_pinged = 0;
+    p->idle_ms = clock_mono_ms();
     p->next_idle = p->pool->idle;
     p->pool->idle = p;
-    place_set_due(p, resident_is_attached(&p->resident)
-                         ? INT64_MAX
-                         : clock_mono_ms() + PING_MS);
+    place_set_due(p, resident_is_attached(&p->resident) ? INT64_MAX
+                                                        : p->idle_ms + PING_MS);
 }
 
 /* What is in its pipes was written under the runs that it has so far. So this
@@ -150,14 +150,17 @@ static void place_count(struct place *p, const struct run *run)
 static void place_take(struct place *p, struct pool_run *e)
 {
     int64_t now_ms = clock_mono_ms();
-    if (p->state == PLACE_IDLE)
+    if (p->state == PLACE_IDLE) {
         idle_remove(p);
+        p->due_ms = p->watch_ms = INT64_MAX;
+    }
     p->state = PLACE_BUSY;
-    width_on_take(p, now_ms);
     e->is_concurrent = sharing_is_concurrent(p, e);
-    p->takes_more = e->is_concurrent && !sharing_is_alone(e);
+    if (p->run == NULL)
+        p->takes_more = e->is_concurrent && !e->run->is_alone;
     place_hold(p, e);
     pool_run_set_due(e, p, now_ms + e->run->timeout_ms);
+    stall_watch(p, now_ms);
     if (pool_run_begin(e, p, now_ms) == 0) {
         place_count(p, e->run);
         return;
@@ -168,26 +171,24 @@ static void place_take(struct place *p, struct pool_run *e)
         idle_add(p);
 }
 
-/* The timer starts them: a start that fails calls on_done. */
-static void pool_grow(struct pool *pool)
-{
-    for (struct place *p = sharing_find_unused(pool); p != NULL;
-         p = sharing_find_unused(pool))
-        place_set_due(p, clock_mono_ms());
-}
-
 void pool_feed(struct pool *pool)
 {
-    while (pool->first != NULL) {
-        struct pool_run *e = pool->first;
+    for (struct pool_run *e = pool->first, *next; e != NULL; e = next) {
         struct place *p = sharing_find_place(pool, e);
-        if (p == NULL) {
-            pool_grow(pool);
+        if (p == NULL && !sharing_lets_pass(pool, e)) {
+            sharing_grow(pool, e);
             return;
         }
-        queue_remove(pool, e);
-        place_take(p, e);
+        next = e->next;
+        while (p == NULL && next != NULL && next->run->is_alone)
+            next = next->next;
+        if (p != NULL) {
+            queue_remove(pool, e);
+            place_take(p, e);
+        }
     }
+    if (pool->first != NULL)
+        sharing_grow(pool, pool->first);
 }
 
 int pool_is_needed(const struct pool *pool)
@@ -318,21 +319,14 @@ static int run_is_untouched(const struct place *p)
            p->resident.fault[0] == '\0';
 }
 
-/* A run with a draft has finished in time, even if a neighbour has then blocked
- * the process beyond the run's timeout. */
-static void draft_excuse(struct pool_run *e)
-{
-    if (e->draft != NULL && e->ending == RUN_TIMEOUT)
-        e->ending = RUN_COMPLETED;
-}
-
 void place_lose_runs(struct place *p)
 {
     struct pool_run *e, *next;
     for (e = p->run; e != NULL; e = next) {
         next = e->next;
         if (e->answer == NULL) {
-            draft_excuse(e);
+            if (e->draft != NULL && e->ending == RUN_TIMEOUT)
+                e->ending = RUN_COMPLETED; /* it had finished in time */
             e->answer = e->draft;
             e->draft = NULL;
         }
@@ -351,7 +345,7 @@ void place_lose_runs(struct place *p)
         e->is_concurrent = 0;
         queue_put_back(p->pool, e);
     }
-    sharing_judge(p);
+    place_disturb(p, "the process has ended", NULL);
     for (e = p->run; e != NULL; e = p->run) {
         place_let_go(p, e);
         pool_run_lose(e, &p->resident,
@@ -361,8 +355,8 @@ void place_lose_runs(struct place *p)
     }
 }
 
-/* A process that had a run is replaced at once; one that failed idle, after a
- * pause. */
+/* If the pool lacks a process now, it gets one at once. But if this one has
+ * failed before its first run, the next follows after a pause. */
 void place_on_gone(struct resident *r)
 {
     struct place *p = (struct place *)r;
@@ -393,7 +387,11 @@ void place_on_gone(struct resident *r)
                      log_text("program", pool_name(p->pool)),
                      log_text("error", text));
         p->n_failures = 0;
-        place_start(p);
+        p->due_ms = INT64_MAX;
+        if (sharing_census(p->pool).n_staying < p->pool->n_kept)
+            place_start(p);
+        else if (p->pool->template != NULL)
+            template_feed(p->pool);
         pool_feed(p->pool);
     } else {
         place_back_off(p, text);
@@ -420,11 +418,25 @@ static void place_desert(struct place *p)
 
 /* ---- Deadlines ----------------------------------------------------------- */
 
-static void place_ping(struct place *p, int64_t now_ms)
+void place_ping(struct place *p, int64_t now_ms)
 {
-    p->is_pinged = 1;
-    place_set_due(p, now_ms + PONG_MS);
+    if (p->pinged_ms != 0)
+        return;
+    p->pinged_ms = now_ms;
     place_tell(p, "ping", ++p->n_pings);
+}
+
+static void place_idle_due(struct place *p, int64_t now_ms)
+{
+    if (p->pinged_ms != 0 && now_ms >= p->pinged_ms + PONG_MS) {
+        resident_break(&p->resident, "no answer to a ping within 10 s");
+    } else if (now_ms >= p->idle_ms + UNUSED_MS &&
+               sharing_census(p->pool).n_staying > p->pool->n_kept) {
+        place_dismiss(p);
+    } else {
+        place_set_due(p, now_ms + PING_MS);
+        place_ping(p, now_ms);
+    }
 }
 
 void place_due(struct place *p, int64_t now_ms)
@@ -436,12 +448,7 @@ void place_due(struct place *p, int64_t now_ms)
     case PLACE_FORKING: break;
     case PLACE_STARTING: place_starting_due(p, now_ms); break;
     case PLACE_TEMPLATE: resident_break(r, "it does not fork"); break;
-    case PLACE_IDLE:
-        if (p->is_pinged)
-            resident_break(r, "no answer to a ping within 10 s");
-        else
-            place_ping(p, now_ms);
-        break;
+    case PLACE_IDLE: place_idle_due(p, now_ms); break;
     case PLACE_BUSY: place_runs_due(p, now_ms); break;
     case PLACE_LEAVING:
         if (resident_is_attached(r))
@@ -469,16 +476,6 @@ void place_on_silent(struct resident *r)
 void place_on_caught_up(struct resident *r)
 {
     pool_feed(((struct place *)r)->pool);
-}
-
-static void place_on_pong(struct place *p)
-{
-    p->n_pongs++;
-    width_on_pong(p);
-    if (p->state != PLACE_IDLE || !p->is_pinged)
-        return;
-    p->is_pinged = 0;
-    place_set_due(p, clock_mono_ms() + PING_MS);
 }
 
 /* The frames that name a run. */
@@ -509,11 +506,11 @@ static const struct heard *heard_find(const char *type)
  * batches. */
 static void place_note_answer(struct place *p, int64_t now_ms)
 {
-    if (now_ms - p->load.answered_ms > 1)
-        p->load.n_answers = 0;
-    p->load.answered_ms = now_ms;
-    if (p->load.n_answers < STREAM_RUNS)
-        p->load.n_answers++;
+    if (now_ms - p->answered_ms > 1)
+        p->n_streamed = 0;
+    p->answered_ms = now_ms;
+    if (p->n_streamed < STREAM_RUNS)
+        p->n_streamed++;
     else if (p->n_held >= STREAM_RUNS)
         resident_nap(&p->resident);
 }
@@ -523,8 +520,6 @@ static void place_hear_answer(struct place *p, struct pool_run *e,
                               const char *json)
 {
     int64_t max_rss_bytes = e->run->settings.max_rss_bytes;
-    if (!e->is_displaced)
-        json_object_del(p->pool->displaced, e->run->id);
     int64_t now_ms = clock_mono_ms();
     place_note_answer(p, now_ms);
     pool_note_answer(p->pool, e, now_ms);
@@ -639,8 +634,6 @@ static void place_hear(struct place *p, const struct heard *h,
         draft_keep(e, json, p->resident.frame_len);
         return;
     }
-    if (h->is_answer)
-        draft_excuse(e);
     if (e->is_given_up) {
         if (h->is_answer && m == NULL)
             place_hear_answer(p, e, h, frame, json);
@@ -649,13 +642,9 @@ static void place_hear(struct place *p, const struct heard *h,
     if (h->hear == pool_run_on_failed &&
         json_is_true(json_object_get(frame, "unrun")))
         place_hear_unrun(p, e, frame);
-    if (h->hear == pool_run_on_failed && m == NULL &&
-        json_is_true(json_object_get(frame, "unsure"))) {
-        sharing_judge_unsure(e);
-        place_retire(p, "an error may have come from any run");
-    } else if (h->is_answer && m == NULL) {
-        sharing_judge_exposed(e, h->hear == pool_run_on_failed);
-    }
+    if (h->hear == pool_run_on_failed &&
+        json_is_true(json_object_get(frame, "unsure")))
+        place_spoil(p, "an error may have come from any run", NULL);
     if (h->is_step && call != NULL)
         resident_break(&p->resident, AGAIN_COLLECTS);
     else if (m != NULL)
@@ -678,12 +667,12 @@ static int place_has_secret(const struct place *p)
 static void place_on_retire(struct place *p, const json_t *frame)
 {
     const char *why = json_string_value(json_object_get(frame, "reason"));
-    if (json_is_true(json_object_get(frame, "broken")) &&
-        !resident_is_attached(&p->resident))
-        for (struct pool_run *e = p->run; e != NULL; e = e->next)
-            e->is_exposed = 1;
+    const char *name = json_string_value(json_object_get(frame, "run"));
     place_retire(p, why != NULL && !place_has_secret(p) ? why
                                                         : "it asks for that");
+    if (json_is_true(json_object_get(frame, "broken")))
+        place_spoil(p, "something that runs share has broken",
+                    name != NULL ? place_find(p, name, strlen(name)) : NULL);
 }
 
 void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
@@ -696,7 +685,7 @@ void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
     } else if (strcmp(type, "hello") == 0) {
         place_on_hello(p, frame, json);
     } else if (strcmp(type, "pong") == 0) {
-        place_on_pong(p);
+        stall_on_pong(p, clock_mono_ms());
     } else if (strcmp(type, "retire") == 0) {
         place_on_retire(p, frame);
     } else if (strcmp(type, "forked") == 0 && p == p->pool->template) {

@@ -14,12 +14,12 @@
 #include "pools.h"
 #include "time/clock.h"
 
-#define BRISK_MS  20  /* since the last answer, while all processes are busy */
-#define RESTED_MS 200 /* the same while one is idle: it may wait for Redis */
-#define QUICK_MS  10
-#define AHEAD_MAX 64
-#define STALL_MS  1000 /* of a retired process, then the worker shows it */
-#define WAIT_MS   500 /* of a run in the queue, then the pool gives runs back */
+#define BRISK_MS   20  /* since the last answer, while all processes are busy */
+#define RESTED_MS  200 /* the same while one is idle: it may wait for Redis */
+#define QUICK_MS   10
+#define AHEAD_MAX  64
+#define RETIRED_MS 1000 /* until retired processes count as a trouble */
+#define WAIT_MS    500 /* of a run in the queue, then the pool gives runs back */
 
 /* ---- Pauses -------------------------------------------------------------- */
 
@@ -40,35 +40,9 @@ int64_t pool_pause_tick(struct pool *pool, int64_t now_ms)
 
 /* ---- Room ---------------------------------------------------------------- */
 
-/* The places of a pool. */
-struct census {
-    int n_idle, n_busy, n_unused, n_coming;
-    int n_sharing; /* of the busy ones, whose runs can share */
-    int shared;    /* room in these */
-    int n_stalled; /* of the busy ones, that were retired a while ago */
-};
-
-static struct census census_take(const struct pool *pool)
+static int least(int a, int b)
 {
-    struct census c = {0};
-    for (const struct place *p = pool->places;
-         p < pool->places + pool->n_places; p++) {
-        if (p->state == PLACE_IDLE) {
-            c.n_idle++;
-        } else if (p->state == PLACE_BUSY) {
-            c.n_busy++;
-            c.n_sharing += p->takes_more;
-            c.shared += sharing_room(p);
-            c.n_stalled +=
-                p->is_retired && clock_mono_ms() - p->retired_ms >= STALL_MS;
-        } else if (pool->fault[0] == '\0') {
-            c.n_unused += place_is_unused(p);
-            c.n_coming += !place_is_unused(p);
-        }
-    }
-    if (c.n_idle + c.n_busy == 0)
-        c.n_unused = 0;
-    return c;
+    return a < b ? a : b;
 }
 
 static int runs_of_a_process(const struct pool *pool)
@@ -80,21 +54,27 @@ static int runs_of_a_process(const struct pool *pool)
  * a process to itself may wait for them: the queue lets none pass it. */
 static void room_count(struct pool *pool)
 {
-    const struct census c = census_take(pool);
+    const struct census c = sharing_census(pool);
     int each = runs_of_a_process(pool);
-    int64_t quiet_ms = clock_mono_ms() - pool->answered_ms;
-    int spare = sharing_spare(pool), n_free = c.n_idle + c.n_unused;
-    int waiting =
-        pool->n_waiting > c.n_coming ? pool->n_waiting - c.n_coming : 0;
-    int more = spare < c.n_unused ? spare : c.n_unused;
+    int64_t now_ms = clock_mono_ms(), quiet_ms = now_ms - pool->answered_ms;
+    int n_free = c.n_idle + c.n_unused;
+    int n_in_line =
+        pool->n_waiting - (c.n_alone > 0 ? pool->n_waiting_alone : 0);
+    int waiting = n_in_line > c.n_coming ? n_in_line - c.n_coming : 0;
+    int n_vacant = least(c.n_vacant, c.n_idle);
+    if (c.n_vacant > c.n_idle + c.n_coming)
+        n_vacant += least(c.n_vacant - c.n_idle - c.n_coming, c.n_unused);
     pool->room.n_live = c.n_idle + c.n_busy;
-    pool->room.is_stalled = c.n_stalled == pool->n_places && each > 1;
     pool->room.is_brisk = quiet_ms <= (c.n_idle > 0 ? RESTED_MS : BRISK_MS);
     pool->room.alone = n_free - waiting;
-    pool->room.shared = c.shared + (c.n_idle + more) * each - waiting;
-    if (n_free == 0 && pool->n_waiting == 0 && c.n_sharing > 0 && each > 1)
+    pool->room.shared = c.room + n_vacant * each - waiting;
+    pool->room.is_stalled = c.n_retired > 0 && c.n_retired == c.n_busy &&
+                            c.n_coming + n_vacant == 0 && each > 1 &&
+                            now_ms - c.retired_ms >= RETIRED_MS;
+    if (n_free == 0 && n_in_line == 0 && c.emptiest != NULL)
         pool->room.alone = 1;
-    if (n_free == 0 && pool->n_waiting > 0)
+    if (n_in_line > 0 &&
+        (n_free == 0 || (pool->first->run->is_alone && c.n_alone == 0)))
         pool->room.shared = -waiting;
 }
 
@@ -146,9 +126,14 @@ void pool_note_answer(struct pool *pool, const struct pool_run *e,
         pool->n_ahead++;
 }
 
+static int has_surplus(const struct pool *pool)
+{
+    return pool->n_waiting > 1 && pool->n_waiting > pool->n_waiting_alone;
+}
+
 int64_t pool_surplus_due_ms(const struct pool *pool)
 {
-    return pool->n_waiting > 1 ? pool->first->came_ms + WAIT_MS : INT64_MAX;
+    return has_surplus(pool) ? pool->first->came_ms + WAIT_MS : INT64_MAX;
 }
 
 /* It keeps the runs that new processes will take, and the one that may wait. */
@@ -156,8 +141,9 @@ int64_t pool_surplus_tick(struct pool *pool, int64_t now_ms)
 {
     if (now_ms < pool_surplus_due_ms(pool))
         return pool_surplus_due_ms(pool);
-    const struct census c = census_take(pool);
-    int n_kept = 1 + (c.n_coming + c.n_unused) * runs_of_a_process(pool);
+    const struct census c = sharing_census(pool);
+    int n_kept = 1 + (c.n_alone > 0 ? pool->n_waiting_alone : 0) +
+                 (c.n_coming + c.n_unused) * runs_of_a_process(pool);
     for (struct pool_run *e = pool->last, *prev;
          e != NULL && pool->n_waiting > n_kept; e = prev) {
         prev = e->prev;
@@ -169,5 +155,5 @@ int64_t pool_surplus_tick(struct pool *pool, int64_t now_ms)
         pool_run_is_over(e, RUN_FAILED);
     }
     pool->n_ahead = 0;
-    return pool->n_waiting > 1 ? now_ms + WAIT_MS : INT64_MAX;
+    return has_surplus(pool) ? now_ms + WAIT_MS : INT64_MAX;
 }

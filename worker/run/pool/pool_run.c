@@ -38,9 +38,10 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
     e->place = NULL;
     e->came_ms = now_ms;
     e->ending = RUN_COMPLETED;
-    e->is_heard = e->is_concurrent = e->had_company = e->is_displaced = 0;
-    e->is_unrun = e->lingers = e->has_programs = e->is_given_up = 0;
-    e->cancel_ping = e->n_looks = e->is_exposed = 0;
+    e->is_heard = e->is_concurrent = e->had_company = e->is_late = 0;
+    e->is_unrun = e->has_programs = e->is_given_up = e->n_looks = 0;
+    e->lingers = 0;
+    e->disturbance = e->waits = NULL;
     e->answer = e->draft = NULL;
     e->line = (struct echo_line){0};
     capture_init(&e->output);
@@ -57,6 +58,8 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
 static void queue_note(const struct pool_run *e, int is_waiting)
 {
     e->pool->n_waiting += is_waiting ? 1 : -1;
+    if (e->run->is_alone)
+        e->pool->n_waiting_alone += is_waiting ? 1 : -1;
     if (e->run->collection != NULL)
         e->run->collection->is_waiting = is_waiting;
 }
@@ -221,6 +224,8 @@ int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms)
         return -1;
     }
     e->place = place;
+    if (e->waits != NULL)
+        pool_run_say_wait(e, NULL, "");
     if (!e->had_company)
         resident_listen(&place->resident);
     if (!e->had_company && e->is_concurrent)
@@ -251,6 +256,16 @@ void pool_run_on_progress(struct pool_run *e, const struct json_t *frame,
     double p = json_number_value(percent);
     p = !json_is_number(percent) || !(p >= 0) ? -1 : p > 100 ? 100 : p;
     run_progress_set(&e->progress, p, text != NULL ? text : "");
+    if (o->on_progress != NULL)
+        o->on_progress(e->run, o->arg);
+}
+
+void pool_run_say_wait(struct pool_run *e, const char *word, const char *text)
+{
+    const struct executor_options *o = &e->pool->pools->o;
+    e->waits = word;
+    run_progress_set(&e->progress, -1, text);
+    e->progress.is_told = word != NULL;
     if (o->on_progress != NULL)
         o->on_progress(e->run, o->arg);
 }
@@ -337,6 +352,7 @@ static struct capture *output_get(struct pool_run *e, struct resident *r)
 int pool_run_news(struct pool_run *e, struct run_news *news)
 {
     struct resident *r = e->place != NULL ? &e->place->resident : NULL;
+    news->waits = e->waits;
     return run_progress_news(&e->progress, output_get(e, r), news);
 }
 
@@ -372,7 +388,8 @@ static void pool_run_deliver(struct pool_run *e, struct resident *r,
         capture_output(capture, &output);
     }
     capture_close(&e->output);
-    result->is_displaced = e->is_displaced;
+    if (result->outcome == RUN_FAILED || result->outcome == RUN_TIMEOUT)
+        result->disturbance = e->disturbance;
     result->progress = &e->progress;
     result->output = output.len > 0 ? output.data : NULL;
     result->output_len = output.len;

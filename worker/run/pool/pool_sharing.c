@@ -1,170 +1,156 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides which runs share a process, and who is to blame when it ends.
+/* Decides how many processes a pool has, and which of them gets a run.
  *
- * A process that dies or blocks takes all its runs along, and the worker cannot
- * see which one caused it. So it releases them, and they keep their attempts.
- * When such a task comes again it runs alone, and then fails on its own.
- *
- * The same holds when something that runs may share was ended or has broken.
- * The process is retired, and its runs are exposed: those that fail or time out
- * there are released. Points bound how often that happens to a task. */
+ * - A pool keeps n_kept processes. A run that can share goes to the one with the
+ *   fewest runs.
+ * - A run whose function cannot share gets a further process if none is idle.
+ * - A run that must be alone because it was disturbed takes its turn in one of
+ *   the n_kept.
+ * - A retired process may need long to finish its runs. So it gets a successor
+ *   meanwhile, but at most n_kept retired processes do so at once. */
 #include <jansson.h>
 
 #include "pools.h"
+#include "time/clock.h"
 
-#define DISPLACED_MAX (4 * CONCURRENCY_MAX)
-/* A task that is known to be innocent gets one point for a release, any other
- * two. So even the innocent run alone in the end, and get finished. */
-#define ALONE_POINTS 2
-/* A task that is answered with "unsure" goes back twice, and then fails. */
-#define UNSURE_POINTS (2 * ALONE_POINTS)
+#define LOOK_MS 1000 /* between two looks at runs that wait for their turn */
 
-static json_int_t points_of(const struct pool_run *e)
+static int can_share(const struct pool_run *e, const json_t *concurrent)
 {
-    return json_integer_value(json_object_get(e->pool->displaced, e->run->id));
-}
-
-static void points_set(const struct pool_run *e, json_int_t points)
-{
-    if (json_object_size(e->pool->displaced) >= DISPLACED_MAX)
-        json_object_clear(e->pool->displaced);
-    json_object_set_new(e->pool->displaced, e->run->id, json_integer(points));
-}
-
-int sharing_is_alone(const struct pool_run *e)
-{
-    return points_of(e) >= ALONE_POINTS;
+    const struct child_pool *how = e->pool->how;
+    /* The concurrency of "*" follows the cores, and its frames must not. */
+    return (how->concurrency > 1 || how->reports) &&
+           e->run->collection == NULL &&
+           (json_is_true(concurrent) ||
+            json_object_get(concurrent, e->run->function) != NULL);
 }
 
 int sharing_is_concurrent(const struct place *p, const struct pool_run *e)
 {
-    const struct child_pool *how = p->pool->how;
-    /* The concurrency of "*" follows the cores, and its frames must not. */
-    return (how->concurrency > 1 || how->reports) &&
-           e->run->collection == NULL &&
-           (json_is_true(p->concurrent) ||
-            json_object_get(p->concurrent, e->run->function) != NULL);
+    return can_share(e, p->concurrent);
 }
 
-int sharing_room(const struct place *p)
+/* Returns how many more runs may join those of a busy process. */
+static int room_of(const struct place *p)
 {
     const struct child_pool *how = p->pool->how;
     int64_t n = how->concurrency;
-    if (p->state != PLACE_BUSY || !p->takes_more ||
-        resident_has_ended(&p->resident))
+    if (!p->takes_more || p->is_stalled || resident_has_ended(&p->resident))
         return 0;
     if (how->max_tasks > 0 && how->max_tasks - p->n_runs < n)
         n = how->max_tasks - p->n_runs;
     return n > p->n_held ? (int)n - p->n_held : 0;
 }
 
-static int place_has_room(const struct place *p)
+/* Counts a busy process whose runs are of functions that can share. */
+static void census_add_shared(struct census *c, struct place *p)
 {
-    return sharing_room(p) > 0 && !resident_is_behind(&p->resident);
+    if (p->is_retired) {
+        c->n_retired++;
+        c->retired_ms =
+            p->retired_ms > c->retired_ms ? p->retired_ms : c->retired_ms;
+        return;
+    }
+    c->n_vacant--;
+    c->n_alone += !p->takes_more;
+    c->room += room_of(p);
+    if (room_of(p) > 0 && !resident_is_behind(&p->resident) &&
+        (c->emptiest == NULL || p->n_held < c->emptiest->n_held))
+        c->emptiest = p;
 }
 
-/* Runs that can share need more processes only for a while. Processes that take
- * no more runs do not count. */
-int sharing_spare(const struct pool *pool)
+struct census sharing_census(const struct pool *pool)
 {
-    int n = 2 * pool->how->at_first;
-    if (pool->how->widest > 0)
-        return width_spare(pool);
-    for (const struct place *p = pool->places;
-         n > 0 && p < pool->places + pool->n_places; p++)
-        n -= !place_is_unused(p) && (p->state != PLACE_BUSY || p->takes_more);
-    return n;
+    struct census c = {.n_vacant = pool->n_kept,
+                       .n_unused = pool->n_places - pool->n_reached};
+    for (struct place *p = pool->places; p < pool->places + pool->n_reached;
+         p++) {
+        c.n_idle += p->state == PLACE_IDLE;
+        c.n_busy += p->state == PLACE_BUSY;
+        c.n_unused += place_is_unused(p);
+        c.n_staying += !place_is_unused(p) && p->state != PLACE_LEAVING;
+        c.n_coming += p->state != PLACE_IDLE && p->state != PLACE_BUSY &&
+                      !place_is_unused(p);
+        if (p->state == PLACE_BUSY && p->run != NULL && p->run->is_concurrent)
+            census_add_shared(&c, p);
+    }
+    if (c.n_retired > pool->n_kept)
+        c.n_vacant -= c.n_retired - pool->n_kept;
+    if (c.n_vacant < 0)
+        c.n_vacant = 0;
+    if (pool->fault[0] != '\0')
+        c.n_coming = 0;
+    if (pool->fault[0] != '\0' || c.n_idle + c.n_busy == 0)
+        c.n_unused = 0;
+    return c;
+}
+
+/* An attached process has no successor, so there a run joins the others if its
+ * turn does not come. */
+static int must_be_alone(const struct pool_run *e)
+{
+    return e->run->is_alone && (e->pool->how->attach_fd == 0 ||
+                                clock_mono_ms() < e->came_ms + TURN_MS);
 }
 
 struct place *sharing_find_place(struct pool *pool, const struct pool_run *e)
 {
-    struct place *best = NULL;
-    if (pool->how->concurrency <= 1)
+    if (pool->how->concurrency > 1 && pool->n_held >= pool->pools->o.n_threads)
+        return NULL;
+    if (pool->how->concurrency <= 1 || !can_share(e, pool->hello.concurrent))
         return pool->idle;
-    if (pool->n_held >= pool->pools->o.n_threads)
-        return NULL;
-    if (pool->how->widest > 0 && !sharing_is_alone(e))
-        return width_find_place(pool, e);
-    if (pool->idle != NULL || sharing_is_alone(e))
+    const struct census c = sharing_census(pool);
+    if (pool->idle != NULL && c.n_vacant > 0)
         return pool->idle;
-    for (struct place *p = pool->places; p < pool->places + pool->n_places; p++)
-        if (place_has_room(p) && (best == NULL || p->n_held < best->n_held) &&
-            sharing_is_concurrent(p, e))
-            best = p;
-    return best;
+    return c.emptiest != NULL && !must_be_alone(e) &&
+                   sharing_is_concurrent(c.emptiest, e)
+               ? c.emptiest
+               : NULL;
 }
 
-struct place *sharing_find_unused(struct pool *pool)
+int sharing_lets_pass(const struct pool *pool, const struct pool_run *e)
 {
-    const struct pool_run *e = pool->first;
-    struct place *unused = NULL, *busy = NULL;
-    int room = pool->pools->o.n_threads - pool->n_held;
-    if (pool->how->at_first == 0 || pool->fault[0] != '\0')
-        return NULL;
-    for (int i = 0; i < pool->n_places && e != NULL && room > 0; i++) {
-        struct place *p = &pool->places[i];
-        if (place_is_unused(p)) {
-            unused = p;
-            continue;
-        }
-        if (p->state == PLACE_BUSY) {
-            busy = p;
-        } else { /* its next process takes a waiting run */
-            e = e->next;
-            room--;
-        }
-    }
-    if (e == NULL || room <= 0 || busy == NULL)
-        return NULL;
-    int can_share = sharing_is_concurrent(busy, e) && !sharing_is_alone(e);
-    return can_share && sharing_spare(pool) == 0 ? NULL : unused;
+    return e->run->is_alone && sharing_census(pool).n_alone > 0;
 }
 
-/* Was it told to end while its process still answered? */
-static int has_ignored(const struct pool_run *e)
+/* The timer starts the process, because a start that fails calls on_done. */
+static void place_add(struct pool *pool)
 {
-    return e->ending != RUN_COMPLETED && e->place->n_pongs >= e->cancel_ping;
+    struct place *p = pool->places;
+    while (!place_is_unused(p))
+        p++;
+    if (p >= pool->places + pool->n_reached)
+        pool->n_reached = (int)(p - pool->places) + 1;
+    place_set_due(p, clock_mono_ms());
 }
 
-void sharing_judge(struct place *p)
+void sharing_grow(struct pool *pool, const struct pool_run *e)
 {
-    int points = ALONE_POINTS;
-    for (const struct pool_run *e = p->run; e != NULL; e = e->next)
-        if (has_ignored(e))
-            points = 1;
-    for (struct pool_run *e = p->run; e != NULL; e = e->next) {
-        sharing_judge_exposed(e, 0);
-        if (e->is_displaced)
-            continue;
-        e->is_displaced = e->had_company && e->ending != RUN_STOPPED &&
-                          !has_ignored(e) &&
-                          (e->ending == RUN_COMPLETED || p->n_held > 1);
-        if (e->is_concurrent)
-            points_set(e,
-                       e->is_displaced ? points_of(e) + points : ALONE_POINTS);
-    }
-}
-
-static void failure_excuse(struct pool_run *e, int points)
-{
-    if (e->is_displaced || points_of(e) >= UNSURE_POINTS)
+    const struct census c = sharing_census(pool);
+    if (c.n_unused == 0)
         return;
-    e->is_displaced = 1;
-    points_set(e, points_of(e) + points);
+    int n = pool->pools->o.n_threads - pool->n_held;
+    int n_wanted = 0, n_vacant = c.n_vacant;
+    for (; e != NULL && n_wanted < n; e = e->next)
+        n_wanted += pool->how->concurrency <= 1 ||
+                    !can_share(e, pool->hello.concurrent) || n_vacant-- > 0;
+    n = n_wanted - c.n_coming - c.n_idle;
+    for (int i = 0; i < n && i < c.n_unused; i++)
+        place_add(pool);
 }
 
-void sharing_judge_unsure(struct pool_run *e)
+/* Long runs in all processes could keep a run that must be alone waiting for
+ * hours. So one process is retired, and the run gets its successor. */
+int64_t sharing_tick(struct pool *pool, int64_t now_ms)
 {
-    if (e->ending == RUN_COMPLETED)
-        failure_excuse(e, ALONE_POINTS);
-}
-
-/* A run that fails is likely innocent, so it need not run alone at once. A run
- * with programs of its own at its timeout has waited for these. */
-void sharing_judge_exposed(struct pool_run *e, int has_failed)
-{
-    if (e->is_exposed && e->ending == RUN_COMPLETED && has_failed)
-        failure_excuse(e, 1);
-    else if (e->is_exposed && e->ending == RUN_TIMEOUT && !e->has_programs)
-        failure_excuse(e, ALONE_POINTS);
+    if (pool->n_waiting_alone == 0)
+        return INT64_MAX;
+    const struct census c = sharing_census(pool);
+    if (pool->first->run->is_alone &&
+        now_ms >= pool->first->came_ms + TURN_MS &&
+        c.n_alone + c.n_vacant == 0 && c.n_unused > 0 &&
+        c.n_retired < pool->n_kept && c.emptiest != NULL)
+        place_retire(c.emptiest, "a run needs a process to itself");
+    pool_feed(pool);
+    return now_ms + LOOK_MS;
 }

@@ -197,14 +197,9 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
         template_on_hello(pool, frame);
         return;
     }
-    int is_first = !pool->hello.has_come;
     abilities_read(p, frame);
-    int n_shared = (int)json_object_size(p->concurrent);
-    if (is_first && !json_is_true(p->concurrent))
-        width_warm_up(pool, n_shared,
-                      (int)json_object_size(p->functions) - n_shared);
-    p->n_pings = p->n_pongs = 0;
-    p->load = (struct place_load){0};
+    p->n_pings = p->pinged_ms = 0;
+    p->is_stalled = p->was_stalled = 0;
     json_t *settings = settings_read(json);
     place_report(p, NULL, settings, json_object_get(frame, "url"));
     json_decref(settings);
@@ -215,16 +210,14 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
 
 /* ---- Starts that fail ---------------------------------------------------- */
 
-/* A place that was only added for runs that waited need not try again while
- * another one does. */
+/* A further place need not try again while another one does. */
 static int place_may_give_up(const struct place *p)
 {
     const struct pool *pool = p->pool;
-    if (pool->how->at_first == 0 || p == pool->template ||
-        p < pool->places + pool->how->at_first)
+    if (p == pool->template || p < pool->places + pool->n_kept)
         return 0;
     for (const struct place *o = pool->places;
-         o < pool->places + pool->n_places; o++)
+         o < pool->places + pool->n_reached; o++)
         if (o != p && !place_is_unused(o) && o->state <= PLACE_STARTING)
             return 1;
     return 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Runs tasks in processes that stay (PROTOCOL.md). Functions with the same
  * settings share a pool. A pool has a fixed number of places, and each place
- * has one process after another, started before there is work. A run goes to an
+ * has one process after another. A run goes to an
  * idle process, joins other runs, or waits in the queue of its pool; its
  * timeout counts from the moment the process gets it.
  *
@@ -48,9 +48,9 @@ static int64_t pools_tick(struct executor *e, int64_t now_mono_ms)
                 place_due(p, now_mono_ms);
         }
     for (int i = 0; i < ps->n_pools; i++) {
-        int64_t width_ms = width_tick(&ps->pools[i], now_mono_ms);
-        if (width_ms < next_ms)
-            next_ms = width_ms;
+        int64_t turn_ms = sharing_tick(&ps->pools[i], now_mono_ms);
+        if (turn_ms < next_ms)
+            next_ms = turn_ms;
     }
     for (int i = 0; i < ps->n_pools; i++)
         for (int k = 0; k < ps->pools[i].n_all; k++)
@@ -82,7 +82,7 @@ static void pools_on_timer(evutil_socket_t fd, short what, void *arg)
  * for it. */
 static void pool_recall(struct pool *pool)
 {
-    for (int k = 0; k < pool->n_places && pool->first != NULL; k++)
+    for (int k = 0; k < pool->n_reached && pool->first != NULL; k++)
         if (place_is_unused(&pool->places[k])) {
             place_start(&pool->places[k]);
             break;
@@ -106,8 +106,13 @@ static void pools_start(struct executor *e, struct run *run)
 {
     struct pools *ps = (struct pools *)e;
     struct pool *pool = pool_find(ps, run->how);
-    queue_add(pool, pool_run_new(pool, run, clock_mono_ms()));
+    struct pool_run *r = pool_run_new(pool, run, clock_mono_ms());
+    queue_add(pool, r);
     pool_feed(pool);
+    if (run->is_alone && r->place == NULL && r->error[0] == '\0') {
+        pool_run_say_wait(r, "turn", "It waits for a process to itself.");
+        pools_look_at(ps, r->came_ms + TURN_MS);
+    }
     pools_look_at(ps, pool_surplus_due_ms(pool));
     if (ps->is_retiring)
         pool_recall(pool);
@@ -169,7 +174,6 @@ static void pools_free(struct pools *ps)
         json_decref(pool->hello.concurrent);
         pause_end(&pool->pause);
         free(pool->places);
-        json_decref(pool->displaced);
     }
     while (ps->spare != NULL) {
         struct pool_run *e = ps->spare;
@@ -320,13 +324,11 @@ static int pool_init(struct pools *ps, struct pool *pool,
     pool->pools = ps;
     pool->how = how;
     pool->places = calloc((size_t)n + 1, sizeof(*pool->places));
-    pool->displaced = pool->places != NULL ? json_object() : NULL;
-    if (pool->displaced == NULL) {
-        free(pool->places);
+    if (pool->places == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
-    }
     pool->n_places = n;
-    pool->width = 1;
+    pool->n_kept = pool->n_reached =
+        how->n_kept > 0 && how->n_kept < n ? how->n_kept : n;
     pool->n_all = n + how->preloads;
     pool->template = how->preloads ? &pool->places[n] : NULL;
     for (int i = 0; i < pool->n_all; i++) {
@@ -394,8 +396,7 @@ struct executor *children_executor_new(const struct executor_options *o,
         return NULL;
     }
     for (int i = 0; i < ps->n_pools; i++)
-        for (int k = 0; k < ps->pools[i].n_places; k++)
-            if (o->pools[i]->at_first == 0 || k < o->pools[i]->at_first)
-                place_start(&ps->pools[i].places[k]);
+        for (int k = 0; k < ps->pools[i].n_kept; k++)
+            place_start(&ps->pools[i].places[k]);
     return &ps->executor;
 }

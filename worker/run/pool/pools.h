@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* Pools of processes that stay:
+/* A pool has the processes that run one kind of function, task after task. A
+ * place holds one of these processes, and then the one that replaces it.
  *
- *     pools.c         the executor
- *     pool_place.c    a place for a process: its runs, its frames, its end
- *     pool_start.c    from the start of a process to its hello
+ *     pools.c         the executor, through which the worker uses its pools
+ *     pool_place.c    the runs and frames of one process, and its end
+ *     pool_start.c    the way from the start of a process to its hello
  *     pool_fork.c     the template that a pool's processes are forks of
+ *     pool_sharing.c  how many processes there are, and which one gets a run
+ *     pool_disturb.c  which runs go back because their process was disturbed
  *     pool_end.c      runs that are cancelled, or leave something behind
- *     pool_sharing.c  which runs share a process
- *     pool_width.c    over how many processes these are spread
  *     pool_room.c     how many more runs a pool can start
- *     pool_run.c      one run: its frames and its result
- *     pool_step.c     the frames about the steps of a workflow */
+ *     pool_run.c      the frames and the result of one run
+ *     pool_step.c     the frames about the steps of a workflow
+ *
+ * All times are those of the monotonic clock. INT64_MAX means never. */
 #ifndef STINT_WORKER_POOLS_H
 #define STINT_WORKER_POOLS_H
 
@@ -20,141 +23,168 @@
 #include "run/executor.h"
 #include "run/run_progress.h"
 
-#define NEWS_BYTES 4000 /* of the stderr of a child that did not start */
-#define EXIT_MS    5000 /* from exit, or the end of its socket, to SIGKILL */
+#define NEWS_BYTES                                                             \
+    4000             /* are kept of the stderr of a child that did not start */
+#define EXIT_MS 5000 /* from "exit", or the end of its socket, to SIGKILL */
+#define TURN_MS 5000 /* that a run which must be alone waits for a process */
 
 struct member;
 struct place;
 struct pool;
 struct pools;
 
-/* A run in a pool, from start to on_done. */
+/* A run in a pool. It exists from the executor's `start` until on_done. */
 struct pool_run {
     struct pool_run *prev, *next; /* in its pool's queue, or its place's list */
     struct pool *pool;
     struct run *run;
-    struct place *place;     /* its process; NULL: it waits, or is over */
-    int64_t came_ms;         /* since when it waits, or has its process */
-    enum run_outcome ending; /* RUN_COMPLETED: nobody ended it */
-    int is_heard;            /* its process has sent a frame about it */
-    int64_t due_ms;          /* its timeout, then the end of its grace period */
-    int is_concurrent;   /* it may share its process, and has its own output */
-    int had_company;     /* it has shared its process */
-    int is_displaced;    /* see run_result */
-    int64_t cancel_ping; /* the ping that went with its cancel */
-    int64_t last_ping;   /* that one, or a later one while it lingers */
-    int is_unrun;        /* see run_result */
-    int lingers;         /* it is reported when its process is gone */
-    int has_programs;    /* some were signalled */
-    int is_exposed;      /* something that it may use was ended, or broke */
-    int n_looks;         /* for whether these are gone */
-    int is_given_up; /* it was reported, but goes on in an attached process */
-    char *answer;    /* its last frame, which has to wait; owned, or NULL */
-    char *draft;     /* its answer if its process ends first; owned, or NULL */
-    struct capture output; /* if it is concurrent */
-    struct echo_line line; /* of its frames */
+    struct place *place; /* NULL while it waits, and when it is over */
+    int64_t came_ms;     /* when it began to wait, or reached its process */
+    int64_t due_ms;      /* when its timeout or its grace period ends */
+    /* Why it was cancelled. RUN_COMPLETED means that it was not. */
+    enum run_outcome ending;
+    int is_heard;      /* Its process has sent a frame about it. */
+    int is_concurrent; /* Its function can share, so it has its own output. */
+    int had_company;   /* Another run has been in its process with it. */
+    int is_late;       /* Its time is up, and its cancel waits for a pong. */
+    int is_unrun;      /* It has not reached its function. */
+    int lingers;       /* It is reported when its process has ended. */
+    int has_programs;  /* Programs that it has started were signalled. */
+    int n_looks;       /* how often we have looked whether these are gone */
+    int is_given_up; /* It was reported, but goes on in an attached process. */
+    /* What has disturbed its process while it ran, or NULL. */
+    const char *disturbance;
+    /* The word that tells Redis what it waits for, or NULL. */
+    const char *waits;
+    /* Its last frame, if that has to wait for what the run has left. Owned. */
+    char *answer;
+    /* The answer that counts if its process ends without another. Owned. */
+    char *draft;
+    struct capture output; /* used if it is concurrent */
+    struct echo_line line; /* the unfinished line of its frames "output" */
     struct run_progress progress;
     char name[STINT_ID_LEN + 24]; /* in frames: ID@FENCE; a call adds + */
     char error[ERROR_BYTES_MAX + 1];
 };
 
+/* Each comment says what happens when the place's due_ms comes. */
 enum place_state {
-    PLACE_EMPTY,    /* no process. Due: start one */
-    PLACE_FORKING,  /* it waits for the template. Nothing is due */
-    PLACE_STARTING, /* no hello yet. Due: log that, or kill it */
-    PLACE_TEMPLATE, /* it forks when asked. Due: kill it without an answer */
-    PLACE_IDLE,     /* Due: ping it, or kill it without a pong */
-    PLACE_BUSY,     /* it has runs. Due: the first of them */
-    PLACE_LEAVING   /* it ends. Due: kill it */
+    PLACE_EMPTY,    /* It has no process, and starts one then. */
+    PLACE_FORKING,  /* It waits for the template, and nothing is due. */
+    PLACE_STARTING, /* A process without hello is logged or killed then. */
+    PLACE_TEMPLATE, /* A template that has not forked is killed then. */
+    PLACE_IDLE,     /* The process is pinged then, or ended. */
+    PLACE_BUSY,     /* A run's time ends then, or the process is pinged. */
+    PLACE_LEAVING   /* A process that has not exited is killed then. */
 };
 
-/* A place for one process after another. */
 struct place {
-    struct resident resident; /* first */
+    struct resident resident; /* its process; this must be the first member */
     struct pool *pool;
     struct place *next_idle;
     enum place_state state;
     int64_t due_ms;
-    struct pool_run *run;      /* a list: those it has, or had at its end */
-    struct pool_run *oldest;   /* the last of that list */
-    int n_held;                /* how many these are */
-    int takes_more;            /* another run may join them */
-    struct json_t *concurrent; /* functions that can share it: an object, true
-                                  for all, or NULL */
-    struct json_t *functions;  /* an object with those it knows; NULL: any */
-    int collects;              /* it takes many tasks in one call */
-    int64_t n_runs;            /* that it has answered */
-    int64_t n_pings, n_pongs;
-    int is_pinged;
-    int was_told;   /* "exit" was sent */
-    int is_retired; /* it takes no more runs */
-    int64_t retired_ms;
-    int64_t began_ms;
-    struct json_t *counts;       /* runs by function, of those with max_tasks */
-    int n_failures;              /* processes in a row that failed here */
-    struct place_load {          /* of its process, see pool_width.c */
-        int trust;               /* it may have so many runs */
-        int64_t probe, probe_ms; /* the ping that it has to answer; 0: none */
-        int64_t answered_ms;
-        int n_answers; /* in a row, with less than 2 ms between them */
-        int64_t sampled_ms, cpu_ms;
-        int is_busy; /* between the last two samples */
-    } load;
+    struct pool_run *run;    /* the list of its runs, the newest first */
+    struct pool_run *oldest; /* the last of that list */
+    int n_held;              /* the length of that list */
+    int takes_more;          /* Further runs may join these. */
+    int64_t n_runs;          /* how many runs the process has answered */
+    struct json_t *counts;   /* the same by function, for their max_tasks */
+    int n_failures;          /* how many processes in a row have failed here */
+    int64_t began_ms;        /* when the process was started */
+    int64_t idle_ms;         /* when it last became idle */
+    int64_t retired_ms;      /* when it was retired */
+    int is_retired;          /* It gets no more runs. */
+    int was_told;            /* It was sent "exit". */
+
+    /* What its hello has said. The keys of the objects name functions. */
+    struct json_t *functions;  /* NULL means that it knows any. */
+    struct json_t *concurrent; /* These can share. It may be true, or NULL. */
+    int collects;              /* It takes many tasks in one call. */
+
+    /* At most one ping is without its pong at a time. */
+    int64_t n_pings;
+    int64_t pinged_ms; /* when that ping was sent; 0 if there is none */
+    int64_t watch_ms;  /* when stall_look has something to do */
+    int is_stalled;    /* The pong is late. */
+    int was_stalled;   /* The log has warned of that. */
+
+    int64_t answered_ms; /* when it last answered a run */
+    int n_streamed;      /* answers in a row with under 2 ms between them */
 };
 
 struct pool {
     struct pools *pools;
-    const struct child_pool *how; /* borrowed */
+    const struct child_pool *how; /* its settings; borrowed */
     struct place *places;
-    int n_places;
-    int n_all;              /* with the template's */
-    int width;              /* see pool_width.c */
-    struct place *template; /* behind the others; NULL: it has none */
-    struct place *forking;  /* what the template was asked for; or NULL */
-    int must_not_fork;      /* the template has had open connections */
-    struct place *idle;     /* the last one first: its memory is warm */
-    int n_warned;           /* warned of so many failures in a row, once
-                                     for all places */
-    struct pool_run *first, *last; /* the queue */
-    int n_held;                    /* runs in its processes */
-    struct json_t *displaced;      /* points by task id, see pool_sharing.c */
-    int n_waiting;                 /* in the queue */
-    int64_t answered_ms;           /* when a run last ended */
-    int n_ahead;             /* quick runs that may wait, see pool_room.c */
-    int64_t noted_ms;        /* when the log last said that it starts */
-    char fault[TROUBLE_CAP]; /* why the last start failed; "": it did not */
-    struct {                 /* of the last hello; as in struct place */
+    int n_places;           /* the most processes that it may have */
+    int n_kept;             /* how many it keeps even without work */
+    int n_reached;          /* Places from this index on were never used. */
+    int n_all;              /* n_places, and one more if it has a template */
+    struct place *template; /* the last place, or NULL */
+    struct place *forking;  /* the place for which the template forks now */
+    int must_not_fork;      /* The template has had open connections. */
+    struct place *idle;     /* a list that begins with the last one used */
+    int n_held;             /* how many runs its processes have */
+
+    struct pool_run *first, *last; /* the queue of runs without a process */
+    int n_waiting;                 /* its length */
+    int n_waiting_alone;           /* how many of these must be alone */
+
+    int64_t answered_ms; /* when a run last ended */
+    int n_ahead;         /* how many quick runs may wait: see pool_room.c */
+    struct pause pause;  /* of functions whose runs were "unrun" */
+
+    int64_t noted_ms; /* when the log last said that a start takes long */
+    int n_warned;     /* the most failures in a row that the log has shown */
+    char fault[TROUBLE_CAP]; /* why the last start has failed, or "" */
+
+    struct { /* what the last hello has said, as in struct place */
         int has_come;
         struct json_t *functions, *concurrent;
         int collects;
     } hello;
-    struct pause pause; /* after runs that were "unrun" */
-    struct {            /* see room_query */
+    struct { /* the answers to the room_query with this `look` */
         int64_t look;
         int alone, shared, n_live, is_brisk, is_stalled;
     } room;
 };
 
+/* What the places of a pool do at one moment. */
+struct census {
+    int n_idle, n_busy;
+    int n_staying; /* processes that run or start, and do not end */
+    int n_coming;  /* places whose process starts or ends */
+    int n_unused;  /* places at which a process may be started */
+    /* The rest is about processes with runs of functions that can share. */
+    int n_vacant;           /* how many more of them there may be */
+    int n_alone;            /* how many have a run that must be alone */
+    int n_retired;          /* how many are retired */
+    int64_t retired_ms;     /* when the last of these was retired */
+    int room;               /* how many more runs they can take */
+    struct place *emptiest; /* the one with room and the fewest runs, or NULL */
+};
+
 struct pools {
-    struct executor executor; /* first */
+    struct executor executor; /* This must be the first member. */
     struct executor_options o;
     struct resident_home home;
     struct nursery nursery;
     struct pool *pools;
     int n_pools;
-    struct event *timer;    /* for next_ms and over */
-    int64_t next_ms;        /* nothing is due before */
-    int is_retiring;        /* idle processes exit, and none is started */
-    int is_ready;           /* an attached process was told so */
-    int is_terminating;     /* the templates were told so */
-    int is_deserted;        /* it has closed its socket */
-    struct pool_run *over;  /* on_done comes from the timer */
-    struct pool_run *spare; /* for the next runs */
-    struct buf frame;       /* to write one in */
-    struct {                /* see child_news */
+    struct event *timer;    /* It fires at next_ms, or at once for `over`. */
+    int64_t next_ms;        /* Nothing is due before this time. */
+    int is_retiring;        /* Idle processes exit, and none is started. */
+    int is_ready;           /* An attached process was sent "ready". */
+    int is_terminating;     /* The templates were sent "terminating". */
+    int is_deserted;        /* An attached process has closed its socket. */
+    struct pool_run *over;  /* runs whose on_done the timer has to call */
+    struct pool_run *spare; /* memory for the next runs */
+    struct buf frame;       /* Each frame is written here. */
+    struct {                /* what struct child_news points to */
         int is_new;
         struct json_t *functions, *settings, *url;
-        char error[300]; /* "": none */
+        char error[300]; /* "" if there is none */
         struct buf stderr_tail;
     } news;
 };
@@ -167,11 +197,11 @@ void pools_set_timer(struct pools *ps, int64_t now_ms);
 void pools_look_at(struct pools *ps, int64_t due_ms);
 /* Tells the worker that there is news, or more room. */
 void pools_wake(const struct pools *ps);
-/* For the log. */
+/* Returns its name for the log. */
 const char *pool_name(const struct pool *pool);
-/* 0: the pool retires, and no run waits. */
+/* Returns 0 if the pool retires and no run waits. */
 int pool_is_needed(const struct pool *pool);
-/* Gives waiting runs to idle processes. */
+/* Gives waiting runs to processes, and starts processes for the rest. */
 void pool_feed(struct pool *pool);
 void place_set_due(struct place *p, int64_t due_ms);
 /* Is it empty, with no start to come? */
@@ -187,13 +217,15 @@ void place_vacate(struct place *p);
 /* Tells the process to exit. */
 void place_dismiss(struct place *p);
 void place_kill(struct place *p);
-/* "exit", "ready", "terminating", or "ping" with a number. */
+/* Sends "exit", "ready" or "terminating", or "ping" with the number n. */
 void place_tell(struct place *p, const char *type, int64_t n);
+/* Sends a ping, unless one still waits for its pong. */
+void place_ping(struct place *p, int64_t now_ms);
 /* Ends a run with the answer that it has kept. */
 void place_hear_kept(struct place *p, struct pool_run *e);
 /* Its process is gone: ends its runs, or queues one again. */
 void place_lose_runs(struct place *p);
-/* For resident_home. */
+/* These are the callbacks of struct resident_home. */
 int place_on_text(struct resident *r, const char *json, size_t len);
 void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
                     const char *json);
@@ -215,7 +247,7 @@ void place_on_hello(struct place *p, const struct json_t *frame,
 void place_fail_start(struct place *p);
 /* Logs `what`, and starts the next process after a pause. */
 void place_back_off(struct place *p, const char *what);
-/* How a process ended, for the log. */
+/* Writes how its process has ended, for the log. */
 void place_describe_end(const struct place *p, char *text, size_t cap);
 
 /* ---- pool_fork.c --------------------------------------------------------- */
@@ -241,7 +273,9 @@ int place_keeps_answer(struct pool_run *e, const struct json_t *frame,
                        const char *json);
 /* Ends the process if all its runs linger. */
 void place_review(struct place *p);
-/* Timeouts, ends of grace periods, and answers that wait. */
+/* Cancels the runs whose timeouts have waited for a pong. */
+void place_cancel_late(struct place *p, int64_t now_ms);
+/* Handles timeouts, ends of grace periods, and answers that wait. */
 void place_runs_due(struct place *p, int64_t now_ms);
 void pool_run_set_due(struct pool_run *e, struct place *p, int64_t due_ms);
 
@@ -255,49 +289,46 @@ int64_t pool_pause_tick(struct pool *pool, int64_t now_ms);
 /* Learns from a run that was answered how many to take ahead. */
 void pool_note_answer(struct pool *pool, const struct pool_run *e,
                       int64_t now_ms);
-/* When runs will have waited too long; INT64_MAX: never. */
+/* Returns when runs will have waited too long. */
 int64_t pool_surplus_due_ms(const struct pool *pool);
 /* Gives these back. Returns when to call it again. */
 int64_t pool_surplus_tick(struct pool *pool, int64_t now_ms);
 
 /* ---- pool_sharing.c ------------------------------------------------------ */
 
+struct census sharing_census(const struct pool *pool);
 /* Can the process do that run beside others? */
 int sharing_is_concurrent(const struct place *p, const struct pool_run *e);
-/* How many more runs may join those that the process has? */
-int sharing_room(const struct place *p);
-/* How many more processes the pool may start for runs that can share. */
-int sharing_spare(const struct pool *pool);
-/* Must the run have a process to itself all the same? */
-int sharing_is_alone(const struct pool_run *e);
-/* The run has failed by an error that may be another's: displaces it, unless
- * that has happened to its task too often. */
-void sharing_judge_unsure(struct pool_run *e);
-/* The same for a run that is exposed, if it has failed or timed out. */
-void sharing_judge_exposed(struct pool_run *e, int has_failed);
-/* The process for a run; NULL: it has to wait. */
+/* Returns the process for a run, or NULL if the run has to wait. */
 struct place *sharing_find_place(struct pool *pool, const struct pool_run *e);
-/* A place to start a process at for runs that wait; NULL: none. */
-struct place *sharing_find_unused(struct pool *pool);
-/* The process is gone: sets is_displaced of its runs. */
-void sharing_judge(struct place *p);
+/* May later runs pass this one, which has to wait? They may if it must be alone
+ * and a process already does such runs in turn. */
+int sharing_lets_pass(const struct pool *pool, const struct pool_run *e);
+/* Starts the processes that this run and those behind it may get. */
+void sharing_grow(struct pool *pool, const struct pool_run *e);
+/* Makes way for runs that must be alone. Returns when to call it again. */
+int64_t sharing_tick(struct pool *pool, int64_t now_ms);
 
-/* ---- pool_width.c -------------------------------------------------------- */
+/* ---- pool_disturb.c ------------------------------------------------------ */
 
-/* These two replace their namesakes of pool_sharing.c if the pool has `widest`. */
-struct place *width_find_place(struct pool *pool, const struct pool_run *e);
-int width_spare(const struct pool *pool);
-void width_on_take(struct place *p, int64_t now_ms);
-void width_on_pong(struct place *p);
-/* Looks whether runs wait for a late pong. Returns when to call it again. */
-int64_t width_tick(struct pool *pool, int64_t now_ms);
-/* At the first hello, with the numbers of functions whose runs can and cannot
- * share a process: starts processes for the latter before there is work. */
-void width_warm_up(struct pool *pool, int n_shared, int n_alone);
+/* Marks the runs that share the process and have not been cancelled. It leaves
+ * out the run `by`, which has caused this, and may be NULL. `why` is kept. */
+void place_disturb(struct place *p, const char *why, const struct pool_run *by);
+/* Marks all runs but `by`, and retires the process. The child has asked for it. */
+void place_spoil(struct place *p, const char *why, const struct pool_run *by);
+/* Begins to ping a process once it has several runs. */
+void stall_watch(struct place *p, int64_t now_ms);
+/* Sends the next ping, or notes that its pong is late. */
+void stall_look(struct place *p, int64_t now_ms);
+void stall_on_pong(struct place *p, int64_t now_ms);
+/* Returns how long the event loop may stand still once this run has to end. */
+int64_t stall_patience_ms(const struct pool_run *e);
+/* Has it stood still for so long? */
+int stall_is_lasting(const struct pool_run *e, int64_t now_ms);
 
 /* ---- pool_run.c ---------------------------------------------------------- */
 
-/* The queue of a pool. put_back: as the first. */
+/* These change the queue of a pool. queue_put_back makes the run its first. */
 void queue_add(struct pool *pool, struct pool_run *e);
 void queue_put_back(struct pool *pool, struct pool_run *e);
 void queue_remove(struct pool *pool, struct pool_run *e);
@@ -306,17 +337,21 @@ void queue_remove(struct pool *pool, struct pool_run *e);
 
 struct pool_run *pool_run_new(struct pool *pool, struct run *run,
                               int64_t now_ms);
-/* Sends it to a process; its timeout begins. -1: its error says why not. */
+/* Sends it to a process, and its timeout begins. After -1, its error says why
+ * it was not sent. */
 int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms);
 /* Asks its process to end it. */
 void pool_run_cancel(struct pool_run *e, enum run_outcome why);
-/* For a frame about it; json is the text of the frame. */
+/* Shows in the task's status what the run waits for. `word` is for the verb
+ * progress, and is kept. NULL says that the wait is over. */
+void pool_run_say_wait(struct pool_run *e, const char *word, const char *text);
+/* Takes a frame about the run. json is the text of that frame. */
 typedef void pool_run_hear_fn(struct pool_run *e, const struct json_t *frame,
                               const char *json);
 pool_run_hear_fn pool_run_on_progress, pool_run_on_output, pool_run_on_save;
-/* For its answer. These call on_done. */
+/* These take its answer, and call on_done. */
 pool_run_hear_fn pool_run_on_done, pool_run_on_failed, pool_run_on_again;
-/* For any frame about one task of a call. */
+/* Takes any frame about one task of a call. */
 void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
                         const struct json_t *frame, const char *json);
 /* Tells its process that Redis has its n-th state. */
@@ -332,7 +367,7 @@ void pool_run_give_back(struct pool_run *e, struct resident *r);
 /* Ends a run without a process; on_done comes from the loop. RUN_FAILED: its
  * error says why. */
 void pool_run_is_over(struct pool_run *e, enum run_outcome outcome);
-/* The same at once. */
+/* Does the same, but calls on_done at once. */
 void pool_run_end(struct pool_run *e, enum run_outcome outcome);
 int pool_run_news(struct pool_run *e, struct run_news *news);
 

@@ -1,0 +1,171 @@
+# SPDX-License-Identifier: MIT
+"""Draws mixes of runs that go wrong, in Python and Node.js, and has a real
+worker run them together. Each task must end as it would alone.
+
+STINT_SEEDS says how many mixes to draw, and STINT_SEED which is the first."""
+import os
+import pathlib
+import random
+import shutil
+import subprocess
+import time
+import unittest
+
+import test_serve
+from test_serve import STINT, setUpModule, tearDownModule  # noqa: F401
+
+FIRST = int(os.environ.get("STINT_SEED", "1"))
+SEEDS = range(FIRST, FIRST + int(os.environ.get("STINT_SEEDS", "2")))
+CORES = sorted(os.sched_getaffinity(0))[:2]
+N_TASKS = 24
+
+# function: how often it is drawn, its timeout, and how it ends alone
+KINDS = {
+    "waits": (8, 4, "COMPLETED"),
+    "blocks": (1, 600, "COMPLETED"),
+    "leaves_error": (2, 600, "COMPLETED"),
+    "exclusive": (1, 600, "COMPLETED"),
+    "fails": (2, 600, "FAILED"),
+    "strays": (1, 600, "FAILED"),
+    "crashes": (1, 600, "FAILED"),
+    "is_slow": (1, 0.5, "TIMEOUT"),
+    "is_deaf": (1, 0.5, "TIMEOUT"),
+    "hangs": (1, 0.5, "TIMEOUT"),
+}
+
+PYTHON = '''
+import asyncio, contextlib, os, time
+from stint import task
+
+async def boom(seconds):
+    await asyncio.sleep(seconds)
+    raise KeyError("stray")
+
+@task
+async def waits(s):
+    await asyncio.sleep(s)
+    await asyncio.sleep(s)
+
+@task
+async def blocks(s):
+    await asyncio.sleep(s)
+    time.sleep(4.5)
+
+@task
+async def leaves_error(s):
+    asyncio.create_task(boom(s))
+
+@task
+def exclusive(s):
+    time.sleep(s)
+
+@task
+async def fails(s):
+    await boom(s)
+
+@task
+async def strays(s):
+    await asyncio.gather(boom(s), asyncio.sleep(999))
+
+@task
+async def crashes(s):
+    await asyncio.sleep(s)
+    os._exit(3)
+
+@task
+async def is_slow(s):
+    await asyncio.sleep(999)
+
+@task
+async def is_deaf(s):
+    while True:
+        with contextlib.suppress(BaseException):
+            await asyncio.sleep(999)
+
+@task
+async def hangs(s):
+    time.sleep(999)
+'''
+
+NODE = '''
+import {setTimeout as sleep} from 'node:timers/promises';
+import {task} from 'stint';
+
+const block = (s) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, s * 1000);
+const boom = () => { throw new Error('stray'); };
+task('waits', async (run, s) => { await sleep(s * 1000, 0, run); await sleep(s * 1000, 0, run); });
+task('blocks', async (run, s) => { await sleep(s * 1000); block(4.5); });
+task('leaves_error', (run, s) => void setTimeout(boom, 50 + s * 1000));
+task('exclusive', {concurrent: false}, (run, s) => block(s));
+task('fails', (run, s) => sleep(s * 1000).then(boom));
+task('strays', (run, s) => { sleep(s * 1000).then(boom); return sleep(1e6, 0, run); });
+task('crashes', (run, s) => sleep(s * 1000).then(() => process.exit(3)));
+task('is_slow', (run) => sleep(1e6, 0, run));
+task('is_deaf', () => sleep(1e6));
+task('hangs', () => block(999));
+'''
+
+
+def processes_of(pid):
+    """Counts the live Python and Node.js processes below a worker."""
+    try:
+        children = pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text()
+        name = os.readlink(f"/proc/{pid}/exe").rsplit("/", 1)[1]
+    except OSError:
+        return 0
+    return name.startswith(("python", "node")) + sum(
+        map(processes_of, children.split()))
+
+
+class Mixes(test_serve.Tools):
+    def serve(self):
+        with open(self.dir / "log", "w") as log:
+            worker = subprocess.Popen(
+                [STINT, "worker", *self.OPTION, "--concurrency", "12",
+                 "--grace", "1", "--heartbeat", "20", "--drain", *self.space],
+                cwd=self.dir, stdout=subprocess.DEVNULL, stderr=log,
+                preexec_fn=lambda: os.sched_setaffinity(0, CORES))
+        self.addCleanup(worker.wait)
+        self.addCleanup(worker.terminate)
+        most, end = 0, time.monotonic() + 300
+        while worker.poll() is None:
+            self.assertLess(time.monotonic(), end, self.log())
+            most = max(most, processes_of(worker.pid))
+            time.sleep(0.05)
+        return most
+
+    def test_each_task_ends_as_it_would_alone(self):
+        for seed in SEEDS:
+            draw = random.Random(seed)
+            names = draw.choices(list(KINDS), [n for n, _, _ in KINDS.values()],
+                                 k=N_TASKS)
+            ids = [f"{seed}-{i}-{name}" for i, name in enumerate(names)]
+            for one, name in zip(ids, names):
+                self.queue(name, [one], round(draw.uniform(0, 0.4), 2),
+                           timeout=KINDS[name][1])
+            most = self.serve()
+            with self.subTest(seed=seed):
+                for one, name in zip(ids, names):
+                    task, status = self.status(one), KINDS[name][2]
+                    self.assertEqual(
+                        (task["status"], task["times_failed"]),
+                        (status, status != "COMPLETED"), one + self.log())
+                    self.assertLessEqual(len(task["runs"]), 2, task)
+                self.assertIn(f" processes={len(CORES)} ", self.log())
+                # Each of the kept processes may have a successor already.
+                self.assertLessEqual(
+                    most, 2 * len(CORES) + names.count("exclusive"))
+                self.assertGreaterEqual(most, len(CORES))
+
+
+class Python(Mixes, unittest.TestCase):
+    FILE, SOURCE, OPTION = "tasks.py", PYTHON, ("--python", "tasks")
+
+
+@unittest.skipUnless(shutil.which("node"), "no node")
+class Node(Mixes, unittest.TestCase):
+    FILE, SOURCE, OPTION = "tasks.mjs", NODE, ("--node", "tasks.mjs")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: MIT */
+/* A run answers only for itself. A process is disturbed when it dies, when its
+ * event loop stalls, when it has an error that no run explains, or when
+ * something in it is ended. The runs that share it are marked then. A marked run
+ * that fails or times out is released, and Redis remembers that its task must run
+ * alone. Such a run is never marked, so its end counts.
+ *
+ * The worker sees a stall by pings, which it sends while runs share a process. */
+#include "pools.h"
+#include "text/log.h"
+
+#define WATCH_MS 250 /* from a pong to the next ping */
+#define STALL_MS 500 /* from a ping without a pong to a stall */
+#define STALLED  "the event loop has stalled"
+
+static void run_mark(struct pool_run *e, const char *why)
+{
+    /* A call of many tasks is taken apart when it fails: see gathering.c. */
+    if (e->disturbance == NULL && e->answer == NULL && !e->lingers &&
+        !e->run->is_alone && e->run->collection == NULL)
+        e->disturbance = why;
+}
+
+void place_disturb(struct place *p, const char *why, const struct pool_run *by)
+{
+    for (struct pool_run *e = p->run; e != NULL; e = e->next)
+        if (e != by && e->had_company && e->ending == RUN_COMPLETED)
+            run_mark(e, why);
+}
+
+/* What has broken may be older than these runs, so a run without company is
+ * marked too. The child may say it in answer to a cancel. */
+void place_spoil(struct place *p, const char *why, const struct pool_run *by)
+{
+    for (struct pool_run *e = p->run; e != NULL; e = e->next)
+        if (e != by)
+            run_mark(e, why);
+    place_retire(p, why);
+}
+
+/* ---- Stalls -------------------------------------------------------------- */
+
+static void watch_at(struct place *p, int64_t due_ms)
+{
+    p->watch_ms = due_ms;
+    if (p->state == PLACE_BUSY && due_ms < p->due_ms)
+        place_set_due(p, due_ms);
+}
+
+void stall_watch(struct place *p, int64_t now_ms)
+{
+    if (p->n_held > 1 && p->watch_ms == INT64_MAX)
+        watch_at(p, now_ms + WATCH_MS);
+}
+
+void stall_look(struct place *p, int64_t now_ms)
+{
+    if (now_ms < p->watch_ms)
+        return;
+    place_ping(p, now_ms);
+    p->watch_ms = p->pinged_ms + STALL_MS;
+    if (now_ms < p->watch_ms)
+        return;
+    if (!p->was_stalled)
+        log_warn(p->pool->pools->o.log, log_event("stall"),
+                 log_n("pid", p->resident.kid.pid),
+                 log_text("text", "an event loop has stood still for 0.5 s "
+                                  "while runs shared it. Give a function that "
+                                  "blocks {concurrent: false} in Node.js, or "
+                                  "make it a plain def in Python"));
+    p->is_stalled = p->was_stalled = 1;
+    p->watch_ms = INT64_MAX;
+    place_disturb(p, STALLED, NULL);
+}
+
+void stall_on_pong(struct place *p, int64_t now_ms)
+{
+    int has_stalled = p->is_stalled;
+    p->pinged_ms = p->is_stalled = 0;
+    if (p->state != PLACE_BUSY)
+        return;
+    if (p->watch_ms != INT64_MAX || has_stalled)
+        watch_at(p, now_ms + WATCH_MS);
+    place_cancel_late(p, now_ms);
+    if (has_stalled) {
+        pool_feed(p->pool);
+        pools_wake(p->pool->pools);
+    }
+}
+
+int64_t stall_patience_ms(const struct pool_run *e)
+{
+    int64_t grace_ms = run_grace_ms(e->run, &e->pool->pools->o);
+    return grace_ms > 2 * STALL_MS ? grace_ms : 2 * STALL_MS;
+}
+
+int stall_is_lasting(const struct pool_run *e, int64_t now_ms)
+{
+    return e->place->is_stalled &&
+           now_ms - e->place->pinged_ms >= stall_patience_ms(e);
+}
