@@ -159,7 +159,7 @@ function timeline(told, error) {
         class: /^[A-Z]+$/.test(e.status ?? '') ? e.status : ''},
     badge(e.status), ' ', h('b', null, text(happened(e), 60)), ' ',
     e.text && e.text !== error && text(lastLine(e.text), 300),
-    h('div', {class: 'when'}, clockTime(e.at), e.worker && [' · ', text(e.worker, 60)]))),
+    h('div', {class: 'when'}, clockTime(e.at), e.worker && [' · ', text(e.worker, 60)])))),
     !told.complete && h('p', {class: 'muted'}, 'The beginning is no longer kept: this '
         + 'is what the event stream and the runs still have.')];
 }
