@@ -150,4 +150,7 @@
 #define REAP_TASKS_MAX      150           /* tasks a reaper's step moves: 5 ms
                                              of Redis at 30 us each */
 
+/* With more groups, a broker reads only the counts of those that are idle. */
+#define GROUPS_MANY 100
+
 #endif

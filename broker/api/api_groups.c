@@ -6,6 +6,7 @@
 
 #include "api.h"
 #include "api_json.h"
+#include "bounds.h"
 
 enum { PARTS_MOST = 256, EVENTS_MOST = 1000000 };
 
@@ -65,48 +66,44 @@ static int stats_add(const struct stint_stats *t, void *arg)
     json_put(o, "paused_since", json_of_time(t->paused));
     json_put(o, "breakers_open", json_of_number(t->breakers_open));
     json_put(o, "events", json_of_number(t->events < 0 ? 0 : t->events));
+    json_put(o, "parts", json_of_number(t->parts));
     json_add(to->groups, o);
+    if (t->idle)
+        json_put(to->idle, t->group, json_true());
     to->n_known += t->queued || t->assigned || t->running || t->retained ||
                    t->workers || t->unknown || t->disabled || t->waiting ||
                    t->paused;
     return 0;
 }
 
-static int part_count(int part, int parts, const struct stint_stats *t,
-                      void *arg)
-{
-    (void)part, (void)t;
-    *(int *)arg = parts;
-    return 1; /* that was it */
-}
-
-/* Adds the number of parts and the rates. */
+/* Adds the rates. Of many groups, Redis is asked only about those that are not
+ * idle. */
 static int groups_complete(stint *s, const char *group, struct api_groups *to,
                            struct stint_err *err)
 {
     size_t i;
-    json_t *o, *rates;
-    int rc =
-        api_rates(s, group, &rates, err) && api_spare(&to->missing, !group, err)
-            ? -1
-            : 0;
+    json_t *o, *rates = json_new_object();
+    bool are_many = json_array_size(to->groups) > GROUPS_MANY;
+    int rc = !are_many && api_rates(s, group, rates, err) &&
+             api_spare(&to->missing, !group, err);
     json_array_foreach (to->groups, i, o) {
         const char *name = json_string_value(json_object_get(o, "group_name"));
-        int parts = 1;
-        if (!rc && stint_parts(s, name, part_count, &parts, err))
-            rc = -1;
-        json_put(o, "parts", json_of_number(parts));
+        if (are_many && json_object_get(to->idle, name))
+            api_rates_idle(name, rates);
+        else if (are_many && !rc && !to->missing)
+            rc = api_rates(s, name, rates, err) &&
+                 api_spare(&to->missing, true, err);
         json_object_update_missing(o, json_object_get(rates, name));
     }
     json_decref(rates);
-    return rc;
+    return rc ? -1 : 0;
 }
 
 int api_groups_look(stint *s, const char *group, struct api_groups *to,
                     struct stint_err *err)
 {
     *to =
-        (struct api_groups){.groups = json_new_array(), .totals = api_totals()};
+        (struct api_groups){.groups = json_new_array(), .idle = json_new_object(), .totals = api_totals()};
     if ((stint_stats(s, group, stats_add, to, err) &&
          api_spare(&to->missing, !group && json_array_size(to->groups), err)) ||
         groups_complete(s, group, to, err)) {
@@ -119,6 +116,7 @@ int api_groups_look(stint *s, const char *group, struct api_groups *to,
 void api_groups_free(struct api_groups *g)
 {
     json_decref(g->groups);
+    json_decref(g->idle);
     json_decref(g->totals);
     json_decref(g->missing);
     *g = (struct api_groups){0};

@@ -6,6 +6,7 @@
 #include "http/call.h"
 
 struct api_groups {
+    json_t *idle; /* the names of the idle groups, as keys */
     json_t *groups;  /* array */
     json_t *totals;  /* object: the counts of all of them */
     size_t n_known;  /* that hold something, or have workers */
@@ -18,9 +19,11 @@ void api_groups_free(struct api_groups *g);
 /* The totals of nothing. */
 json_t *api_totals(void);
 
-/* Sets *by_name to a new object with the rates of each group, by its name
+/* Adds the rates of each group to the object by_name, under its name
  * (api_history.c). On an error it has the groups that answered. */
-int api_rates(stint *s, const char *group, json_t **by_name,
+int api_rates(stint *s, const char *group, json_t *by_name,
               struct stint_err *err);
+/* The same for an idle group, without asking Redis. */
+void api_rates_idle(const char *group, json_t *by_name);
 
 #endif

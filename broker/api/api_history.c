@@ -121,9 +121,14 @@ static int rate_put(const struct stint_rate *r, void *arg)
     return 0;
 }
 
-int api_rates(stint *s, const char *group, json_t **by_name,
+int api_rates(stint *s, const char *group, json_t *by_name,
               struct stint_err *err)
 {
-    *by_name = json_new_object();
-    return stint_rates(s, group, rate_put, *by_name, err);
+    return stint_rates(s, group, rate_put, by_name, err);
+}
+
+void api_rates_idle(const char *group, json_t *by_name)
+{
+    const struct stint_rate none = {.group_name = group, .window_s = 60};
+    (void)rate_put(&none, by_name);
 }

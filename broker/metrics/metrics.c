@@ -38,6 +38,9 @@ static int64_t scheduled_of(const struct snapshot_group *g)
     X("group_workers", g->stats.workers, "Live workers of the group.")         \
     X("group_paused", g->stats.paused != 0, "1: nothing of it is handed out.")
 
+/* Autoscalers read the first of them, so even a brief group has these. */
+#define GAUGES_ALWAYS 2
+
 static int64_t gauge_value(const struct snapshot_group *g, size_t i)
 {
 #define GAUGE_VALUE(name, value, help) value,
@@ -62,7 +65,9 @@ static void groups_show(struct metric_writer *e, const struct snapshot *s)
                       group_gauges[i].help);
         for (size_t k = 0; k < s->n_groups; k++) {
             const struct metric_label group = {"group", s->groups[k].name};
-            metric_count(e, &group, 1, gauge_value(&s->groups[k], i));
+            int64_t n = gauge_value(&s->groups[k], i);
+            if (n != 0 || i < GAUGES_ALWAYS || !s->groups[k].is_brief)
+                metric_count(e, &group, 1, n);
         }
     }
 }
@@ -84,7 +89,10 @@ static void ended_show(struct metric_writer *e, const struct snapshot *s)
         for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
             const struct metric_label labels[] = {{"group", s->groups[k].name},
                                                   {"status", rows[i].word}};
-            metric_count(e, labels, 2, rows[i].n);
+            /* An alert sees the first failure only if the count was there before. */
+            if (rows[i].n != 0 || !s->groups[k].is_brief ||
+                strcmp(rows[i].word, "FAILED") == 0)
+                metric_count(e, labels, 2, rows[i].n);
         }
     }
 }
@@ -118,7 +126,8 @@ static void rates_show(struct metric_writer *e, const struct snapshot *s)
             const double values[] = {(double)g->stats.oldest_due_ms / 1000,
                                      clear_s(g), g->rate.queued_per_s,
                                      g->rate.started_per_s};
-            metric_number(e, &group, 1, values[i]);
+            if (!g->is_brief)
+                metric_number(e, &group, 1, values[i]);
         }
     }
 }
@@ -196,6 +205,8 @@ static void times_show(struct metric_writer *e, const struct snapshot *s,
     for (size_t k = 0; k < s->n_groups; k++) {
         const struct snapshot_measure *m = &s->groups[k].in_all;
         const struct metric_label group = {"group", s->groups[k].name};
+        if (s->groups[k].is_brief)
+            continue;
         metric_histogram(e, &group, 1, bounds, n, is_run ? m->run : m->queue,
                          is_run ? m->run_sum_s : m->queue_sum_s);
     }

@@ -71,7 +71,7 @@ static void groups_show(struct metric_writer *e, const struct reading *r,
         is_wait ? "How long the oldest task that waits for this has been due."
                 : "Tasks that are due and wait for this.");
     for (size_t k = 0; k < r->n_groups; k++)
-        for (size_t i = 0; i < REASONS; i++) {
+        for (size_t i = 0; i < REASONS && !snap->groups[k].is_brief; i++) {
             const struct metric_label labels[] = {
                 {"group", snap->groups[k].name}, {"reason", reasons[i]}};
             const struct late *late = &r->groups[k][i];
@@ -124,8 +124,9 @@ int metrics_late_show(struct metric_writer *e, stint *s,
     }
     int rc = asks ? stint_releases(s, release_keep, r, NULL) : 0;
     while (asks && rc == 0 && r->n_groups < snap->n_groups) {
-        rc = stint_backlog(s, snap->groups[r->n_groups].name, late_keep, r,
-                           NULL);
+        const struct snapshot_group *g = &snap->groups[r->n_groups];
+        if (!g->stats.idle)
+            rc = stint_backlog(s, g->name, late_keep, r, NULL);
         r->n_groups += rc == 0;
     }
     for (int second = 0; second < 2; second++) {

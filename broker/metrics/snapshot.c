@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bounds.h"
+
 /* Makes room for one more element of `size` bytes; NULL: out of memory. */
 static void *room_for(void **at, size_t n, size_t size)
 {
@@ -141,6 +143,8 @@ static int see_breakers(struct snapshot *to, stint *s, struct stint_err *err)
 {
     for (size_t i = 0; i < to->n_groups; i++) {
         size_t k = to->n_breakers;
+        if (to->groups[i].is_brief)
+            continue;
         if (stint_breakers(s, to->groups[i].name, NULL, NULL, see_breaker, to,
                            err))
             return -1;
@@ -161,15 +165,39 @@ static int see_rest(struct snapshot *s, int rc, struct stint_err *err)
     return 0;
 }
 
+/* group: NULL for all. */
+static int see_details(struct snapshot *to, stint *s, const char *group,
+                       unsigned what, struct stint_err *err)
+{
+    int rc = 0;
+    if (what & SNAPSHOT_RATES)
+        rc = see_rest(to, stint_rates(s, group, see_rate, to, err), err);
+    if (rc == 0 && what & SNAPSHOT_MEASURES)
+        rc = see_rest(to, stint_measures(s, group, see_measure, to, err), err);
+    return rc;
+}
+
+/* Of many groups, Redis is asked only about those that are not idle. */
+static int see_busy(struct snapshot *to, stint *s, unsigned what,
+                    struct stint_err *err)
+{
+    int rc = 0;
+    for (size_t i = 0; i < to->n_groups && rc == 0; i++) {
+        struct snapshot_group *g = &to->groups[i];
+        g->is_brief = g->stats.idle && g->stats.breakers_open == 0;
+        if (!g->is_brief)
+            rc = see_details(to, s, g->name, what, err);
+    }
+    return rc;
+}
+
 int snapshot_take(struct snapshot *to, stint *s, unsigned what,
                   struct stint_err *err)
 {
     int rc = see_rest(to, stint_stats(s, to->only, see_stats, to, err), err);
-    if (rc == 0 && what & SNAPSHOT_RATES)
-        rc = see_rest(to, stint_rates(s, to->only, see_rate, to, err), err);
-    if (rc == 0 && what & SNAPSHOT_MEASURES)
-        rc = see_rest(to, stint_measures(s, to->only, see_measure, to, err),
-                      err);
+    if (rc == 0)
+        rc = to->n_groups > GROUPS_MANY ? see_busy(to, s, what, err)
+                                        : see_details(to, s, to->only, what, err);
     /* A part that is away would make it wait for the whole timeout. */
     if (rc == 0 && what & SNAPSHOT_MEASURES && to->missing.code == STINT_OK)
         rc = see_rest(to, see_breakers(to, s, err), err);

@@ -24,6 +24,7 @@ struct snapshot_group {
     struct stint_stats stats; /* its group points to name */
     struct stint_rate rate;   /* no window: there is none */
     struct snapshot_measure in_all;
+    int is_brief; /* it is idle among many groups, and only `stats` is filled */
 };
 
 struct snapshot_breaker {

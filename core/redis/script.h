@@ -145,6 +145,7 @@ enum {
     STATS_REPLY_BREAKERS = 22,
     STATS_REPLY_FAILED_RUNS = 23,
     STATS_REPLY_DUE_HELD = 24,
+    STATS_REPLY_IDLE = 25,
 };
 
 /* The positions in the reply of wake. */

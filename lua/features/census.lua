@@ -197,4 +197,11 @@ function census.count_tasks(base, now, wants_dormant)
     return c
 end
 
+-- Returns what count_tasks() would, with one command, for a group whose tasks have all ended.
+function census.count_none(base, now, wants_dormant)
+    return {queued = 0, parked = 0, due = 0, assigned = 0, running = 0, limited = 0, due_held = 0,
+            live = redis.call('ZCOUNT', base .. keys.WORKERS, num(now), '+inf'),
+            dormant = wants_dormant and 0}
+end
+
 return census

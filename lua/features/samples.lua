@@ -18,6 +18,8 @@ local measures = require 'features.measures'
 local END_STATES = {'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'}
 local KINDS = {'q', 'C', 'F', 'T', 'S', 'H'} -- the waits, and then all kinds of durations
 
+local QUIET_MS = 120000 -- more than the time of a rate, and than the pause between two scrapes
+
 local samples = {}
 
 -- A *ring* is a list that keeps the last n samples, one for every `step` ms.
@@ -81,6 +83,13 @@ function samples.take(base, now)
     add_counts(words, base, now)
     add_measures(words, base)
     return table.concat(words, ' ')
+end
+
+-- Returns true if nothing has happened in the group lately. A sample is stored only if it differs
+-- from the one before, so the time of the newest one tells that.
+function samples.is_quiet(base, now)
+    local newest = redis.pcall('LRANGE', base .. keys.HISTORY_OF .. samples.RINGS[1].name, '0', '0')
+    return now - tonumber(string.match(newest[1] or '', '^%d+') or 0) > QUIET_MS
 end
 
 return samples

@@ -146,7 +146,8 @@ options.COUNTS = {times_run = 'times_run', times_failed = 'times_failed'}
 options.STATS_REPLY = {
     'queued', 'parked', 'disabled', 'assigned', 'running', 'due', 'completed', 'failed',
     'timeout', 'stopped', 'expired', 'retained', 'oldest_due', 'workers', 'next_due', 'waiting',
-    'broadcasts', 'paused', 'events', 'parts', 'dormant', 'breakers', 'failed_runs', 'due_held'
+    'broadcasts', 'paused', 'events', 'parts', 'dormant', 'breakers', 'failed_runs', 'due_held',
+    'idle'
 }
 
 return options

@@ -1070,6 +1070,11 @@ struct stint_stats {
     /* Those of `queued` that are due, but wait for a limit or a breaker. If
      * over 200 keys of limits hold tasks, all their tasks count as due. */
     int64_t due_held;
+    /* 1 if no task is due, runs or waits for others, and nothing has happened for
+     * two minutes. Then the group's rates are 0, and it has no backlog. */
+    int64_t idle;
+    /* How many parts the group has. */
+    int64_t parts;
 };
 
 /* Receives the counts of one group. Return non-zero to stop. */

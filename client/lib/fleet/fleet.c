@@ -395,6 +395,7 @@ static void stats_add(struct stint_stats *t, const struct redisReply *r)
         t->workers = reply_i64(r, STATS_REPLY_WORKERS);
     t->waiting += reply_i64(r, STATS_REPLY_WAITING);
     t->failed_runs += reply_i64(r, STATS_REPLY_FAILED_RUNS);
+    t->idle &= reply_i64(r, STATS_REPLY_IDLE);
     t->due_held += reply_i64(r, STATS_REPLY_DUE_HELD);
     t->broadcasts += reply_i64(r, STATS_REPLY_BROADCASTS);
     if (reply_i64(r, STATS_REPLY_PAUSED) > t->paused)
@@ -435,7 +436,7 @@ static int stats_group(stint *s, const char *group, void *arg,
                        struct stint_err *err)
 {
     const struct stats_teller *to = arg;
-    struct stint_stats t = {.group = group};
+    struct stint_stats t = {.group = group, .idle = 1};
     int parts = 1;
     if (stats_part(s, group, 0, &t, &parts, err))
         return -1;
@@ -444,6 +445,7 @@ static int stats_group(stint *s, const char *group, void *arg,
         if (stats_part(s, group, k, &t, NULL, err))
             return -1;
     t.events = events;
+    t.parts = parts_of(s, group);
     return to->fn(&t, to->arg) != 0;
 }
 
@@ -460,7 +462,7 @@ int stint_parts(stint *s, const char *group, stint_part_fn fn, void *arg,
         return -1;
     int parts = parts_of(s, group);
     for (int k = 0; k < parts && rc == 0; k++) {
-        struct stint_stats t = {.group = group};
+        struct stint_stats t = {.group = group, .idle = 1, .parts = parts};
         rc = stats_part(s, group, k, &t, NULL, err);
         if (rc == 0)
             rc = fn(k, parts, &t, arg) != 0;

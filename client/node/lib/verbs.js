@@ -46,4 +46,5 @@ export const STATS_REPLY = {
     BREAKERS: 22,
     FAILED_RUNS: 23,
     DUE_HELD: 24,
+    IDLE: 25,
 };

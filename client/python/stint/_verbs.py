@@ -50,3 +50,4 @@ class StatsReply:
     BREAKERS = 22
     FAILED_RUNS = 23
     DUE_HELD = 24
+    IDLE = 25

@@ -6,8 +6,8 @@
 --   ARGV[3] extra  A further count that the reply is to have.
 -- Reply: <now_us> <queued> <parked> <disabled> <assigned> <running> <due> <completed> <failed>
 --        <timeout> <stopped> <expired> <retained> <oldest_due> <workers> <next_due> <waiting>
---        <broadcasts> <paused> <events> [<parts> [<dormant> [<breakers> <failed_runs>
---        <due_held>]]]
+--        <broadcasts> <paused> <events> [<parts> [<dormant> [<breakers> <failed_runs> <due_held>
+--        <idle:0|1>]]]
 --   queued       How many tasks are QUEUED.
 --   parked       How many due tasks are set aside, because no worker could run them. Those whose
 --                function a live worker has named in `offer` count as queued and due, unless the
@@ -39,6 +39,8 @@
 --                task that has failed without a run counts as one.
 --   due_held     How many tasks are due, but wait for a limit or a breaker. `due` does not have
 --                them.
+--   idle         1 if no task is due, runs or waits for others, and the history shows no change
+--                for two minutes.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -47,6 +49,7 @@ local reads = require 'base.reads'
 local breaker = require 'features.breaker'
 local census = require 'features.census'
 local measures = require 'features.measures'
+local samples = require 'features.samples'
 
 local function count_open_breakers(base, now)
     local all, n = breaker.read_breakers(base, now), 0
@@ -59,15 +62,20 @@ end
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
-    local counts = census.count_tasks(base, now, ARGV[3] == 'dormant')
+    local retained = redis.call('ZCARD', base .. keys.FINISHED)
+    local has_living = redis.call('HLEN', base .. keys.TASK) ~= retained
+    local counts = has_living and census.count_tasks(base, now, ARGV[3] == 'dormant')
+        or census.count_none(base, now, ARGV[3] == 'dormant')
     local completed, failed, timeout, stopped, expired, former_parts = unpack(redis.call(
         'HMGET', base .. keys.ENDED, 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED',
         'parts'))
-    local disabled = redis.call('ZCARD', base .. keys.HELD)
-    local retained = redis.call('ZCARD', base .. keys.FINISHED)
-    local waiting = redis.call('ZCARD', base .. keys.WAITING)
-    local broadcasts = redis.call('ZCARD', base .. keys.BROADCAST)
-        + redis.call('ZCARD', base .. keys.CASTING)
+    local disabled, waiting, broadcasts = 0, 0, 0
+    if has_living then
+        disabled = redis.call('ZCARD', base .. keys.HELD)
+        waiting = redis.call('ZCARD', base .. keys.WAITING)
+        broadcasts = redis.call('ZCARD', base .. keys.BROADCAST)
+            + redis.call('ZCARD', base .. keys.CASTING)
+    end
     local reply = {
         num(now_us), num(counts.queued), num(counts.parked), num(disabled), num(counts.assigned),
         num(counts.running), num(counts.due),
@@ -88,6 +96,9 @@ return function(KEYS, ARGV)
         local _, failed_runs, timeout_runs = measures.requeued_runs(base)
         reply[#reply + 1] = num((failed or 0) + (timeout or 0) + failed_runs + timeout_runs)
         reply[#reply + 1] = num(counts.due_held)
+        local busy = counts.due + counts.limited + counts.parked + counts.assigned + counts.running
+            + waiting + broadcasts
+        reply[#reply + 1] = busy == 0 and samples.is_quiet(base, now) and '1' or '0'
     end
     return reply
 end
