@@ -102,8 +102,9 @@ static int groups_complete(stint *s, const char *group, struct api_groups *to,
 int api_groups_look(stint *s, const char *group, struct api_groups *to,
                     struct stint_err *err)
 {
-    *to =
-        (struct api_groups){.groups = json_new_array(), .idle = json_new_object(), .totals = api_totals()};
+    *to = (struct api_groups){.groups = json_new_array(),
+                              .idle = json_new_object(),
+                              .totals = api_totals()};
     if ((stint_stats(s, group, stats_add, to, err) &&
          api_spare(&to->missing, !group && json_array_size(to->groups), err)) ||
         groups_complete(s, group, to, err)) {

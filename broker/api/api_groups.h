@@ -6,7 +6,7 @@
 #include "http/call.h"
 
 struct api_groups {
-    json_t *idle; /* the names of the idle groups, as keys */
+    json_t *idle;    /* the names of the idle groups, as keys */
     json_t *groups;  /* array */
     json_t *totals;  /* object: the counts of all of them */
     size_t n_known;  /* that hold something, or have workers */

@@ -196,8 +196,9 @@ int snapshot_take(struct snapshot *to, stint *s, unsigned what,
 {
     int rc = see_rest(to, stint_stats(s, to->only, see_stats, to, err), err);
     if (rc == 0)
-        rc = to->n_groups > GROUPS_MANY ? see_busy(to, s, what, err)
-                                        : see_details(to, s, to->only, what, err);
+        rc = to->n_groups > GROUPS_MANY
+                 ? see_busy(to, s, what, err)
+                 : see_details(to, s, to->only, what, err);
     /* A part that is away would make it wait for the whole timeout. */
     if (rc == 0 && what & SNAPSHOT_MEASURES && to->missing.code == STINT_OK)
         rc = see_rest(to, see_breakers(to, s, err), err);

@@ -164,9 +164,10 @@ export async function actOnSome(action, chosen) {
     return true;
 }
 
-function tell(action, done, failed, why) {
+function tell(action, done, failed, why, needed) {
     const text = `${tasks(done)} ${ACTIONS[action].past}`
-        + (failed ? `; ${count(failed)} could not be${why ? `: ${why}` : ''}.` : '.');
+        + (failed ? `; ${count(failed)} could not be${why ? `: ${why}` : ''}.` : '.')
+        + neededText(needed);
     toast(text, failed > 0);
     say(text);
 }
@@ -176,7 +177,7 @@ async function steps(title, path, body, sum, told) {
     let cursor = null;
     return progress(title, async () => {
         const got = await post(path, cursor ? {...body, cursor} : body);
-        for (const name of ['matched', 'done', 'failed', 'scanned'])
+        for (const name of ['matched', 'done', 'failed', 'scanned', 'needed'])
             sum[name] += got[name] ?? 0;
         for (const [kind, n] of Object.entries(got.kinds ?? {}))
             sum.kinds[kind] = (sum.kinds[kind] ?? 0) + n;
@@ -186,7 +187,10 @@ async function steps(title, path, body, sum, told) {
     });
 }
 
-const none = () => ({matched: 0, done: 0, failed: 0, scanned: 0, why: null, kinds: {}});
+const none = () => ({matched: 0, done: 0, failed: 0, scanned: 0, needed: 0, why: null, kinds: {}});
+
+/* What a deletion by status has left, or nothing. */
+export const neededText = (n) => (n ? ` Still needed, and so kept: ${tasks(n)}.` : '');
 
 /* How many it would be: nothing is changed. null if the reader stopped it.
  * A purge also adds its counts to `kinds`. */
@@ -232,6 +236,6 @@ export async function actOnAll(action, filter) {
     if (!extra) return false;
     const sum = await carryOut(`${ACTIONS[action].label.replace('…', '')}: all that match`,
         '/tasks/actions', {...body, ...extra}, counted);
-    tell(action, sum.done, sum.failed, sum.why);
+    tell(action, sum.done, sum.failed, sum.why, sum.needed);
     return true;
 }

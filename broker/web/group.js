@@ -2,7 +2,7 @@
 /* One group: its numbers, its past, its functions, and what changes it. */
 import {fill, h, redraw, say, toast} from './dom.js';
 import {get, post, seg} from './api.js';
-import {carryOut, countFirst} from './actions.js';
+import {carryOut, countFirst, neededText} from './actions.js';
 import {breakerButton, breakerCard} from './breaker.js';
 import {confirm, number} from './dialog.js';
 import {brief, count, duration, tasks, visible} from './format.js';
@@ -82,7 +82,8 @@ async function purge(name, look) {
     const n = await countFirst(path, body, kinds);
     if (n === null) return;
     if (n === 0) {
-        toast(`No task of it is ${status.value}.`);
+        const hasEnded = body.status && body.status !== 'QUEUED';
+        toast(`No task of it is ${status.value}${hasEnded ? ', or all are still needed' : ''}.`);
         return;
     }
     const sure = await confirm(`Delete ${tasks(n)}?`,
@@ -90,7 +91,7 @@ async function purge(name, look) {
         `Delete ${tasks(n)}`, {danger: true, typed: name});
     if (!sure) return;
     const sum = await carryOut('Purging', path, body, n);
-    const told = `${tasks(sum.done)} deleted.${kindsText(sum.kinds)}`;
+    const told = `${tasks(sum.done)} deleted.${kindsText(sum.kinds)}${neededText(sum.needed)}`;
     toast(told);
     say(told);
     await look();

@@ -506,8 +506,7 @@ static int is_late_parent(const struct sim_call_view *c,
                           const struct sim_task *t, const char *text)
 {
     const char *at = strstr(text, " kids=1");
-    return at != NULL &&
-           (status_bit(t->before.status) & S_ENDED) &&
+    return at != NULL && (status_bit(t->before.status) & S_ENDED) &&
            (strcmp(c->verb, "queue_task") == 0 ||
             strcmp(c->verb, "requeue_task") == 0 ||
             strcmp(c->verb, "deliver") == 0) &&

@@ -166,8 +166,14 @@ static int parts_show(stint *s, const char *group, bool json, bool colour,
     g.table.colour = colour;
     table_heads(&g.table, heads, sizeof heads / sizeof *heads);
     int64_t retention = 0;
-    int rc = stint_parts(s, group, part_show, &g, err) ||
-             stint_retention(s, group, &retention, err);
+    struct stint_err why = {0};
+    int rc = stint_parts(s, group, part_show, &g, err);
+    /* A user of Redis who may only count sees no settings. */
+    if (!rc && stint_retention(s, group, &retention, &why) &&
+        why.code != STINT_AUTH) {
+        *err = why;
+        rc = -1;
+    }
     if (g.all) {
         if (retention > 0)
             json_put(g.all, "retention", json_of_number(retention));

@@ -52,7 +52,7 @@ struct act_task {
     group_name group;
     char id[STINT_ID_LEN + 1];
     const char
-        *kind; /* NULL if it has none, or was counted when it was doomed */
+        *kind;     /* NULL if it has none, or was counted when it was doomed */
     int is_spared; /* it is deleted only if nothing needs it */
     /* For a requeue: */
     int follows; /* it is requeued after its parents */
