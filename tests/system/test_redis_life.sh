@@ -127,15 +127,15 @@ equal "46: no keys of tasks are left" 0 \
     "$(R KEYS '*' | grep -cE ':(run|parents|children):l')"
 
 # ---- 49: everything is gone, under load
-queue 10 long sleep ',"args":["33.25"]'
-until_true 10 "they run" mark_is_there 33.25
+queue 2 long sleep ',"args":["12.25"]'
+until_true 10 "they run" mark_is_there 12.25
 R FLUSHALL >/dev/null
-until_true 10 "49: children of what is gone are ended" mark_is_gone 33.25
 queue 50 z note
-until_true 20 "49: and the fleet goes on" completed 50
+until_true 60 "49: the fleet goes on" completed 50
 none_twice 50 z
-grep -q "not ours any more" "$tmp/w1.log" "$tmp/w2.log" ||
-    fail "49: nobody said so"
-ok "49: the workers said so"
+until_true 60 "49: runs of what is gone finish, and the workers say so" \
+    grep -q "its run has ended, but Redis has lost" "$tmp/w1.log" "$tmp/w2.log"
+grep "id=long.*not ours any more" "$tmp/w1.log" "$tmp/w2.log" &&
+    fail "49: a run was ended although nobody repeats it"
 fsck_clean
 passed
