@@ -271,6 +271,7 @@ add_executable(stint-cli
   core/text/text_file.c
   core/text/time_text.c
   core/text/utf8.c
+  core/text/word_distance.c
   core/time/calendar.c
   core/time/clock.c
   core/time/cron.c

@@ -30,6 +30,11 @@ bool body_allows(struct http_call *c, const char *query, const char *body);
 bool query_number(struct http_call *c, const char *name, int64_t least,
                   int64_t most, int64_t otherwise, int64_t *n);
 /* Reads 1, true, 0 or false; *on is 0 if it is not there. */
+/* Reads the parameter limit. 0 means `most`. */
+bool query_limit(struct http_call *c, int64_t most, int64_t otherwise,
+                 int64_t *n);
+/* Like body_allows, for an object within the body. */
+bool object_allows(struct http_call *c, const json_t *o, const char *names);
 bool query_flag(struct http_call *c, const char *name, int *on);
 /* Read members of `o`. *text is borrowed, and NULL if there is none or it is
  * null. */

@@ -236,7 +236,7 @@ int api_actions(stint *s, struct http_call *c, struct stint_err *err)
     if (has_ids)
         return named_run(s, c, &st.o, err);
     if (!json_is_object(filter)) {
-        input_refuse(c, "filter", "is required: {} means every task");
+        input_refuse(c, "filter", "is required");
         return 0;
     }
     return step_run(s, c, &st, err);

@@ -35,16 +35,17 @@ static json_t *hidden_restore(json_t *given, json_t *old, bool *lost)
  * other arguments needs another key. */
 static bool key_is_default(const json_t *o, const char *function)
 {
-    char made[41], why[KEYRING_WHY];
+    char made[41], former[41], why[KEYRING_WHY];
     struct keyring keys;
     const char *key = json_string_value(json_object_get(o, "unique"));
     if (!key || keyring_load(&keys, keyring_path(), why))
         return false;
-    bool is_made = !unique_key_make(made, function, json_object_get(o, "args"),
-                                    json_object_get(o, "vars")) &&
-                   !keyed_digest(&keys, made);
+    bool is_made =
+        !unique_keys_make(made, former, function, json_object_get(o, "args"),
+                          json_object_get(o, "vars")) &&
+        !keyed_digest(&keys, made) && !keyed_digest(&keys, former);
     keyring_close(&keys);
-    return is_made && !strcmp(key, made);
+    return is_made && (!strcmp(key, made) || !strcmp(key, former));
 }
 
 /* The task as it would be queued now. NULL: out of memory. */

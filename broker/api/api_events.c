@@ -16,7 +16,7 @@ static int events_answer(stint *s, struct http_call *c, const char *after,
     struct stint_events_options o = STINT_EVENTS_OPTIONS_INIT;
     char cursor[STINT_CURSOR_LEN + 1];
     int64_t limit;
-    if (!query_number(c, "limit", 1, API_LIMIT_MAX, API_LIMIT, &limit))
+    if (!query_limit(c, API_LIMIT_MAX, API_LIMIT, &limit))
         return 0;
     o.group = call_query(c, "group_name");
     o.after = after;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "api_filter.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "api.h"
@@ -11,16 +12,23 @@ static const struct {
     const char *name;
     size_t at;
 } texts[] = {
-#define TEXT(name, member) {name, offsetof(struct stint_search_options, member)}
-    TEXT("status", status),       TEXT("group_name", group),
-    TEXT("function", function),   TEXT("id", id),
-    TEXT("task_name", task_name), TEXT("tag", tag),
-    TEXT("error", error),         TEXT("text", text),
-    TEXT("from", from),           TEXT("until", until),
-    TEXT("batch", batch),         TEXT("error_digest", error_digest),
-    TEXT("limit_key", limit_key), TEXT("waits_for", waits_for),
-    TEXT("kind", kind),
-#undef TEXT
+    /* begin generated: filter */
+    {"status", offsetof(struct stint_search_options, status)},
+    {"kind", offsetof(struct stint_search_options, kind)},
+    {"group_name", offsetof(struct stint_search_options, group)},
+    {"function", offsetof(struct stint_search_options, function)},
+    {"id", offsetof(struct stint_search_options, id)},
+    {"task_name", offsetof(struct stint_search_options, task_name)},
+    {"tag", offsetof(struct stint_search_options, tag)},
+    {"batch", offsetof(struct stint_search_options, batch)},
+    {"error", offsetof(struct stint_search_options, error)},
+    {"text", offsetof(struct stint_search_options, text)},
+    {"from", offsetof(struct stint_search_options, from)},
+    {"until", offsetof(struct stint_search_options, until)},
+    {"limit_key", offsetof(struct stint_search_options, limit_key)},
+    {"waits_for", offsetof(struct stint_search_options, waits_for)},
+    {"error_digest", offsetof(struct stint_search_options, error_digest)},
+    /* end generated: filter */
 };
 #define TEXTS (sizeof texts / sizeof *texts)
 
@@ -44,18 +52,54 @@ static bool filter_check(struct http_call *c, const json_t *filter,
 {
     const char *name;
     json_t *v;
+    if (!object_allows(c, filter, API_FILTER))
+        return false;
+    if (destroys && !json_object_size(filter))
+        return input_refuse(c, "filter",
+                            "is empty, and would match every task");
     json_object_foreach ((json_t *)(uintptr_t)filter, name, v) {
-        bool known = !strcmp(name, "scheduled");
-        for (size_t i = 0; i < TEXTS; i++)
-            known |= !strcmp(name, texts[i].name);
-        if (!known)
-            return input_refuse(c, name, "is not a field of a filter");
         if (destroys && (json_is_null(v) || json_is_false(v) ||
                          (json_is_string(v) && !json_string_length(v))))
             return input_refuse(c, name,
                                 "has no value, and would match every task");
     }
     return true;
+}
+
+/* Joins a list of words with commas. Returns NULL for any other value. */
+static json_t *words_join(const json_t *list)
+{
+    char text[200] = "";
+    size_t i, len = 0;
+    const json_t *word;
+    json_array_foreach (list, i, word) {
+        if (!json_string_length(word) ||
+            json_string_length(word) + len + 2 > sizeof text)
+            return NULL;
+        len += (size_t)snprintf(text + len, sizeof text - len, "%s%s",
+                                i ? "," : "", json_string_value(word));
+    }
+    return len ? json_string(text) : NULL;
+}
+
+/* Rewrites as text what the packages also take as a number or a list. */
+static void filter_spell(json_t *filter)
+{
+    const char *name;
+    json_t *v;
+    json_object_foreach (filter, name, v) {
+        bool is_time = !strcmp(name, "from") || !strcmp(name, "until");
+        json_t *text = NULL;
+        if (json_is_integer(v) && (is_time || !strcmp(name, "id")))
+            text = json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(v));
+        else if (json_is_real(v) && is_time)
+            text = json_sprintf("%.3f", json_real_value(v));
+        else if (!strcmp(name, "status") || !strcmp(name, "kind"))
+            text = words_join(v);
+        if (text && *json_string_value(text) != '-')
+            json_object_set(filter, name, text);
+        json_decref(text);
+    }
 }
 
 bool api_filter_body(struct http_call *c, const json_t *filter, bool destroys,
@@ -67,6 +111,7 @@ bool api_filter_body(struct http_call *c, const json_t *filter, bool destroys,
         return input_refuse(c, "filter", "must be an object");
     if (!filter_check(c, filter, destroys))
         return false;
+    filter_spell((json_t *)(uintptr_t)filter);
     for (size_t i = 0; i < TEXTS; i++) {
         const char *text;
         if (!member_text(c, filter, texts[i].name, &text))

@@ -6,9 +6,11 @@
 #include "http/call.h"
 
 /* The names, for api_takes. */
-#define API_FILTER                                                             \
-    "status group_name function id task_name tag error text from until "       \
-    "scheduled batch error_digest limit_key waits_for kind"
+/* begin generated: filter */
+/* clang-format off */
+#define API_FILTER "status kind group_name function id task_name tag batch error text from until scheduled limit_key waits_for error_digest"
+/* clang-format on */
+/* end generated: filter */
 
 /* Read a filter into *o; its strings are borrowed from the request. Return
  * true, or answer with a problem and return false. The library checks the rest

@@ -11,6 +11,7 @@
 
 #include "api_json.h"
 #include "text/time_text.h"
+#include "text/word_distance.h"
 
 /* Refuses at most so many names at once. */
 enum { WRONG_MAX = 32 };
@@ -38,10 +39,21 @@ static bool errors_answer(struct http_call *c, const char *detail,
     return false;
 }
 
-static void wrong_add(json_t *errors, const char *name, const char *text)
+/* `words` are the names that would be right, with blanks between them. */
+static void wrong_add(json_t *errors, const char *name, const char *text,
+                      const char *words)
 {
-    if (json_object_size(errors) < WRONG_MAX && !json_object_get(errors, name))
-        json_object_set_new(errors, name, json_of_text(text));
+    char whole[STINT_ERROR_LEN];
+    struct word_nearest near = {.word = name};
+    if (json_object_size(errors) >= WRONG_MAX || json_object_get(errors, name))
+        return;
+    for (const char *at = words; *at; at += strspn(at, " ")) {
+        word_offer(&near, at, strcspn(at, " "));
+        at += strcspn(at, " ");
+    }
+    snprintf(whole, sizeof whole, "%s%s%s", text,
+             *near.best ? "; the nearest is " : "", near.best);
+    json_object_set_new(errors, name, json_of_text(whole));
 }
 
 static void query_look(struct http_call *c, const char *names, json_t *errors)
@@ -49,7 +61,7 @@ static void query_look(struct http_call *c, const char *names, json_t *errors)
     const char *name;
     for (size_t i = 0; (name = call_query_name(c, i)); i++)
         if (!words_have(names, name))
-            wrong_add(errors, name, "is not a parameter of this route");
+            wrong_add(errors, name, "is not a parameter of this route", names);
 }
 
 bool query_allows(struct http_call *c, const char *names)
@@ -66,7 +78,18 @@ bool body_allows(struct http_call *c, const char *query, const char *body)
     query_look(c, query, errors);
     json_object_foreach (call_body(c), name, v) {
         if (!words_have(body, name))
-            wrong_add(errors, name, "is not a field of this request");
+            wrong_add(errors, name, "is not a field of this request", body);
+    }
+    return errors_answer(c, "unknown fields", errors);
+}
+
+bool object_allows(struct http_call *c, const json_t *o, const char *names)
+{
+    json_t *errors = json_new_object(), *v;
+    const char *name;
+    json_object_foreach ((json_t *)(uintptr_t)o, name, v) {
+        if (!words_have(names, name))
+            wrong_add(errors, name, "is not a field of this object", names);
     }
     return errors_answer(c, "unknown fields", errors);
 }
@@ -113,6 +136,15 @@ bool query_number(struct http_call *c, const char *name, int64_t least,
     return input_refuse(c, name,
                         "must be a whole number from %" PRId64 " to %" PRId64,
                         least, most);
+}
+
+bool query_limit(struct http_call *c, int64_t most, int64_t otherwise,
+                 int64_t *n)
+{
+    if (!query_number(c, "limit", 0, most, otherwise, n))
+        return false;
+    *n = *n ? *n : most;
+    return true;
 }
 
 bool query_flag(struct http_call *c, const char *name, int *on)

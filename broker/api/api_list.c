@@ -29,7 +29,7 @@ int api_list(stint *s, struct http_call *c, struct stint_err *err)
     json_t *missing = NULL;
     if (!query_allows(c, API_FILTER " limit cursor") ||
         !api_filter_query(c, &o) ||
-        !query_number(c, "limit", 1, API_LIMIT_MAX, API_LIMIT, &limit))
+        !query_limit(c, API_LIMIT_MAX, API_LIMIT, &limit))
         return 0;
     o.limit = (size_t)limit;
     o.cursor = call_query(c, "cursor");

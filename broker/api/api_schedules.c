@@ -34,7 +34,7 @@ int api_schedules(stint *s, struct http_call *c, struct stint_err *err)
     int64_t limit = 0;
     if (!query_allows(c, "group_name trouble limit") ||
         !query_flag(c, "trouble", &only_trouble) ||
-        !query_number(c, "limit", 1, API_SCHEDULES_MAX, STINT_FEW_MAX, &limit))
+        !query_limit(c, API_SCHEDULES_MAX, STINT_FEW_MAX, &limit))
         return 0;
     struct rows r = {c, json_new_array(), (size_t)limit, false};
     unsigned flags = (only_trouble ? STINT_ONLY_TROUBLE : 0) |

@@ -111,7 +111,7 @@ int api_task_graph(stint *s, struct http_call *c, struct stint_err *err)
 {
     int64_t limit;
     if (!query_allows(c, "group_name limit") ||
-        !query_number(c, "limit", 1, API_GRAPH_MAX, API_GRAPH_MAX, &limit))
+        !query_limit(c, API_GRAPH_MAX, API_GRAPH_MAX, &limit))
         return 0;
     json_t *nodes = json_new_array();
     if (stint_graph(s, call_query(c, "group_name"), call_segment(c, "id"),

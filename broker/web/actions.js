@@ -216,6 +216,7 @@ export async function carryOut(title, path, body, counted) {
 /* All that the filter matches. True if something may have changed. */
 export async function actOnAll(action, filter) {
     const body = {action, filter: {...filter}};
+    if (Object.keys(filter).length === 0) body.filter.from = '0'; /* every task */
     if (filter.scheduled) body.filter.scheduled = true;
     let extra = null;
     if (action === 'priority') { /* those that have it already do not count */

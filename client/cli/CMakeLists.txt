@@ -3,8 +3,7 @@
 target_sources(stint-cli PRIVATE
   launcher.c
   main.c
-  version.c
-  word_distance.c)
+  version.c)
 
 add_subdirectory(bench)
 add_subdirectory(commands)

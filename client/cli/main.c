@@ -9,8 +9,8 @@
 
 #include "change_commands.h"
 #include "launcher.h"
+#include "text/word_distance.h"
 #include "version.h"
-#include "word_distance.h"
 
 #define COMMAND(word, name, help)                                              \
     {word, cmd_##name##_run, help, cmd_##name##_usage, NULL, 0}

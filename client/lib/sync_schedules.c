@@ -78,6 +78,7 @@ stint_task *stint_schedule_from_json(const char *json, size_t len,
     stint_task *t = NULL;
     errors = errors != NULL ? errors : &ignored;
     errors->n = 0;
+    task_nulls_drop(o);
     if (!json_is_object(o)) {
         t = stint_task_from_json(json, len, errors, err);
         if (t != NULL) /* the text is fine, so memory was short */

@@ -156,7 +156,7 @@ export interface Queueable<Args extends unknown[], Result> {
     /** Declares a schedule as Client.schedule does, with these options. */
     schedule(id: string, cronline: string, ...args: Args): ReturnType<Client['schedule']>;
     /** Returns a copy whose tasks have these options instead of the defaults. */
-    options(options: TaskOptions): Queueable<Args, Result>;
+    options(options: Spelled<TaskOptions>): Queueable<Args, Result>;
     /** Returns the job of a task that was queued before. */
     job(id: string): Job<Result>;
 }
@@ -165,7 +165,7 @@ export interface Queueable<Args extends unknown[], Result> {
 export interface Callable<Args extends unknown[], Returned, Result = Awaited<Returned>>
     extends Queueable<Args, Result> {
     /** Returns a copy whose tasks have these options instead of the defaults. */
-    options(options: TaskOptions): Callable<Args, Returned, Result>;
+    options(options: Spelled<TaskOptions>): Callable<Args, Returned, Result>;
     /** Calls the handler here and now, with a run that reports to nobody. */
     direct(...args: Args): Returned;
 }
@@ -420,6 +420,13 @@ export class Cancelled extends Error {
 /** A time: 'now', a distance such as '+45s' or '-2h', a date in RFC 3339, a Date, or the
  * seconds since the epoch. */
 export type Time = string | number | Date;
+
+type Camel<S> = S extends `${infer A}_${infer B}` ? `${A}${Capitalize<Camel<B>>}` : S;
+type Snake<S> = S extends `${infer A}${infer B}`
+    ? `${A extends Lowercase<A> ? A : `_${Lowercase<A>}`}${Snake<B>}` : S;
+
+/** The options `T`, each of which may be named in snake case or in camel case. */
+export type Spelled<T> = T & {[K in keyof T as Exclude<Camel<K> | Snake<K>, keyof T>]?: T[K]};
 
 /** The id of a task. An integer stands for its text. */
 export type Id = string | number | bigint;
@@ -933,7 +940,7 @@ export type OnDuplicate =
 /** The filters of `stint list`. A task must fit all. */
 export interface Filter extends OfGroup {
     /** The task has one of these statuses. */
-    status?: Status | Status[];
+    status?: Status | Lowercase<Status> | (Status | Lowercase<Status>)[];
     /** The name of its function. */
     function?: string;
     /** The id of a task, or else the beginning of ids. */
@@ -1009,36 +1016,36 @@ export class Client {
     /** Queues one task, and returns its id. Throws Refused, which names every wrong
      * option. */
     queueTask(fn: string, args?: unknown[],
-              options?: TaskOptions,
+              options?: Spelled<TaskOptions>,
               hooks?: {onDuplicate?: OnDuplicate}): Promise<string>;
     /** Queues one task, and returns it with its result once it has ended in any way.
      * After `timeout` seconds it throws the code TIMEOUT with the task's `id`, and the
      * task goes on. */
-    queueAndWait(fn: string, args?: unknown[], options?: TaskOptions,
+    queueAndWait(fn: string, args?: unknown[], options?: Spelled<TaskOptions>,
                  waiting?: {timeout?: number}): Promise<TaskStatus>;
     /** Queues any number of tasks, and returns their ids in the same order. It checks all
      * of them before it queues the first. */
-    queueTasks(tasks: Iterable<Task>, options?: {
+    queueTasks(tasks: Iterable<Spelled<Task>>, options?: {
         onProgress?: (queued: number, all: number) => void;
         onDuplicate?: OnDuplicate;
     }): Promise<string[]>;
     /** Returns a task as `stint task-status --json` prints it. `output` adds the result,
      * output and error of the last run. `runs` adds all runs that are kept. */
-    taskStatus(id: string, options?: OfGroup & {
+    taskStatus(id: Id, options?: OfGroup & {
         output?: boolean; runs?: boolean;
     }): Promise<TaskStatus>;
     /** Returns the steps of a workflow in the order in which they began. Other tasks have
      * none. */
-    taskSteps(id: string, options?: OfGroup): Promise<Step[]>;
+    taskSteps(id: Id, options?: OfGroup): Promise<Step[]>;
     /** Waits until all tasks have ended, and returns their statuses in the same order.
      * After `timeout` seconds it throws the code TIMEOUT. A task that is deleted meanwhile
      * has 'GONE', or null if the environment has STINT_GONE=null. */
-    wait(ids: string | Iterable<string>, options?: OfGroup & {
+    wait(ids: Id | Iterable<Id>, options?: OfGroup & {
         timeout?: number; signal?: AbortSignal;
     }): Promise<Ending[]>;
     /** Returns up to `limit` tasks, as taskStatus() does. */
     list(options?: OfGroup & {
-        status?: Status; function?: string; limit?: number;
+        status?: Filter['status']; function?: string; limit?: number;
     }): Promise<TaskStatus[]>;
     /** Returns the counts of one group, or of each group. */
     stats(options?: OfGroup): Promise<GroupStats[]>;
@@ -1051,7 +1058,7 @@ export class Client {
     releases(): Promise<{release: string, first_seen: string, workers: number}[]>;
     /** Yields the tasks that fit the filter. A task that changes meanwhile may be missed,
      * or come twice. */
-    search(filter?: Filter): AsyncGenerator<TaskStatus, void>;
+    search(filter?: Spelled<Filter>): AsyncGenerator<TaskStatus, void>;
     /** Yields all events that are kept, or those behind `after`, which is a cursor or ms
      * since the epoch. With `follow`, it begins at the present by default, and waits for
      * more. A group has events only after keepEvents(). */
@@ -1060,45 +1067,47 @@ export class Client {
         signal?: AbortSignal;
     }): AsyncGenerator<TaskEvent, void>;
     /** Returns why a task does not run, or how it has ended. */
-    why(id: string, options?: OfGroup): Promise<{id: string; status: Status;
+    why(id: Id, options?: OfGroup): Promise<{id: string; status: Status;
         reason: string; ahead: number | null; about_s: number | null}>;
     /** Returns all tasks that dependencies connect with this one, parents first. A parent
      * is written GROUP/ID. `first_cause` marks the task that why() names as the first cause. */
-    graph(id: string, options?: OfGroup & {limit?: number}): Promise<{tasks: {
+    graph(id: Id, options?: OfGroup & {limit?: number}): Promise<{tasks: {
         id: string; group_name: string; function: string; task_name: string;
         status: Ending; parents: string[]; first_cause: boolean}[]}>;
     // begin generated: actions (schema/actions.toml)
     /** Stops the current run of a schedule, but not the schedule. The worker ends all
      * processes of the run. The run is not retried, and the next one follows as planned.
      * A task that does not repeat is STOPPED. */
-    stopRun(id: string, options?: OfGroup): Promise<void>;
+    stopRun(id: Id, options?: OfGroup): Promise<void>;
     /** Lets a stopped schedule go on, without an extra run. A cronline goes on at its
      * next match, and an interval when its period is over. Runs that were missed while
      * the schedule was stopped are not made up for, even with missed=all. */
-    resumeTask(id: string, options?: OfGroup): Promise<void>;
+    resumeTask(id: Id, options?: OfGroup): Promise<void>;
     /** Deletes a task that is QUEUED or has ended. Its runs are deleted with it, and its
      * id is free again. Tasks that depend on a QUEUED task fail. */
-    deleteTask(id: string, options?: OfGroup): Promise<void>;
+    deleteTask(id: Id, options?: OfGroup): Promise<void>;
     /** Lets a disabled task run. It is no error if the task is enabled already. */
-    enableTask(id: string, options?: OfGroup): Promise<void>;
+    enableTask(id: Id, options?: OfGroup): Promise<void>;
     /** Keeps a task from starting until it is enabled. A run that has started goes on. It
      * is no error if the task is disabled already. */
-    disableTask(id: string, options?: OfGroup): Promise<void>;
+    disableTask(id: Id, options?: OfGroup): Promise<void>;
     /** Makes a QUEUED task due now. The times of a cronline and the grid of prevent_drift
      * stay as they are, so this run is an extra one. The task still waits for its limits.
      * It is an error if the task is disabled or waits for other tasks, but not if it is
      * due already. */
-    runNow(id: string, options?: OfGroup): Promise<void>;
+    runNow(id: Id, options?: OfGroup): Promise<void>;
     // end generated: actions
     /** Sets the priority of a task that has not ended, from -100 to 100. */
-    setPriority(id: string, priority: number, options?: OfGroup): Promise<void>;
+    setPriority(id: Id, priority: number, options?: OfGroup): Promise<void>;
     /** Applies an action to all tasks that fit the filter, and returns the counts. The
-     * filter {} means every task. With `ids`, it changes these tasks, so that none of them
+     * filter {} means every task, but stop, stop-run and delete refuse it.
+     * With `ids`, it changes these tasks, so that none of them
      * runs or fails because another was changed first. An id without a task then counts as
      * failed, and neither dry_run nor the action requeue is possible. A deletion by `status`
      * leaves the ended tasks that something needs, and counts them as `needed`. */
-    act(action: Action, filter: Filter | OfGroup & {ids: string[]},
-        options?: {priority?: number; reset?: boolean; dependents?: boolean; dry_run?: boolean}):
+    act(action: Action, filter: Spelled<Filter> | OfGroup & {ids: Id[]},
+        options?: {priority?: number; reset?: boolean; dependents?: boolean; dry_run?: boolean;
+                   dryRun?: boolean}):
         Promise<Record<'matched' | 'done' | 'failed' | 'scanned', number> & {needed?: number}>;
     /** Sends a command to workers, and returns those that got it. Throws NOTFOUND if no
      * live worker fits. */
@@ -1140,7 +1149,7 @@ export class Client {
     limits(options?: OfGroup & {limit?: string}): Promise<Limit[]>;
     /** Stops a task. Returns true if it is STOPPED now, and false if it is running and
      * its worker has yet to end the run. */
-    stopTask(id: string, options?: OfGroup): Promise<boolean>;
+    stopTask(id: Id, options?: OfGroup): Promise<boolean>;
     /** Queues an ended task again, due at once. `reset` sets its counters to 0.
      * `dependents` also requeues the tasks that failed because of it. Returns true if its
      * stop_time has passed, so that it runs once and does not repeat. A workflow goes on
@@ -1148,17 +1157,17 @@ export class Client {
      * ones, and with `reset` all of them. A failure stays if a later step may have undone the
      * work, and then the process emits a warning. A schedule does not make up for the runs
      * that it has missed, even with missed=all. */
-    requeueTask(id: string, options?: OfGroup & {
-        reset?: boolean; dependents?: boolean; fromStep?: string;
+    requeueTask(id: Id, options?: OfGroup & {
+        reset?: boolean; dependents?: boolean; fromStep?: string; from_step?: string;
     }): Promise<boolean>;
     /** Declares a task: creates the task with that id, or changes it if it differs. */
-    schedule(id: string, fn: string, options?: TaskOptions & {args?: unknown[]}):
+    schedule(id: Id, fn: string, options?: Spelled<TaskOptions> & {args?: unknown[]}):
         Promise<'created' | 'changed' | 'unchanged' | 'restarted'>;
     /** Makes the schedules of `owner` match the list: creates, changes, moves and removes
      * them. If later schedules have replaced these, it changes nothing. It throws if Redis
      * has refused some changes; the others are made. */
     syncSchedules(owner: string, schedules: Iterable<ScheduleDeclaration>,
-                  options?: SyncOptions): Promise<SyncResult>;
+                  options?: Spelled<SyncOptions>): Promise<SyncResult>;
     /** Forgets which earlier schedules an owner has had, so that they can be synchronized
      * again without `rollback`. It changes no schedule. */
     forgetOwner(owner: string): Promise<void>;
@@ -1179,7 +1188,7 @@ export class Client {
      * runs in steps takes signals without a `name`. Returns 'WOKEN' if the task was
      * waiting for it, 'KEPT' if the task keeps it for its next wait, or 'AGAIN' if the
      * task has already had a signal with this `key`. */
-    signalTask(id: string, data?: unknown, options?: OfGroup & {name?: string; key?: string}):
+    signalTask(id: Id, data?: unknown, options?: OfGroup & {name?: string; key?: string}):
         Promise<'WOKEN' | 'KEPT' | 'AGAIN'>;
     /** Closes the connection, unless you have passed it in. It does not wait for calls that
      * are under way: they may throw CLOSED, whether or not Redis has carried them out. So

@@ -26,10 +26,11 @@
 
 /* ---- Rules -------------------------------------------------------------- */
 
-/* key: its unique key; "": none. seal: the id of the key that encrypts it; 0:
+/* key: its unique key; "": none. former: the key that older clients make, or "".
+ * seal: the id of the key that encrypts it; 0:
  * none. -1: out of memory. */
 static int task_write_rules(struct stint_task *t, const struct task_fields *f,
-                            const char *key, int64_t seal)
+                            const char *key, const char *former, int64_t seal)
 {
     char text[RULES_CAP];
     *text = '\0';
@@ -38,6 +39,8 @@ static int task_write_rules(struct stint_task *t, const struct task_fields *f,
     all.unique = *key != '\0' ? key : NULL;
     all.seal = seal;
     rules_add_options(&r, &all);
+    if (*former != '\0' && strcmp(former, key) != 0)
+        rules_add(&r, "former", former);
     t->rules = strdup(text);
     return t->rules != NULL ? 0 : -1;
 }
@@ -154,15 +157,15 @@ static int task_write_text(struct stint_task *t, const struct task_fields *f,
 
 /* Writes the stored form of the unique key. "": it has none. -1: out of memory. */
 static int task_find_key(char key[static KEY_STORED_CAP],
-                         const struct task_fields *f,
+                         char former[static 41], const struct task_fields *f,
                          const struct keyring *keys)
 {
-    *key = '\0';
+    *key = *former = '\0';
     if (f->unique != NULL && *f->unique != '\0')
         key_unique_encode(key, f->unique);
     else if (f->unique != NULL || f->unique_for_ms > 0)
-        return unique_key_make(key, f->function, f->args, f->vars) ||
-                       keyed_digest(keys, key)
+        return unique_keys_make(key, former, f->function, f->args, f->vars) ||
+                       keyed_digest(keys, key) || keyed_digest(keys, former)
                    ? -1
                    : 0;
     return 0;
@@ -183,8 +186,8 @@ static const char *task_obstacle(const struct task_fields *f, const char *key)
 static int task_fill(struct stint_task *t, const struct task_fields *f,
                      const struct keyring *keys, struct stint_err *err)
 {
-    char key[KEY_STORED_CAP];
-    if (task_copy_texts(t, f) || task_find_key(key, f, keys))
+    char key[KEY_STORED_CAP], former[41];
+    if (task_copy_texts(t, f) || task_find_key(key, former, f, keys))
         return err_set(err, STINT_NOMEM, "out of memory");
     t->durability = f->durability;
     t->obstacle = task_obstacle(f, key);
@@ -203,7 +206,7 @@ static int task_fill(struct stint_task *t, const struct task_fields *f,
     if (f->stop_time.given)
         time_write(t->stop, &f->stop_time);
     return task_write_text(t, f, keys) ||
-                   task_write_rules(t, f, key, keys->at[0].id)
+                   task_write_rules(t, f, key, former, keys->at[0].id)
                ? err_set(err, STINT_NOMEM, "out of memory")
                : 0;
 }
@@ -282,6 +285,14 @@ struct stint_task *task_from_stored(json_t *object, struct stint_errors *errors,
     return t;
 }
 
+void task_nulls_drop(json_t *object)
+{
+    for (size_t i = 0; i < FIELDS_N; i++)
+        if (option_table[i].kind != FIELD_FUNCTION &&
+            json_is_null(json_object_get(object, option_table[i].name)))
+            json_object_del(object, option_table[i].name);
+}
+
 stint_task *stint_task_from_json(const char *json, size_t len,
                                  struct stint_errors *errors,
                                  struct stint_err *err)
@@ -310,6 +321,7 @@ stint_task *stint_task_from_json(const char *json, size_t len,
         errors_sum_up(errors, err);
         return NULL;
     }
+    task_nulls_drop(object);
     struct stint_task *t = task_from_object(object, NULL, errors, err);
     json_decref(object);
     return t;

@@ -46,6 +46,8 @@ struct stint_task {
     size_t text_len;
 };
 
+/* Removes the options that are null, which means that they are not given. */
+void task_nulls_drop(json_t *object);
 /* stint_task_from_json for a parsed object; errors must not be NULL. flat_args:
  * instead of its args, see text/json_flat.h; or NULL. */
 struct stint_task *task_from_object(json_t *object, const char *flat_args,

@@ -13,6 +13,7 @@
 #include "names/task_name.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
+#include "text/word_distance.h"
 #include "time/cron.h"
 #include "time/sheet_time.h"
 #include "time/zone.h"
@@ -373,7 +374,10 @@ static int field_take(struct task_fields *f, const json_t *object,
     const struct field *d = task_field_find(key);
     struct stint_err why = {0};
     if (d == NULL) {
-        errors_add(errors, key, "unknown option");
+        struct word_nearest near = {.word = key};
+        for (size_t i = 0; i < FIELDS_N; i++)
+            word_offer(&near, option_table[i].name, sizeof near.best);
+        errors_add(errors, key, "unknown option; the nearest is %s", near.best);
     } else if (field_read(f, d, v, &why)) {
         if (why.code == STINT_NOMEM)
             return -1;

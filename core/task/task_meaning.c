@@ -137,32 +137,40 @@ int task_adopt_stored(struct stint_task *t, const char *stored, size_t len,
 }
 
 /* The key as a client without encryption makes it. -1: out of memory. */
-static int key_make(char key[static 41], const char *text)
+static int key_make(char key[static 41], char former[static 41],
+                    const char *text)
 {
     json_t *o = meaning_read(text, strlen(text));
     int rc = o == NULL
                  ? -1
-                 : unique_key_make(
-                       key, json_string_value(json_object_get(o, "function")),
+                 : unique_keys_make(
+                       key, former,
+                       json_string_value(json_object_get(o, "function")),
                        json_object_get(o, "args"), json_object_get(o, "vars"));
     json_decref(o);
     return rc;
 }
 
+static int is_either(const char *old, const char *a, const char *b)
+{
+    return strncmp(old, a, strlen(a)) == 0 || strncmp(old, b, strlen(b)) == 0;
+}
+
 int unique_key_follow(char key[static 41], const char *old, const char *before,
                       const char *after, struct stint_err *err)
 {
-    char made[41];
+    char made[41], former[41], unused[41];
     struct keyring keys;
     if (strcspn(old, " ") != sizeof(made) - 1)
         return 0;
     if (task_keys_load(&keys, err))
         return -1;
-    int bad = key_make(made, before) || key_make(key, after);
-    if (!bad && keys.n > 0 && strncmp(old, made, sizeof(made) - 1) != 0)
-        bad = keyed_digest(&keys, made) || keyed_digest(&keys, key);
+    int bad = key_make(made, former, before) || key_make(key, unused, after);
+    if (!bad && keys.n > 0 && !is_either(old, made, former))
+        bad = keyed_digest(&keys, made) || keyed_digest(&keys, former) ||
+              keyed_digest(&keys, key);
     keyring_close(&keys);
     if (bad)
         return err_set(err, STINT_NOMEM, "out of memory");
-    return strncmp(old, made, sizeof(made) - 1) == 0;
+    return is_either(old, made, former);
 }

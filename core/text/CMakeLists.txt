@@ -14,4 +14,5 @@ target_sources(stintcore PRIVATE
   text_file.c
   time_text.c
   utf8.c
-  utf8_clean.c)
+  utf8_clean.c
+  word_distance.c)

@@ -68,7 +68,8 @@ function alike.validate(q, from)
     local ending = batch and #tasks[from] <= LARGE and batch_ending(tasks[from], batch)
     local before, after
     if batch and not ending or q.unique_keys[from]
-        and (q.parts ~= '1' or not is_plain_unique(q.unique_keys[from])) then
+        and (q.parts ~= '1' or not is_plain_unique(q.unique_keys[from])
+             or find(rules, ' former=', 1, true)) then
         return from
     elseif q.unique_keys[from] then
         before, after = around_key(rules)

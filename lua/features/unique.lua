@@ -135,7 +135,7 @@ end
 
 -- Takes unique=KEY out of the rules of a task. Returns the key and the other rules. If the
 -- key is invalid, it also returns the option to blame and the reason. `n_parts` is text.
-function unique.read_key(base, text, n_parts)
+function unique.read_key(base, text, n_parts, now)
     local key = match(' ' .. text, ' unique=(%S+)') or ''
     local rest = string.gsub(text, 'unique=%S* ?', '', 1)
     if not texts.is_unique(key) then
@@ -143,6 +143,12 @@ function unique.read_key(base, text, n_parts)
     elseif not partition.is_in_part(base, key, n_parts) then
         return key, rest, 'id', 'is in another part of the group than its unique '
             .. 'key: leave it out'
+    end
+    -- former=KEY names the key that older clients make of the task. It holds while a task owns it.
+    local former = find(rest, 'former=', 1, true) and match(' ' .. rest, ' former=(%x+)')
+    if former then
+        return unique.owner_of(base, former, now) and former or key,
+            (string.gsub(rest, 'former=%x+ ?', '', 1))
     end
     return key, rest
 end

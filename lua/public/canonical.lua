@@ -30,17 +30,26 @@ local function is_before(a, b)
     return (byte(a, i) or -1) < (byte(b, i) or -1)
 end
 
-local function write(value, budget)
+-- 10.0 counts as 10, as it must in Node.js, unless the key is to be made as it is spelled.
+local function write_real(x, c)
+    if x % 1 == 0 and math.abs(x) < 2 ^ 53 and not c.as_spelled then
+        return x == 0 and '0' or format('%.0f', x)
+    end
+    return canonical.real(x)
+end
+
+-- `c` is the budget for syntax.split, and has as_spelled.
+local function write(value, c)
     if find(value, '^"') then
         return find(value, '\\', 1, true) and syntax.quote(syntax.text_of(value)) or value
     elseif not find(value, '^[[{]') then
-        return find(value, '^-?%d+[.eE]') and canonical.real(tonumber(value))
+        return find(value, '^-?%d+[.eE]') and write_real(tonumber(value), c)
             or value == '-0' and '0' or value
     end
-    local values, names = syntax.split(value, budget)
+    local values, names = syntax.split(value, c)
     local by_name = {}
     for i = 1, #values do
-        values[i] = write(values[i], budget)
+        values[i] = write(values[i], c)
         by_name[names[i] or i] = values[i]
     end
     table.sort(names, is_before)
@@ -51,10 +60,9 @@ local function write(value, budget)
 end
 
 -- `args` and `vars` are checked JSON, or nil.
-function canonical.key(fn, args, vars)
-    local budget = {}
-    return redis.sha1hex(format('["%s",%s,%s]', fn, write(args or '[]', budget),
-                                write(vars or '{}', budget)))
+function canonical.key(fn, args, vars, as_spelled)
+    local c = {as_spelled = as_spelled}
+    return redis.sha1hex(format('["%s",%s,%s]', fn, write(args or '[]', c), write(vars or '{}', c)))
 end
 
 return canonical

@@ -38,6 +38,9 @@ function encode.rules(task, parents)
             end
         end
     end
+    if task.former and task.former ~= task.unique then
+        rules[#rules + 1] = 'former=' .. task.former
+    end
     for _, id in ipairs(parents) do
         rules[#rules + 1] = 'after=' .. id
     end

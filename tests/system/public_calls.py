@@ -69,8 +69,6 @@ class Add(unittest.TestCase):
         for i, v in enumerate(vectors("queue_task.json")):
             text = v.get("json") or json.dumps(
                 v.get("task"), separators=(",", ":"), ensure_ascii=False)
-            if None in (v.get("task") or {}).values():
-                continue
             ours, theirs = ("{%s%d:%s}" % (who, i, v.get("group", "main"))
                             for who in "ab")
             with self.subTest(v["name"]):

@@ -61,7 +61,7 @@ def method_names(source: Source) -> str:
 def types(source: Source) -> str:
     return ''.join(
         prose.wrap(action.about, WIDTH, '    /** ', '     * ') + ' */\n'
-        f'    {action.camel}(id: string, options?: OfGroup): Promise<void>;\n'
+        f'    {action.camel}(id: Id, options?: OfGroup): Promise<void>;\n'
         for action in actions.plain(source))
 
 

@@ -6,6 +6,7 @@ import c_options
 import c_record
 import c_status
 import c_verbs
+import calls
 import cli_actions
 import cli_options
 import docs_actions
@@ -15,6 +16,7 @@ import docs_node
 import docs_options
 import docs_python
 import docs_verbs
+import filters
 import http_actions
 import lua_fields
 import lua_options
@@ -103,6 +105,18 @@ OUTPUTS: list[Output] = [
     Output('client/python/stint/_sentences.py', reasons.for_python),
     Output('client/node/lib/sentences.js', reasons.for_node),
     Output(openapi.PATH, openapi.write),
+
+    # From calls.toml:
+    Output('client/python/stint/_calls.py', calls.for_python),
+    Output('client/node/lib/calls.js', calls.for_node),
+    Output('client/python/stint/_search.py', filters.for_python, 'filter'),
+    Output('client/lib/look/search_filter.c', filters.texts, 'filter'),
+    Output('client/cli/input/filter.h', filters.cli_count, 'filter'),
+    Output('client/cli/input/filter.c', filters.cli_rows, 'filter'),
+    Output('client/cli/input/filter.c', filters.cli_given, 'given'),
+    Output('broker/api/api_filter.h', filters.http_names, 'filter'),
+    Output('broker/api/api_filter.c', filters.http_texts, 'filter'),
+    Output('docs/reference/calls.md', calls.page),
 
     # The reference. It comes last, because it reads files that are generated:
     Output('docs/libstint.3', docs_c.man_conventions, 'conventions'),

@@ -40,7 +40,7 @@ ACTIONS = {{
 
 
 def method(action: actions.Action) -> str:
-    head = f'    def {action.verb}(self, id: str, *,'
+    head = f'    def {action.verb}(self, id: TaskId, *,'
     tail = 'group: str | None = None) -> None:'
     gap = (' ' if len(head) + len(tail) < WIDTH
            else '\n' + ' ' * (head.index('(') + 1))

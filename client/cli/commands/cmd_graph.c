@@ -265,12 +265,13 @@ int cmd_graph_run(const struct command *c, int argc, char **argv)
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
     if (status < 0 && common.words.n != 1)
         status = usage_fail(c, "graph needs one ID");
-    if (status < 0 && (limit < 1 || limit > 1000000))
-        status = usage_fail(c, "--limit: must be from 1 to 1000000");
+    if (status < 0 && (limit < 0 || limit > 1000000))
+        status = usage_fail(c, "--limit: must be from 0 to 1000000");
     if (status < 0 && dot && common.json)
         status = usage_fail(c, "--dot and --json do not go together");
     if (status < 0)
-        status = graph_show(&common, group, (size_t)limit, dot);
+        status =
+            graph_show(&common, group, (size_t)(limit ? limit : 1000000), dot);
     words_free(&common.words);
     return status;
 }

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "word_distance.h"
+#include "text/word_distance.h"
 
 enum { FUNCTIONS_NOTED = 1000, FUNCTIONS_SHOWN = 10 };
 

@@ -10,6 +10,7 @@
 #include "bounds.h"
 #include "cli.h"
 #include "task/option_table.h"
+#include "text/word_distance.h"
 
 #define DIGITS   "0123456789"
 #define NOT_UTF8 "is not UTF-8: save the file as CSV UTF-8"
@@ -67,8 +68,20 @@ static char *option_name(const char *cell)
     return name;
 }
 
+static const char *unknown_write(char text[static STINT_ERROR_LEN],
+                                 const char *name)
+{
+    struct word_nearest near = {.word = name};
+    for (size_t i = 0; i < FIELDS_N; i++)
+        word_offer(&near, option_table[i].name, sizeof near.best);
+    snprintf(text, STINT_ERROR_LEN, "unknown option; the nearest is %s",
+             near.best);
+    return text;
+}
+
 /* args.0, vars.NAME, perhaps with :json; or an option. NULL: fine. */
-static const char *column_read(struct csv_column *col)
+static const char *column_read(struct csv_column *col,
+                               char why[static STINT_ERROR_LEN])
 {
     size_t len = strlen(col->own);
     bool is_arg = !strncmp(col->own, "args.", 5);
@@ -76,7 +89,7 @@ static const char *column_read(struct csv_column *col)
         col->key = col->own;
         const struct field *option = task_field_find(col->own);
         if (!option)
-            return "unknown option";
+            return unknown_write(why, col->own);
         col->form = option->form;
         return NULL;
     }
@@ -131,7 +144,9 @@ static void column_add(struct csv_head *h, const char *text,
     col->key = "";
     if (!*col->name)
         return;
-    const char *why = h->is_export ? export_column_read(col) : column_read(col);
+    char sentence[STINT_ERROR_LEN];
+    const char *why =
+        h->is_export ? export_column_read(col) : column_read(col, sentence);
     for (size_t i = 0; !why && i + 1 < h->n; i++) {
         if (!*h->columns[i].name || !columns_clash(&h->columns[i], col))
             continue;

@@ -6,6 +6,7 @@
 size_t filter_rows(struct option_row *rows, struct stint_search_options *o)
 {
     const struct option_row all[FILTER_ROWS] = {
+        /* begin generated: filter */
         {"status", OPTION_LIST, &o->status},
         {"kind", OPTION_LIST, &o->kind},
         {"group", OPTION_TEXT, &o->group},
@@ -15,13 +16,14 @@ size_t filter_rows(struct option_row *rows, struct stint_search_options *o)
         {"tag", OPTION_TEXT, &o->tag},
         {"batch", OPTION_TEXT, &o->batch},
         {"error", OPTION_TEXT, &o->error},
-        {"error-digest", OPTION_TEXT, &o->error_digest},
-        {"limit-key", OPTION_TEXT, &o->limit_key},
-        {"waits-for", OPTION_TEXT, &o->waits_for},
         {"text", OPTION_TEXT, &o->text},
         {"from", OPTION_TIME, &o->from},
         {"until", OPTION_TIME, &o->until},
         {"scheduled", OPTION_FLAG, &o->scheduled},
+        {"limit-key", OPTION_TEXT, &o->limit_key},
+        {"waits-for", OPTION_TEXT, &o->waits_for},
+        {"error-digest", OPTION_TEXT, &o->error_digest},
+        /* end generated: filter */
     };
     memcpy(rows, all, sizeof all);
     return FILTER_ROWS;
@@ -42,8 +44,12 @@ const char *filter_drop_empty(struct stint_search_options *o)
 
 bool filter_is_given(const struct stint_search_options *o)
 {
-    return o->status || o->group || o->function || o->id || o->task_name ||
-           o->tag || o->batch || o->error || o->text || o->from || o->until ||
-           o->scheduled || o->error_digest || o->limit_key || o->waits_for ||
-           o->kind;
+    /* begin generated: given */
+    /* clang-format off */
+    return o->status || o->kind || o->group || o->function || o->id ||
+           o->task_name || o->tag || o->batch || o->error || o->text || o->from
+           || o->until || o->scheduled || o->limit_key || o->waits_for ||
+           o->error_digest;
+    /* clang-format on */
+    /* end generated: given */
 }

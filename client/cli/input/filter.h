@@ -5,7 +5,9 @@
 
 #include "cli.h"
 
+/* begin generated: filter */
 enum { FILTER_ROWS = 16 };
+/* end generated: filter */
 
 /* Fills FILTER_ROWS rows, which store into *o (STINT_SEARCH_OPTIONS_INIT
  * before), and returns that number. */

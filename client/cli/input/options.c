@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "empty_url.h"
+#include "text/word_distance.h"
 #include "time/sheet_time.h"
 
 void words_add(struct words *w, const char *word)
@@ -230,6 +231,23 @@ static int times_read(const struct command *c, const struct option_row *rows,
     return -1;
 }
 
+/* `given` is NAME or NAME=VALUE. The value may be a secret. */
+static int unknown_fail(const struct command *c, const char *given,
+                        const struct option_row *rows, size_t n_rows,
+                        const struct option_row *all, size_t n_all)
+{
+    char name[STINT_NAME_LEN];
+    struct word_nearest near = {.word = name};
+    snprintf(name, sizeof name, "%.*s", (int)strcspn(given, "="), given);
+    for (size_t i = 0; i < n_rows + n_all; i++)
+        word_offer(&near, i < n_rows ? rows[i].name : all[i - n_rows].name,
+                   sizeof near.best);
+    if (option_synonym(rows, n_rows, "group", strlen("group")))
+        word_offer(&near, "group", sizeof near.best);
+    return usage_fail(c, "unknown option --%s; the nearest is --%s", name,
+                      near.best);
+}
+
 int options_parse(const struct command *c, const struct option_row *rows,
                   size_t n_rows, struct common *common, int argc, char **argv)
 {
@@ -272,7 +290,7 @@ int options_parse(const struct command *c, const struct option_row *rows,
         if (!row)
             row = option_find(all, n_all, word + 2, len);
         if (!row)
-            return usage_fail(c, "unknown option %.*s", (int)len + 2, word);
+            return unknown_fail(c, word + 2, rows, n_rows, all, n_all);
         int used_next = 0;
         const char *next = argc - i > 1 ? argv[i + 1] : NULL;
         if (row->kind == OPTION_MAYBE &&

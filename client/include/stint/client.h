@@ -135,7 +135,7 @@ struct stint_task_options {
     /* Up to three limits, each NAME or NAME/KEY, as a JSON array. See
      * stint_set_limit. */
     const char *limits;
-    /* A unique key of up to 128 visible ASCII characters. No other task with
+    /* A unique key of any text, of up to 512 bytes. No other task with
      * this key is queued until this one has ended. With "", Stint makes the key
      * of function, args and vars. */
     const char *unique;

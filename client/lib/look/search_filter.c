@@ -232,14 +232,25 @@ const char *search_filter_empty(const struct stint_search_options *o)
     const struct {
         const char *name, *value;
     } fields[] = {
-        {"status", o->status},       {"group", o->group},
-        {"function", o->function},   {"id", o->id},
-        {"task_name", o->task_name}, {"tag", o->tag},
-        {"error", o->error},         {"text", o->text},
-        {"from", o->from},           {"until", o->until},
-        {"batch", o->batch},         {"error_digest", o->error_digest},
-        {"limit_key", o->limit_key}, {"waits_for", o->waits_for},
+        /* begin generated: filter */
+        /* clang-format off */
+        {"status", o->status},
         {"kind", o->kind},
+        {"group", o->group},
+        {"function", o->function},
+        {"id", o->id},
+        {"task_name", o->task_name},
+        {"tag", o->tag},
+        {"batch", o->batch},
+        {"error", o->error},
+        {"text", o->text},
+        {"from", o->from},
+        {"until", o->until},
+        {"limit_key", o->limit_key},
+        {"waits_for", o->waits_for},
+        {"error_digest", o->error_digest},
+        /* clang-format on */
+        /* end generated: filter */
     };
     for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++)
         if (fields[i].value != NULL && *fields[i].value == '\0')

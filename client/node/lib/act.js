@@ -114,9 +114,10 @@ async function namedFind(groups, {ids, group}, partOf) {
     const unique = new Set(ids), rows = [];
     if (group !== undefined)
         await groups.refresh(group);
-    for (const id of unique) {
+    for (const ref of unique) {
+        const [, named = group, id = ref] = /^(.+)\/(.*)$/.exec(ref) ?? []; // GROUP/ID, or ID
         try {
-            rows.push({part: await partOf(group, id), id});
+            rows.push({part: await partOf(named, id), id});
         } catch (err) {
             if (err.code !== 'NOTFOUND')
                 throw err;
@@ -148,7 +149,6 @@ function keepersFirst(a, b) {
  * @param {string} action
  * @param {(group: string | undefined, id: string) => Promise<string>} partOf */
 export async function act(caller, groups, action, given, options, partOf) {
-    namesCheck(options, ['priority', 'reset', 'dependents', 'dry_run']);
     if (!Object.hasOwn(ACTIONS, action))
         throw new StintError('INVALID',
                              `action: must be ${Object.keys(ACTIONS).join(', ')}`);
@@ -178,6 +178,8 @@ export async function act(caller, groups, action, given, options, partOf) {
     if (given instanceof Object && Object.keys(given).length === 0 &&
         Object.prototype.toString.call(given) !== '[object Object]')
         throw new StintError('INVALID', 'filter: must be a plain object');
+    if (isObject(given) && Object.keys(given).length === 0 && !HARMLESS.includes(action))
+        throw new StintError('INVALID', 'filter: is required');
     const kept = {...given};
     for (const [name, value] of Object.entries(given ?? {}))
         if ((value ?? '') === '' || value === false) { // it matches every task

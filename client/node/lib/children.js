@@ -20,7 +20,7 @@ import {cut, markFinal} from './failure.js';
 import {BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} from './generated.js';
 import {Trouble, WAITS} from './journal.js';
 import {jsonWrite} from './json.js';
-import {CALLEE, groupOf, GROUPS} from './names.cjs';
+import {CALLEE, groupOf, GROUPS, inSnakeCase} from './names.cjs';
 import {valuesRead} from './options.js';
 import {idJoin} from './parts.js';
 import {requeueAll} from './requeue.js';
@@ -45,7 +45,7 @@ const LEAVING = /^task (\S+): it is being stopped$/;
 
 /** @param {any} given @returns {Callee} */
 export function calleeRead(given) {
-    const options = typeof given === 'string' ? {function: given} : given;
+    const options = typeof given === 'string' ? {function: given} : inSnakeCase(given);
     if (given?.[CALLEE] === undefined && typeof options?.function !== 'string')
         throw new TypeError('a child is what task() returns, or the name of a function. ' +
                             'For other functions, use run.step');

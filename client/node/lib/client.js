@@ -5,6 +5,7 @@ import {randomBytes} from 'node:crypto';
 import {abortable} from './abort.js';
 import {act, changeIsDone, priorityWord} from './act.js';
 import {ACTIONS} from './actions.js';
+import {checksAdd} from './arguments.js';
 import {backlogRead} from './backlog.js';
 import {Batch} from './batches.js';
 import {breakersRead} from './breaker.js';
@@ -27,7 +28,7 @@ import {jsonRead} from './json.js';
 import {limitsList, limitWords} from './limits.js';
 import {BATCH_TASKS_MAX} from './generated.js';
 import {memory} from './memory.js';
-import {AWAIT_YOUNG, groupOf, GROUPS, QUEUE_AWAITED} from './names.cjs';
+import {AWAIT_YOUNG, groupOf, GROUPS, namesCheck, QUEUE_AWAITED} from './names.cjs';
 import {deliver, parentsAreFar, parentsOrder} from './parents.js';
 import {partName} from './parts.js';
 import {regroup} from './regroup.js';
@@ -37,7 +38,7 @@ import {keysLoad, sealReady} from './seal.js';
 import {filterRead, searchPages} from './search.js';
 import {settingsChange} from './settings.js';
 import {completedRead, hasEnded, isThere, partIds, partRun, releaseOf, stateRead,
-        statusFull, STATUSES, statusMake} from './status.js';
+        statusFull, statusMake} from './status.js';
 import {signalEncode} from './step_value.js';
 import {schedulesSync} from './sync.js';
 import {cronStart, taskMake, taskSeal, taskTrace} from './task.js';
@@ -125,7 +126,8 @@ export class Client {
     // with its repetitions. unref: the program may end without close().
     constructor(given = process.env.STINT_URL || undefined,
                 options = {}) {
-        const {namespace: asked, timeout = 10} = options;
+        namesCheck(options, ['namespace', 'timeout', 'unref']);
+        const asked = options.namespace ?? undefined, timeout = options.timeout ?? 10;
         if (given === undefined && !memory.active)
             throw nowhere();
         if (asked !== undefined)
@@ -189,7 +191,7 @@ export class Client {
         if (given.length === 1 && given[0].isSimple && !memory.active) {
             const why = await this.#gatherer.send(groups, given[0]);
             if (why === undefined) {
-                hooks.onProgress?.(1, 1);
+                hooks.on_progress?.(1, 1);
                 return [given[0].id];
             }
             await resume(groups, given[0], why);
@@ -223,7 +225,7 @@ export class Client {
         try {
             await flightQueue(groups.caller, groups, tasks, (n, all) => {
                 queued = n;
-                hooks.onProgress?.(n, all);
+                hooks.on_progress?.(n, all);
             }, place);
         } finally {
             if (queued > 0)
@@ -232,7 +234,7 @@ export class Client {
         await durabilityWait(groups.caller, durability, given[0].group);
         await memory.active?.queued();
         for (const {duplicate, index} of given.filter((task) => task.duplicate))
-            hooks.onDuplicate?.(duplicate.word.toLowerCase(), duplicate.id, index);
+            hooks.on_duplicate?.(duplicate.word.toLowerCase(), duplicate.id, index);
         return given.map((task) => task.duplicate?.id ?? task.id);
     }
 
@@ -528,17 +530,16 @@ export class Client {
 
     // Returns tasks, as taskStatus has them without options. limit 0: all.
     async list(options = {}) {
-        const {status, function: fn, limit = 100} = options, group = groupOf(options);
-        if (status !== undefined && !STATUSES.includes(status))
-            throw new StintError('INVALID', `no such status: ${status}`);
+        const {status = '', function: fn, limit = 100} = options, group = groupOf(options);
         await sealReady();
         const found = [];
         const most = limit > 0 ? limit : Infinity;
         for (const name of [...await this.#groups.wanted(group)].sort())
-            for (const part of this.#groups.partsNamed(name))
+            for (const [part, state] of this.#groups.partsNamed(name).flatMap((one) =>
+                [...new Set(status.split(','))].map((word) => [one, word])))
                 for (let cursor = ''; found.length < most;) {
                     const reply = await this.#caller.call('list', part, [
-                        status ?? '', fn ?? '', String(LIST_STEP), cursor]);
+                        state, fn ?? '', String(LIST_STEP), cursor]);
                     this.#listRead(found, part, reply);
                     cursor = reply[1];
                     if (cursor === '')
@@ -633,7 +634,7 @@ export class Client {
         const group = groupOf(options);
         return this.#groups.lookTwice(group, async (groups) => graphRead(
             groups.caller, groups, `${await this.#locate(groups, group, id)}/${id}`,
-            options.limit || 10000));
+            (options.limit ?? 10000) || 1e6));
     }
 
     // ---- Workers and groups -------------------------------------------------
@@ -696,7 +697,7 @@ export class Client {
 
     // Sets values of the limit NAME or NAME/KEY, as `stint limit` does.
     async setLimit(limit, options = {}) {
-        const {group: _group, group_name: _other, ...values} = options;
+        const {group: _group, ...values} = options;
         await this.#limitSet(limit, limitWords(values), groupOf(options));
     }
 
@@ -807,7 +808,7 @@ export class Client {
     // options.dependents: also the tasks that failed because of it.
     async requeueTask(id, options = {}) {
         const args = [options.reset ? '1' : '0', String(randomBytes(6).readUIntBE(0, 6))];
-        const {fromStep} = options;
+        const {from_step: fromStep} = options;
         if (fromStep !== undefined && (options.reset || typeof fromStep !== 'string' || !fromStep))
             throw new StintError('INVALID', 'fromStep: must be the name of a step, and does ' +
                                  'not go with reset');
@@ -877,3 +878,5 @@ export class Client {
     }
     // end generated: actions
 }
+
+checksAdd(Client);

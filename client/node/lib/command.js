@@ -2,7 +2,7 @@
 // Sends a command to workers, as client/lib/fleet/fleet.c does.
 import {StintError} from './errors.js';
 import {BATCH_TASKS_MAX} from './generated.js';
-import {groupOf, namesCheck} from './names.cjs';
+import {groupOf} from './names.cjs';
 
 const VERBS = ['disable', 'resume', 'terminate', 'kill'];
 
@@ -11,12 +11,9 @@ const VERBS = ['disable', 'resume', 'terminate', 'kill'];
  * @param {Record<string, any>[]} workers
  * @param {string} verb */
 export async function commandSend(caller, workers, verb, options) {
-    namesCheck(options, ['worker', 'group', 'limit', 'all']);
     const {worker, limit = 0, all} = options, group = groupOf(options);
     if (!VERBS.includes(verb))
         throw new StintError('INVALID', `the command must be ${VERBS.join(', ')}`);
-    if (!Number.isInteger(limit) || limit < 0)
-        throw new StintError('INVALID', 'limit: must be a whole number >= 0');
     if (!worker && !group && !limit && !all)
         throw new StintError('INVALID', 'which workers? pass worker, group, limit or all');
     const left = workers.filter((w) => w.status !== 'DEAD' &&

@@ -2,7 +2,7 @@
 // Reads the arguments of task(), and sorts its options into those of the function,
 // those of the worker, and the defaults of its tasks.
 'use strict';
-const {groupOf} = require('./names.cjs');
+const {groupOf, inSnakeCase} = require('./names.cjs');
 const {nameMake} = require('./registry.cjs');
 const {schemaCheck} = require('./schema.cjs');
 
@@ -21,12 +21,13 @@ const {schemaCheck} = require('./schema.cjs');
 
 const SETTINGS = ['max_rss', 'max_tasks', 'grace'];
 
-/** An option that is undefined leaves the default as it is.
+/** An option that is undefined or null leaves the default as it is.
  * @param {object} defaults @param {object} options @returns {Record<string, any>} */
 function optionsJoin(defaults, options) {
     if (options === null || typeof options !== 'object')
         throw new TypeError('pass the options as an object');
-    const given = {...options, group: groupOf(options), group_name: undefined};
+    const read = inSnakeCase(options);
+    const given = {...read, group: groupOf(read), group_name: undefined};
     return {...defaults, ...Object.fromEntries(
         Object.entries(given).filter(([, value]) => value !== undefined))};
 }

@@ -8,7 +8,7 @@ import {abortable} from './abort.js';
 import {mayRetry, replyMs} from './caller.js';
 import {StintError} from './errors.js';
 import {BATCH_TASKS_MAX} from './generated.js';
-import {groupOf, namesCheck} from './names.cjs';
+import {groupOf} from './names.cjs';
 import {groupOfPart} from './parts.js';
 import {hasEnded} from './status.js';
 import {timeWrite} from './time.js';
@@ -118,7 +118,6 @@ async function pageRead(caller, groups, place, options) {
  * @param {import('./groups.js').Groups} groups
  * @param {Record<string, any>} options */
 export async function* eventsRead(caller, groups, options) {
-    namesCheck(options, ['group', 'id', 'ended', 'after', 'follow', 'signal']);
     const {follow, signal} = options;
     const startMs = await abortable(signal, () => caller.nowMs());
     let place = placeRead(options.after ?? (follow ? startMs : 0));

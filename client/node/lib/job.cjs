@@ -7,7 +7,7 @@ const {setImmediate} = require('node:timers/promises');
 const {currentRun} = require('./current.cjs');
 const {optionsJoin} = require('./definition.cjs');
 const {Refused, StintError, TaskFailed} = require('./errors.cjs');
-const {AWAIT_YOUNG, CALLEE, namesCheck, QUEUE_AWAITED, UNIQUE_ARGS} = require('./names.cjs');
+const {AWAIT_YOUNG, CALLEE, idText, namesCheck, QUEUE_AWAITED, UNIQUE_ARGS} = require('./names.cjs');
 const {argsRead, argsShorten, argsWrite, Mismatch, valueRead} = require('./schema.cjs');
 const {copiesSchedule, singleRun} = require('./single_run.cjs');
 
@@ -44,7 +44,7 @@ class Job {
         this.#origin = origin;
         this.#client = client;
         this.#schema = schema;
-        this.id = id;
+        this.id = idText(id);
         this.group = group;
     }
 

@@ -4,15 +4,11 @@ import {StintError} from './errors.js';
 
 const VALUES = ['running', 'rate', 'per', 'burst', 'waiting'];
 
-/** @param {Record<string, number | null | undefined>} values */
+/** @param {Record<string, number>} values */
 export function limitWords(values) {
     const words = [];
     for (const [name, value] of Object.entries(values)) {
         const isTime = name === 'per';
-        if (!VALUES.includes(name))
-            throw new StintError('INVALID', `${name} is not a setting of a limit`);
-        if (value === undefined || value === null)
-            continue;
         if (!(isTime ? Number.isFinite : Number.isInteger)(value) || value < 0)
             throw new StintError('INVALID', `${name} must be a ${
                 isTime ? '' : 'whole '}number >= 0`);

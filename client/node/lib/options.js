@@ -6,7 +6,7 @@ import {DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX, TASK_LIMITS_MAX,
         WORD_BYTES_MAX} from './generated.js';
 import {JsonError, jsonWrite} from './json.js';
 import {isKey, isLimit} from './key_text.js';
-import {idText} from './names.cjs';
+import {idText, unknownName} from './names.cjs';
 import {dateRead, timeIsOut, timeRead, timeWrite} from './time.js';
 import {warnOnce} from './warn.js';
 import {firstS, zoneIsKnown} from './zone.js';
@@ -194,7 +194,7 @@ export function valueRead(key, value, f, errors) {
     if (value === undefined)
         return;
     if (!Object.hasOwn(FIELDS, name)) {
-        errors[name] = 'unknown option';
+        errors[name] = unknownName(name, Object.keys(FIELDS));
         return;
     }
     const {kind, least, most, choices, error} = FIELDS[name];

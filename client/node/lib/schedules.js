@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Lists schedules. Redis decides which of them are in trouble.
-import {groupOf, namesCheck} from './names.cjs';
+import {groupOf} from './names.cjs';
 import {hasEnded, outcomeRead, stateRead, statusMake} from './status.js';
 
 const TROUBLES = ['failing', 'late', 'overdue', null];
@@ -31,7 +31,6 @@ function rankOf(one) {
 /** See Client.schedules in index.d.cts.
  * @param {import('./groups.js').Groups} groups @param {Record<string, any>} options */
 export async function schedulesRead(groups, options) {
-    namesCheck(options, ['group', 'trouble']);
     const found = new Map(); // a schedule that runs between two pages comes twice
     for (const group of await groups.wanted(groupOf(options)))
         for (const part of groups.partsNamed(group)) {

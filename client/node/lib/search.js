@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Finds tasks by a filter, as client/lib/look/search.c does. Redis leaves out what
 // certainly does not fit; this file decides about the rest.
+import {FILTER} from './calls.js';
 import {StintError} from './errors.js';
 import {isLimit, LIMIT_RULE, limitStored} from './key_text.js';
 import {KINDS} from './kinds.js';
@@ -53,11 +54,8 @@ function kindsRead({kind}, states) {
  * @param {import('./caller.js').Caller} caller
  * @param {Record<string, any>} given */
 export async function filterRead(caller, given) {
-    namesCheck(given, ['status', 'kind', 'group', 'scheduled', 'limit_key', 'waits_for', ...TEXTS,
-                       ...Object.keys(LIKE)]);
-    const states = String(given.status ?? STATUSES).toUpperCase().split(',');
-    if (!states.every((state) => STATUSES.includes(state)))
-        throw new StintError('INVALID', `status: no such status: ${given.status}`);
+    namesCheck(given, Object.keys(FILTER).filter((name) => name !== 'ids'));
+    const states = given.status ? given.status.split(',') : STATUSES;
     const filter = {states, group: groupOf(given), scheduled: given.scheduled,
                     ...waitsRead(given, states), ...kindsRead(given, states)};
     for (const name of TEXTS) {

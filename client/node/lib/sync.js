@@ -6,7 +6,6 @@ import {createHash} from 'node:crypto';
 import {auditRecord, optionsNow} from './audit.js';
 import {declaration, declared, meaningCompare, meaningDigest, namesakesWarn} from './declare.js';
 import {Refused, StintError} from './errors.js';
-import {namesCheck} from './names.cjs';
 import {deliver} from './parents.js';
 import {keysLoad, sealReady} from './seal.js';
 import {cronStart, taskSeal} from './task.js';
@@ -215,10 +214,10 @@ async function declarationTry(groups, task, keys) {
  * @param {Iterable<Record<string, any>>} schedules @param {Record<string, any>} options
  * @param {(groups: Groups, task: Task, keys: any) => Promise<unknown>} queue */
 export async function schedulesSync(groups, owner, schedules, options, queue) {
-    namesCheck(options, ['release', 'rollback', 'allowEmpty', 'dryRun']);
     if (typeof owner !== 'string')
         throw new TypeError('syncSchedules: the name of an owner is wanted');
-    const {release = process.env.STINT_RELEASE ?? '', rollback, allowEmpty, dryRun} = options;
+    const {release = process.env.STINT_RELEASE ?? '', rollback, allow_empty: allowEmpty,
+           dry_run: dryRun} = options;
     const keys = keysLoad(), tasks = tasksMake(schedules, keys);
     const flags = [rollback && 'rollback', allowEmpty && 'empty', dryRun && 'dry'];
     const sync = new Sync(groups, owner, Boolean(dryRun), queue);

@@ -109,7 +109,7 @@ test('definitions', () => {
     assert.deepEqual([one.direct(1), two.direct(2), one({function: 'own'}, 3)],
                      [['one', 1], ['two', 2], ['own', 3]]);
     assert.throws(() => task('typo', {retry_faild: 3}, handler),
-                  {errors: {retry_faild: 'unknown option'}});
+                  {errors: {retry_faild: 'unknown option; the nearest is retry_failed'}});
     assert.throws(() => one.options({group: 'a', group_name: 'b'}), /differ/);
     const client = new Client({sendCommand() {}});
     assert.equal(setDefaultClient(client), null);

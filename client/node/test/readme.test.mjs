@@ -108,6 +108,6 @@ test('the declarations name what there is', () => {
         .map((m) => m[1]);
     const {errors} = optionsRead(Object.fromEntries(
         [...options, 'function', 'args'].map((key) => [key, null])));
-    assert.ok(!Object.values(errors).includes('unknown option'),
+    assert.ok(!Object.values(errors).some((text) => text.startsWith('unknown option')),
               JSON.stringify(errors));
 });

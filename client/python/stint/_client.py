@@ -7,12 +7,13 @@ import secrets
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
-from itertools import islice
+from itertools import islice, product
 from typing import TYPE_CHECKING, Any
 
 from . import (_audit, _batches, _fleet, _matching, _memory, _order,
                _schedules, _search, _status, _sync, _trace)
 from ._actions import ACTIONS
+from ._arguments import checking
 from ._backlog import backlog_read
 from ._breaker import breakers_read, call_parts
 from ._cycle import cycle_check
@@ -23,6 +24,7 @@ from ._errors import Error, NotFound, Refused, WaitTimeout
 from ._events import Events
 from ._flight import Flight, Progress, resume_simple, send_simple
 from ._generated import BATCH_TASKS_MAX
+from ._graph import graph_read
 from ._hooks import context_of
 from ._limits import Limits, limit_set, limit_words, limits_list
 from ._link import Link
@@ -32,20 +34,31 @@ from ._script import Failed, text_of
 from ._seal import Keys, keys_load
 from ._step_value import signal_encode
 from ._task import GROUP, Task, options_read
-from ._text import part_name
+from ._text import id_text, part_name
 from ._timeline import steps_read
 from ._verbs import Verb
 from ._watch import Watch
 from ._why import explain
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
+    from uuid import UUID
+
+    from typing_extensions import TypeAlias, Unpack
+
+TaskId: TypeAlias = "str | int | UUID"
 
 Reply = list[Any]  # Client has a `list` of its own
 Tasks = list[Task]
 Texts = list[str]
 Schedules = list[dict[str, Any]]
 Duplicate = Callable[[str, str, int], None]
+
+
+def _id(given: TaskId) -> str:
+    id = id_text(given)
+    if not isinstance(id, str):
+        raise TypeError("pass the id of a task")
+    return id
 
 
 def _not_found(id: str) -> NotFound:
@@ -61,7 +74,7 @@ def _several(one: str, other: str, id: str) -> Error:
 def _task_options(function: str, args: Sequence[Any],
                   vars: Mapping[str, Any] | None,
                   options: Mapping[str, Any]) -> dict[str, Any]:
-    return {"function": function, "args": args,
+    return {"function": function, "args": () if args is None else args,
             "vars": {} if vars is None else vars,
             **{k: v for k, v in options.items() if v is not None}}
 
@@ -75,7 +88,7 @@ def _task_make(options: Mapping[str, Any], index: int,
         return Task(options, index, keys, context)
     except Refused:
         given = {name: value for name, value in options.items()
-                 if value is not None or name in ("function", "args")}
+                 if value is not None}
         if len(given) == len(options):
             raise
     return Task(given, index, keys, context)
@@ -99,6 +112,7 @@ def _ended(found: dict[str, Texts]) -> dict[str, str]:
     return ended
 
 
+@checking
 class Client:
     """Queues, reads and changes tasks in Redis.
 
@@ -209,6 +223,7 @@ class Client:
         differs. Returns "created", "changed", "unchanged", or "restarted" for
         a schedule that a failure had ended. A changed task keeps its history.
         The options are those of `queue_task`."""
+        id = id_text(id)
         task = declaration(id, _task_options(function, args, vars, options))
         _order.enter(self._link, [task.group])
         with self._link.deadline.call():
@@ -329,11 +344,12 @@ class Client:
             page = self._link.call("task_status", part, "runs %d" % n, id)[5]
         return list({**lines, **dict.fromkeys(page)})
 
-    def task_status(self, id: str, *, group: str | None = None,
+    def task_status(self, id: TaskId, *, group: str | None = None,
                     output: bool = False, runs: bool = False) -> dict[str, Any]:
         """Returns a task as a dict, as `stint task-status --json` prints it.
         `output` adds the result, output and error of the last run. `runs` adds
         all runs that are kept, newest first."""
+        id = _id(id)
 
         def look() -> dict[str, Any]:
             part = self._locate(group, id)
@@ -347,9 +363,11 @@ class Client:
         got: dict[str, Any] = self._looking(group, look)
         return got
 
-    def task_steps(self, id: str, *, group: str | None = None) -> _fleet.Rows:
+    def task_steps(self, id: TaskId, *,
+                   group: str | None = None) -> _fleet.Rows:
         """Returns the steps of a workflow in the order in which they began, as
         `stint task-status --json` prints them. Other tasks have none."""
+        id = _id(id)
 
         def look() -> _fleet.Rows:
             part = self._locate(group, id)
@@ -360,15 +378,17 @@ class Client:
         got: _fleet.Rows = self._looking(group, look)
         return got
 
-    def list(self, *, status: str | None = None, group: str | None = None,
-             function: str | None = None, limit: int | None = 100
-             ) -> Iterator[dict[str, Any]]:
+    def list(self, *, status: str | Iterable[str] | None = None,
+             group: str | None = None, function: str | None = None,
+             limit: int | None = 100) -> Iterator[dict[str, Any]]:
         """Yields up to `limit` tasks as `task_status` returns them, or all if
-        `limit` is None."""
+        `limit` is 0 or None."""
         left = float("inf") if limit is None else limit
+        states = dict.fromkeys(str(status or "").split(","))
         for name in sorted(self._link.groups_wanted(group)):
-            for part in range(self._link.parts_of(name)):
-                for one in self._list_part(part_name(name, part), status or "",
+            parts = range(self._link.parts_of(name))
+            for part, state in product(parts, states):
+                for one in self._list_part(part_name(name, part), state,
                                            function or ""):
                     if left <= 0:
                         return
@@ -391,13 +411,14 @@ class Client:
     def search(self, *, limit: int | None = 100,
                **filter: Unpack[_search.Filter]) -> Iterator[dict[str, Any]]:
         """Yields up to `limit` tasks that fit the filters of `stint list`, or
-        all if `limit` is None. A task that changes meanwhile may be missed, or
-        come twice."""
+        all if `limit` is 0 or None. A task that changes meanwhile may be
+        missed, or come twice."""
         return islice((t for t, _ in _search.search(self._link, filter)), limit)
 
-    def why(self, id: str, *, group: str | None = None) -> dict[str, Any]:
+    def why(self, id: TaskId, *, group: str | None = None) -> dict[str, Any]:
         """Returns why a task does not run, or how it has ended, as `stint why
         --json` prints it."""
+        id = _id(id)
 
         def look() -> dict[str, Any]:
             return explain(
@@ -406,6 +427,16 @@ class Client:
                                                     output=True))
 
         got: dict[str, Any] = self._looking(group, look)
+        return got
+
+    def graph(self, id: TaskId, *, group: str | None = None,
+              limit: int | None = 10000) -> dict[str, Any]:
+        """Returns all tasks that one is connected with by dependencies, as
+        `stint graph --json` prints them. Raises Error if they are more than
+        `limit`."""
+        id = _id(id)
+        got: dict[str, Any] = self._looking(group, lambda: graph_read(
+            self._link, self._locate(group, id), id, limit or 10**6))
         return got
 
     def events(self, *, group: str | None = None, id: str | None = None,
@@ -495,12 +526,14 @@ class Client:
 
     # ---- Waiting ------------------------------------------------------------
 
-    def wait(self, ids: str | Iterable[str], timeout: float | None = None, *,
+    def wait(self, ids: TaskId | Iterable[TaskId],
+             timeout: float | None = None, *,
              group: str | None = None) -> dict[str, str]:
         """Waits until all tasks have ended, and returns their statuses by id.
         After `timeout` seconds it raises WaitTimeout, with the ids that are
         left."""
-        wanted = [ids] if isinstance(ids, str) else list(ids)
+        wanted = ([_id(one) for one in ids] if isinstance(ids, Iterable)
+                  and not isinstance(ids, str) else [_id(ids)])
         if _memory.active:
             _memory.active._wait(self, wanted, group, timeout)
         until = time.monotonic() + (float("inf") if timeout is None
@@ -640,10 +673,11 @@ class Client:
 
     # ---- Changing -----------------------------------------------------------
 
-    def _change(self, verb: Verb, group: str | None, id: str,
+    def _change(self, verb: Verb, group: str | None, id: TaskId,
                 done: tuple[str, ...], *more: str) -> str:
         """Returns the script's word. A repeated call that finds the task in a
         state of `done` has succeeded before."""
+        id = _id(id)
 
         def change() -> str:
             part = self._locate(group, id)
@@ -677,13 +711,13 @@ class Client:
         word: str = self._looking(group, change)
         return word
 
-    def stop_task(self, id: str, *, group: str | None = None) -> str:
+    def stop_task(self, id: TaskId, *, group: str | None = None) -> str:
         """Stops a task. Returns "STOPPED", or "STOPPING" if it is running and
         its worker has yet to end the run."""
         word = self._change("stop_task", group, id, ACTIONS["stop"].done_in)
         return "STOPPING" if word == "STOPPING" else "STOPPED"
 
-    def requeue_task(self, id: str, *, reset: bool = False,
+    def requeue_task(self, id: TaskId, *, reset: bool = False,
                      dependents: bool = False, from_step: str | None = None,
                      group: str | None = None) -> bool:
         """Queues an ended task again, due at once. `reset` sets its counters to
@@ -696,6 +730,7 @@ class Client:
         repeats that step and all later ones, and with `reset` all of them. A
         failure stays if a later step may have undone the work, and then the
         logger "stint" warns of it."""
+        id = _id(id)
         if from_step is not None and (reset or not from_step):
             raise Refused({"from_step": "must be the name of a step, and does "
                                         "not go with reset"})
@@ -711,13 +746,15 @@ class Client:
                     raise why.as_error()
         return once
 
-    def signal_task(self, id: str, data: Any = None, *, name: str | None = None,
-                    key: str | None = None, group: str | None = None) -> str:
+    def signal_task(self, id: TaskId, data: Any = None, *,
+                    name: str | None = None, key: str | None = None,
+                    group: str | None = None) -> str:
         """Sends a signal to a task. A workflow takes it with `wait_for(name)`,
         and a task that runs in steps takes signals without a `name`. Returns
         "WOKEN" if the task was waiting for it, "KEPT" if the task keeps it for
         its next wait, or "AGAIN" if the task has already had a signal with this
         `key`."""
+        id = _id(id)
         if name == "":
             raise Refused({"name": "must not be empty"})
         return self._change("signal_task", group, id, (),
@@ -761,21 +798,21 @@ class Client:
         of the task."""
         self._change(verb, group, id, done, mark)
 
-    def set_priority(self, id: str, priority: int, *,
+    def set_priority(self, id: TaskId, priority: int, *,
                      group: str | None = None) -> None:
         """Sets the priority, -100 to 100, of a task that has not ended."""
         options_read({"function": "f", "priority": priority}, 0)
         self._change("set_priority", group, id, (), "%d" % priority)
 
     # begin generated: actions (schema/actions.toml)
-    def stop_run(self, id: str, *, group: str | None = None) -> None:
+    def stop_run(self, id: TaskId, *, group: str | None = None) -> None:
         """Stops the current run of a schedule, but not the schedule. The worker
         ends all processes of the run. The run is not retried, and the next one
         follows as planned. A task that does not repeat is STOPPED."""
         action = ACTIONS["stop-run"]
         self._change(action.verb, group, id, action.done_in)
 
-    def resume_task(self, id: str, *, group: str | None = None) -> None:
+    def resume_task(self, id: TaskId, *, group: str | None = None) -> None:
         """Lets a stopped schedule go on, without an extra run. A cronline goes
         on at its next match, and an interval when its period is over. Runs that
         were missed while the schedule was stopped are not made up for, even
@@ -783,26 +820,26 @@ class Client:
         action = ACTIONS["resume"]
         self._change(action.verb, group, id, action.done_in)
 
-    def delete_task(self, id: str, *, group: str | None = None) -> None:
+    def delete_task(self, id: TaskId, *, group: str | None = None) -> None:
         """Deletes a task that is QUEUED or has ended. Its runs are deleted with
         it, and its id is free again. Tasks that depend on a QUEUED task
         fail."""
         action = ACTIONS["delete"]
         self._change(action.verb, group, id, action.done_in)
 
-    def enable_task(self, id: str, *, group: str | None = None) -> None:
+    def enable_task(self, id: TaskId, *, group: str | None = None) -> None:
         """Lets a disabled task run. It is no error if the task is enabled
         already."""
         action = ACTIONS["enable"]
         self._change(action.verb, group, id, action.done_in)
 
-    def disable_task(self, id: str, *, group: str | None = None) -> None:
+    def disable_task(self, id: TaskId, *, group: str | None = None) -> None:
         """Keeps a task from starting until it is enabled. A run that has
         started goes on. It is no error if the task is disabled already."""
         action = ACTIONS["disable"]
         self._change(action.verb, group, id, action.done_in)
 
-    def run_now(self, id: str, *, group: str | None = None) -> None:
+    def run_now(self, id: TaskId, *, group: str | None = None) -> None:
         """Makes a QUEUED task due now. The times of a cronline and the grid of
         prevent_drift stay as they are, so this run is an extra one. The task
         still waits for its limits. It is an error if the task is disabled or

@@ -66,7 +66,7 @@ def _work(function: str, options: Mapping[str, Any]) -> list[Any]:
 
 def _digest(meaning: tuple[str, dict[str, Any]]) -> str:
     return unique_key(meaning[0], json.dumps([meaning[1]]), "{}",
-                      keys_load())[:_MEANING_DIGITS]
+                      keys_load(), as_spelled=True)[:_MEANING_DIGITS]
 
 
 def meaning_digest(task: Task) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import logging
 import time
-from typing import Any, Generic, NamedTuple, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar, cast
 
 from . import _run, aio
 from ._client import Client
@@ -14,7 +14,11 @@ from ._errors import Error, TaskFailed
 from ._json import Unfit
 from ._registry import handlers
 from ._status import ENDED, completed_read
+from ._text import id_text
 from ._watch import Watch
+
+if TYPE_CHECKING:
+    from uuid import UUID
 
 R = TypeVar("R", covariant=True)
 YOUNG_S = 0.01  # a task that was queued so recently has hardly ended
@@ -48,9 +52,10 @@ class Job(Generic[R]):
 
     _origin: Origin | None = None  # until the first `get`
 
-    def __init__(self, id: str, *, group: str | None = None,
+    def __init__(self, id: str | int | UUID, *, group: str | None = None,
                  client: Client | None = None) -> None:
-        self.id, self.group = id, group
+        self.id: str = id_text(id)
+        self.group = group
         self._client = default_client() if client is None else client
 
     def __repr__(self) -> str:
@@ -110,6 +115,11 @@ class Job(Generic[R]):
         TaskFailed unless it is COMPLETED, and NotFound if it is gone. After
         `timeout` seconds it raises WaitTimeout, and the task goes on."""
         return self._get(self._client, timeout)
+
+    def stop(self) -> str:
+        """Stops the task. Returns "STOPPED", or "STOPPING" if it is running and
+        its worker has yet to end the run."""
+        return self._client.stop_task(self.id, group=self.group)
 
     async def astatus(self) -> dict[str, Any]:
         """The same as `status`, for asyncio."""

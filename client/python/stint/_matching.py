@@ -101,9 +101,10 @@ def act_on_ids(link: Link, action: str, ids: Iterable[str],
     unique, keys = dict.fromkeys(ids), []
     if group is not None:
         link.refresh(group)
-    for id in unique:
+    for ref in unique:
+        named, _, id = ref.rpartition("/")  # GROUP/ID, or ID
         with contextlib.suppress(NotFound):
-            keys.append((locate(group, id).partition("~")[0], id))
+            keys.append((locate(named or group, id).partition("~")[0], id))
     _postpone(link, ACTIONS[action].postpones, keys)
     done = _change_all(keys, change)["done"]
     return {"matched": len(unique), "done": done, "failed": len(unique) - done}
@@ -116,7 +117,8 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     _, states, _, skips, postpones, busy = ACTIONS[action]
     if change is not None:  # Redis refuses these tasks, so they count as failed
         states += busy
-    if not any(filter.values()):
+    if all(value is None or value is False or value == ""
+           for value in filter.values()):
         raise Refused({"filter": "is required"})
     empty = [name for name, value in filter.items()
              if value is None or value is False or value == ""]

@@ -4,7 +4,7 @@ cannot fit; the client decides about the rest."""
 from __future__ import annotations
 
 import heapq
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime, timedelta
 from typing import Any, TypedDict
 
@@ -24,11 +24,12 @@ WAITS = ("limit", "parent", "signal", "breaker", "function", "worker")
 class Filter(TypedDict, total=False):
     """The options of `stint list`; `since` is its --from."""
 
-    status: str | None
-    kind: str | None
+    # begin generated: filter
+    status: str | Iterable[str] | None
+    kind: str | Iterable[str] | None
     group: str | None
     function: str | None
-    id: str | None
+    id: str | int | None
     task_name: str | None
     tag: str | None
     batch: str | None
@@ -39,6 +40,7 @@ class Filter(TypedDict, total=False):
     scheduled: bool | None
     limit_key: str | None
     waits_for: str | None
+    # end generated: filter
 
 
 def _lower(text: str) -> bytes:
@@ -54,8 +56,6 @@ def _has(v: Any, text: bytes) -> bool:
 
 
 def _read(link: Link, name: str, value: Any) -> Any:
-    if name not in Filter.__annotations__:
-        raise Refused({name: "unknown filter"})
     if name in ("since", "until"):
         if value == "0" or (type(value) in (int, float) and value == 0):
             return 0  # the beginning, as over HTTP

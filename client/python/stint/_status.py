@@ -31,8 +31,8 @@ class State:
         self.rules: dict[str, str] = {}
         try:
             (self.status, self.fence, self.token, self.worker, after, start,
-             stop, *rules) = (text.replace(" more=", "") or "QUEUED 0 - - %s 0 0"
-                              % (due or "0")).split(" ")
+             stop, *rules) = (text.replace(" more=", "") or
+                              "QUEUED 0 - - %s 0 0" % (due or "0")).split(" ")
             self.next_ms, self.start_ms, self.stop_ms = (
                 int(float(ms)) for ms in (after, start, stop))
             self.rules = {key: value for key, _, value in

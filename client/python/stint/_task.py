@@ -293,7 +293,7 @@ def _each_read(given: Mapping[str, Any], errors: dict[str, str]) -> Options:
     f: Options = {}
     for name, value in times_localized(given).items():
         if name not in _CHECKS:
-            errors[str(name)] = "unknown option"
+            errors[str(name)] = _text.unknown_name(name, FIELDS)
             continue
         field, read, least, most, text = _CHECKS[name]
         try:
@@ -309,9 +309,9 @@ def defaults_read(given: Mapping[str, Any]) -> Options:
     """Checks each option by itself, since more may join them. Returns them by
     their names in FIELDS. Raises Refused."""
     errors = {name: "unknown option" for name in given
-              if name in ("function", "args", "vars")
-              or _field(name) not in FIELDS}
-    _each_read({k: v for k, v in given.items() if v is not None}, errors)
+              if name in ("function", "args", "vars")}
+    _each_read({k: v for k, v in given.items()
+                if v is not None or k not in _CHECKS}, errors)
     if errors:
         raise Refused(errors)
     return {_field(name): value for name, value in given.items()}
@@ -330,11 +330,19 @@ def options_read(given: Mapping[str, Any], index: int) -> Options:
 # ---- The task ---------------------------------------------------------------
 
 
-def unique_key(function: str, args: str, vars: str, keys: Keys | None) -> str:
-    """Returns the SHA-1 of [function, args, vars] as canonical JSON."""
+def _whole(text: str) -> float:
+    x = float(text)
+    return int(x) if x.is_integer() and abs(x) < 2**53 else x
+
+
+def unique_key(function: str, args: str, vars: str, keys: Keys | None, *,
+               as_spelled: bool = False) -> str:
+    """Returns the SHA-1 of [function, args, vars] as canonical JSON. 10.0
+    counts as 10, as it must in Node.js, unless `as_spelled`."""
     parts = [_json.dumps(function)]
-    parts += [_json.dumps(_json.sort(json.loads(text)))
-              for text in (args, vars)]
+    parts += [_json.dumps(_json.sort(
+        json.loads(text, parse_float=None if as_spelled or ".0" not in text
+                   else _whole))) for text in (args, vars)]
     sha1 = hashlib.sha1(("[%s]" % ",".join(parts)).encode("utf-8"),
                         usedforsecurity=False).hexdigest()
     return keys.digest(sha1) if keys else sha1
@@ -348,6 +356,15 @@ def _unique_key(f: Options, keys: Keys | None) -> str | None:
         return None
     return unique_key(f["function"], f.get("args", "[]"), f.get("vars", "{}"),
                       keys)
+
+
+def _former_rule(f: Options, key: str, keys: Keys | None) -> str:
+    """Names the key that older clients make of the task, if that is another."""
+    texts = f.get("args", "[]"), f.get("vars", "{}")
+    if isinstance(f.get("unique"), str) or not any(".0" in t for t in texts):
+        return ""
+    former = unique_key(f["function"], *texts, keys, as_spelled=True)
+    return "" if former == key else " former=" + former
 
 
 def _context(values: Mapping[str, Any], index: int) -> str:
@@ -479,6 +496,7 @@ class Task:
         self.made = "id" not in f  # no other task can have the id
         self.id: str = f.get("id") or _text.id_make()
         key = None if form.is_simple else _unique_key(f, keys)
+        former = "" if key is None else _former_rule(f, key, keys)
         if key is not None:
             f["unique"] = key
             self.id = f.get("id") or _text.id_join(self.id, key)
@@ -489,7 +507,7 @@ class Task:
         self.function: str = f["function"]
         self.start: str = f.get("start_time", "+0")
         self.stop: str = f.get("stop_time", "")
-        self.rules = form.rules if key is None else _rules(f)
+        self.rules = form.rules if key is None else _rules(f) + former
         if context:
             f["context"] = _context(context, index)
         if keys:

@@ -8,6 +8,7 @@ import os
 import re
 import sys
 import time
+from collections.abc import Iterable
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
@@ -134,6 +135,25 @@ def part_slot(id: str) -> int:
 # change it alone: CRC-16 is linear. core/redis/part.c has the same.
 _PATTERNS = (0x0158, 0x0AAD, 0x27B3, 0x11C4, 0x31FB, 0x22AA, 0x0881,
              0x27B7, 0x1104, 0x22C0, 0x0048, 0x088D, 0x23F3, 0x022E)
+
+
+def _distance(a: str, b: str) -> int:
+    """Counts the characters to add, drop or change to turn a into b."""
+    row = list(range(len(b) + 1))
+    for i, letter in enumerate(a, 1):
+        corner, row[0] = row[0], i
+        for k, other in enumerate(b, 1):
+            corner, row[k] = row[k], min(row[k] + 1, row[k - 1] + 1,
+                                         corner + (letter != other))
+    return row[-1]
+
+
+def unknown_name(name: object, known: Iterable[str]) -> str:
+    """Returns the sentence that refuses an unknown option."""
+    word = str(name)[:32].lower()
+    nearest = min(known, key=lambda one: _distance(word, one), default=None)
+    return ("unknown option; the nearest is " + nearest if nearest
+            else "unknown option; the call has none")
 
 
 def id_text(v: Any) -> Any:

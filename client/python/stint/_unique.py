@@ -21,9 +21,9 @@ def has_default_key(options: Mapping[str, Any]) -> bool:
         unique or options.get("unique_for"))
 
 
-def _key(function: str, call: Arguments) -> str:
+def _key(function: str, call: Arguments, as_spelled: bool = False) -> str:
     return unique_key(function, _json.dumps(call[0]), _json.dumps(call[1]),
-                      keys_load())
+                      keys_load(), as_spelled=as_spelled)
 
 
 def _is_held(link: Link, group: str, key: str) -> bool:
@@ -45,12 +45,15 @@ def _is_held(link: Link, group: str, key: str) -> bool:
 def key_of(link: Link, group: str, function: str, spelled: Arguments,
            shortest: Arguments) -> str | bool:
     """Returns the option `unique` for a call. Clients that do not know the
-    function make the key of a call as it is spelled. If a task holds that key,
-    this call is its duplicate."""
+    function make the key of a call as it is spelled, and older ones tell 10.0
+    from 10. If a task holds such a key, this call is its duplicate."""
     try:
         own, common = _key(function, spelled), _key(function, shortest)
+        others = [own, _key(function, spelled, True),
+                  _key(function, shortest, True)]
     except _json.Unfit:
         return True  # queueing refuses it
-    if own == common or (not _memory.active and _is_held(link, group, own)):
-        return True
-    return common
+    for key in dict.fromkeys(others):
+        if key != common and not _memory.active and _is_held(link, group, key):
+            return key
+    return own == common or common

@@ -160,6 +160,7 @@ class Client:
     list = _iterated(_Sync.list)
     search = _iterated(_Sync.search)
     why = _awaited(_Sync.why)
+    graph = _awaited(_Sync.graph)
     events = _iterated(_Sync.events)
     workers = _awaited(_Sync.workers)
     releases = _awaited(_Sync.releases)

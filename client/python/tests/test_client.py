@@ -444,7 +444,7 @@ class Queueing(WithServer):
         stint.Client(self.server.url).queue_task("f", id="c")
         name = self.server.redis.execute_command(
             "FCALL", "stint_fleet_list", 1, "{stint}", "1", "0", "0")[2]
-        self.assertTrue(name.startswith(b"3 "))
+        self.assertTrue(name.startswith(b"4 "))
         self.server.redis.execute_command(  # another build of our version
             "FUNCTION", "LOAD", "REPLACE", old.replace(
                 "LIBRARY = '0 ", "LIBRARY = '4 0"))

@@ -83,6 +83,8 @@ return function(KEYS, ARGV)
     end
     if task.unique == true or not task.unique and (task.unique_for or 0) > 0 then
         task.unique = canonical.key(task['function'], task.args, task.vars)
+        task.former = string.find(ARGV[1], '%d[.eE]')
+            and canonical.key(task['function'], task.args, task.vars, true)
     end
     task.id = task.id or place.new_id(here, ARGV[1], task.unique)
     local group = task.group_name or here.group

@@ -25,6 +25,8 @@
 --                     - `limit=NAME` or `limit=NAME/KEY` names a limit. A task may have three.
 --                     - `unique=KEY` is the task's unique key. Both kinds of KEY have the stored
 --                       form that docs/keys.md describes.
+--                     - `former=HEX` is the key that older clients make of the task. The task
+--                       takes it instead if a task owns it.
 --                     - `caller=PART/ID@LIFE` names the workflow that calls the task.
 --                     - `watch=NAME` says that the client NAME waits for the task, as with the
 --                       verb `watch`. It must be the last rule of the call's only task, and only

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "word_distance.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include <stint/stint.h>
@@ -28,4 +29,20 @@ size_t word_distance(const char *a, const char *b)
         }
     }
     return row[n];
+}
+
+void word_offer(struct word_nearest *n, const char *known, size_t len)
+{
+    char word[33], name[sizeof n->best];
+    snprintf(word, sizeof word, "%s", n->word);
+    snprintf(name, sizeof name, "%.*s",
+             (int)(len < sizeof name ? len : sizeof name), known);
+    for (char *at = word; *at != '\0'; at++)
+        if (*at >= 'A' && *at <= 'Z')
+            *at = (char)(*at - 'A' + 'a');
+    size_t distance = word_distance(word, name);
+    if (n->best[0] == '\0' || distance < n->distance) {
+        memcpy(n->best, name, strlen(name) + 1);
+        n->distance = distance;
+    }
 }

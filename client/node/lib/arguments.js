@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: MIT
+// Checks the arguments of the methods of Client by schema/calls.toml, and gives each value one
+// form. client/python/stint/_arguments.py does the same.
+import {ALIASES, CALLS, FILTER} from './calls.js';
+import {StintError} from './errors.js';
+import {idText, inSnakeCase, snakeName, unknownName} from './names.cjs';
+import {STATUSES} from './status.js';
+
+const GENERATORS = ['search', 'events'];
+
+/** @param {string} name @param {string} why @returns {never} */
+function refuse(name, why) {
+    throw new StintError('INVALID', `${name}: ${why}`);
+}
+
+/** @param {any} v */
+const isList = (v) => typeof v === 'object' && v !== null && Symbol.iterator in v;
+
+/** @param {any} v @param {string} name */
+function words(v, name) {
+    const all = isList(v) ? [...v] : [v];
+    return all.length > 0 && all.every((word) => typeof word === 'string') ? all.join(',')
+        : refuse(name, 'must be a word, or a list of words');
+}
+
+/** @param {any} v @param {string} name @param {number} least */
+function whole(v, name, least) {
+    return String(v).trim() !== '' && Number.isInteger(Number(v)) && v >= least ? Number(v)
+        : refuse(name, `must be a whole number >= ${least}`);
+}
+
+/** @type {Record<string, (value: any, name: string) => unknown>} */
+const READERS = {
+    id: idText,
+    ids: (v) => isList(v) ? Array.from(v, (id) => idText(id)) : idText(v),
+    words,
+    statuses(v, name) {
+        const text = words(v, name).toUpperCase();
+        return text === '' || text.split(',').every((word) => STATUSES.includes(word)) ? text
+            : refuse(name, `no such status: ${v}`);
+    },
+    most: (v, name) => v === Infinity ? 0 : whole(v, name, 0),
+    count: (v, name) => whole(v, name, 1),
+    flag: (v, name) => typeof v === 'string' && /^(false|no|off|0)$/i.test(v)
+        ? refuse(name, 'must be true or false') : v,
+    task: inSnakeCase,
+    tasks: (v) => isList(v) ? Array.from(v, (task) => inSnakeCase(task)) : v,
+    // act() refuses what is no plain object, and a filter without a value.
+    filter: (v) => Object.prototype.toString.call(v) === '[object Object]'
+        ? namedRead(v, FILTER, true) : v,
+};
+
+/** Returns the options under the names of the schema.
+ * @param {any} given @param {Record<string, string>} kinds */
+function namedRead(given, kinds, keepsEmpty = false) {
+    /** @type {Record<string, unknown>} */
+    const read = {};
+    // The getters of a class are options, too.
+    const inherited = Object.keys(kinds).filter((name) => name in given);
+    for (const spelled of new Set([...Object.keys(given), ...inherited])) {
+        const snake = snakeName(spelled), name = ALIASES[snake] ?? snake, value = given[spelled];
+        if (!Object.hasOwn(kinds, name))
+            refuse(spelled, unknownName(snake, Object.keys(kinds)));
+        if (value === null && kinds[name] === 'most') {
+            read[name] = 0;
+        } else if (value !== null && value !== undefined) {
+            const one = READERS[kinds[name]]?.(value, spelled) ?? value;
+            if ((read[name] ?? one) !== one)
+                refuse(spelled, `${name} is given twice, and the two differ`);
+            read[name] = one;
+        } else if (keepsEmpty) {
+            read[name] ??= value;
+        }
+    }
+    return read;
+}
+
+/** @param {unknown[]} args @param {(typeof CALLS)[string]} call */
+function argumentsRead(args, {first, named}) {
+    const read = first.map((kind, i) => (args[i] ?? null) !== null
+        ? READERS[kind]?.(args[i], kind) ?? args[i] : undefined);
+    const options = args[first.length];
+    if (typeof options === 'object' && options !== null)
+        read.push(namedRead(options, named));
+    else if (typeof (options ?? 0) !== 'number') // map() and forEach() pass an index
+        throw new TypeError('pass the options as an object');
+    return read;
+}
+
+/** Lets the methods of the class check their arguments. A method fails as it does for any other
+ * fault: its promise is rejected, or its first next() is.
+ * @param {any} Client */
+export function checksAdd({prototype}) {
+    for (const [name, call] of Object.entries(CALLS)) {
+        const method = prototype[name];
+        prototype[name] = GENERATORS.includes(name)
+            ? async function* (...args) {
+                yield* method.apply(this, argumentsRead(args, call));
+            }
+            : function (...args) {
+                try {
+                    return method.apply(this, argumentsRead(args, call));
+                } catch (err) {
+                    return Promise.reject(err);
+                }
+            };
+    }
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT */
+/* Finds out how near a misspelt word is to a known one. */
+#ifndef STINT_CORE_WORD_DISTANCE_H
+#define STINT_CORE_WORD_DISTANCE_H
+
+#include <stddef.h>
+
+/* Returns the number of edits between two words (Levenshtein). */
+size_t word_distance(const char *a, const char *b);
+
+/* Looks for the known name that is nearest to an unknown one. Set `word`, zero
+ * the rest, and offer each known name. Of equally near ones, the first wins. */
+struct word_nearest {
+    const char *word; /* borrowed */
+    char best[64];    /* "": none was offered */
+    size_t distance;
+};
+/* `known` has `len` bytes, or ends earlier with a NUL. */
+void word_offer(struct word_nearest *n, const char *known, size_t len);
+
+#endif
