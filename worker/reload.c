@@ -245,6 +245,16 @@ void reload_now(stint_worker *sw)
         reload_end(sw, NULL);
 }
 
+/* After Redis has lost its data, new processes repeat what the application
+ * declares at its start, such as its schedules. */
+static void declarations_repeat(stint_worker *sw)
+{
+    sw->w.fleet.must_declare = 0;
+    if (sw->config->executors[EXECUTOR_CHILDREN] != NULL &&
+        !executors_are_attached(sw))
+        reload_now(sw);
+}
+
 /* ---- The functions of "*" ------------------------------------------------ */
 
 /* A worker that cannot load its tasks at the start ends, unless it watches
@@ -288,6 +298,8 @@ int64_t reload_tick(stint_worker *sw, int64_t now_ms)
     }
     if (sources_have_changed(sw, now_ms))
         reload_now(sw);
+    if (sw->w.fleet.must_declare)
+        declarations_repeat(sw);
     if (sw->next != NULL)
         next_tick(sw);
     if (sw->config->any.pool != NULL)

@@ -24,4 +24,5 @@ target_sources(stinthttp PRIVATE
   api_steps.c
   api_tasks.c
   api_timeline.c
+  api_troubles.c
   api_workers.c)

@@ -97,6 +97,8 @@ API_HANDLER(group_functions);
 API_HANDLER(group_failed);
 /* api_list.c */
 API_HANDLER(list);
+/* api_troubles.c */
+API_HANDLER(troubles);
 /* api_backlog.c */
 API_HANDLER(backlog);
 

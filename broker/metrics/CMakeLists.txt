@@ -7,4 +7,5 @@ target_sources(stinthttp PRIVATE
   metrics.c
   metrics_late.c
   metrics_schedules.c
+  metrics_troubles.c
   snapshot.c)

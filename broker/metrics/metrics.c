@@ -11,6 +11,7 @@
 #include "metric_writer.h"
 #include "metrics_late.h"
 #include "metrics_schedules.h"
+#include "metrics_troubles.h"
 #include "snapshot.h"
 
 /* ---- Counts of groups ------------------------------------------------------ */
@@ -335,6 +336,8 @@ int metrics_get(stint *s, struct http_call *c, struct stint_err *err)
             &why);
         int is_up = rc == 0 && snap.missing.code == STINT_OK;
         is_up &= metrics_late_show(&e, s, &snap, is_up) == 0;
+        int answers = rc == 0 || why.code == STINT_REDIS;
+        is_up &= metrics_troubles_show(&e, answers ? s : NULL) == 0;
         self_show(&e, is_up);
         groups_show(&e, &snap);
         ended_show(&e, &snap);

@@ -7,8 +7,7 @@
 #include "http/call.h"
 
 int metrics_get(stint *s, struct http_call *c, struct stint_err *err);
-/* 200: Redis takes calls, and workers get the tasks that are due. Otherwise 503
- * with the reasons. */
+/* 200 with the troubles as warnings if Redis takes calls, and otherwise 503. */
 int health_ready(stint *s, struct http_call *c, struct stint_err *err);
 int autoscale_get(stint *s, struct http_call *c, struct stint_err *err);
 
@@ -24,10 +23,5 @@ struct scale_input {
 };
 /* Returns how many workers the group should have; *reason is a constant. */
 int64_t scale_recommend(const struct scale_input *in, const char **reason);
-
-struct snapshot;
-struct snapshot_group;
-/* Do due tasks wait although workers are free, and nobody paused the group? */
-int health_is_stuck(const struct snapshot *s, const struct snapshot_group *g);
 
 #endif

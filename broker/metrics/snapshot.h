@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The state of the fleet at one time. /metrics, /readyz and /api/v1/autoscale
- * are made of it. */
+/* The state of the fleet at one time. /metrics and /api/v1/autoscale are
+ * made of it. */
 #ifndef STINT_BROKER_SNAPSHOT_H
 #define STINT_BROKER_SNAPSHOT_H
 

@@ -21,6 +21,7 @@ static const struct route routes[] = {
     {"GET", "/api/v1/autoscale", ROLE_READ, ROUTE_SHARED, autoscale_get},
     {"GET", "/api/v1/openapi.json", ROLE_READ, 0, api_openapi},
     {"GET", "/api/v1/overview", ROLE_READ, ROUTE_SHARED, api_overview},
+    {"GET", "/api/v1/troubles", ROLE_READ, ROUTE_SHARED, api_troubles},
     {"GET", "/api/v1/doctor", ROLE_ADMIN, 0, api_doctor},
     {"GET", "/api/v1/audit", ROLE_ADMIN, 0, handle_audit},
     {"GET", "/api/v1/fsck", ROLE_ADMIN, ROUTE_LONG, api_fsck},

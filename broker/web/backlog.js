@@ -7,7 +7,7 @@ import {count, duration} from './format.js';
 import {bar, groupLink, text} from './parts.js';
 import {Table} from './table.js';
 
-export const WAITS_FOR = {
+const WAITS_FOR = {
     worker: 'a free worker',
     paused: 'the end of the pause',
     function: 'a worker that can run the function',

@@ -8,7 +8,7 @@ import {countFailed, dueTile, failedAge, failedLink, failedTotal, listLink} from
 import {charts, history, spanChoice} from './history.js';
 import {groupsTable} from './groups.js';
 import {select, spark, tile} from './parts.js';
-import {troubles} from './troubles.js';
+import {notices} from './troubles.js';
 
 const KEPT = 60;        /* live rates that are kept */
 const GROUPS_MAX = 12;  /* whose history is put together */
@@ -83,16 +83,7 @@ export function page(ctx) {
     const table = groupsTable('Groups', true);
     const which = h('span', {class: 'row'});
     let names = '';
-    const trouble = troubles();
-    const showNotices = () => {
-        redraw(notes, trouble.notices(last));
-        notes.hidden = !notes.children.length;
-    };
-    const lookForTrouble = async () => {
-        if (!last) return;
-        await trouble.look(last, ctx.signal);
-        showNotices();
-    };
+    notes.hidden = true;
 
     const past = async () => {
         if (!last?.groups.length) return;
@@ -124,12 +115,14 @@ export function page(ctx) {
         const first = !last;
         last = told;
         measure(told);
-        showNotices();
         redraw(row, tiles(told));
         choice(told.groups);
         table.show(told.groups);
-        if (first) await Promise.all([past(), lookForTrouble()]);
+        if (first) await past();
     });
-    ctx.every(10000, lookForTrouble);
+    ctx.every(5000, async () => {
+        redraw(notes, notices((await get('/troubles', null, ctx.signal)).troubles));
+        notes.hidden = !notes.children.length;
+    });
     ctx.every(10000, past);
 }

@@ -3,7 +3,7 @@
 import {fill, h, toast} from './dom.js';
 import {ageNote, get, madeAt, now} from './api.js';
 import {act} from './actions.js';
-import {ago, duration, time} from './format.js';
+import {duration, time} from './format.js';
 import {ENDED, badge, button, field, fieldErrors, groupLink, taskLink, text, waits, when}
     from './parts.js';
 import {Table} from './table.js';
@@ -59,17 +59,6 @@ function nextTen(task, signal) {
 }
 
 const lastLine = (error) => error.trimEnd().split('\n').pop();
-
-/* Says in a few words what is wrong with a schedule that is in trouble. */
-export function troubleText(one) {
-    if (one.trouble === 'failing')
-        return one.error ? `is failing: ${lastLine(one.error)}` : 'is failing';
-    if (one.trouble === 'late')
-        return `is late: it was due ${ago(one.next_run_time, now())}`;
-    return one.last_success_time
-        ? `is overdue: it last succeeded ${ago(one.last_success_time, now())}`
-        : 'is overdue: it has never succeeded';
-}
 
 function state(one) {
     const note = MOVES[one.move] ?? (one.trouble === 'late' && one.reason);

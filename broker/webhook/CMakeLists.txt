@@ -2,8 +2,7 @@
 # Webhooks and alerts.
 target_sources(stinthttp PRIVATE
   alerts.c
-  alerts_late.c
-  alerts_schedules.c
+  alerts_troubles.c
   webhook.c
   webhook_config.c
   webhook_page.c

@@ -6,8 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "alerts_late.h"
-#include "alerts_schedules.h"
+#include "alerts_troubles.h"
 #include "err.h"
 #include "task/keyed_digest.h"
 #include "task/public_json.h"
@@ -18,15 +17,13 @@
 
 enum {
     KNOWN_MAX = 500,         /* errors in the notes */
-    FIRING_MAX = 100,        /* alerts in the notes; others wait for room */
     NEW_ERRORS_MAX = 20,     /* of a look; the next look sends more */
     QUIET_MS = 7 * 86400000, /* an error is new again after so long */
     SCAN_MORE = 1000,        /* tasks, beyond those that have ended lately */
-    SAMPLE_LATE_MS = 70000,  /* until the history has a failure */
     HASH_LEN = 12,
     KEY_CAP = STINT_NAME_LEN + 32
 };
-_Static_assert(KNOWN_MAX *(HASH_LEN + 17) + FIRING_MAX * KEY_CAP + 100 <
+_Static_assert(KNOWN_MAX *(HASH_LEN + 17) + FIRING_BYTES_MAX + 100 <
                    STINT_NOTES_LEN,
                "the notes must fit");
 
@@ -38,7 +35,7 @@ struct look {
     struct keyring keys;
     json_t *notes, *known, *firing; /* the last two are members of the first */
     json_t *groups;                 /* name -> its counts now */
-    json_t *failed_runs;            /* see struct schedule_alerts */
+    int64_t renewed_ms;             /* mono: when the lease was last renewed */
     int64_t now_ms;
     int64_t newest_ms; /* the latest failure that was found in a group */
     size_t n_new;      /* errors in the page */
@@ -158,128 +155,10 @@ static int errors_check(struct look *l, const char *group, const json_t *before,
     return stint_failures(l->s, &o, error_meet, l, NULL, err);
 }
 
-/* ---- Rates and waits -------------------------------------------------------- */
+/* ---- Troubles --------------------------------------------------------------- */
 
-struct level {
-    const char *alert;
-    double value, threshold;
-    bool may_fire;
-    char words[300]; /* the value, for people */
-    /* Of long_wait: what the tasks wait for, and the function or key with most. */
-    const char *reason, *name;
-};
-
-static bool level_fires(const struct look *l, const char *alert,
-                        const char *group, char key[static KEY_CAP])
-{
-    snprintf(key, KEY_CAP, "%s/%s", alert, group);
-    return json_object_get(l->firing, key) != NULL;
-}
-
-/* An alert is resolved only below half its threshold, so that a value near the
- * threshold does not send it again and again. */
-static void level_judge(struct look *l, const char *group,
-                        const struct level *v)
-{
-    char key[KEY_CAP], text[KEY_CAP + sizeof(v->words)];
-    char kind[24], subject[KEY_CAP];
-    /* Each reason has an alert of its own. That of "worker" has no suffix. */
-    bool has_suffix = v->reason != NULL && strcmp(v->reason, "worker") != 0;
-    const char *colon = has_suffix ? ":" : "",
-               *suffix = has_suffix ? v->reason : "";
-    snprintf(kind, sizeof(kind), "%s%s%s", v->alert, colon, suffix);
-    snprintf(subject, sizeof(subject), "%s%s%s", group, colon, suffix);
-    bool fired = level_fires(l, kind, group, key);
-    bool fires = fired ? v->value >= v->threshold / 2
-                       : v->may_fire && v->value >= v->threshold &&
-                             json_object_size(l->firing) < FIRING_MAX;
-    if (fires == fired || l->page->n == WEBHOOK_PAGE)
-        return;
-    snprintf(text, sizeof(text), "%sGroup %s: %s", fires ? "" : "Resolved. ",
-             group, v->words);
-    json_t *body = json_new_object();
-    json_put(body, "group_name", json_of_text(group));
-    json_put(body, "value", json_of_real(v->value));
-    json_put(body, "threshold", json_of_real(v->threshold));
-    json_put(body, "text", json_of_text(text));
-    if (v->reason != NULL) {
-        json_put(body, "reason", json_of_text(v->reason));
-        json_put(body, "name", json_of_text(*v->name ? v->name : NULL));
-    }
-    alert_add(l, v->alert, subject, fires, body);
-    if (fires)
-        json_put(l->firing, key, json_of_number(l->now_ms));
-    else
-        json_object_del(l->firing, key);
-}
-
-static int wait_check(struct look *l, const char *group, const json_t *now,
-                      struct stint_err *err)
-{
-    const struct alert_config *a = &l->c->alerts;
-    struct late late[LATE_REASONS] = {0};
-    /* The group's counts have the longest wait of the usual reasons. */
-    bool may_be_late =
-        (double)number_of(now, "wait_ms") / 1000 >= a->wait_s / 2 ||
-        (a->wait_for & ~LATE_USUAL) != 0;
-    late[LATE_WORKER].wait_ms = number_of(now, "wait_ms");
-    if (may_be_late && late_read(l->s, group, late, err))
-        return -1;
-    for (enum late_reason i = 0; i < LATE_REASONS; i++) {
-        struct level v = {.alert = "long_wait",
-                          .value = (double)late[i].wait_ms / 1000,
-                          .threshold = a->wait_s,
-                          .may_fire = number_of(now, "paused") == 0 &&
-                                      a->wait_for & 1U << i,
-                          .reason = late_reasons[i],
-                          .name = late[i].name};
-        late_describe(&late[i], i, v.words, sizeof(v.words));
-        level_judge(l, group, &v);
-    }
-    return 0;
-}
-
-struct window {
-    int64_t from_ms, failed, ended;
-};
-
-static int window_add(const struct stint_point *p, void *arg)
-{
-    struct window *w = arg;
-    if (p->at_ms > w->from_ms) {
-        w->failed += p->failed + p->timeout;
-        w->ended += p->failed + p->timeout + p->completed;
-    }
-    return 0;
-}
-
-static int rate_check(struct look *l, const char *group, const json_t *now,
-                      struct stint_err *err)
-{
-    const struct alert_config *a = &l->c->alerts;
-    struct window w = {.from_ms = l->now_ms - (int64_t)(a->window_s * 1000)};
-    struct level v = {.alert = "failure_rate", .threshold = a->failure_rate};
-    char key[KEY_CAP];
-    if (number_of(now, "failed_at") < w.from_ms - SAMPLE_LATE_MS &&
-        !level_fires(l, v.alert, group, key))
-        return 0;
-    if (stint_history(l->s, group, STINT_HOUR, NULL, window_add, &w, err))
-        return -1;
-    if (w.ended == 0)
-        return 0; /* silence does not show that the cause is gone */
-    v.value = (double)w.failed / (double)w.ended;
-    v.may_fire = (double)w.failed >= a->min_failures;
-    snprintf(v.words, sizeof(v.words),
-             "%" PRId64 " of %" PRId64 " tasks failed in %d s", w.failed,
-             w.ended, (int)a->window_s);
-    level_judge(l, group, &v);
-    return 0;
-}
-
-/* ---- Schedules -------------------------------------------------------------- */
-
-static bool schedule_send(void *arg, const char *alert, const char *subject,
-                          bool fires, json_t *body)
+static bool trouble_send(void *arg, const char *alert, const char *subject,
+                         bool fires, json_t *body)
 {
     struct look *l = arg;
     bool has_room = l->page->n < WEBHOOK_PAGE;
@@ -290,16 +169,24 @@ static bool schedule_send(void *arg, const char *alert, const char *subject,
     return has_room;
 }
 
-static void schedules_check(struct look *l)
+static int lease_renew(struct look *l, struct stint_err *err)
 {
-    if (!json_is_object(json_object_get(l->notes, "schedules")))
-        json_put(l->notes, "schedules", json_new_object());
-    const struct schedule_alerts a = {l->c,
-                                      json_object_get(l->notes, "schedules"),
-                                      l->failed_runs, schedule_send, l};
-    if (l->c->alerts.schedules || l->c->alerts.new_error ||
-        l->c->alerts.failure_rate > 0)
-        schedule_alerts_check(&a, l->s);
+    size_t n = l->page->n;
+    int rc = webhook_page_read(l->page, l->s, l->c, l->who, NULL, 0, err);
+    l->page->n = n;
+    l->renewed_ms = clock_mono_ms();
+    return rc;
+}
+
+/* A look may take longer than a lease lasts. Returns false once another broker
+ * has the lease. An error shows when the look ends and renews it again. */
+static bool lease_keep(void *arg)
+{
+    struct look *l = arg;
+    struct stint_err ignored = {0};
+    if (clock_mono_ms() - l->renewed_ms > WEBHOOK_LEASE_MS / 6)
+        (void)lease_renew(l, &ignored);
+    return l->page->is_held;
 }
 
 /* ---- A look at all groups ---------------------------------------------------- */
@@ -310,15 +197,11 @@ static int group_add(const struct stint_stats *t, void *arg)
     if (!webhook_list_has(l->c->groups, t->group))
         return 0;
     json_t *o = json_new_object();
-    int64_t failed = t->failed + t->timeout;
     json_put(o, "at", json_of_number(l->now_ms));
-    json_put(o, "failed", json_of_number(failed));
-    json_put(o, "failed_runs",
-             json_of_number(number_of(l->failed_runs, t->group)));
+    json_put(o, "failed_runs", json_of_number(t->failed_runs));
     json_put(o, "ended",
-             json_of_number(failed + t->completed + t->stopped + t->expired));
-    json_put(o, "wait_ms", json_of_number(t->oldest_due_ms));
-    json_put(o, "paused", json_of_number(t->paused));
+             json_of_number(t->failed_runs + t->completed + t->stopped +
+                            t->expired));
     json_put(l->groups, t->group, o);
     return 0;
 }
@@ -326,73 +209,49 @@ static int group_add(const struct stint_stats *t, void *arg)
 static int group_check(struct look *l, const char *group, json_t *counts,
                        struct stint_err *err)
 {
-    const struct alert_config *a = &l->c->alerts;
     const json_t *before = json_object_get(counts, group);
     json_t *now = json_object_get(l->groups, group);
-    bool has_failed =
-        number_of(now, "failed") != number_of(before, "failed") ||
-        number_of(now, "failed_runs") != number_of(before, "failed_runs");
-    json_put(now, "failed_at",
-             json_of_number(has_failed ? l->now_ms
-                                       : number_of(before, "failed_at")));
     l->is_behind = false;
-    if (a->wait_s > 0 && wait_check(l, group, now, err))
-        return -1;
-    if (a->failure_rate > 0 && rate_check(l, group, now, err))
-        return -1;
-    if (a->new_error && has_failed && errors_check(l, group, before, now, err))
+    if (number_of(now, "failed_runs") != number_of(before, "failed_runs") &&
+        errors_check(l, group, before, now, err))
         return -1;
     if (!l->is_behind)
         json_put(counts, group, json_incref(now));
     return 0;
 }
 
-/* Removes the members, GROUP or ALERT/GROUP, whose group is gone. */
-static void groups_forget(const struct look *l, json_t *o)
-{
-    const char *key;
-    json_t *v;
-    void *next;
-    json_object_foreach_safe (o, next, key, v) {
-        const char *slash = strchr(key, '/');
-        if (json_object_get(l->groups, slash ? slash + 1 : key) == NULL)
-            json_object_del(o, key);
-    }
-}
-
-/* A look may take longer than a lease lasts. */
-static int lease_renew(struct look *l, struct stint_err *err)
-{
-    size_t n = l->page->n;
-    int rc = webhook_page_read(l->page, l->s, l->c, l->who, NULL, 0, err);
-    l->page->n = n;
-    return rc;
-}
-
+/* Looks for new errors. A group that cannot be read is a trouble, and does not
+ * keep the others from being watched. */
 static int groups_check(struct look *l, json_t *counts, struct stint_err *err)
 {
     const char *group;
-    json_t *now;
-    struct stint_err why = {0};
-    int64_t renewed_ms = clock_mono_ms();
-    /* While a shard of a cluster is away, the other groups are watched. */
-    if (stint_stats(l->s, NULL, group_add, l, &why) == 0) {
-        groups_forget(l, counts);
-        groups_forget(l, l->firing);
-    } else if (json_object_size(l->groups) == 0)
-        return err_set(err, why.code, "%s", why.text);
-    json_object_foreach (l->groups, group, now) {
-        if (clock_mono_ms() - renewed_ms > WEBHOOK_LEASE_MS / 6) {
-            renewed_ms = clock_mono_ms();
-            if (lease_renew(l, err))
-                return -1;
-        }
-        if (!l->page->is_held)
-            return 0;
-        if (group_check(l, group, counts, err))
+    json_t *v;
+    void *next;
+    if (stint_stats(l->s, NULL, group_add, l, NULL) == 0)
+        json_object_foreach_safe (counts, next, group, v)
+            if (json_object_get(l->groups, group) == NULL)
+                json_object_del(counts, group);
+    json_object_foreach (l->groups, group, v)
+        if (lease_keep(l) && group_check(l, group, counts, err))
             return -1;
+    return 0;
+}
+
+/* An older broker notes the alerts of schedules apart, as GROUP/ID: TROUBLE. */
+static void schedules_adopt(struct look *l)
+{
+    const char *place;
+    json_t *trouble;
+    json_object_foreach (json_object_get(l->notes, "schedules"), place,
+                         trouble) {
+        char key[KEY_CAP + STINT_ID_LEN];
+        if (!json_is_string(trouble))
+            continue;
+        snprintf(key, sizeof(key), "schedule_%s/%s", json_string_value(trouble),
+                 place);
+        json_put(l->firing, key, json_null());
     }
-    return lease_renew(l, err);
+    json_object_del(l->notes, "schedules");
 }
 
 /* Without notes that can be read, the hook begins now. */
@@ -418,18 +277,23 @@ static int look_run(struct look *l, json_t *counts, struct stint_err *err)
     if (keyring_load(&l->keys, keyring_path(), why))
         return err_set(err, STINT_INVALID, "%s", why);
     l->groups = json_new_object();
-    l->failed_runs = json_new_object();
-    schedules_check(l);
-    int rc = groups_check(l, counts, err);
-    json_decref(l->failed_runs);
+    l->renewed_ms = clock_mono_ms();
+    schedules_adopt(l);
+    const struct trouble_alerts a = {l->c, l->firing, trouble_send, lease_keep,
+                                     l};
+    int rc = trouble_alerts_check(&a, l->s, err);
+    if (rc == 0 && l->c->alerts.new_error)
+        rc = groups_check(l, counts, err);
+    if (rc == 0)
+        rc = lease_renew(l, err);
     json_decref(l->groups);
     keyring_close(&l->keys);
     if (rc)
         return -1;
     json_put(l->notes, "at", json_of_number(l->now_ms));
-    /* Only very long names fill the notes. Then these alerts are sent again. */
+    /* Only the notes of an older broker can be too long. */
     if (json_dumpb(l->notes, NULL, 0, JSON_COMPACT) > STINT_NOTES_LEN)
-        json_object_del(l->notes, "schedules");
+        json_object_clear(l->firing);
     size_t len =
         json_dumpb(l->notes, l->page->cursor, STINT_NOTES_LEN, JSON_COMPACT);
     if (l->lacks_memory || len == 0 || len > STINT_NOTES_LEN)

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Alerts: a new error, a high failure rate, a long wait. A hook with alerts
- * reads no events. Its position is a JSON object of notes on what it has sent:
+/* Alerts: troubles and new errors. A hook with alerts reads no events. Its
+ * position is a JSON object of notes on what it has sent:
  *
  *   {"at": MS of the last look, "floor": MS up to which failures are not new,
- *    "errors": {HASH: MS of its last failure}, "firing": {"ALERT/GROUP": MS},
- *    "schedules": see alerts_schedules.h}
+ *    "errors": {HASH: MS of its last failure}, "firing": see alerts_troubles.h}
  *
  * As any position it is stored after the page was delivered. So the broker that
  * takes the lease over repeats at most one page, with the same ids. */

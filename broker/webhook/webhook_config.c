@@ -13,9 +13,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "alerts_late.h"
 #include "text/text_file.h"
 #include "webhook_sign.h"
+
+const char *const late_reasons[LATE_REASONS] = {"worker", "function", "breaker",
+                                                "limit", "parent"};
 
 static int fail(struct stint_err *err, const char *hook, const char *format,
                 ...) __attribute__((format(printf, 3, 4)));
@@ -171,15 +173,6 @@ static int statuses_check(const struct webhook_config *c, struct stint_err *err)
     return 0;
 }
 
-static int schedules_key_read(struct webhook_config *c, const json_t *v,
-                              struct stint_err *err)
-{
-    if (!json_is_boolean(v))
-        return fail(err, c->name, "alerts: schedules must be true or false");
-    c->alerts.schedules = json_is_true(v);
-    return 0;
-}
-
 static int reasons_read(struct webhook_config *c, const json_t *list,
                         struct stint_err *err)
 {
@@ -224,11 +217,15 @@ static int alert_key_read(struct webhook_config *c, const char *key,
     }
     if (strcmp(key, "wait_for") == 0)
         return reasons_read(c, v, err);
-    if (strcmp(key, "new_error") != 0)
+    int *flag = strcmp(key, "new_error") == 0   ? &c->alerts.new_error
+                : strcmp(key, "schedules") == 0 ? &c->alerts.schedules
+                : strcmp(key, "troubles") == 0  ? &c->alerts.troubles
+                                                : NULL;
+    if (flag == NULL)
         return fail(err, c->name, "alerts: there is no such key: %.40s", key);
     if (!json_is_boolean(v))
-        return fail(err, c->name, "alerts: new_error must be true or false");
-    c->alerts.new_error = json_is_true(v);
+        return fail(err, c->name, "alerts: %s must be true or false", key);
+    *flag = json_is_true(v);
     return 0;
 }
 
@@ -239,19 +236,20 @@ static int alert_config_read(struct webhook_config *c, const json_t *object,
     json_t *v;
     c->has_alerts = 1;
     c->alerts = (struct alert_config){.schedules = -1,
+                                      .troubles = -1,
                                       .window_s = 300,
                                       .min_failures = 5,
                                       .every_s = 10,
-                                      .wait_for = LATE_USUAL};
+                                      .wait_for = (1U << LATE_PARENT) - 1};
     json_object_foreach ((json_t *)object, key, v)
-        if (strcmp(key, "schedules") == 0 ? schedules_key_read(c, v, err)
-                                          : alert_key_read(c, key, v, err))
+        if (alert_key_read(c, key, v, err))
             return -1;
-    if (c->alerts.schedules == 1 || c->alerts.new_error ||
-        c->alerts.failure_rate > 0 || c->alerts.wait_s > 0)
+    if (c->alerts.troubles == 1 || c->alerts.schedules == 1 ||
+        c->alerts.new_error || c->alerts.failure_rate > 0 ||
+        c->alerts.wait_s > 0)
         return 0;
     return fail(err, c->name,
-                "alerts must be an object with schedules, new_error, "
+                "alerts must be an object with troubles, schedules, new_error, "
                 "failure_rate or wait_s");
 }
 

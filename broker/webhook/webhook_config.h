@@ -22,11 +22,23 @@
 #define WEBHOOK_URL_MAX    2000
 #define WEBHOOK_NAME_MAX   64
 
+/* What the tasks of the alert long_wait wait for. */
+enum late_reason {
+    LATE_WORKER,
+    LATE_FUNCTION,
+    LATE_BREAKER,
+    LATE_LIMIT,
+    LATE_PARENT,
+    LATE_REASONS
+};
+extern const char *const late_reasons[LATE_REASONS];
+
 /* The object "alerts" of a hook: docs/http.md. */
 struct alert_config {
     int new_error;
     int schedules; /* 0, 1 if it is asked for, or -1: on by default */
-    double failure_rate, wait_s;   /* thresholds; 0: no such alert */
+    int troubles;  /* 0: none but those, 1: all, or -1: also the faults */
+    double failure_rate, wait_s;   /* thresholds; 0: not given */
     double window_s, min_failures; /* of the failure rate */
     double every_s;                /* between two looks */
     unsigned wait_for; /* of long_wait: a bit for each enum late_reason */

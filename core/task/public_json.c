@@ -391,6 +391,23 @@ json_t *finding_json(const struct stint_finding *f)
     json_put(o, "state", json_of_text(finding_word(f)));
     json_put(o, "text", json_of_text(f->text));
     json_put(o, "advice", json_of_text(f->advice));
+    json_put(o, "code", json_of_text(f->trouble ? f->trouble->code : NULL));
+    return o;
+}
+
+json_t *trouble_json(const struct stint_trouble *t, bool hides_error)
+{
+    json_t *o = json_new_object();
+    json_put(o, "code", json_of_text(t->code));
+    json_put(o, "severity", json_of_text(t->severity));
+    json_put(o, "shard", json_of_text(t->shard));
+    json_put(o, "group_name", json_of_text(t->group_name));
+    json_put(o, "subject", json_of_text(t->subject));
+    json_put(o, "name", json_of_text(t->name));
+    json_put(o, "text", json_of_text(t->text));
+    json_put(o, "remedy", json_of_text(t->remedy));
+    json_put(o, "error",
+             json_of_text(t->error && hides_error ? JSON_HIDDEN : t->error));
     return o;
 }
 

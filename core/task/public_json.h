@@ -53,6 +53,7 @@ json_t *release_json(const struct stint_release *r);
 json_t *limit_json(const struct stint_limit *t);
 /* A finding of stint_doctor, and the word for its state. */
 json_t *finding_json(const struct stint_finding *f);
+json_t *trouble_json(const struct stint_trouble *t, bool hides_error);
 const char *finding_word(const struct stint_finding *f);
 /* What stint_signal_named returned: {"id", "signal": WOKEN, KEPT or AGAIN}, and
  * "waits_for" unless `awaited` is empty. */

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: MIT
-# Alerts for a fleet of Stint. The limits are a beginning: change those that do
-# not fit your tasks. Severity `page`: somebody waits or something may be lost;
-# `ticket`: look at it this week.
+# Alerts for a fleet of Stint. Stint decides what is a trouble, and publishes it
+# as stint_trouble: docs/guides/on-call.md lists the codes. These rules only say
+# how long a trouble may last, and whom it wakes. Severity `page`: somebody waits
+# or something may be lost; `ticket`: look at it this week.
 groups:
   - name: stint
     rules:
-      # ---- Nobody is served --------------------------------------------------
+      # ---- The broker cannot tell these --------------------------------------
       - alert: StintBrokerDown
         expr: absent(up{job="stint"} == 1)
         for: 2m
@@ -24,67 +25,106 @@ groups:
           description: >-
             Workers finish what they run and keep the results; nothing is handed
             out. stint doctor says more.
+
+      # ---- Troubles ----------------------------------------------------------
+      - alert: StintFault
+        expr: max by (code, shard) (stint_trouble{job="stint",severity="fault"})
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "Redis has the trouble {{ $labels.code }}"
+          description: stint doctor says more, and what to do.
       - alert: StintNoWorkers
-        expr: >-
-          max by (group) (stint_tasks_due{job="stint"}) > 0
-          and on (group) max by (group) (stint_group_workers{job="stint"}) == 0
+        expr: max by (group) (stint_trouble{job="stint",code="group_unserved"})
         for: 2m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.group }}: tasks are due and no worker serves them"
-          description: >-
-            {{ $value | humanize }} tasks are due in group {{ $labels.group }}.
-            See stint workers, stint why ID.
+          description: stint doctor says more, and what to do.
       - alert: StintStuck
-        expr: >-
-          max by (group) (stint_tasks_due{job="stint"}) > 0
-          and on (group) max by (group) (stint_group_workers{job="stint"}) > 0
-          and on (group)
-          max by (group) (max_over_time(stint_runs_started_per_second{job="stint"}[10m]))
-          == 0
-          and on (group) max by (group) (stint_tasks_running{job="stint"}) == 0
-          unless on (group) max by (group) (stint_group_paused{job="stint"}) == 1
+        expr: max by (group) (stint_trouble{job="stint",code="group_stuck"})
         for: 5m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.group }}: tasks are due, workers live, none starts"
-          description: >-
-            Do the workers know the functions? stint why ID says what a task
-            waits for.
-
-      # ---- People wait -------------------------------------------------------
+          description: stint doctor says more, and what to do.
       - alert: StintBacklogOld
-        expr: max by (group) (stint_late_seconds{job="stint",reason=~"worker|paused"}) > 300
-        for: 5m
+        expr: >-
+          max by (group) (stint_trouble{job="stint",code="workers_behind"})
+          or max by (group) (stint_trouble{job="stint",code="group_paused"})
+          and max by (group) (stint_tasks_due{job="stint"}) > 0
+        for: 9m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.group }}: a task has been due for {{ $value | humanizeDuration }}"
-          description: >-
-            More workers (/api/v1/autoscale says how many), or a function became
-            slow: see its run time.
+          summary: "{{ $labels.group }}: due tasks have waited for ten minutes"
+          description: stint doctor says more, and what to do.
       - alert: StintFunctionUnserved
-        expr: max by (group) (stint_late_seconds{job="stint",reason="function"}) > 300
-        for: 1m
+        expr: max by (group) (stint_trouble{job="stint",code="function_unserved"})
+        for: 6m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.group }}: no worker has run a function for {{ $value | humanizeDuration }}"
-          description: Has a deployment renamed it, or are its processes busy? stint backlog names the function.
+          summary: "{{ $labels.group }}: no worker can run a function"
+          description: stint doctor says more, and what to do.
       - alert: StintBreakerHolds
-        expr: max by (group) (stint_late_seconds{job="stint",reason="breaker"}) > 300
-        for: 1m
+        expr: max by (group) (stint_trouble{job="stint",code="breaker_open"})
+        for: 6m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.group }}: a breaker has held tasks for {{ $value | humanizeDuration }}"
-          description: stint group NAME names the function, and a task with its error.
+          summary: "{{ $labels.group }}: a breaker holds tasks"
+          description: stint doctor says more, and what to do.
       - alert: StintLimitClogged
         expr: >-
-          max by (group, limit) (stint_limit_late_seconds{job="stint"}) > 300
-          unless on (group) max by (group) (stint_group_paused{job="stint"}) == 1
+          topk by (group) (1, max by (group, limit) (stint_limit_late_seconds{job="stint"}))
+          and on (group) max by (group) (stint_trouble{job="stint",code="limit_clogged"})
+        for: 9m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.group }}: tasks wait long for limit {{ $labels.limit }}"
+          description: stint doctor says more, and what to do.
+      - alert: StintFailures
+        expr: max by (group) (stint_trouble{job="stint",code="runs_failing"})
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.group }}: many runs fail"
+          description: stint doctor says more, and what to do.
+      - alert: StintWorkersDead
+        expr: count(max by (subject) (stint_trouble{job="stint",code="worker_dead"}))
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} workers died without a word"
+          description: stint doctor says more, and what to do.
+      - alert: StintWorkerTrouble
+        expr: >-
+          max by (worker) (label_replace(stint_trouble{job="stint",code="worker_impaired"},
+          "worker", "$1", "subject", "(.*)"))
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.group }}: tasks have waited for limit {{ $labels.limit }} for {{ $value | humanizeDuration }}"
-          description: stint backlog names the keys that hold most tasks.
+          summary: "{{ $labels.worker }} cannot do all of its work"
+          description: stint doctor says more, and what to do.
+      - alert: StintOutboxGrows
+        expr: max(stint_trouble{job="stint",code="results_waiting"})
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Results wait in workers because Redis does not take them"
+          description: stint doctor says more, and what to do.
+      # All warnings that have no rule above or in schedules.yaml.
+      - alert: StintTrouble
+        expr: >-
+          max by (code, shard, group) (stint_trouble{job="stint",severity="warning",
+          code!~"group_.*|workers_behind|function_unserved|breaker_open|limit_clogged",
+          code!~"runs_failing|release_failing|worker_dead|worker_impaired|results_waiting",
+          code!~"no_workers|schedule_(failing|late|overdue)"})
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Stint has the trouble {{ $labels.code }}"
+          description: stint doctor says more, and what to do.
+
+      # ---- Trends, which only the history in Prometheus shows ----------------
       - alert: StintQueueTimeHigh
         expr: >-
           histogram_quantile(0.95, max by (group, le)
@@ -94,28 +134,6 @@ groups:
         annotations:
           summary: "{{ $labels.group }}: one task in twenty waits over a minute"
           description: The 95th percentile is {{ $value | humanizeDuration }}.
-
-      # ---- Tasks fail --------------------------------------------------------
-      # A run after which a schedule goes on counts as a task that has ended.
-      - alert: StintFailures
-        expr: >-
-          sum by (group) (max by (group, function, status)
-          (rate(stint_tasks_ended_total{job="stint",status=~"FAILED|TIMEOUT"}[10m])
-          or rate(stint_schedule_runs_total{job="stint",status=~"FAILED|TIMEOUT"}[10m])))
-          / sum by (group) (max by (group, function, status)
-          (rate(stint_tasks_ended_total{job="stint"}[10m])
-          or rate(stint_schedule_runs_total{job="stint"}[10m]))) > 0.1
-          and sum by (group) (max by (group, function, status)
-          (increase(stint_tasks_ended_total{job="stint",status=~"FAILED|TIMEOUT"}[10m])
-          or increase(stint_schedule_runs_total{job="stint",status=~"FAILED|TIMEOUT"}[10m])))
-          > 5
-        for: 10m
-        labels: {severity: ticket}
-        annotations:
-          summary: "{{ $labels.group }}: {{ $value | humanizePercentage }} of tasks fail"
-          description: >-
-            Search by the error's text on the dashboard; when it is mended, queue
-            all that match again.
       # A function fails that did not in the day before, and a release is new.
       - alert: StintFailuresAfterRelease
         expr: >-
@@ -140,22 +158,6 @@ groups:
           description: >-
             {{ $value | humanize }} in 15 minutes: hosts die, or a task kills its
             worker (memory?).
-
-      # ---- The fleet ---------------------------------------------------------
-      - alert: StintWorkersDead
-        expr: max(stint_workers{job="stint",status="DEAD"}) > 0
-        for: 10m
-        labels: {severity: ticket}
-        annotations:
-          summary: "{{ $value }} workers died without a word"
-          description: Their tasks run elsewhere. See stint workers for the hosts.
-      - alert: StintWorkerTrouble
-        expr: max by (worker) (stint_worker_troubles{job="stint"}) > 0
-        for: 5m
-        labels: {severity: ticket}
-        annotations:
-          summary: "{{ $labels.worker }} cannot do all of its work"
-          description: stint workers and stint doctor name the cause.
       - alert: StintLeasesLost
         expr: >-
           sum(max by (worker) (increase(stint_worker_leases_lost_total{job="stint"}[15m])))
@@ -166,10 +168,3 @@ groups:
           description: >-
             They did not reach Redis in time: network, a busy Redis, hosts that
             stood still.
-      - alert: StintOutboxGrows
-        expr: max(stint_worker_outbox{job="stint"}) > 1000
-        for: 5m
-        labels: {severity: ticket}
-        annotations:
-          summary: Results wait in workers because Redis does not take them
-          description: Redis is slow, full or cannot write to its disk. See stint doctor.

@@ -4,6 +4,7 @@
 import {discard, fail, leave, quit, setMode, summary} from './browser.mjs';
 import {errors} from './errors.mjs';
 import {kinds} from './kinds.mjs';
+import {emptied, flood, fullRedis, retries} from './incidents.mjs';
 import {onCall} from './on_call.mjs';
 import {agenda, ages, counts, deadWorker} from './agenda.mjs';
 import {literally, pages} from './pages.mjs';
@@ -22,7 +23,7 @@ const NARROW = '390-dark-keys';
  * something to show. The last tests take tasks and a worker away, and add a worker. */
 const all = [
     [WIDE, {keys, queueing, oneTask, literally, searching, thousands, schedules, batches,
-        events, theme, lost, roles, onCall}],
+        events, theme, lost, roles, onCall, fullRedis, retries, flood, emptied}],
     [NARROW, {sessions, audit, redisAway, errors, steady, tracebacks, failures, labels,
         longSearch, editing, again, family, agenda, counts, ages, deadWorker}],
     [WIDE, {pages, charts, waiting, filtered, breaker, groups, kinds, limits, workers,

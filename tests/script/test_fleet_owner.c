@@ -23,6 +23,25 @@ TEST(test_a_place_is_known_until_it_is_reported_empty)
     assert_string_equal(begin("c", "", "", "z/main"), "OK x/other x/main");
 }
 
+/* Returns the owners and their places, and the empty cursor. */
+static const char *declared(void)
+{
+    const char *reply = ASK("fleet_list", "declared", "");
+    return strstr(reply, "shop") != NULL ? strstr(reply, "shop") : "";
+}
+
+TEST(test_only_the_wanted_places_are_declared)
+{
+    begin("a", "", "", "x/main y/main");
+    begin("b", "", "", "x/other z/main");
+    assert_string_equal(declared(), ""); /* they may not be written yet */
+    rules_now += 6000;
+    assert_memory_equal(declared(), "shop x/other z/main ", 20);
+    EXPECT("OK", "fleet_owner", "end", "shop", "1000000000000001.b", "y/main");
+    assert_memory_equal(declared(), "shop x/other z/main ", 20);
+    assert_null(strstr(declared(), "x/main"));
+}
+
 TEST(test_an_earlier_set_comes_back_only_on_purpose)
 {
     begin("a", "", "", "x/main");

@@ -35,6 +35,7 @@ static struct stint_search_options searched = STINT_SEARCH_OPTIONS_INIT;
 static struct stint_act_options changed = STINT_ACT_OPTIONS_INIT;
 static struct stint_acted acted = STINT_ACTED_INIT;
 static struct stint_command_options told = STINT_COMMAND_OPTIONS_INIT;
+static struct stint_trouble_options troubled = STINT_TROUBLE_OPTIONS_INIT;
 static struct stint_limit_options limited = STINT_LIMIT_OPTIONS_INIT;
 static struct stint_repair_options repair = STINT_REPAIR_OPTIONS_INIT;
 static struct stint_repaired repaired = STINT_REPAIRED_INIT;
@@ -131,6 +132,7 @@ SHOWS(on_point, stint_point)
 SHOWS(on_breaker, stint_breaker)
 SHOWS(on_late, stint_late)
 SHOWS(on_release, stint_release)
+SHOWS(on_trouble, stint_trouble)
 SHOWS(on_step, stint_step)
 SHOWS(on_rate, stint_rate)
 SHOWS(on_batch, stint_batch)
@@ -411,6 +413,8 @@ static int is_missing(int kind)
     X(stint_backlog, stint_backlog(N(s), O("g"), N(on_late), O(NULL), E))      \
     X(stint_kinds, stint_kinds(N(s), O("g"), N(on_kind), O(NULL), O(NULL), E)) \
     X(stint_releases, stint_releases(N(s), N(on_release), O(NULL), E))         \
+    X(stint_troubles,                                                          \
+      stint_troubles(N(s), O(&troubled), N(on_trouble), O(NULL), E))           \
     X(stint_task_steps,                                                        \
       stint_task_steps(N(s), O("g"), N("there"), N(on_step), O(NULL), E))      \
     X(stint_signal_named, stint_signal_named(N(s), O("g"), N("there"), O("n"), \
@@ -560,6 +564,7 @@ static const struct {
     {"STINT_ACT_OPTIONS_INIT", "stint_act", &changed.size},
     {"STINT_ACTED_INIT", "stint_act", &acted.size},
     {"STINT_COMMAND_OPTIONS_INIT", "stint_command", &told.size},
+    {"STINT_TROUBLE_OPTIONS_INIT", "stint_troubles", &troubled.size},
     {"STINT_LIMIT_OPTIONS_INIT", "stint_set_limit", &limited.size},
     {"STINT_REPAIR_OPTIONS_INIT", "stint_repair", &repair.size},
     {"STINT_REPAIRED_INIT", "stint_repair", &repaired.size},

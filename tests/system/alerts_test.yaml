@@ -4,90 +4,120 @@
 rule_files: [alerts.yaml]
 evaluation_interval: 30s
 tests:
-  - name: tasks are due and nobody is there; two brokers say so
+  - name: each trouble that lasts has one alert, also if two brokers tell it
     interval: 30s
     input_series:
-      - {series: 'stint_tasks_due{job="stint",instance="a",group="main"}', values: '0x4 7x20'}
-      - {series: 'stint_tasks_due{job="stint",instance="b",group="main"}', values: '0x4 7x20'}
-      - {series: 'stint_group_workers{job="stint",instance="a",group="main"}', values: '0x24'}
-      - {series: 'stint_group_workers{job="stint",instance="b",group="main"}', values: '0x24'}
-      - {series: 'stint_tasks_due{job="stint",instance="a",group="fine"}', values: '9x24'}
-      - {series: 'stint_group_workers{job="stint",instance="a",group="fine"}', values: '1x24'}
+      - {series: 'stint_trouble{job="stint",code="memory_full",severity="fault",shard="h:1"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="group_unserved",severity="warning",group="a",instance="x"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="group_unserved",severity="warning",group="a",instance="y"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="group_unserved",severity="warning",group="brief"}', values: '_x22 1x8'}
+      - {series: 'stint_trouble{job="stint",code="group_stuck",severity="warning",group="b"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="workers_behind",severity="warning",group="c"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="group_paused",severity="warning",group="d"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="group_paused",severity="warning",group="idle"}', values: '1x30'}
+      - {series: 'stint_tasks_due{job="stint",group="d"}', values: '5x30'}
+      - {series: 'stint_tasks_due{job="stint",group="idle"}', values: '0x30'}
+      - {series: 'stint_trouble{job="stint",code="function_unserved",severity="warning",group="e"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="breaker_open",severity="warning",group="f"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="limit_clogged",severity="warning",group="g"}', values: '1x30'}
+      - {series: 'stint_limit_late_seconds{job="stint",group="g",limit="customer"}', values: '600x30'}
+      - {series: 'stint_limit_late_seconds{job="stint",group="g",limit="gpu"}', values: '1x30'}
+      - {series: 'stint_limit_late_seconds{job="stint",group="d",limit="customer"}', values: '600x30'}
+      - {series: 'stint_trouble{job="stint",code="runs_failing",severity="warning",group="h"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="worker_dead",severity="warning",subject="v"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="worker_impaired",severity="warning",subject="w"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="results_waiting",severity="warning",subject="w"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="schedule_missing",severity="warning",group="i",subject="s"}', values: '1x30'}
+      - {series: 'stint_trouble{job="stint",code="schedule_late",severity="warning",group="i",subject="t"}', values: '1x30'}
     alert_rule_test:
-      - {eval_time: 3m, alertname: StintNoWorkers, exp_alerts: []}
-      - eval_time: 6m
+      - eval_time: 12m
+        alertname: StintFault
+        exp_alerts:
+          - exp_labels: {severity: page, code: memory_full, shard: "h:1"}
+            exp_annotations:
+              summary: "Redis has the trouble memory_full"
+              description: &doctor stint doctor says more, and what to do.
+      - eval_time: 12m
         alertname: StintNoWorkers
         exp_alerts:
-          - exp_labels: {severity: page, group: main}
+          - exp_labels: {severity: page, group: a}
             exp_annotations:
-              summary: "main: tasks are due and no worker serves them"
-              description: >-
-                7 tasks are due in group main. See stint workers, stint why ID.
-
-  - name: nothing starts; but a paused group and long tasks are no fault
-    interval: 30s
-    input_series:
-      - {series: 'stint_tasks_due{job="stint",group="stuck"}', values: '5x40'}
-      - {series: 'stint_group_workers{job="stint",group="stuck"}', values: '2x40'}
-      - {series: 'stint_group_paused{job="stint",group="stuck"}', values: '0x40'}
-      - {series: 'stint_tasks_running{job="stint",group="stuck"}', values: '0x40'}
-      - {series: 'stint_runs_started_per_second{job="stint",group="stuck"}', values: '0x40'}
-      - {series: 'stint_tasks_due{job="stint",group="paused"}', values: '5x40'}
-      - {series: 'stint_group_workers{job="stint",group="paused"}', values: '2x40'}
-      - {series: 'stint_group_paused{job="stint",group="paused"}', values: '1x40'}
-      - {series: 'stint_tasks_running{job="stint",group="paused"}', values: '0x40'}
-      - {series: 'stint_runs_started_per_second{job="stint",group="paused"}', values: '0x40'}
-      - {series: 'stint_tasks_due{job="stint",group="long"}', values: '5x40'}
-      - {series: 'stint_group_workers{job="stint",group="long"}', values: '2x40'}
-      - {series: 'stint_group_paused{job="stint",group="long"}', values: '0x40'}
-      - {series: 'stint_tasks_running{job="stint",group="long"}', values: '4x40'}
-      - {series: 'stint_runs_started_per_second{job="stint",group="long"}', values: '0x40'}
-    alert_rule_test:
-      - eval_time: 18m
+              summary: "a: tasks are due and no worker serves them"
+              description: *doctor
+      - eval_time: 12m
         alertname: StintStuck
         exp_alerts:
-          - exp_labels: {severity: page, group: stuck}
+          - exp_labels: {severity: page, group: b}
             exp_annotations:
-              summary: "stuck: tasks are due, workers live, none starts"
-              description: >-
-                Do the workers know the functions? stint why ID says what a task
-                waits for.
-
-  - name: every fourth task fails; a single failure is no alert
-    interval: 1m
-    input_series:
-      - {series: 'stint_tasks_ended_total{job="stint",group="bad",status="COMPLETED"}', values: '0+30x40'}
-      - {series: 'stint_tasks_ended_total{job="stint",group="bad",status="FAILED"}', values: '0+6x40'}
-      - {series: 'stint_tasks_ended_total{job="stint",group="bad",status="TIMEOUT"}', values: '0+4x40'}
-      - {series: 'stint_tasks_ended_total{job="stint",group="quiet",status="COMPLETED"}', values: '0x40'}
-      - {series: 'stint_tasks_ended_total{job="stint",group="quiet",status="FAILED"}', values: '0x20 1x20'}
-    alert_rule_test:
-      - eval_time: 30m
+              summary: "b: tasks are due, workers live, none starts"
+              description: *doctor
+      - eval_time: 12m
+        alertname: StintBacklogOld
+        exp_alerts:
+          - exp_labels: {severity: page, group: c}
+            exp_annotations:
+              summary: "c: due tasks have waited for ten minutes"
+              description: *doctor
+          - exp_labels: {severity: page, group: d}
+            exp_annotations:
+              summary: "d: due tasks have waited for ten minutes"
+              description: *doctor
+      - eval_time: 12m
+        alertname: StintFunctionUnserved
+        exp_alerts:
+          - exp_labels: {severity: page, group: e}
+            exp_annotations:
+              summary: "e: no worker can run a function"
+              description: *doctor
+      - eval_time: 12m
+        alertname: StintBreakerHolds
+        exp_alerts:
+          - exp_labels: {severity: page, group: f}
+            exp_annotations:
+              summary: "f: a breaker holds tasks"
+              description: *doctor
+      - eval_time: 12m
+        alertname: StintLimitClogged
+        exp_alerts:
+          - exp_labels: {severity: ticket, group: g, limit: customer}
+            exp_annotations:
+              summary: "g: tasks wait long for limit customer"
+              description: *doctor
+      - eval_time: 12m
         alertname: StintFailures
         exp_alerts:
-          - exp_labels: {severity: ticket, group: bad}
+          - exp_labels: {severity: ticket, group: h}
             exp_annotations:
-              summary: "bad: 25% of tasks fail"
-              description: >-
-                Search by the error's text on the dashboard; when it is mended,
-                queue all that match again.
-
-  - name: the runs of schedules count as tasks, also the successful ones
-    interval: 1m
-    input_series:
-      - {series: 'stint_tasks_ended_total{job="stint",group="bad",status="FAILED"}', values: '0+1x40'}
-      - {series: 'stint_schedule_runs_total{job="stint",group="bad",function="f",status="FAILED"}', values: '0+1x40'}
-      - {series: 'stint_schedule_runs_total{job="stint",group="bad",function="g",status="COMPLETED"}', values: '0+2x40'}
-    alert_rule_test:
-      - eval_time: 30m
-        alertname: StintFailures
+              summary: "h: many runs fail"
+              description: *doctor
+      - eval_time: 12m
+        alertname: StintWorkersDead
         exp_alerts:
-          - exp_labels: {severity: ticket, group: bad}
+          - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: "bad: 50% of tasks fail"
-              description: >-
-                Search by the error's text on the dashboard; when it is mended,
-                queue all that match again.
+              summary: "1 workers died without a word"
+              description: *doctor
+      - eval_time: 12m
+        alertname: StintWorkerTrouble
+        exp_alerts:
+          - exp_labels: {severity: ticket, worker: w}
+            exp_annotations:
+              summary: "w cannot do all of its work"
+              description: *doctor
+      - eval_time: 12m
+        alertname: StintOutboxGrows
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "Results wait in workers because Redis does not take them"
+              description: *doctor
+      - eval_time: 12m
+        alertname: StintTrouble
+        exp_alerts:
+          - exp_labels: {severity: ticket, code: schedule_missing, group: i}
+            exp_annotations:
+              summary: "Stint has the trouble schedule_missing"
+              description: *doctor
 
   - name: Redis is away for one broker of two, then for both
     interval: 30s
@@ -121,62 +151,6 @@ tests:
               description: >-
                 Tasks go on without it, but nobody sees them: dashboard, REST and
                 these alerts. See its log.
-
-  - name: one worker has trouble, another had it for a moment
-    interval: 30s
-    input_series:
-      - {series: 'stint_worker_troubles{job="stint",worker="a"}', values: '1x20'}
-      - {series: 'stint_worker_troubles{job="stint",worker="b"}', values: '0x10 1 0x9'}
-    alert_rule_test:
-      - eval_time: 6m
-        alertname: StintWorkerTrouble
-        exp_alerts:
-          - exp_labels: {severity: ticket, worker: a}
-            exp_annotations:
-              summary: "a cannot do all of its work"
-              description: stint workers and stint doctor name the cause.
-
-  - name: each reason for a wait has its alert; parents and the limits of a paused group have none
-    interval: 30s
-    input_series:
-      - {series: 'stint_late_seconds{job="stint",group="a",reason="worker"}', values: '600x20'}
-      - {series: 'stint_late_seconds{job="stint",group="b",reason="function"}', values: '600x20'}
-      - {series: 'stint_late_seconds{job="stint",group="c",reason="breaker"}', values: '600x20'}
-      - {series: 'stint_late_seconds{job="stint",group="d",reason="parent"}', values: '600x20'}
-      - {series: 'stint_limit_late_seconds{job="stint",group="e",limit="customer"}', values: '600x20'}
-      - {series: 'stint_limit_late_seconds{job="stint",group="f",limit="customer"}', values: '600x20'}
-      - {series: 'stint_group_paused{job="stint",group="f"}', values: '1x20'}
-    alert_rule_test:
-      - eval_time: 6m
-        alertname: StintBacklogOld
-        exp_alerts:
-          - exp_labels: {severity: page, group: a}
-            exp_annotations:
-              summary: "a: a task has been due for 10m 0s"
-              description: >-
-                More workers (/api/v1/autoscale says how many), or a function became
-                slow: see its run time.
-      - eval_time: 6m
-        alertname: StintFunctionUnserved
-        exp_alerts:
-          - exp_labels: {severity: page, group: b}
-            exp_annotations:
-              summary: "b: no worker has run a function for 10m 0s"
-              description: Has a deployment renamed it, or are its processes busy? stint backlog names the function.
-      - eval_time: 6m
-        alertname: StintBreakerHolds
-        exp_alerts:
-          - exp_labels: {severity: page, group: c}
-            exp_annotations:
-              summary: "c: a breaker has held tasks for 10m 0s"
-              description: stint group NAME names the function, and a task with its error.
-      - eval_time: 6m
-        alertname: StintLimitClogged
-        exp_alerts:
-          - exp_labels: {severity: ticket, group: e, limit: customer}
-            exp_annotations:
-              summary: "e: tasks have waited for limit customer for 10m 0s"
-              description: stint backlog names the keys that hold most tasks.
 
   - name: a release makes one function fail; another always fails, and a third did long ago
     interval: 1m

@@ -916,6 +916,7 @@ def service():
     same("no worker has a release", [], c.get(f"{API}/releases")["releases"])
     check(c.get(f"{API}/audit")["entries"], "changes are recorded")
     d = c.get(f"{API}/doctor")
+    c.get(f"{API}/troubles")
     check(len(d["findings"]) > 5, d.body)
     f = c.get(f"{API}/fsck")
     same("faults", [], f["faults"])

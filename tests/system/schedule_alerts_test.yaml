@@ -5,11 +5,10 @@ tests:
   - name: one fails, one is late for a moment, one is late for long, one is overdue
     interval: 1m
     input_series:
-      - {series: 'stint_schedule_failing{job="stint",group="g",id="a"}', values: '1x10'}
-      - {series: 'stint_schedule_failing{job="stint",group="g",id="b"}', values: '0x10'}
-      - {series: 'stint_schedule_late{job="stint",group="g",id="b"}', values: '0x5 1x5'}
-      - {series: 'stint_schedule_late{job="stint",group="g",id="c"}', values: '1x10'}
-      - {series: 'stint_schedule_overdue{job="stint",group="g",id="d"}', values: '1x10'}
+      - {series: 'stint_trouble{job="stint",code="schedule_failing",group="g",subject="a"}', values: '1x10'}
+      - {series: 'stint_trouble{job="stint",code="schedule_late",group="g",subject="b"}', values: '_x6 1x5'}
+      - {series: 'stint_trouble{job="stint",code="schedule_late",group="g",subject="c"}', values: '1x10'}
+      - {series: 'stint_trouble{job="stint",code="schedule_overdue",group="g",subject="d"}', values: '1x10'}
     alert_rule_test:
       - eval_time: 8m
         alertname: StintScheduleFailing

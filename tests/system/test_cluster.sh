@@ -56,6 +56,10 @@ finding() {
 contains "doctor sees who may come in" "reached from this host only" \
     "$(finding access)"
 node "$other" CONFIG SET timeout 7 >/dev/null
+node "$other" CONFIG SET maxmemory 1 >/dev/null
+equal "one full primary is a fault, and is named" 1 \
+    "$("$STINT" doctor | grep -c "^fault .*Redis at [0-9.]*:$(node "$other" CONFIG GET port | tail -n 1) is full")"
+node "$other" CONFIG SET maxmemory 0 >/dev/null
 contains "and what is not alike" "timeout is not the same on all primaries" \
     "$(finding settings)"
 node "$other" CONFIG SET timeout 0 >/dev/null

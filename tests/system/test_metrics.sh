@@ -117,11 +117,12 @@ contains "runs" '"function":"a/b.c:d","started":2,"completed":0,"failed":2' \
 # A worker with a free slot that never asks for tasks.
 redis-cli -s "$tmp/s" FCALL stint_fleet_heartbeat 1 '{stint}' 1 0 idler \
     '{"status":"ACTIVE","concurrency":1,"groups":["stuck"]}' 600000 stuck >/dev/null
+redis-cli -s "$tmp/s" FCALL stint_heartbeat 1 '{stint:stuck}' 1 0 idler 600000 0 >/dev/null
 exits "a task that is long due" 0 "$STINT" queue-task noop --group-name stuck \
     --start-time -5m
 warns() {
     status=$(get /readyz)
-    grep -q '"warnings":\["group stuck: due tasks' "$tmp/body"
+    grep -q '"warnings":.*"group stuck: due tasks' "$tmp/body"
 }
 until_true 60 "/readyz warns of it" warns
 equal "and the broker is ready" "200 application/json" "$status"

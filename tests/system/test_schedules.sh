@@ -58,7 +58,7 @@ contains "its runs" "nightly main failing fF FAILED" "$(row nightly)"
 contains "its error" "disk full" "$(row nightly)"
 contains "the late one" "alone quiet late" "$(row alone)"
 exits "errors" 0 "$STINT" errors --json
-contains "count the run, but not the attempt that was retried" '"count":1,"runs":1,' "$out"
+contains "count each failed run, also the one that was retried" '"count":2,"runs":2,' "$out"
 equal "and obey their filter" "" "$("$STINT" errors --function hang)"
 until_true 30 "the webhook has the error" received '/ends .*"id":"nightly".*"times_failed":2.*disk full'
 until_true 30 "an alert" received '/ops .*disk full.*"alert":"schedule_failing","state":"firing"'
@@ -104,7 +104,7 @@ hourly=("$STINT" queue-task backup --id hourly --repeats 0 --period 3600 --repla
 exits "an interval" 0 "${hourly[@]}"
 until_true 30 "a failure ends it" has_status FAILED hourly
 until_true 30 "its alert says so" received '"next_run_time":null.*hourly of group main is failing, and has ended'
-contains "its run is counted once" '"count":2,"runs":1,' "$("$STINT" errors --json)"
+contains "its run is counted once" '"count":3,"runs":2,' "$("$STINT" errors --json)"
 equal "a declaration starts it again" "hourly restarted" "$("${hourly[@]}")"
 counts_both() { grep -q '^stint_schedule_failures.*"hourly".* 2.0$' <<<"$(curl -s "${url%/}/metrics")"; }
 until_true 30 "the failure before the new start still counts" counts_both

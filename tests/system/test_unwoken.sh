@@ -29,7 +29,7 @@ is_troubled() {
     exits "$1: a task runs" 0 "$STINT" queue-task noop --wait
     exits "$1: a scheduled one, too" 0 "$STINT" queue-task noop --wait \
         --start-time +0.2s
-    contains "$1: doctor" "$1 has trouble (1 in all): $text" "$("$STINT" doctor)"
+    contains "$1: doctor" "$1 has trouble: $text" "$("$STINT" doctor)"
 }
 
 # recovers NAME

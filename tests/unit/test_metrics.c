@@ -199,18 +199,4 @@ TEST(workers_are_advised)
     }
 }
 
-TEST(a_paused_group_is_not_stuck)
-{
-    char name[] = "main";
-    struct snapshot_worker w = {
-        .status = "ACTIVE", .groups = name, .is.concurrency = 1};
-    struct snapshot_group g = {.name = "main",
-                               .stats = {.due = 1, .oldest_ready_ms = 90000},
-                               .rate.window_s = 60};
-    const struct snapshot s = {.workers = &w, .n_workers = 1};
-    assert_true(health_is_stuck(&s, &g));
-    g.stats.paused = 1;
-    assert_false(health_is_stuck(&s, &g));
-}
-
 TEST_MAIN(NO_FIXTURES)

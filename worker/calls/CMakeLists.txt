@@ -4,6 +4,7 @@ target_sources(stintworker PRIVATE
   assign.c
   batch.c
   call.c
+  data_lost.c
   fleet_heartbeat.c
   groups.c
   heartbeat.c

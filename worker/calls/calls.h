@@ -93,6 +93,9 @@ int offer_hear(struct worker_group *g, const char *text, size_t len);
 
 /* leave: it is the last one. */
 void call_fleet_heartbeat(struct worker *w, int leave);
+/* Call it with each answer to that heartbeat, and Redis's time in it.
+ * `is_forgotten` says that Redis had no record of this worker. */
+void data_lost_check(struct worker *w, int is_forgotten, int64_t redis_ms);
 /* record.c. The worker's record, JSON; free it. */
 char *record_write(const struct worker *w);
 /* Memory of this process; 0: unknown. */

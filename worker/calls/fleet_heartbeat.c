@@ -59,6 +59,13 @@ static void commands_obey(struct worker *w, const struct redisReply *commands)
     }
 }
 
+static int is_forgotten(const struct redisReply *commands)
+{
+    size_t len, n = reply_n(commands);
+    return n > 0 &&
+           strcmp(reply_str(commands, n - 1, &len), "0 forgotten") == 0;
+}
+
 /* ---- The heartbeat ------------------------------------------------------- */
 
 /* In a cluster the fleet's keys live at one primary. While that is away nobody
@@ -90,6 +97,8 @@ static void on_fleet(const struct redisReply *reply,
         log_debug(w->log, log_event("lead"));
     w->fleet.is_leader = is_leader;
     commands_obey(w, reply_at(reply, 2));
+    data_lost_check(w, is_forgotten(reply_at(reply, 2)),
+                    reply_i64(reply, 0) / 1000);
     for (size_t i = 3; i < reply_n(reply); i++) {
         size_t len;
         const char *name = reply_str(reply, i, &len);

@@ -130,6 +130,10 @@ char *record_write(const struct worker *w)
         json_object_set_new(o, "load", json_real(w->record.load()));
     record_counts(w, o);
     record_troubles(w, o);
+    if (w->fleet.is_known) /* see data_lost.c */
+        json_object_set_new(o, "known", json_true());
+    if (w->fleet.data_lost_ms != 0)
+        record_add(o, "data_lost_ms", w->fleet.data_lost_ms);
     size_t len = json_dumpb(o, NULL, 0, JSON_COMPACT) + sizeof(",'runs':[]");
     size_t names =
         json_dumpb(json_object_get(o, "functions"), NULL, 0, JSON_COMPACT);

@@ -288,6 +288,9 @@ struct worker_fleet {
     int is_beating;       /* its heartbeat is under way */
     int64_t due_mono_ms;  /* the next one */
     int64_t last_command; /* number of the last one that we obeyed */
+    int64_t heard_redis_ms; /* Redis's clock in its last answer */
+    int64_t data_lost_ms;   /* the same when it had forgotten us; 0: never */
+    int must_declare;       /* our processes have not started since then */
 };
 
 /* A look for workers with our function names in other modules:

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* stint doctor: checks how Redis and the fleet are set up. */
+/* stint doctor: checks how Redis is set up, and lists the troubles. */
 #include "cli.h"
 
 const char cmd_doctor_usage[] =
     "usage: stint doctor [options]\n"
     "\n"
-    "Checks Redis's settings and health, the clocks and the workers, and\n"
-    "says what to correct. It changes nothing. The exit status is 1 if\n"
-    "there is a fault.\n"
+    "Checks how Redis is set up, lists all troubles with their codes, and\n"
+    "says what to do. It changes nothing. The exit status is 1 if there is\n"
+    "a fault.\n"
     "\n"
     "  --durability N    Report a fault if Redis keeps less than this\n"
     "                    level, which is 1, 2 or 3.\n";
@@ -27,7 +27,14 @@ static int finding_print(const struct stint_finding *f, void *arg)
     cell_print(finding_word(f), 9);
     cell_print(f->name, 13);
     cell_print(f->text, 0);
+    if (f->trouble)
+        printf(" [%s]", f->trouble->code);
     putchar('\n');
+    if (f->trouble && f->trouble->error) {
+        cell_print("", 22);
+        cell_print(f->trouble->error, 0);
+        putchar('\n');
+    }
     if (f->advice) {
         cell_print("", 22);
         cell_print(f->advice, 0);

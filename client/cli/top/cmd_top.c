@@ -42,7 +42,8 @@ static size_t columns_here(void)
 static int look_once(stint *s, struct top_model *m, struct stint_err *err)
 {
     struct top_look *look = memory_new(1, sizeof *look);
-    if (top_look_take(s, look, err)) {
+    if (top_look_take(s, look, err) ||
+        (m->look && top_troubles_take(s, &look->troubles, err))) {
         free(look);
         return -1;
     }

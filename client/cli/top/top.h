@@ -14,6 +14,8 @@ enum {
     TOP_GROUPS_MAX = 200,
     TOP_WORKERS_MAX = 200,
     TOP_TASKS_MAX = 100,
+    TOP_TROUBLES_MAX = 3,
+    TOP_TROUBLES_MS = 10000, /* between two looks for troubles */
     TOP_FAILED_SCAN = 10000, /* ended tasks looked at */
     TOP_SAMPLES = 120        /* of a rate, for the sparklines */
 };
@@ -57,6 +59,15 @@ struct top_task {
     double percent;   /* < 0: it does not say */
 };
 
+/* The first troubles of the list, which begins with those of Redis. */
+struct top_troubles {
+    size_t n; /* of the whole list */
+    struct {
+        bool is_fault;
+        char text[600];
+    } at[TOP_TROUBLES_MAX];
+};
+
 struct top_look {
     int64_t at_mono_ms; /* when it was complete */
     int64_t redis_ms;   /* Redis's time then, as far as it is known */
@@ -66,10 +77,14 @@ struct top_look {
     struct top_group groups[TOP_GROUPS_MAX];
     struct top_worker workers[TOP_WORKERS_MAX];
     struct top_task running[TOP_TASKS_MAX], failed[TOP_TASKS_MAX];
+    struct top_troubles troubles;
 };
 
 /* Asks Redis, a bounded number of calls. look->has_failed says what for. */
 int top_look_take(stint *s, struct top_look *look, struct stint_err *err);
+
+/* Asks for the troubles, which costs more than a look. */
+int top_troubles_take(stint *s, struct top_troubles *to, struct stint_err *err);
 
 /* ---- What is made of looks ------------------------------------------------- */
 

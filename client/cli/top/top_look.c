@@ -131,3 +131,21 @@ int top_look_take(stint *s, struct top_look *look, struct stint_err *err)
         return -1;
     return 0;
 }
+
+static int trouble_seen(const struct stint_trouble *t, void *arg)
+{
+    struct top_troubles *all = arg;
+    if (all->n < TOP_TROUBLES_MAX) {
+        all->at[all->n].is_fault = strcmp(t->severity, "fault") == 0;
+        snprintf(all->at[all->n].text, sizeof all->at->text, "%s: %s", t->code,
+                 t->text);
+    }
+    all->n++;
+    return 0;
+}
+
+int top_troubles_take(stint *s, struct top_troubles *to, struct stint_err *err)
+{
+    to->n = 0;
+    return stint_troubles(s, NULL, trouble_seen, to, err);
+}

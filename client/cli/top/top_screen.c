@@ -29,6 +29,7 @@ struct screen {
     struct top_view view;
     struct top_look *look; /* under way; NULL: none */
     int64_t looks;
+    int64_t troubles_mono_ms; /* when to ask for the troubles again */
     int64_t redis_off_ms;     /* Redis's clock less ours */
     struct top_change asked;  /* waits for y or n */
     struct top_change change; /* under way */
@@ -57,6 +58,13 @@ static int look_work(stint *handle, void *arg, struct stint_err *err)
         struct stint_err ignored = {0}; /* it may not be allowed to us */
         if (!stint_server_usage(handle, &u, &ignored))
             s->redis_off_ms = u.time_off_us / 1000;
+    }
+    if (s->model.look && clock_mono_ms() < s->troubles_mono_ms) {
+        s->look->troubles = s->model.look->troubles;
+    } else {
+        if (top_troubles_take(handle, &s->look->troubles, err))
+            return -1;
+        s->troubles_mono_ms = clock_mono_ms() + TOP_TROUBLES_MS;
     }
     if (top_look_take(handle, s->look, err))
         return -1;
@@ -124,6 +132,7 @@ static void change_done(int rc, const struct stint_err *err, void *arg)
     s->change.rc = rc;
     s->change.err = *err;
     top_change_tell(&s->change, s->view.note);
+    s->troubles_mono_ms = 0;
     look_start(s);
     draw(s);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Draws a frame of stint top: three lines of sums, the names of the panes, as
- * many panes as fit, and a line for questions and keys. */
+ * many panes as fit, the first troubles, and a line for questions and keys. */
 #include "top.h"
 
 #include <inttypes.h>
@@ -196,6 +196,27 @@ static void tabs_draw(const struct top_view *v, const struct top_model *m,
     }
 }
 
+/* ---- Troubles ------------------------------------------------------------ */
+
+static size_t trouble_rows(const struct top_model *m)
+{
+    size_t n = m->look ? m->look->troubles.n : 0;
+    return n < TOP_TROUBLES_MAX ? n : TOP_TROUBLES_MAX;
+}
+
+/* Draws them from the row `at` on. The last row counts those that do not fit. */
+static void troubles_draw(const struct top_model *m, size_t at, struct frame *f)
+{
+    for (size_t i = 0, n = trouble_rows(m); i < n; i++) {
+        const struct top_troubles *all = &m->look->troubles;
+        char more[80];
+        snprintf(more, sizeof more, "%zu more troubles: see stint doctor",
+                 all->n - i);
+        frame_put(f, at + i, i + 1 == n && all->n > n ? more : all->at[i].text,
+                  0, false, all->at[i].is_fault ? PAINT_BAD : PAINT_WARN);
+    }
+}
+
 /* ---- The panes ----------------------------------------------------------- */
 
 /* Of the column that takes the rest. */
@@ -321,7 +342,8 @@ static size_t panes_shown(const struct top_view *v, size_t room,
 static void panes_draw(struct top_view *v, const struct top_model *m,
                        struct frame *f)
 {
-    size_t room = f->rows - HEAD_ROWS - (v->is_once ? 0 : FOOT_ROWS);
+    size_t room =
+        f->rows - HEAD_ROWS - trouble_rows(m) - (v->is_once ? 0 : FOOT_ROWS);
     enum top_pane shown[PANES];
     size_t height[PANES], n = panes_shown(v, room, shown), left = room;
     /* Gives each pane the rows it needs, up to an equal share. The rest goes to
@@ -343,6 +365,7 @@ static void panes_draw(struct top_view *v, const struct top_model *m,
         }
     for (size_t i = 0, at = HEAD_ROWS; i < n; at += height[i++])
         pane_draw(v, m, shown[i], at, height[i], f);
+    troubles_draw(m, HEAD_ROWS + room, f);
 }
 
 /* ---- The rest ------------------------------------------------------------ */
@@ -397,7 +420,7 @@ size_t top_view_rows(const struct top_view *v, const struct top_model *m)
     size_t rows = HEAD_ROWS, n = panes_shown(v, STACKED_LEAST, shown);
     for (size_t i = 0; i < n; i++)
         rows += pane_rows(v, m, shown[i]);
-    return rows;
+    return rows + trouble_rows(m);
 }
 
 void top_view_draw(struct top_view *v, const struct top_model *m,

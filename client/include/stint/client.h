@@ -989,6 +989,9 @@ struct stint_worker_status {
     /* How much of its concurrency is in use. The running tasks of one call that
      * collects count once. */
     int64_t busy;
+    /* When it has last noticed that Redis has lost its data, in ms since the
+     * epoch, or 0. */
+    int64_t data_lost_ms;
 };
 
 /* Receives one worker. Return non-zero to stop. */
@@ -1353,6 +1356,8 @@ enum stint_finding_state {
     STINT_FINDING_UNKNOWN
 };
 
+struct stint_trouble;
+
 /* The outcome of one check of stint_doctor. */
 struct stint_finding {
     size_t size;
@@ -1363,14 +1368,16 @@ struct stint_finding {
     const char *text;
     /* What to do about it, or NULL. */
     const char *advice;
+    /* The trouble that it reports (see stint_troubles), or NULL. */
+    const struct stint_trouble *trouble;
 };
 
 /* Receives one finding, which is valid during the call. Return non-zero to
  * stop. */
 typedef int (*stint_finding_fn)(const struct stint_finding *f, void *arg);
 
-/* Checks Redis's settings and health, the clocks and the workers, and calls
- * `fn` for each finding. It changes nothing.
+/* Checks how Redis is set up, and calls `fn` for each finding. Each trouble of
+ * stint_troubles is a finding, too. It changes nothing.
  *
  * `durability` is the level that you need, or 0 for any. It sets *level to the
  * level that Redis is set up for, or to 0 for none, and *n_faults to the number

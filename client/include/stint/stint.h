@@ -51,6 +51,7 @@
 #include <stint/notify.h>   /* tell the service manager */
 #include <stint/releases.h> /* the versions of code that workers run */
 #include <stint/schedules.h> /* watch and synchronize schedules */
+#include <stint/troubles.h>  /* is anything wrong? */
 #include <stint/worker.h>    /* run tasks */
 #include <stint/workflows.h> /* see and steer the steps of workflows */
 

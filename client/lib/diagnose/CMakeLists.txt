@@ -1,16 +1,23 @@
 # SPDX-License-Identifier: MIT
-# Finds and repairs faults: why, doctor and fsck.
+# Finds and repairs faults: why, troubles, doctor and fsck.
 target_sources(stintcore PRIVATE
   doctor.c
-  doctor_fleet.c
+  doctor_health.c
   doctor_keeping.c
   doctor_server.c
   doctor_version.c
-  doctor_workflows.c
   fsck.c
   fsck_batches.c
   fsck_keys.c
   repair.c
   sentence.c
   sentences.c
+  trouble_runs.c
+  trouble_schedules.c
+  trouble_shards.c
+  trouble_table.c
+  trouble_waits.c
+  trouble_workers.c
+  trouble_workflows.c
+  troubles.c
   why.c)

@@ -42,19 +42,27 @@ int doctor_setting(struct doctor *d, struct finding *f, const char *name,
     return rc;
 }
 
-static int doctor_walk(struct doctor *d, const struct doctor_look *looks,
-                       stint_finding_fn fn, void *arg, size_t *n_faults)
+int doctor_tell(struct doctor *d, const struct stint_finding *f)
+{
+    d->n_faults += f->state == STINT_FINDING_FAULT;
+    return d->fn(f, d->arg) != 0;
+}
+
+int doctor_tell_own(struct doctor *d, const char *name, const struct finding *f)
+{
+    const char *advice = f->advice[0] != '\0' ? f->advice : NULL;
+    const struct stint_finding told = {sizeof(told), name,   f->state,
+                                       f->text,      advice, NULL};
+    return f->text[0] != '\0' && doctor_tell(d, &told);
+}
+
+static int doctor_walk(struct doctor *d, const struct doctor_look *looks)
 {
     for (; looks->name != NULL; looks++) {
         struct finding f = {STINT_FINDING_OK, "", ""};
         if (missing_note(&d->missing, looks->name, looks->look(d, &f), d->err))
             return -1;
-        if (f.text[0] == '\0')
-            continue; /* nothing to say here */
-        struct stint_finding told = {sizeof(told), looks->name, f.state, f.text,
-                                     f.advice[0] != '\0' ? f.advice : NULL};
-        *n_faults += f.state == STINT_FINDING_FAULT;
-        if (fn(&told, arg))
+        if (doctor_tell_own(d, looks->name, &f))
             return 1;
     }
     return 0;
@@ -67,7 +75,12 @@ int stint_doctor(stint *s, int durability, stint_finding_fn fn, void *arg,
     if (s == NULL || fn == NULL || n_faults == NULL)
         return err_null(err, "s, fn, n_faults");
     struct stint_err why = {0};
-    struct doctor d = {.s = s, .info = "", .wanted = durability, .err = err};
+    struct doctor d = {.s = s,
+                       .info = "",
+                       .wanted = durability,
+                       .err = err,
+                       .fn = fn,
+                       .arg = arg};
     if (durability < 0 || durability > 3)
         return err_set(err, STINT_INVALID, "durability is 1, 2 or 3");
     missing_init(&d.missing, s, 1);
@@ -80,21 +93,14 @@ int stint_doctor(stint *s, int durability, stint_finding_fn fn, void *arg,
                  : missing_note(&d.missing, "INFO", -1, &why);
     if (rc != 0)
         err_set(err, why.code, "%s", why.text);
+    if (rc == 0 && d.missing.n == 0)
+        rc = doctor_walk(&d, doctor_server_looks);
+    missing_end(&d.missing, -1, err); /* a trouble tells what is missing */
     if (rc == 0)
-        rc = doctor_walk(
-            &d, d.missing.n > 0 ? doctor_silent_looks : doctor_server_looks, fn,
-            arg, n_faults);
-    if (rc == 0)
-        rc = doctor_walk(&d, doctor_fleet_looks, fn, arg, n_faults);
+        rc = doctor_show_health(&d);
+    *n_faults = d.n_faults;
     if (level != NULL)
         *level = d.level;
-    missing_end(&d.missing, -1, err); /* a finding has told what is missing */
-    /* After a failover the host name leads elsewhere. A handle that only reads
-     * gets no READONLY that would tell it. */
-    const char *role = info_find(d.info, "role");
-    if (role != NULL && strncmp(role, "slave", 5) == 0 &&
-        !store_is_cluster(s->store))
-        store_async_reset(s->store);
     client_reply_free(info);
     return rc < 0 ? -1 : 0;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Inside of stint_doctor: what a look is, and the tables of them. */
+/* Inside of stint_doctor. Its looks check how Redis is set up. How Redis and the
+ * fleet are doing, it takes from stint_troubles. */
 #ifndef STINT_LIB_DOCTOR_H
 #define STINT_LIB_DOCTOR_H
 
@@ -20,6 +21,9 @@ struct doctor {
     int level;              /* that Redis is set up for, as far as seen */
     struct missing missing; /* looks that a silent primary spoils */
     struct stint_err *err;
+    stint_finding_fn fn;
+    void *arg;
+    size_t n_faults;
 };
 
 /* One thing to look at. -1: the connection failed, d->err says how. */
@@ -27,10 +31,11 @@ struct doctor_look {
     const char *name;
     int (*look)(struct doctor *d, struct finding *f);
 };
-/* Each ends with a row of NULLs. */
-extern const struct doctor_look doctor_silent_looks[]; /* doctor_server.c */
+/* doctor_server.c. It ends with a row of NULLs. */
 extern const struct doctor_look doctor_server_looks[];
-extern const struct doctor_look doctor_fleet_looks[]; /* doctor_fleet.c */
+
+/* doctor_health.c. Returns 1 if d->fn wants no more, or -1 with d->err. */
+int doctor_show_health(struct doctor *d);
 
 /* doctor_keeping.c. The last three set and judge d->level, in this order. */
 int look_policy(struct doctor *d, struct finding *f);
@@ -38,9 +43,6 @@ int look_disk_state(struct doctor *d, struct finding *f);
 int look_disk(struct doctor *d, struct finding *f);
 int look_replicas(struct doctor *d, struct finding *f);
 int look_durability(struct doctor *d, struct finding *f);
-
-/* doctor_workflows.c. It says nothing unless a workflow is stranded. */
-int look_workflows(struct doctor *d, struct finding *f);
 
 /* doctor_version.c. What is known of a release, the worse the later. */
 enum release_state {
@@ -52,6 +54,11 @@ enum release_state {
 enum release_state release_judge(int is_valkey, const char *version);
 int look_version(struct doctor *d, struct finding *f);
 
+/* Pass a finding to d->fn, and return 1 if it wants no more. The second one skips
+ * a finding without a text. */
+int doctor_tell(struct doctor *d, const struct stint_finding *f);
+int doctor_tell_own(struct doctor *d, const char *name,
+                    const struct finding *f);
 /* Say what was found; the advice may be NULL. */
 void finding_say(struct finding *f, enum stint_finding_state state,
                  const char *advice, const char *format, ...)

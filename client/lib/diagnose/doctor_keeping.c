@@ -133,15 +133,8 @@ static void replicas_judge_hidden(struct doctor *d, struct finding *f)
 int look_disk(struct doctor *d, struct finding *f)
 {
     char on[SETTING_CAP], sync[SETTING_CAP];
-    if (info_aof(d->info) == INFO_AOF_WAITING) {
-        finding_say(
-            f, FAULT,
-            "mend its disk, then run BGREWRITEAOF; do not restart Redis "
-            "before that has succeeded",
-            "the append-only file waits for a rewrite that has failed: "
-            "Redis acknowledges tasks that it may not store");
-        return 0;
-    }
+    if (info_aof(d->info) == INFO_AOF_WAITING)
+        return 0; /* that is a trouble, and no level holds */
     int rc = setting_is_hidden(d, "appendonly");
     if (rc > 0)
         disk_judge_hidden(d, f);
@@ -184,17 +177,8 @@ int look_disk_state(struct doctor *d, struct finding *f)
                                          "rdb_last_bgsave_status"};
     for (size_t i = 0; i < sizeof(states) / sizeof(*states); i++)
         for (const char *at = d->info; (at = info_find(at, states[i])) != NULL;)
-            if (strncmp(at, "ok", 2) != 0) {
-                finding_say(
-                    f, i == 0 ? FAULT : WARNING,
-                    i == 0 ? "free its disk; if it goes on refusing writes "
-                             "(MISCONF): run BGREWRITEAOF, wait until that has "
-                             "succeeded, and restart Redis"
-                           : "look for room on its disk and memory for a "
-                             "fork, and at Redis's log",
-                    "%s is %.*s", states[i], (int)strcspn(at, "\r\n"), at);
-                return 0;
-            }
+            if (strncmp(at, "ok", 2) != 0)
+                return 0; /* that is a trouble */
     if (info_find(d->info, states[0]) == NULL)
         return 0;
     if (info_aof(d->info) == INFO_AOF_REWRITING) {
@@ -235,11 +219,8 @@ int look_replicas(struct doctor *d, struct finding *f)
                          ? info_count(d->info, "min_slaves_good_slaves")
                          : info_count(d->info, "connected_slaves");
     if (wanted > 0 && good < wanted)
-        finding_say(f, FAULT,
-                    "start its replicas, or lower "
-                    "min-replicas-to-write: writes are refused (NOREPLICAS)",
-                    "%lld of %ld replicas are there", good, wanted);
-    else if (wanted > 0) {
+        return 0; /* that is a trouble */
+    if (wanted > 0) {
         if (d->level == 2)
             d->level = 3;
         finding_say(f, d->wanted == 3 && d->level < 3 ? FAULT : OK,

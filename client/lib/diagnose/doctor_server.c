@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* How Redis is set up and how it is doing. Of a cluster INFO has the lines of
+/* How Redis is set up. Of a cluster INFO has the lines of
  * all primaries, and a setting must be the same everywhere. */
 #include <hiredis/hiredis.h>
 #include <stdio.h>
@@ -13,93 +13,32 @@
 #define FAULT   STINT_FINDING_FAULT
 #define UNKNOWN STINT_FINDING_UNKNOWN
 
-#define MIB (1024.0 * 1024)
+#define CLOCK_OFF_MS 2000 /* people read times of both */
 
-static int look_cluster(struct doctor *d, struct finding *f)
+static int look_clock(struct doctor *d, struct finding *f)
 {
-    finding_say(f, FAULT,
-                "start it again, or let a replica take its place; tasks "
-                "of its groups wait, all others go on",
-                "a primary does not answer: %.200s", d->missing.first.text);
-    return 0;
-}
-
-static int look_role(struct doctor *d, struct finding *f)
-{
-    char role[32];
-    if (!info_text(d->info, "role", role, sizeof(role)))
+    struct stint_server_usage u = STINT_SERVER_USAGE_INIT;
+    struct stint_err why = {0};
+    if (stint_server_usage(d->s, &u, &why)) {
+        if (why.code != STINT_REDIS)
+            return *d->err = why, -1;
+        finding_say(f, STINT_FINDING_UNKNOWN,
+                    "run it as a user who may INFO "
+                    "and TIME",
+                    "%.200s", why.text);
         return 0;
-    if (strcmp(role, "master") != 0)
-        finding_say(f, FAULT,
-                    "name the primary, or the Sentinels or the "
-                    "cluster, in the URL",
-                    "this is a replica (%s)", role);
-    else if (info_count(d->info, "loading") > 0)
-        finding_say(f, FAULT, "wait; tasks go on by themselves then",
-                    "Redis is loading its data");
-    else
-        finding_say(f, OK, NULL, "primary, %lld replicas connected",
-                    (long long)info_count(d->info, "connected_slaves"));
-    return 0;
-}
-
-/* ---- Memory and connections ---------------------------------------------- */
-
-static int look_memory(struct doctor *d, struct finding *f)
-{
-    double used = (double)info_count(d->info, "used_memory");
-    double max = (double)info_count(d->info, "maxmemory");
-    double host = (double)info_count(d->info, "total_system_memory");
-    if (used <= 0)
-        return 0;
-    if (max > 0 && used > max)
-        finding_say(f, FAULT,
-                    "raise maxmemory, or wait for the workers, which go on. "
-                    "Until then, queueing is refused (OOM)",
-                    "%.1f MiB used, above maxmemory %.1f MiB", used / MIB,
-                    max / MIB);
-    else if (max > 0 && used > 0.9 * max)
-        finding_say(f, WARNING, "raise maxmemory, or shorten --result-ttl",
-                    "%.1f MiB used of maxmemory %.1f MiB", used / MIB,
-                    max / MIB);
-    else if (host > 0 && used > 0.45 * host)
+    }
+    double off_ms = (double)u.time_off_us / 1000;
+    if (off_ms > CLOCK_OFF_MS || off_ms < -CLOCK_OFF_MS)
         finding_say(f, WARNING,
-                    "a rewrite of the append-only file may need as "
-                    "much again",
-                    "%.1f MiB used of the host's %.1f MiB", used / MIB,
-                    host / MIB);
-    else if (max <= 0)
-        finding_say(f, OK,
-                    "set maxmemory below the host's memory: then "
-                    "queueing is refused in time, and workers can drain",
-                    "%.1f MiB used, no maxmemory", used / MIB);
+                    "Redis's clock decides when tasks start: synchronize both "
+                    "hosts by NTP",
+                    "Redis's clock is %+.1f s off this host's", off_ms / 1000);
     else
-        finding_say(f, OK, NULL, "%.1f MiB used of maxmemory %.1f MiB",
-                    used / MIB, max / MIB);
-    return 0;
-}
-
-static int look_clients(struct doctor *d, struct finding *f)
-{
-    int64_t n = info_count(d->info, "connected_clients");
-    int64_t max = info_count(d->info, "maxclients");
-    int64_t refused = info_count(d->info, "rejected_connections");
-    if (n <= 0 || max <= 0)
-        return 0;
-    if (n > max / 10 * 9)
-        finding_say(f, WARNING,
-                    "raise maxclients; a worker has three "
-                    "connections and one for each group",
-                    "%lld connections of maxclients %lld", (long long)n,
-                    (long long)max);
-    else
-        finding_say(f, OK,
-                    refused > 0
-                        ? "raise maxclients, if Redis has refused them recently"
-                        : NULL,
-                    "%lld connections of maxclients %lld, %lld refused since "
-                    "its start",
-                    (long long)n, (long long)max, (long long)refused);
+        finding_say(f, OK, NULL,
+                    "Redis's clock is %+.1f ms off this host's "
+                    "(%.1f ms to reach it and back)",
+                    off_ms, 2.0 * (double)u.time_error_us / 1000);
     return 0;
 }
 
@@ -289,16 +228,11 @@ static int look_debug(struct doctor *d, struct finding *f)
     return 0;
 }
 
-/* Instead of these, when not all primaries answer. */
-const struct doctor_look doctor_silent_looks[] = {{"cluster", look_cluster},
-                                                  {NULL, NULL}};
-
 const struct doctor_look doctor_server_looks[] = {
-    {"server", look_version},        {"role", look_role},
-    {"eviction", look_policy},       {"persistence", look_disk},
-    {"disk", look_disk_state},       {"replicas", look_replicas},
-    {"durability", look_durability}, {"memory", look_memory},
-    {"connections", look_clients},   {"settings", look_limits},
-    {"access", look_door},           {"tls", look_tls},
-    {"debug", look_debug},           {NULL, NULL},
+    {"server", look_version},    {"eviction", look_policy},
+    {"persistence", look_disk},  {"disk", look_disk_state},
+    {"replicas", look_replicas}, {"durability", look_durability},
+    {"settings", look_limits},   {"access", look_door},
+    {"tls", look_tls},           {"debug", look_debug},
+    {"clock", look_clock},       {NULL, NULL},
 };

@@ -204,6 +204,7 @@ static int worker_show(const struct worker_row *row, stint_workers_fn fn,
         .rss_kb = record_i64(o, "rss_kb"),
         .runs = runs != NULL ? runs : "[]",
         .busy = record_i64(o, json_object_get(o, "busy") ? "busy" : "running"),
+        .data_lost_ms = record_i64(o, "data_lost_ms"),
         .troubles = troubles,
         .n_troubles = record_troubles(o, troubles)};
     int stop =

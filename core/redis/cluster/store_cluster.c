@@ -23,6 +23,7 @@
 #include <strings.h>
 
 #include "err.h"
+#include "redis/info.h"
 
 /* How the answers of all primaries become one: any of them, the one that all
  * gave, or their texts one behind the other. An error always wins, and the
@@ -348,6 +349,10 @@ struct gather {
     int differ;
     char *text; /* joined; NULL: nothing yet */
     size_t text_len;
+    struct gather_node {
+        struct gather *all;
+        char line[320]; /* INFO_NODE */
+    } nodes[];
 };
 
 static uint64_t hash_add(uint64_t hash, const void *at, size_t len)
@@ -370,21 +375,23 @@ static uint64_t hash_reply(uint64_t hash, const struct redisReply *r)
 }
 
 /* INFO's answers: some kilobytes a primary. */
-static void gather_join(struct gather *g, const struct redisReply *reply)
+static void gather_join(struct gather *g, const char *more, size_t len)
 {
-    char *text = realloc(g->text, g->text_len + reply->len + 1);
+    char *text = realloc(g->text, g->text_len + len + 1);
     if (text == NULL) {
         err_set(&g->err, STINT_NOMEM, "out of memory");
         return;
     }
-    memcpy(text + g->text_len, reply->str, reply->len);
+    memcpy(text + g->text_len, more, len);
     g->text = text;
-    g->text_len += reply->len;
+    g->text_len += len;
     text[g->text_len] = '\0';
 }
 
-static void gather_hear(struct gather *g, const struct redisReply *reply)
+static void gather_hear(const struct gather_node *from,
+                        const struct redisReply *reply)
 {
+    struct gather *g = from->all;
     if (reply->type == REDIS_REPLY_ERROR && g->error_len == 0) {
         g->error_len =
             reply->len < sizeof(g->error) ? reply->len : sizeof(g->error) - 1;
@@ -397,7 +404,8 @@ static void gather_hear(struct gather *g, const struct redisReply *reply)
         g->differ |= g->left + 1 < g->n && hash != g->hash;
         g->hash = hash;
     } else if (g->how == COMBINE_JOIN && reply->str != NULL) {
-        gather_join(g, reply);
+        gather_join(g, from->line, strlen(from->line));
+        gather_join(g, reply->str, reply->len);
     }
 }
 
@@ -434,10 +442,11 @@ static void gather_end(struct gather *g, const struct redisReply *last)
 static void gather_on_reply(const struct redisReply *reply,
                             const struct stint_err *err, void *arg)
 {
-    struct gather *g = arg;
+    const struct gather_node *from = arg;
+    struct gather *g = from->all;
     g->left--;
     if (reply != NULL)
-        gather_hear(g, reply);
+        gather_hear(from, reply);
     else
         err_set(&g->err, err->code, "%s", err->text);
     if (g->left > 0)
@@ -452,7 +461,8 @@ static void cluster_send_all(struct cluster *c, enum combine how, int argc,
                              store_reply_fn fn, void *arg)
 {
     int n = c->slots.n_nodes;
-    struct gather *g = n > 0 ? calloc(1, sizeof(*g)) : NULL;
+    struct gather *g =
+        n > 0 ? calloc(1, sizeof(*g) + (size_t)n * sizeof(*g->nodes)) : NULL;
     if (g == NULL) {
         if (n > 0) {
             memset(&c->why, 0, sizeof(c->why));
@@ -463,8 +473,14 @@ static void cluster_send_all(struct cluster *c, enum combine how, int argc,
         return;
     }
     *g = (struct gather){.fn = fn, .arg = arg, .how = how, .n = n, .left = n};
+    for (int i = 0; i < n; i++) {
+        g->nodes[i].all = g;
+        snprintf(g->nodes[i].line, sizeof(g->nodes[i].line),
+                 INFO_NODE ":%.255s:%d\r\n", c->slots.nodes[i].host,
+                 c->slots.nodes[i].port);
+    }
     for (int i = 0; i < n; i++)
-        cluster_send(c, i, argc, argv, argv_len, gather_on_reply, g);
+        cluster_send(c, i, argc, argv, argv_len, gather_on_reply, &g->nodes[i]);
 }
 
 /* ---- store_ops ---------------------------------------------------------- */

@@ -16,7 +16,9 @@
 --                   others.
 -- Reply: <now_us> <leads:0|1> <commands> [<group>]...
 --   leads     1 if the caller is the reaper.
---   commands  The commands that the worker has not carried out yet, each as `NUMBER COMMAND`.
+--   commands  The commands that the worker has not carried out yet, each as `NUMBER COMMAND`. `0
+--             forgotten` tells a worker whose `json` has `"known":true` that Redis had no record
+--             of it.
 -- end generated: call
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
@@ -96,8 +98,8 @@ local function note_release(base, worker, now)
 end
 
 -- Renews the worker's lease, or removes the worker if `lease` is 0. Returns true if the worker
--- is the reaper.
-local function renew(base, worker, description, lease, now)
+-- is the reaper. A worker that Redis should have known is told so among its `commands`.
+local function renew(base, worker, description, lease, now, commands)
     local key = base .. keys.LEADER
     local reaper = redis.call('GET', key)
     if lease == 0 then
@@ -109,6 +111,9 @@ local function renew(base, worker, description, lease, now)
     elseif description ~= '' then
         if redis.call('HSET', base .. keys.WORKERS, worker, description) == 1 then
             note_release(base, worker, now)
+            if string.find(description, '"known":true', 1, true) then
+                commands[#commands + 1] = '0 forgotten'
+            end
         end
         redis.call('ZADD', base .. keys.LEASES, num(now + lease), worker)
     end
@@ -171,7 +176,7 @@ return function(KEYS, ARGV)
     if worker ~= '' then
         local lease, done = match(ARGV[5], '^(%d+) ?(%d*)$')
         reply[3] = open_commands(base, worker, done)
-        reply[2] = renew(base, worker, ARGV[4], tonumber(lease), now) and '1' or '0'
+        reply[2] = renew(base, worker, ARGV[4], tonumber(lease), now, reply[3]) and '1' or '0'
         forget_dead_workers(base, now)
     end
     add_groups(reply, base, ARGV, now)

@@ -2,7 +2,7 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
--- Arguments: [<what:groups|workers|releases|none|0> [<cursor>]]
+-- Arguments: [<what:groups|workers|releases|declared|none|0> [<cursor>]]
 --   ARGV[3] what    `groups` and `workers` return a page of these, and `none` returns neither.
 --                   Without this argument the reply has the first 1,000 of both, and with `0` the
 --                   first 1,000 groups.
@@ -10,6 +10,7 @@
 -- Reply: <now_us> <reaper> <library> <groups> [<group>]... [<worker> <lease> <json>]...
 --        [<cursor>]
 --    or: <now_us> <reaper> <library> <groups> [<release> <first_seen>]...
+--    or: <now_us> <reaper> <library> <groups> [<owner> <places>]... <cursor>
 --   reaper      The name of the reaper. It is empty if there is none.
 --   library     The version of the library, and its SHA-1 after a blank.
 --   groups      How many groups follow.
@@ -19,6 +20,8 @@
 --   json        What the worker says about itself.
 --   release     After `releases`, the name of each of the last 200 releases, the newest first.
 --   first_seen  When the first worker of that release started, in ms since the epoch.
+--   owner       After `declared`, the name of an owner of schedules.
+--   places      `ID/GROUP` of each schedule that the owner declares, with blanks between.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -26,6 +29,8 @@ local protocol = require 'base.protocol'
 local registry = require 'features.registry'
 
 local WORKERS_STEP, BYTES_MAX = 1000, 524288
+local OWNERS_STEP = '8' -- fields; one may have 3,000 places
+local SYNC_US = 5000000 -- how long a synchronization is given
 
 -- Appends a page of groups to the reply, and returns the next cursor.
 local function add_groups(reply, base, cursor)
@@ -60,6 +65,25 @@ local function add_releases(reply, base)
     end
 end
 
+-- Appends some owners to the reply, each with the places of the schedules that it declares (see
+-- fleet_owner.lua), and returns the next cursor. It leaves out an owner that has just begun to
+-- synchronize a new set, because those schedules may not be written yet.
+local function add_declared(reply, base, cursor, now_us)
+    local key = base .. keys.OWNERS
+    local page = redis.call('HSCAN', key, string.match(cursor, '^%d+$') or '0', 'COUNT', OWNERS_STEP)
+    local fields = page[2]
+    for i = 1, #fields, 2 do
+        local owner = string.match(fields[i], '^(%S+) places$')
+        local stop = owner and string.find(fields[i + 1], '\n', 1, true)
+        local begun = stop and string.match(redis.call('HGET', key, owner) or '', '^%d+')
+        if begun and math.abs(now_us - begun) >= SYNC_US then
+            reply[#reply + 1] = owner
+            reply[#reply + 1] = string.sub(fields[i + 1], 1, stop - 1)
+        end
+    end
+    return page[1] ~= '0' and page[1] or ''
+end
+
 return function(KEYS, ARGV)
     local base, what, cursor = KEYS[1], ARGV[3] or '', ARGV[4] or ''
     local now, now_us = protocol.enter(ARGV, base)
@@ -72,6 +96,8 @@ return function(KEYS, ARGV)
         next_cursor = add_workers(reply, base, cursor, BYTES_MAX)
     elseif what == 'releases' then
         add_releases(reply, base)
+    elseif what == 'declared' then
+        next_cursor = add_declared(reply, base, cursor, now_us)
     elseif what == '0' then
         add_groups(reply, base, cursor)
     elseif what == '' then -- This caller does not ask again, so it gets any number of bytes.

@@ -12,7 +12,8 @@
 --   NAME         "TOKEN SEEN...". TOKEN is that of the last synchronization. Each SEEN identifies a
 --                set of schedules and a release that the owner has had, the newest first. Each set
 --                is also noted without a release, because no name is not a new name
---   NAME places  "ID/GROUP ..."
+--   NAME places  "ID/GROUP ...". A line feed follows the places that the owner declares, unless an
+--                older version has written the field
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
@@ -125,7 +126,7 @@ function steps.begin(owner, argv, now_us)
     local token = generation .. '.' .. digest
     if not flags.dry then
         local seen = with_first(identity, with_first(identity_of(digest, ''), owner.seen))
-        write_owner(owner, token, seen, argv[8] .. ' ' .. concat(others, ' '))
+        write_owner(owner, token, seen, argv[8] .. '\n' .. concat(others, ' '))
     end
     return {num(now_us), 'OK', token, unpack(others)}
 end
@@ -134,7 +135,9 @@ steps['end'] = function(owner, argv, now_us)
     if not owner.digest or argv[5] ~= owner.generation .. '.' .. owner.digest then
         return {num(now_us), 'SUPERSEDED'}
     end
-    write_owner(owner, argv[5], owner.seen, concat(other_places(owner, words_of(argv[6])), ' '))
+    local declared = match(owner.places, '^[^\n]*\n') or ''
+    local left = other_places(owner, words_of(declared .. ' ' .. argv[6]))
+    write_owner(owner, argv[5], owner.seen, declared .. concat(left, ' '))
     return {num(now_us), 'OK'}
 end
 

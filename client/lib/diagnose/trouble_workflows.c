@@ -2,14 +2,13 @@
 /* Finds a *stranded* workflow: one that waits for a child that cannot go on until
  * somebody acts. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "doctor.h"
 #include "handle/parts.h"
 #include "look/first_cause.h"
 #include "look/search.h"
 #include "sentence.h"
+#include "trouble.h"
 
 /* How many workflows of a group are followed. A search returns those first that
  * have waited longest. */
@@ -23,10 +22,10 @@ struct waiting {
 
 struct stranded {
     size_t n;
-    int may_be_more;           /* a group has more than are followed */
-    char first[CAUSE_REF_CAP]; /* GROUP/ID */
-    struct first_cause cause;  /* of the first */
-    char others[OTHERS_CAP];   /* GROUP/ID of as many others as fit */
+    int may_be_more;          /* a group has more than are followed */
+    const char *first;        /* its id */
+    struct first_cause cause; /* of the first */
+    char others[OTHERS_CAP];  /* GROUP/ID of as many others as fit */
 };
 
 static int waiting_see(const struct stint_status *t, void *arg)
@@ -53,7 +52,7 @@ static void stranded_add(struct stranded *all, const char *group,
 {
     size_t len = strlen(all->others), room = sizeof(all->others) - len;
     if (all->n++ == 0) {
-        snprintf(all->first, sizeof(all->first), "%s/%s", group, id);
+        all->first = id;
         all->cause = *c;
     } else if (snprintf(all->others + len, room, "%s%s/%s", len > 0 ? ", " : "",
                         group, id) >= (int)room) {
@@ -61,61 +60,45 @@ static void stranded_add(struct stranded *all, const char *group,
     }
 }
 
-static void stranded_say(const struct stranded *all, struct finding *f)
+static void stranded_tell(struct trouble_look *l, const char *group,
+                          const struct stranded *all)
 {
-    static const char advice[] =
-        "remove the cause, or stop the child, so that its step fails. stint "
-        "list --waits-for parent lists all that wait";
-    if (all->n == 1)
-        finding_say(f, STINT_FINDING_WARNING, advice,
-                    "workflow %s is stranded. ", all->first);
-    else
-        finding_say(f, STINT_FINDING_WARNING, advice,
-                    "workflow %s is stranded, and %s%zu more%s%s%s. ",
-                    all->first, all->may_be_more ? "at least " : "", all->n - 1,
-                    *all->others != '\0' ? " (such as " : "", all->others,
-                    *all->others != '\0' ? ")" : "");
-    sentence_write_cause(f->text, sizeof(f->text), &all->cause);
+    char detail[700] = ". ";
+    if (all->n > 1)
+        snprintf(detail, sizeof(detail), ", and %s%zu more%s%s%s. ",
+                 all->may_be_more ? "at least " : "", all->n - 1,
+                 *all->others != '\0' ? " (such as " : "", all->others,
+                 *all->others != '\0' ? ")" : "");
+    sentence_write_cause(detail, sizeof(detail), &all->cause);
+    trouble_tell(l, &(struct trouble_facts){TROUBLE_WORKFLOW_STRANDED,
+                                            .group = group, .name = all->first,
+                                            .detail = detail});
 }
 
-static int group_look(struct doctor *d, const char *group, struct stranded *all)
+int trouble_look_workflows(struct trouble_look *l,
+                           const struct trouble_group *g)
 {
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
     struct waiting w = {.n = 0};
-    o.group = group;
+    if (g->stats.waiting == 0 || l->is_partial)
+        return 0; /* a child may be in a group that is away */
+    o.group = g->name;
     o.waits_for = "parent";
     o.limit = 1000; /* other tasks may wait for their parents, too */
-    if (search_open(&w.q, d->s, &o, waiting_see, &w, d->err) ||
-        search_page(&w.q, d->err))
+    if (search_open(&w.q, l->s, &o, waiting_see, &w, l->err) ||
+        search_page(&w.q, l->err))
         return -1;
-    all->may_be_more |= w.n == FOLLOWED_MAX;
+    struct stranded all = {.may_be_more = w.n == FOLLOWED_MAX};
     for (size_t i = 0; i < w.n; i++) {
         struct first_cause c;
         group_name part;
-        parts_route(d->s, group, w.ids[i], part);
-        if (first_cause_find(d->s, part, w.ids[i], &c, d->err))
+        parts_route(l->s, g->name, w.ids[i], part);
+        if (first_cause_find(l->s, part, w.ids[i], &c, l->err))
             return -1;
         if (is_lasting(&c))
-            stranded_add(all, group, w.ids[i], &c);
+            stranded_add(&all, g->name, w.ids[i], &c);
     }
-    return 0;
-}
-
-int look_workflows(struct doctor *d, struct finding *f)
-{
-    struct stranded all = {.n = 0};
-    size_t n;
-    int rc = 0;
-    if (d->missing.n > 0)
-        return 0; /* it would wait for the missing groups again */
-    group_name *parts = client_groups(d->s, &n, d->err);
-    if (parts == NULL)
-        return -1;
-    for (size_t i = 0; i < n && rc == 0; i++)
-        if (strchr(parts[i], '~') == NULL)
-            rc = group_look(d, parts[i], &all);
-    free(parts);
     if (all.n > 0)
-        stranded_say(&all, f);
-    return rc;
+        stranded_tell(l, g->name, &all);
+    return 0;
 }

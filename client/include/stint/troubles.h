@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: MIT */
+/* Is anything wrong? One list of troubles answers that for `stint doctor`,
+ * `stint top`, the dashboard, the metrics and the webhooks. */
+#ifndef STINT_TROUBLES_H
+#define STINT_TROUBLES_H
+
+#include <stint/client.h>
+#include <stint/schedules.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* ---- Troubles ------------------------------------------------------------ */
+
+/* One thing that is wrong. It is valid during the callback. `code`, `shard`,
+ * `group_name` and `subject` together identify it for as long as it lasts. */
+struct stint_trouble {
+    size_t size;
+    /* A word that is the same in all versions, such as "memory_full". */
+    const char *code;
+    /* "fault" if Redis refuses or has lost data, and otherwise "warning". */
+    const char *severity;
+    /* The name of the finding under which stint_doctor reports it. */
+    const char *check;
+    /* HOST:PORT of a primary of a cluster, or NULL. */
+    const char *shard;
+    /* The group, or NULL. */
+    const char *group_name;
+    /* The worker, schedule, limit or release that has the trouble, or NULL. */
+    const char *subject;
+    /* The function or the key of a limit that has most of the tasks, or NULL. */
+    const char *name;
+    /* What the code means. It names nothing of your application. */
+    const char *summary;
+    /* What is wrong, and what to do. Commands stand between backticks. */
+    const char *text, *remedy;
+    /* The last line of a task's error that belongs to it, or NULL. */
+    const char *error;
+    /* The longest wait in seconds, the share of failed runs, or 0. */
+    double value;
+    /* The schedule, or NULL. */
+    const struct stint_schedule *schedule;
+    /* 1 if it is no trouble any more or not yet: see `with_fading`. */
+    int is_fading;
+};
+
+/* The thresholds of stint_troubles. */
+struct stint_trouble_options {
+    size_t size;
+    /* Due tasks are a trouble when they have waited so long. With 0 that is a
+     * minute, or half a minute if as much work is still ahead. */
+    double late_s;
+    /* Failed runs are a trouble if they are at least `failure_rate` of a group's
+     * runs within `window_s`, and at least `min_failures`. */
+    double failure_rate, window_s;
+    int64_t min_failures;
+    /* 1: tasks that wait for their parents can be late, too. */
+    int with_parents;
+    /* 1: also pass what has reached half its threshold, and the waits in a paused
+     * group. An alert that has fired can last while these do. */
+    int with_fading;
+};
+
+/* The default thresholds. */
+/* clang-format off */
+#define STINT_TROUBLE_OPTIONS_INIT {sizeof(struct stint_trouble_options), 0, 0.1, 300, 5, 0, 0}
+/* clang-format on */
+
+/* Receives one trouble. Return non-zero to stop. */
+typedef int (*stint_trouble_fn)(const struct stint_trouble *t, void *arg);
+
+/* Calls `fn` for each trouble of Redis, of the workers and of each group, in
+ * this order. It passes up to 500 troubles of one code, and changes nothing.
+ *
+ * A primary of a cluster that does not answer is a trouble, and so is a group
+ * that cannot be read. It leaves out what this user of Redis may not see.
+ *
+ * Errors: INVALID, and those of a connection. */
+STINT_API STINT_CHECKED int
+stint_troubles(stint *s, const struct stint_trouble_options *o,
+               stint_trouble_fn fn, void *arg, struct stint_err *err);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

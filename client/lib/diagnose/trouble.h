@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: MIT */
+/* Inside of stint_troubles. trouble_table.c has the words for each code, and the
+ * other files trouble_*.c decide which troubles there are. Nothing else in Stint
+ * judges the health of a fleet. */
+#ifndef STINT_LIB_TROUBLE_H
+#define STINT_LIB_TROUBLE_H
+
+#include "handle/ask.h"
+
+/* In the order of the table. */
+enum trouble_code {
+    TROUBLE_SHARD_AWAY,
+    TROUBLE_REDIS_REPLICA,
+    TROUBLE_REDIS_LOADING,
+    TROUBLE_REPLICAS_MISSING,
+    TROUBLE_DISK_FAILING,
+    TROUBLE_DISK_UNWRITTEN,
+    TROUBLE_SAVE_FAILED,
+    TROUBLE_MEMORY_FULL,
+    TROUBLE_MEMORY_HIGH,
+    TROUBLE_RETENTION_SHORTENED,
+    TROUBLE_CONNECTIONS_HIGH,
+    TROUBLE_DATA_LOST,
+    TROUBLE_NO_WORKERS,
+    TROUBLE_WORKER_IMPAIRED,
+    TROUBLE_WORKER_DEAD,
+    TROUBLE_WORKER_CLOCK,
+    TROUBLE_RESULTS_WAITING,
+    TROUBLE_GROUP_UNSERVED,
+    TROUBLE_GROUP_PAUSED,
+    TROUBLE_GROUP_STUCK,
+    TROUBLE_FUNCTION_UNSERVED,
+    TROUBLE_WORKERS_BEHIND,
+    TROUBLE_BREAKER_OPEN,
+    TROUBLE_LIMIT_CLOGGED,
+    TROUBLE_PARENTS_LATE,
+    TROUBLE_LIMIT_STRAY,
+    TROUBLE_RUNS_FAILING,
+    TROUBLE_RELEASE_FAILING,
+    TROUBLE_SCHEDULE_FAILING,
+    TROUBLE_SCHEDULE_LATE,
+    TROUBLE_SCHEDULE_OVERDUE,
+    TROUBLE_SCHEDULE_MISSING,
+    TROUBLE_WORKFLOW_STRANDED,
+    TROUBLE_UNCHECKED,
+    TROUBLE_CODES
+};
+
+/* `text` and `remedy` are templates: see trouble_write. */
+struct trouble_row {
+    const char *code;
+    int is_fault;
+    const char *check, *summary, *text, *remedy;
+};
+extern const struct trouble_row trouble_table[TROUBLE_CODES];
+
+/* The facts of one trouble. Texts are borrowed, and NULL or "" if unknown. */
+struct trouble_facts {
+    enum trouble_code code;
+    const char *shard, *group, *subject, *name, *detail, *error;
+    const char *command; /* a remedy that applies only sometimes */
+    int64_t n, of;       /* n is a part of `of` */
+    int64_t time_ms;
+    double value;
+    const struct stint_schedule *schedule;
+    int is_fading;
+};
+
+/* Writes a template, and cuts it to fit. {shard}, {group}, {subject}, {name},
+ * {detail}, {command}, {n}, {of} and {time} stand for the facts, and {word} for
+ * the name in a command. A part between [ and ]
+ * is left out if one of its facts is unknown or 0. */
+void trouble_write(char *to, size_t cap, const char *template,
+                   const struct trouble_facts *f);
+
+struct trouble_group {
+    group_name name;
+    struct stint_stats stats; /* without its `group` */
+    int has_room;             /* one of its active workers could start a task */
+};
+
+/* One call of stint_troubles. */
+struct trouble_look {
+    struct stint *s;
+    struct stint_trouble_options o;
+    stint_trouble_fn fn;
+    void *arg;
+    struct stint_err *err;
+    int64_t now_ms;               /* by Redis's clock; 0: not asked for yet */
+    struct trouble_group *groups; /* owned, and sorted by name */
+    size_t n_groups, groups_cap;
+    size_t n_active, n_resting; /* live workers that take tasks, and others */
+    char release[STINT_RELEASE_LEN + 1]; /* if it is new, and otherwise "" */
+    int64_t n_scanned; /* tasks that the looks for errors may have read */
+    size_t n_told[TROUBLE_CODES];
+    int is_partial; /* a primary of a cluster is away */
+    int is_stopped; /* fn wants no more */
+    int lacks_memory;
+};
+
+/* Tells l->fn all troubles. Set s, o, fn, arg and err before, and zero the rest.
+ * Afterwards the caller may read the counts, and frees l->groups. */
+int troubles_find(struct trouble_look *l);
+/* Passes one trouble to l->fn. */
+void trouble_tell(struct trouble_look *l, const struct trouble_facts *f);
+/* Returns NULL if there is no such group. */
+struct trouble_group *trouble_group_find(const struct trouble_look *l,
+                                         const char *name, size_t len);
+/* Sets l->now_ms. */
+int trouble_read_clock(struct trouble_look *l);
+
+/* Each of these tells the troubles of one topic. It returns -1 with l->err if
+ * Redis has not answered or has refused. */
+int trouble_look_shards(struct trouble_look *l);
+int trouble_look_retention(struct trouble_look *l);
+int trouble_look_workers(struct trouble_look *l);
+int trouble_look_strays(struct trouble_look *l);
+int trouble_look_releases(struct trouble_look *l);
+int trouble_look_declared(struct trouble_look *l);
+int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g);
+int trouble_look_runs(struct trouble_look *l, const struct trouble_group *g);
+int trouble_look_schedules(struct trouble_look *l,
+                           const struct trouble_group *g);
+int trouble_look_workflows(struct trouble_look *l,
+                           const struct trouble_group *g);
+
+#endif

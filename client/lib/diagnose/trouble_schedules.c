@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: MIT */
+/* The troubles of schedules. Redis knows which ones are failing, late or overdue
+ * (lua/features/schedules.lua), and which ones their owners declare. */
+#include <hiredis/hiredis.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "err.h"
+#include "text/last_line.h"
+#include "trouble.h"
+
+struct watched {
+    struct trouble_look *look;
+    const struct trouble_group *group;
+};
+
+static int schedule_tell(const struct stint_schedule *c, void *arg)
+{
+    const struct watched *w = arg;
+    const struct stint_status *t = c->task;
+    char error[300];
+    struct trouble_facts f = {TROUBLE_SCHEDULE_OVERDUE, .group = t->group_name,
+                              .subject = t->id, .name = t->function,
+                              .schedule = c};
+    if (strcmp(c->trouble, "failing") == 0) {
+        f.code = TROUBLE_SCHEDULE_FAILING;
+        last_line(error, sizeof(error), t->error);
+        f.error = error;
+        if (!strcmp(t->status, "FAILED") || !strcmp(t->status, "TIMEOUT"))
+            f.detail = "and has ended";
+    } else if (strcmp(c->trouble, "late") == 0) {
+        f.code = TROUBLE_SCHEDULE_LATE;
+        f.detail = w->group->stats.paused ? "the group is paused" : t->reason;
+    }
+    trouble_tell(w->look, &f);
+    return w->look->is_stopped;
+}
+
+int trouble_look_schedules(struct trouble_look *l,
+                           const struct trouble_group *g)
+{
+    struct watched w = {l, g};
+    int complete = 0;
+    if (stint_schedules(l->s, g->name, STINT_ONLY_TROUBLE | STINT_FEW_SCHEDULES,
+                        schedule_tell, &w, &complete, l->err))
+        return -1;
+    if (!complete)
+        trouble_tell(l, &(struct trouble_facts){
+                            TROUBLE_UNCHECKED, .group = g->name,
+                            .subject = "schedules",
+                            .detail = "there are too many to read at once, so "
+                                      "more may be in trouble"});
+    return 0;
+}
+
+/* ---- Declared schedules ---------------------------------------------------- */
+
+/* The schedules of one owner. A place has no group any more once it is checked. */
+struct declared {
+    const char *owner;
+    size_t n;
+    const char *ids[STINT_SYNC_MAX], *groups[STINT_SYNC_MAX];
+    const char *asked[STINT_SYNC_MAX];
+    unsigned char exists[STINT_SYNC_MAX];
+    char text[]; /* the ids and groups point into it */
+};
+
+/* Checks all places that are in the same group as the place `first`. */
+static int group_check(struct trouble_look *l, struct declared *d, size_t first)
+{
+    const char *group = d->groups[first];
+    size_t n = 0;
+    for (size_t i = first; i < d->n; i++)
+        if (d->groups[i] != NULL && strcmp(d->groups[i], group) == 0) {
+            d->asked[n++] = d->ids[i];
+            d->groups[i] = NULL;
+        }
+    if (stint_ids_exist(l->s, group, d->asked, n, d->exists, l->err))
+        return -1;
+    for (size_t i = 0; i < n; i++)
+        if (!d->exists[i])
+            trouble_tell(l, &(struct trouble_facts){
+                                TROUBLE_SCHEDULE_MISSING, .group = group,
+                                .subject = d->asked[i], .name = d->owner});
+    return 0;
+}
+
+/* `places` has ID/GROUP of each schedule, with blanks between. */
+static int owner_check(struct trouble_look *l, const char *owner,
+                       const char *places)
+{
+    struct declared *d = calloc(1, sizeof(*d) + strlen(places) + 1);
+    char *rest = NULL;
+    int rc = 0;
+    if (d == NULL)
+        return err_set(l->err, STINT_NOMEM, "out of memory");
+    d->owner = owner;
+    memcpy(d->text, places, strlen(places));
+    for (char *id = strtok_r(d->text, " ", &rest);
+         id != NULL && d->n < STINT_SYNC_MAX; id = strtok_r(NULL, " ", &rest)) {
+        char *slash = strchr(id, '/');
+        if (slash == NULL)
+            continue;
+        *slash = '\0';
+        d->ids[d->n] = id;
+        d->groups[d->n++] = slash + 1;
+    }
+    for (size_t i = 0; i < d->n && rc == 0; i++)
+        if (d->groups[i] != NULL)
+            rc = group_check(l, d, i);
+    free(d);
+    return rc;
+}
+
+int trouble_look_declared(struct trouble_look *l)
+{
+    enum { FIRST = 4 };
+    char cursor[FLEET_AT] = "";
+    do {
+        struct redisReply *r = client_fleet(l->s, "declared", cursor, l->err);
+        size_t len;
+        int rc = r == NULL ? -1 : 0;
+        for (size_t i = FIRST; rc == 0 && i + 2 < reply_n(r); i += 2)
+            rc = owner_check(l, reply_str(r, i, &len),
+                             reply_str(r, i + 1, &len));
+        /* An older library does not know the question, and sends no cursor. */
+        snprintf(cursor, sizeof(cursor), "%s",
+                 rc == 0 && reply_n(r) > FIRST
+                     ? reply_str(r, reply_n(r) - 1, &len)
+                     : "");
+        client_reply_free(r);
+        if (rc != 0)
+            return -1;
+    } while (*cursor != '\0');
+    return 0;
+}

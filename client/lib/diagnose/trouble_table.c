@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: MIT */
+/* The code, the severity, the sentence and the remedy of each trouble. A code
+ * never changes. docs/guides/on-call.md lists them all. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "text/time_text.h"
+#include "text/utf8.h"
+#include "trouble.h"
+
+enum { WARNING, FAULT };
+
+#define REDIS "Redis[ at {shard}]"
+#define MOST  "[; {name} has {n} of {of}]"
+#define FREE_MEMORY \
+    "raise maxmemory.[ Or let ended tasks give way to living ones: " \
+    "`{command}`.] If queued tasks fill it, `stint backlog` names their " \
+    "functions"
+
+/* clang-format off */
+const struct trouble_row trouble_table[TROUBLE_CODES] = {
+    /* ---- Redis ---- */
+    [TROUBLE_SHARD_AWAY] = {"shard_away", FAULT, "cluster",
+        "a primary does not answer",
+        "a primary does not answer: {detail}",
+        "start it again, or let a replica take its place. The tasks of its groups wait, and all others go on"},
+    [TROUBLE_REDIS_REPLICA] = {"redis_replica", FAULT, "role",
+        "Redis is a replica",
+        REDIS " is a replica, and takes no tasks",
+        "name the primary, the Sentinels or the cluster in the URL"},
+    [TROUBLE_REDIS_LOADING] = {"redis_loading", FAULT, "role",
+        "Redis is loading its data",
+        REDIS " is loading its data",
+        "wait; the tasks go on by themselves"},
+    [TROUBLE_REPLICAS_MISSING] = {"replicas_missing", FAULT, "replicas",
+        "Redis refuses writes, because it lacks replicas",
+        "{n}[ of {of}] replicas are there, so " REDIS " refuses writes (NOREPLICAS)",
+        "start its replicas, or lower min-replicas-to-write"},
+    [TROUBLE_DISK_FAILING] = {"disk_failing", FAULT, "disk",
+        "Redis cannot write to its disk",
+        REDIS " cannot write to its disk: {detail}",
+        "free its disk. If it still refuses writes (MISCONF), run BGREWRITEAOF, wait until that has succeeded, and restart Redis"},
+    [TROUBLE_DISK_UNWRITTEN] = {"disk_unwritten", FAULT, "persistence",
+        "Redis acknowledges tasks that it may not store",
+        "the append-only file waits for a rewrite that has failed: " REDIS " acknowledges tasks that it may not store",
+        "mend its disk, then run BGREWRITEAOF. Do not restart Redis before that has succeeded"},
+    [TROUBLE_SAVE_FAILED] = {"save_failed", WARNING, "disk",
+        "a snapshot or a rewrite has failed",
+        REDIS " could not save its data in the background: {detail}",
+        "look at Redis's log, and for room on its disk and memory for a fork"},
+    [TROUBLE_MEMORY_FULL] = {"memory_full", FAULT, "memory",
+        "Redis is full, and refuses new tasks",
+        REDIS " is full, and refuses new tasks: {detail}",
+        FREE_MEMORY},
+    [TROUBLE_MEMORY_HIGH] = {"memory_high", WARNING, "memory",
+        "Redis is nearly full",
+        REDIS " is nearly full: {detail}",
+        FREE_MEMORY},
+    [TROUBLE_RETENTION_SHORTENED] = {"retention_shortened", WARNING, "memory",
+        "ended tasks are deleted early, because memory is short",
+        "memory is short, so " REDIS " keeps ended tasks for only about {time}",
+        "raise maxmemory, or keep less: set discard_results, or shorten a group's retention with `stint group NAME --retention SECONDS`"},
+    [TROUBLE_CONNECTIONS_HIGH] = {"connections_high", WARNING, "connections",
+        "Redis has nearly as many connections as it allows",
+        REDIS " has {n} connections of maxclients {of}",
+        "raise maxclients; a worker has three connections and one for each group"},
+    [TROUBLE_DATA_LOST] = {"data_lost", FAULT, "data",
+        "Redis has lost its data",
+        "Redis has lost its data: a worker noticed that {time} ago. The tasks, schedules and limits from before are gone",
+        "workers repeat what their code declares at its start. Deploy again to set all other schedules and limits; the "
+        "restart of the workers ends this trouble. Queue the lost tasks again, and check persistence with `stint doctor`"},
+
+    /* ---- Workers ---- */
+    [TROUBLE_NO_WORKERS] = {"no_workers", WARNING, "workers",
+        "no worker takes tasks",
+        "no worker takes tasks[: {detail}]",
+        "start one with `stint worker`, or let disabled ones go on with `stint resume --all`"},
+    [TROUBLE_WORKER_IMPAIRED] = {"worker_impaired", WARNING, "workers",
+        "a worker cannot do all of its work",
+        "{name} has trouble: {detail}",
+        "remove the cause; `stint workers` shows all troubles of a worker"},
+    [TROUBLE_WORKER_DEAD] = {"worker_dead", WARNING, "workers",
+        "a worker has died",
+        "worker {name} has died: its last heartbeat came {time} ago",
+        "look for the reason in its log. Other workers run its tasks, and Stint forgets it after an hour"},
+    [TROUBLE_WORKER_CLOCK] = {"worker_clock", WARNING, "workers",
+        "the clock of a worker's host is wrong",
+        "the clock of {name}'s host is {time} off Redis's",
+        "synchronize that host by NTP. Stint does not rely on its clock, but its logs show wrong times"},
+    [TROUBLE_RESULTS_WAITING] = {"results_waiting", WARNING, "workers",
+        "results wait in a worker, because Redis does not take them",
+        "{n} results wait in worker {name}, because Redis does not take them",
+        "look for a trouble of Redis, or a slow network. Do not kill the worker, or these tasks run again"},
+
+    /* ---- Tasks that wait ---- */
+    [TROUBLE_GROUP_UNSERVED] = {"group_unserved", WARNING, "groups",
+        "tasks are due, and no worker serves the group",
+        "group {group} has {of} tasks due and no worker",
+        "start a worker with `--group {group}`, or look for a typing error in that name"},
+    [TROUBLE_GROUP_PAUSED] = {"group_paused", WARNING, "groups",
+        "the group is paused",
+        "group {group} is paused, with {of} tasks due",
+        "`stint group {group} --resume` ends the pause, and `stint audit` says who began it"},
+    [TROUBLE_GROUP_STUCK] = {"group_stuck", WARNING, "groups",
+        "due tasks and free workers, but none starts",
+        "group {group} has {of} due tasks and free workers, but none has started for {time}",
+        "`stint why ID` says what a task waits for. Look at the logs of the workers"},
+    [TROUBLE_FUNCTION_UNSERVED] = {"function_unserved", WARNING, "groups",
+        "no worker can run a function",
+        "group {group} has {of} tasks of functions that no worker can run" MOST "[. {detail}]",
+        "`stint why ID` tells whether workers lack the function, a key or a time zone, or are only busy"},
+    [TROUBLE_WORKERS_BEHIND] = {"workers_behind", WARNING, "backlog",
+        "more tasks are due than the workers can run in time",
+        "{of} tasks of group {group} wait for a free worker, for up to {time}" MOST,
+        "start more workers.[ If these tasks are a mistake, delete them: "
+        "`stint group {group} --purge --function {word} --kind due --yes`]"},
+    [TROUBLE_BREAKER_OPEN] = {"breaker_open", WARNING, "backlog",
+        "a breaker holds the tasks of a function",
+        "the breaker of {name} in group {group} is open or closing, and holds {n} tasks",
+        "`stint group {group}` shows a task with the error. When that is mended, the breaker closes by itself"},
+    [TROUBLE_LIMIT_CLOGGED] = {"limit_clogged", WARNING, "backlog",
+        "tasks wait long for a limit",
+        "{of} tasks of group {group} wait for a limit, for up to {time}" MOST,
+        "raise the limit.[ If these tasks are a mistake, stop them: "
+        "`stint stop-task --matching --group {group} --waits-for limit --limit-key {word} --yes`]"},
+    [TROUBLE_PARENTS_LATE] = {"parents_late", WARNING, "backlog",
+        "tasks wait long for their parents",
+        "{of} tasks of group {group} wait for their parents, for up to {time}",
+        "`stint why ID` follows the parents to the first cause"},
+    [TROUBLE_LIMIT_STRAY] = {"limit_stray", WARNING, "limits",
+        "tasks name a limit that only another group has",
+        "limit {subject} is set in group {detail}, but not in group {group}, whose tasks name it",
+        "each group has its own limits: set it with `stint limit {subject} --group {group}`"},
+
+    /* ---- Tasks that fail ---- */
+    [TROUBLE_RUNS_FAILING] = {"runs_failing", WARNING, "errors",
+        "many runs fail",
+        "{n} of {of} runs in group {group} have failed within {time}[, most of them of {name}]",
+        "mend the cause, which `stint errors --group {group}` shows.[ Then retry at once: "
+        "`stint run-now --matching --group {group} --function {word} --kind retrying --yes`]"},
+    [TROUBLE_RELEASE_FAILING] = {"release_failing", WARNING, "errors",
+        "a release has brought a new error",
+        "release {subject} has brought a new error in {name}, of group {group}",
+        "`stint releases` shows the errors that began in it. Mend them, or go back to the release before"},
+
+    /* ---- Schedules and workflows ---- */
+    [TROUBLE_SCHEDULE_FAILING] = {"schedule_failing", WARNING, "schedules",
+        "a schedule is failing",
+        "schedule {subject} of group {group} is failing[, {detail}]",
+        "mend the cause, which `stint schedules` shows. The next run that succeeds ends this trouble"},
+    [TROUBLE_SCHEDULE_LATE] = {"schedule_late", WARNING, "schedules",
+        "a schedule is late",
+        "schedule {subject} of group {group} is late[: {detail}]",
+        "`stint why {group}/{subject}` says what holds its run"},
+    [TROUBLE_SCHEDULE_OVERDUE] = {"schedule_overdue", WARNING, "schedules",
+        "a schedule has not succeeded for too long",
+        "schedule {subject} of group {group} has not succeeded for too long",
+        "`stint task-status {group}/{subject} --runs` shows whether its run hangs, or its runs are retried, stopped or lost"},
+    [TROUBLE_SCHEDULE_MISSING] = {"schedule_missing", WARNING, "schedules",
+        "a declared schedule is missing",
+        "schedule {subject} of group {group} is gone, although its owner {name} declares it",
+        "synchronize the schedules of {name} again, as a deployment does. To remove this one, take it out of them first"},
+    [TROUBLE_WORKFLOW_STRANDED] = {"workflow_stranded", WARNING, "workflows",
+        "a workflow waits for a child that cannot go on",
+        "workflow {group}/{name} is stranded{detail}",
+        "remove the cause, or stop the child, so that its step fails. `stint list --waits-for parent` lists all that wait"},
+
+    [TROUBLE_UNCHECKED] = {"unchecked", WARNING, "data",
+        "some troubles may be hidden, because data cannot be read",
+        "the {subject}[ of group {group}] could not be checked: {detail}",
+        "`stint fsck` finds damaged data"},
+};
+/* clang-format on */
+
+enum { WORD_CAP = 200 };
+
+/* Returns the name as one word for a shell, or "" if simple quotes cannot make it
+ * one. Applications choose these names, and people paste the remedies. */
+static const char *word_of(const char *name, char word[static WORD_CAP])
+{
+    static const char plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+                                "abcdefghijklmnopqrstuvwxyz0123456789_.:/-";
+    if (name == NULL || strlen(name) + 3 > WORD_CAP)
+        return "";
+    if (name[strspn(name, plain)] == '\0')
+        return name;
+    for (const char *at = name; *at != '\0'; at++)
+        if ((unsigned char)*at < ' ' || strchr("'`\x7f", *at) != NULL)
+            return "";
+    snprintf(word, WORD_CAP, "'%s'", name);
+    return word;
+}
+
+/* Returns the fact that `key` names, such as "group}". It is "" if it is unknown.
+ * Sets *is_known to 0 then, and also for the number 0. */
+static const char *fact_of(const struct trouble_facts *f, const char *key,
+                           char buf[static WORD_CAP], int *is_known)
+{
+    const struct {
+        const char *key, *text;
+    } texts[] = {{"shard}", f->shard},
+                 {"group}", f->group},
+                 {"subject}", f->subject},
+                 {"name}", f->name},
+                 {"detail}", f->detail},
+                 {"command}", f->command},
+                 {"word}", word_of(f->name, buf)}};
+    for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+        if (strncmp(key, texts[i].key, strlen(texts[i].key)) == 0) {
+            const char *text = texts[i].text != NULL ? texts[i].text : "";
+            *is_known &= *text != '\0';
+            return text;
+        }
+    if (*key == 't')
+        return time_text_span(f->time_ms, buf);
+    int64_t n = *key == 'n' ? f->n : f->of;
+    *is_known &= n != 0;
+    snprintf(buf, WORD_CAP, "%" PRId64, n);
+    return buf;
+}
+
+void trouble_write(char *to, size_t cap, const char *template,
+                   const struct trouble_facts *f)
+{
+    size_t len = 0, part = 0;
+    int is_known = 1;
+    for (const char *at = template; *at != '\0'; at++) {
+        char buf[WORD_CAP];
+        if (*at == '[') {
+            part = len;
+            is_known = 1;
+        } else if (*at == ']') {
+            len = is_known ? len : part;
+        } else if (*at == '{') {
+            const char *fact = fact_of(f, at + 1, buf, &is_known);
+            while (*fact != '\0' && len + 1 < cap)
+                to[len++] = *fact++;
+            at = strchr(at, '}');
+        } else if (len + 1 < cap) {
+            to[len++] = *at;
+        }
+    }
+    len -= len > 0 && to[len - 1] == '.';
+    to[len - utf8_open(to, len)] = '\0';
+}

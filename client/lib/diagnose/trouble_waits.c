@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: MIT */
+/* The troubles of tasks that are due and do not start. What only a person can
+ * mend is a trouble at once. A wait that may end by itself is one when it is
+ * long. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "look/search.h"
+#include "names/key_text.h"
+#include "trouble.h"
+
+#define LATE_S 60.0 /* as for schedules, in lua/features/schedules.lua */
+
+enum reason { WORKER, FUNCTION, BREAKER, LIMIT, PARENT, REASONS };
+
+/* The late tasks of a group that wait for one thing. */
+struct wait {
+    int64_t tasks, wait_ms;
+    char name[LIMIT_TEXT_CAP]; /* the function or key with most, or "" */
+    int64_t tasks_of_name;
+};
+
+/* Returns 1 if `key` is NAME/KEY of the limit `name`. */
+static int is_key_of(const char *key, const char *name)
+{
+    return strncmp(key, name, strlen(name)) == 0 && key[strlen(name)] == '/';
+}
+
+/* Rows come with the largest first. So the fullest key of a limit follows that
+ * limit, and says more. */
+static int wait_keep(const struct stint_late *row, void *arg)
+{
+    static const char *const words[REASONS] = {"worker", "function", "breaker",
+                                               "limit", "parent"};
+    const char *word = strcmp(row->reason, "paused") ? row->reason : "worker";
+    for (enum reason i = 0; i < REASONS; i++) {
+        struct wait *w = (struct wait *)arg + i;
+        if (strcmp(words[i], word) != 0)
+            continue;
+        if (*row->name == '\0') {
+            w->tasks += row->tasks;
+            w->wait_ms = row->wait_ms > w->wait_ms ? row->wait_ms : w->wait_ms;
+        } else if (*w->name == '\0' ||
+                   (i == LIMIT && is_key_of(row->name, w->name))) {
+            snprintf(w->name, sizeof(w->name), "%s", row->name);
+            w->tasks_of_name = row->tasks;
+        }
+    }
+    return 0;
+}
+
+static double late_ms(const struct trouble_look *l)
+{
+    return 1000 * (l->o.late_s > 0 ? l->o.late_s : LATE_S);
+}
+
+static struct trouble_facts facts_of(enum trouble_code code,
+                                     const struct trouble_group *g,
+                                     const struct wait *w)
+{
+    return (struct trouble_facts){code,
+                                  .group = g->name,
+                                  .name = w->name,
+                                  .n = w->tasks_of_name,
+                                  .of = w->tasks,
+                                  .time_ms = w->wait_ms,
+                                  .value = (double)w->wait_ms / 1000,
+                                  .is_fading = g->stats.paused != 0};
+}
+
+/* Tells the trouble if the wait is long. */
+static void wait_judge(struct trouble_look *l, struct trouble_facts f)
+{
+    f.is_fading |= (double)f.time_ms < late_ms(l);
+    if (f.of > 0 && (double)f.time_ms >= late_ms(l) / 2)
+        trouble_tell(l, &f);
+}
+
+static int rate_keep(const struct stint_rate *r, void *arg)
+{
+    *(struct stint_rate *)arg = *r;
+    return 0;
+}
+
+static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
+                         const struct wait *w)
+{
+    struct trouble_facts f = facts_of(TROUBLE_GROUP_UNSERVED, g, w);
+    struct stint_rate rate = {0};
+    if (w->tasks > 0 && g->stats.workers == 0) {
+        trouble_tell(l, &f);
+        return 0;
+    }
+    if (w->tasks == 0 || (double)w->wait_ms < late_ms(l) / 2)
+        return 0;
+    if (stint_rates(l->s, g->name, rate_keep, &rate, l->err))
+        return -1;
+    int is_stuck =
+        g->has_room && rate.window_s > 0 && rate.queue_time.count == 0;
+    int will_be_late =
+        rate.window_s > 0 &&
+        (rate.time_to_clear_s < 0 || rate.time_to_clear_s >= LATE_S / 2);
+    f.code = is_stuck ? TROUBLE_GROUP_STUCK : TROUBLE_WORKERS_BEHIND;
+    if (l->o.late_s == 0 && !is_stuck && will_be_late)
+        trouble_tell(l, &f);
+    else
+        wait_judge(l, f);
+    return 0;
+}
+
+/* An encrypted task that workers have set aside. */
+struct keyed {
+    struct search q;
+    char text[STINT_ID_LEN + STINT_NAME_LEN + 80];
+};
+
+static int keyed_see(const struct stint_status *t, void *arg)
+{
+    struct keyed *k = arg;
+    const struct task_state *st = k->q.st;
+    if (st->parked != PARKED_UNKNOWN || st->seal == 0 || st->zoned)
+        return 0;
+    snprintf(k->text, sizeof(k->text),
+             "Task %s needs one with key %" PRId64 " and function %s", t->id,
+             (int64_t)st->seal, t->function);
+    return 1;
+}
+
+/* If one page of a search finds an encrypted task among those that workers have
+ * set aside, the trouble names its key. */
+static void functions_judge(struct trouble_look *l,
+                            const struct trouble_group *g, const struct wait *w)
+{
+    struct trouble_facts f = facts_of(TROUBLE_FUNCTION_UNSERVED, g, w);
+    struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
+    struct stint_err ignored = {0};
+    struct keyed k = {.text = ""};
+    if (g->stats.unknown == 0) { /* they wait for a process of the function */
+        wait_judge(l, f);
+        return;
+    }
+    o.group = g->name;
+    o.status = "QUEUED";
+    if (search_open(&k.q, l->s, &o, keyed_see, &k, &ignored) == 0)
+        (void)search_page(&k.q, &ignored);
+    f.of = f.of > 0 ? f.of : g->stats.unknown;
+    f.detail = k.text;
+    trouble_tell(l, &f);
+}
+
+int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g)
+{
+    const struct stint_stats *t = &g->stats;
+    struct wait waits[REASONS] = {0};
+    if (t->paused != 0)
+        trouble_tell(l,
+                     &(struct trouble_facts){TROUBLE_GROUP_PAUSED,
+                                             .group = g->name, .of = t->due + t->due_held});
+    if ((double)t->oldest_due_ms < late_ms(l) / 2 && t->unknown == 0 &&
+        t->breakers_open == 0 && (t->due == 0 || t->workers > 0) &&
+        (t->waiting == 0 || !l->o.with_parents))
+        return 0;
+    if (stint_backlog(l->s, g->name, wait_keep, waits, l->err) ||
+        workers_judge(l, g, &waits[WORKER]))
+        return -1;
+    functions_judge(l, g, &waits[FUNCTION]);
+    struct trouble_facts f = facts_of(TROUBLE_BREAKER_OPEN, g, &waits[BREAKER]);
+    if (*f.name != '\0')
+        trouble_tell(l, &f);
+    wait_judge(l, facts_of(TROUBLE_LIMIT_CLOGGED, g, &waits[LIMIT]));
+    /* A parent that is due has a trouble of its own, so this must be asked for. */
+    if (l->o.with_parents)
+        wait_judge(l, facts_of(TROUBLE_PARENTS_LATE, g, &waits[PARENT]));
+    return 0;
+}
+
+/* ---- Limits of other groups ------------------------------------------------ */
+
+static int stray_tell(const struct stint_stray_limit *t, void *arg)
+{
+    trouble_tell(
+        arg, &(struct trouble_facts){TROUBLE_LIMIT_STRAY, .group = t->group,
+                                     .subject = t->name, .detail = t->set_in});
+    return 0;
+}
+
+int trouble_look_strays(struct trouble_look *l)
+{
+    return l->n_groups > 1 ? stint_stray_limits(l->s, stray_tell, l, l->err)
+                           : 0;
+}

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: MIT */
+/* The troubles of workers, and the loss of data that they have noticed. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "trouble.h"
+
+enum {
+    CLOCK_OFF_MS = 2000,
+    OUTBOX_MAX = 1000,
+    DATA_LOST_MS = 3600000 /* so long a loss of data is a trouble */
+};
+
+struct fleet {
+    struct trouble_look *look;
+    size_t n_dead;
+    int64_t data_lost_ms; /* the latest time that a live worker has noted */
+};
+
+static void room_note(const struct trouble_look *l, const char *groups)
+{
+    for (const char *at = groups; *at != '\0';) {
+        size_t len = strcspn(at, ",");
+        struct trouble_group *g = trouble_group_find(l, at, len);
+        if (g != NULL)
+            g->has_room = 1;
+        at += len + (at[len] == ',');
+    }
+}
+
+static void worker_tell(struct trouble_look *l,
+                        const struct stint_worker_status *w,
+                        struct trouble_facts f)
+{
+    f.subject = w->name;
+    f.name = w->shown;
+    trouble_tell(l, &f);
+}
+
+static int worker_judge(const struct stint_worker_status *w, void *arg)
+{
+    struct fleet *fleet = arg;
+    struct trouble_look *l = fleet->look;
+    int is_active = strcmp(w->status, "ACTIVE") == 0;
+    if (strcmp(w->status, "DEAD") == 0) {
+        fleet->n_dead++;
+        worker_tell(l, w,
+                    (struct trouble_facts){TROUBLE_WORKER_DEAD,
+                                           .time_ms = w->heartbeat_age_ms});
+        return 0;
+    }
+    ++*(is_active ? &l->n_active : &l->n_resting);
+    if (is_active && w->busy < w->concurrency)
+        room_note(l, w->groups);
+    if (w->data_lost_ms > fleet->data_lost_ms)
+        fleet->data_lost_ms = w->data_lost_ms;
+    if (w->n_troubles > 0)
+        worker_tell(l, w,
+                    (struct trouble_facts){TROUBLE_WORKER_IMPAIRED,
+                                           .detail = w->troubles[0]});
+    if (w->outbox > OUTBOX_MAX)
+        worker_tell(
+            l, w,
+            (struct trouble_facts){TROUBLE_RESULTS_WAITING, .n = w->outbox});
+    if (w->skew_ms > CLOCK_OFF_MS ||
+        (w->skew_ms < -CLOCK_OFF_MS && w->skew_ms > INT64_MIN))
+        worker_tell(l, w,
+                    (struct trouble_facts){TROUBLE_WORKER_CLOCK,
+                                           .time_ms = llabs(w->skew_ms)});
+    return 0;
+}
+
+int trouble_look_workers(struct trouble_look *l)
+{
+    struct fleet fleet = {.look = l};
+    if (stint_workers(l->s, worker_judge, &fleet, l->err))
+        return -1;
+    const char *why = l->n_resting > 0
+                          ? "all live workers are disabled or leaving"
+                      : fleet.n_dead > 0 ? "all have died"
+                                         : NULL;
+    if (l->n_active == 0)
+        trouble_tell(
+            l, &(struct trouble_facts){TROUBLE_NO_WORKERS, .detail = why});
+    if (fleet.data_lost_ms <= 0)
+        return 0;
+    if (trouble_read_clock(l))
+        return -1;
+    int64_t age_ms = l->now_ms - fleet.data_lost_ms;
+    if (age_ms < DATA_LOST_MS)
+        trouble_tell(
+            l, &(struct trouble_facts){TROUBLE_DATA_LOST,
+                                       .time_ms = age_ms > 0 ? age_ms : 0});
+    return 0;
+}

@@ -1,0 +1,106 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Troubles: the manual lists each code. After a restart without persistence, workers in
+# Python and Node.js declare their schedules again, and a hook of an earlier release is told.
+# A declared schedule that is gone is a trouble, and one that its owner has removed is none.
+# shellcheck disable=SC2317 # functions are called by until_true
+. "$(dirname "$0")/lib.sh"
+. "$here/broker.sh"
+cd "$tmp" || exit 1
+root=$here/../..
+
+equal "the manual has each code with its severity" \
+    "$(sed -nE 's/.* = \{"([a-z_]+)", (FAULT|WARNING),.*/\1 \L\2/p' \
+        "$root/client/lib/diagnose/trouble_table.c")" \
+    "$(sed -nE 's/^\| `([a-z_]+)` \| (fault|warning) \|.*/\1 \2/p' "$root/docs/guides/on-call.md")"
+
+start_redis "$tmp/s"
+export STINT_URL=unix://$tmp/s
+S() { "$STINT" "$@" >/dev/null 2>>commands.log || fail "stint $*"; }
+has() { grep -q "$1" <<<"$("$STINT" doctor)"; }
+lacks() { ! has "$1"; }
+sent() { grep -qs "$1" received; }
+
+cat >tasks.py <<'END'
+import stint
+
+@stint.task(cronline="0 3 29 2 *")
+def backup(): ...
+
+stint.sync_schedules("shop")
+END
+cat >tasks.mjs <<'END'
+import {syncSchedules, task} from 'stint';
+task('digest', {cronline: '0 3 29 2 *', group_name: 'node'}, () => {});
+await syncSchedules('news');
+END
+export PATH=/usr/bin:$PATH PYTHONPATH=$root/client/python NODE_PATH=/usr/share/nodejs PYTHONDONTWRITEBYTECODE=1
+STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
+export STINT_LIBRARY
+mkdir node_modules
+ln -s "$root/client/node" node_modules/stint
+echo '{}' >worker.json
+worker py --python tasks --concurrency 1
+py=$worker_pid
+worker js --node ./tasks.mjs --concurrency 1 --group node
+js=$worker_pid
+are_declared() { [ "$("$STINT" schedules | grep -c '^backup \|^digest ')" = 2 ]; }
+until_true 30 "both have declared their schedules" are_declared
+
+echo 200 >answer
+python3 "$here/webhook_receiver.py" . none >receiver.log 2>&1 </dev/null &
+pids+=("$!")
+until_true 20 "the receiver runs" test -s port
+cat >broker.json <<END
+{"webhooks": [
+ {"name": "old", "url": "http://127.0.0.1:$(cat port)/old", "alerts": {"wait_s": 600, "every_s": 1}},
+ {"name": "all", "url": "http://127.0.0.1:$(cat port)/all", "alerts": {"troubles": true, "every_s": 1}},
+ {"name": "few", "url": "http://127.0.0.1:$(cat port)/few",
+  "alerts": {"wait_s": 600, "troubles": false, "schedules": false, "every_s": 1}}]}
+END
+broker b --config broker.json
+
+# ---- Redis loses its data ----------------------------------------------------------
+
+equal "workers that start have lost nothing" 0 "$(cat py.log js.log | grep -c data_lost)"
+kill_hard "$redis"
+start_redis "$tmp/s"
+until_true 30 "the schedules come back" are_declared
+equal "each worker has logged the loss once" 2 "$(cat py.log js.log | grep -c event=data_lost)"
+until_true 30 "doctor finds a fault" has '^fault  *data .*\[data_lost\]'
+until_true 30 "a hook that has not asked for troubles gets the fault" sent ' /old .*"alert":"data_lost"'
+kill "$py" "$js"
+until_true 30 "it ends with the workers that have noticed it" lacks data_lost
+until_true 30 "and is resolved" sent ' /old .*"alert":"data_lost","state":"resolved"'
+
+# ---- A schedule is missing -----------------------------------------------------------
+
+synchronize() { # ID...
+    for id; do
+        echo "{\"id\": \"$id\", \"function\": \"f\", \"cronline\": \"0 3 29 2 *\"}"
+    done | S schedules sync - --owner ops
+}
+synchronize kept removed deleted
+synchronize kept deleted
+S delete-task deleted
+until_true 30 "a deleted schedule is missing" has 'deleted of group main is gone, .* owner ops'
+equal "and no other" 1 "$("$STINT" doctor | grep -c schedule_missing)"
+contains "the metric names it" \
+    'stint_trouble{code="schedule_missing",severity="warning",group="main",subject="deleted"} 1' \
+    "$(curl -s "$url/metrics")"
+contains "/readyz only names its group" '"group main: a declared schedule is missing [schedule_missing]"' \
+    "$(curl -s "$url/readyz")"
+until_true 30 "an alert" sent ' /old .*"id":"deleted".*"alert":"schedule_missing"'
+synchronize kept deleted
+until_true 30 "the remedy ends it" sent ' /old .*"alert":"schedule_missing","state":"resolved"'
+
+# ---- Each hook has its thresholds ------------------------------------------------------
+
+S queue-task f --group nobody
+until_true 30 "a trouble keeps the name of its alert" \
+    sent ' /all .*"code":"group_unserved".*"reason":"worker","alert":"long_wait"'
+S queue-task f --group long --start-time -11m
+until_true 30 "a long wait" sent 'long_wait/long/firing.* /few '
+equal "a short one is below that threshold" 1 "$(grep -c 'long_wait/nobody' received)"
+equal "and a hook can refuse all others" 1 "$(grep -c ' /few ' received)"
+passed
