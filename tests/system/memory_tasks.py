@@ -85,7 +85,8 @@ def main(limit: int, times: int) -> None:
     while total("queued", "waiting", "assigned", "running"):
         time.sleep(0.2)
     done.set()
-    refused = server.info("errorstats").get("errorstat_OOM", {"count": 0})["count"]
+    errors = server.info("errorstats")
+    refused = errors.get("errorstat_OOM", {"count": 0})["count"]
     print(f"{total('completed')} tasks in {time.monotonic() - began:.0f} s,",
           f"{rounds} workflows, {total('failed')} failed, {refused} refused,",
           f"peak {100 * peak / limit:.1f} % of {limit >> 20} MiB")

@@ -57,7 +57,8 @@ until_true 20 "Redis has room again" is_below $((18 * mib * 8 / 10)) test_redis
 exits "it takes tasks" 0 "$STINT" queue-task sleep_ms --group far
 equal "the oldest have gone, whatever their group" 0 "$(kept quiet)"
 equal "failed tasks stay" 100 "$(count_status FAILED)"
-is_there new500 && is_there parent || fail "a new or a needed task has gone"
+is_there new500 || fail "a new task has gone"
+is_there parent || fail "a needed task has gone"
 exits "an id stays taken" 2 "$STINT" queue-task sleep_ms --id old1 --group quiet
 until_true 20 "the fleet knows" says 'keeps ended tasks for about [0-9]* s$'
 until_true 20 "and the log" grep -q 'event=memory.* kept_s=[0-9]' reaper.log
@@ -120,7 +121,7 @@ done
 fsck_clean
 
 # ---- A cluster, in which one shard is full
-cluster_start
+cluster_start --appendonly
 export STINT_URL
 full=$(group_at 0) roomy=$(group_at 1)
 queue 100 a "$roomy"

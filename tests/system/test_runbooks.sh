@@ -209,6 +209,7 @@ row_Redis_s_memory_is_full() {
     operator CONFIG SET maxmemory 1
     follow 'stint doctor' 1
     contains "the cause" "above maxmemory" "$out"
+    follow 'stint memory' 0
     prints OOM as client stint queue-task echo || fail "queueing is not refused"
     let_through
     exits "deleting" 0 stint delete-task "$id"

@@ -168,12 +168,11 @@ static int parts_show(stint *s, const char *group, bool json, bool colour,
     int64_t retention = 0;
     struct stint_err why = {0};
     int rc = stint_parts(s, group, part_show, &g, err);
-    /* A user of Redis who may only count sees no settings. */
+    /* Settings are read by a verb that may write. The counts are of use even if
+     * Redis refuses that verb. */
     if (!rc && stint_retention(s, group, &retention, &why) &&
-        why.code != STINT_AUTH) {
-        *err = why;
-        rc = -1;
-    }
+        why.code != STINT_AUTH)
+        message("the group's retention cannot be read: %s", why.text);
     if (g.all) {
         if (retention > 0)
             json_put(g.all, "retention", json_of_number(retention));
