@@ -33,9 +33,10 @@ export interface Run {
     readonly context: Record<string, any>;
     /** The status and the result of each parent, by the name that depends_on gave it. */
     readonly parents: Record<string, {status: string; result?: any}>;
-    /** How many seconds the run may take. */
+    /** How many seconds the run may take. In a workflow, each step may take that long. */
     readonly timeout: number;
-    /** When the run times out, in ms since the epoch by Redis's clock. */
+    /** When the run times out, in ms since the epoch by Redis's clock. In a workflow it
+     * moves whenever a step begins or ends. */
     readonly deadline: number;
     /** The whole task, as a program gets it on its standard input. */
     readonly task: Record<string, any>;
@@ -49,7 +50,8 @@ export interface Run {
     /** The data of the signal that began this step, or null. */
     readonly signalData: any;
     /** Saves a state for later runs. Resolves to true when Redis has it, or to false if
-     * the run is cancelled or over. */
+     * the run is cancelled or over. A workflow that replays does not save its old states
+     * again. */
     save(state: unknown): Promise<boolean>;
     /** Asks for another step. When the handler returns, the task continues `after` that
      * many seconds, with `state` as its saved state. With `signal`, it continues as soon
@@ -57,20 +59,29 @@ export interface Run {
     again(options?: {after?: number; state?: unknown; signal?: boolean}): void;
     /** Calls the function, and resolves to its value once Redis has it. Later runs get that
      * value without a call. The value comes back from JSON, also the first time; pass a
-     * schema as `result` to get a Date, for example. If the function throws, the run fails
-     * and the step is tried again, as retry_failed allows. After the last try it throws
+     * schema as `result` to get a Date, for example. If the function throws, times out or
+     * crashes, the step is tried again, as retry_failed allows. After the last try it throws
      * StepFailed. `key` is the same for each try of this step, and differs from that of any
      * other. Pass it to services that deduplicate. */
     step<S extends Schema>(name: string,
         fn: (step: {key: string}) => Input<S> | Promise<Input<S>>,
-        options: {result: S}): Promise<Output<S>>;
-    step<T>(name: string, fn: (step: {key: string}) => T): Promise<Stored<Awaited<T>>>;
+        options: StepOptions & {result: S}): Promise<Output<S>>;
+    step<T>(name: string, fn: (step: {key: string}) => T,
+        options?: StepOptions): Promise<Stored<Awaited<T>>>;
     /** Lets the workflow go on after so many seconds, or at that time. Meanwhile it
      * occupies no worker. */
     sleep(name: string, until: number | Date): Promise<void>;
     /** Waits for a signal with this name, and resolves to its data, or to null after
      * `timeout` seconds. Meanwhile the workflow occupies no worker. */
     waitFor<Data = any>(name: string, options?: {timeout?: number}): Promise<Data | null>;
+    /** Waits for the first signal with one of these names, and resolves to its name and its
+     * data, or to null after `timeout` seconds. */
+    waitAny<Name extends string, Data = any>(names: readonly Name[],
+        options?: {timeout?: number}): Promise<{name: Name; data: Data} | null>;
+    /** Ends the run, so the promise never settles. The workflow begins again under the same
+     * id, with these arguments, and without steps or a saved state. It keeps its `vars`, and
+     * the signals that it has not read. */
+    startOver(...args: unknown[]): Promise<never>;
     /** Queues one task, waits without occupying a worker, and resolves to its result.
      * Throws ChildFailed if it does not complete. `task` is what task() or its options()
      * returns, the name of a function, or an object with `function` and options. */
@@ -84,13 +95,22 @@ export interface Run {
         items: Iterable<Item>): Promise<Result[]>;
     map(name: string, task: string | TaskOptions & {function: string},
         items: Iterable<unknown>): Promise<any[]>;
-    /** Reports how far the run is, for the dashboard and taskStatus(). */
+    /** Reports how far the run is, for the dashboard and taskStatus(). It does nothing while
+     * a workflow replays. */
     progress(percent?: number | null, text?: string | null): void;
     /** Adds a text to the output of the run. */
     log(text: unknown): void;
     /** Ends one run of a Collector. Pass its result, or an Error to fail it. The first
      * answer counts. */
     answer(value?: unknown): void;
+}
+
+/** What a step can have of its own. They mean the same as for a task, and the workflow's
+ * options are their defaults. */
+export interface StepOptions extends Pick<TaskOptions,
+        'timeout' | 'retry_failed' | 'retry_delay' | 'retry_backoff' | 'retry_max_delay'> {
+    /** Only errors of these classes, or for which these functions return true, are retried. */
+    retry_on?: Retried | readonly Retried[];
 }
 
 /** A value as it comes back from JSON. */
@@ -637,7 +657,7 @@ export interface TaskStatus {
      * may be empty. */
     reason: string;
     /** How far the run says it is, as `percent` and `text`. It is there only while a run
-     * reports its progress. */
+     * reports its progress, and between the runs of a workflow. */
     progress?: {percent: number | null; text: string};
     /** The result of the last run, or null. It is there only if you ask for the
      * output. */
@@ -648,6 +668,10 @@ export interface TaskStatus {
     /** The state that a run has saved for the next one. It is there only if you ask for
      * the output, and a run has saved a state. */
     state?: any;
+    /** The names of the signals that the task has accepted and not read, oldest first. A
+     * signal without a name is an empty text. It is there only if you ask for the output,
+     * and there are any. */
+    unread_signals?: string[];
     /** Why the last run failed, or why the task ended without one. Otherwise it is null.
      * It is there only if you ask for the output. */
     error?: string | null;
@@ -1214,9 +1238,9 @@ export class TaskFailed extends StintError {
     readonly traceback: string;
 }
 
-/** A step of a workflow has failed, and has no retry left. Every later run of the workflow
- * gets the same error there. If the workflow does not catch it, its task fails without a
- * retry. The code is FAILED. */
+/** A step of a workflow has thrown, timed out or crashed, and has no retry left. Every later
+ * run of the workflow gets the same error there. If the workflow does not catch it, its task
+ * ends without a retry. The code is FAILED. */
 export class StepFailed extends StintError {
     constructor(step: string, error: string, errorClass?: string | null,
                 options?: {cause?: unknown});
@@ -1226,6 +1250,13 @@ export class StepFailed extends StintError {
     readonly error: string;
     /** The name of the class of that error, or null. */
     readonly errorClass: string | null;
+    /** The names of that class and of its bases. Use these instead of `cause instanceof`. */
+    readonly errorClasses: string[];
+    /** TIMEOUT if its last try has timed out, and otherwise FAILED. */
+    readonly status: Ending | 'REFUSED';
+    /** A copy of what its function has thrown, with the name, the message and the fields that
+     * are plain data. It is undefined after a timeout or a crash. */
+    readonly cause?: any;
 }
 
 /** A task of run.call() or run.map() has not completed. A map throws it when all its tasks

@@ -213,6 +213,8 @@ json_t *task_json(const struct stint_status *t, const struct task_json *how)
         text_put(how, o, "error_class", t->error_class);
         if (t->state)
             value_put(how, o, "state", t->state);
+        if (t->unread_signals)
+            value_put(how, o, "unread_signals", t->unread_signals);
     }
     if (how->flags & (STINT_WITH_OUTPUT | TASK_JSON_ERROR))
         text_put(how, o, "error", t->error);

@@ -108,6 +108,9 @@ struct task_state {
     int stopping;
     /* The hash `:run` has output or progress of the run that is going on. */
     int live;
+    /* The hash `:run` has the last progress of an earlier run of the
+     * workflow. */
+    int keeps_progress;
     /* How many copies the running broadcast has, one for each worker. */
     int64_t parts;
     /* How many of the copies have not ended. */
@@ -133,6 +136,9 @@ struct task_state {
     int unscheduled;
     /* The id of the oldest key that encrypts a step. */
     int64_t step_key;
+    /* The workflow has limits, and its next run goes on from an earlier one. No
+     * rate counts that run. */
+    int is_waking;
     /* The tasks that the workflow waits for are those that it has called. */
     int joins;
     /* How many of these signals no step has taken yet. */

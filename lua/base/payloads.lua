@@ -55,6 +55,15 @@ function payloads.seal_of(text, from)
     return match(text, '^%s*{%s*"sealed"%s*:%s*"([1-9]%d?%d?%d?%d?%d?%d?%d?%d?)%.', from)
 end
 
+-- Returns the JSON object `text` with one more member, whose value is a string without control
+-- characters. The member comes last, so an encrypted object stays one. Any other text is returned
+-- as it is.
+function payloads.with_member(text, name, value)
+    local head = match(text, '^(.*)}%s*$')
+    return head and format('%s%s"%s":"%s"}', head, find(head, '"', 1, true) and ',' or '', name,
+                           (gsub(value, '["\\]', '\\%0'))) or text
+end
+
 -- Returns an option of the task that is a string, or nil. The only JSON escape that is decoded
 -- is \/, because the options that scripts read contain no other escapes.
 function payloads.option(task, name)

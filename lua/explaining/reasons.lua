@@ -299,11 +299,15 @@ end
 
 -- Names some of the kept signals, because their sender may have misspelt a name.
 local function explain_named_signals(e)
-    local awaited, seen, n = e.step and signals.name_for(e.step), {}, 0
+    local seen, n = e.step and signals.names_for(e.step) or {}, 0
     for _, signal in ipairs((signals.kept(e.t.base, e.t.id, e.r))) do
-        if signal.name ~= awaited and not seen[signal.name] and n < SIGNALS_NAMED then
+        if not seen[signal.name] and n < SIGNALS_NAMED then
             seen[signal.name], n = true, n + 1
-            say(e, 'keeps_named_signal', {signal = signal.name})
+            if records.ENDED[e.r.status] then
+                say(e, 'signal_unread', {signal = signal.name})
+            else
+                say(e, 'keeps_named_signal', {signal = signal.name})
+            end
         end
     end
 end
@@ -328,7 +332,7 @@ function reasons.choose(t, fleet)
     if r.step_count then
         explain_step(e)
     end
-    if r.named_kept and not records.ENDED[r.status] then
+    if r.named_kept then
         explain_named_signals(e)
     end
     local unset = facts.unset_limit(t)

@@ -16,7 +16,8 @@ local find, format, gsub = string.find, string.format, string.gsub
 local match, sub = string.match, string.sub
 
 -- The keys that a record may have besides the simple ones (schema/record.toml).
-local ALLOWED = {steps = true, bytes = true, life = true, named = true, kept = true, watch = true}
+local ALLOWED = {steps = true, bytes = true, life = true, named = true, kept = true, watch = true,
+                 live = true, shown = true}
 
 local new_step = {}
 

@@ -131,6 +131,9 @@ function hooks.on_assign(w, id, r, now)
     if r.waits_at then
         r.waits_at, r.wait_until, r.has_branches, r.listens = nil, nil, nil, nil
     end
+    if r.retry_at or r.must_replay then
+        r.retry_at, r.must_replay = nil, nil
+    end
     if r.sought_by then
         limits.end_seeking(w, id, r)
     end

@@ -18,6 +18,7 @@
 --   RETRYING        "FENCE.REQUEUES.TRIES": the run that last failed it, and how often it has
 --                   failed since the last requeue
 --   WAITING (call)  "REQUEUES". So one addition to r.requeues makes all open calls REQUEUED
+--   WAITING (signal) "1" if the step's name is a list of names (features/signals.lua)
 --   FAILED          "REQUEUES.ROUND". So the same addition opens all failures of the current round
 --                   again (features/workflows.lua)
 local bounds = require 'base.bounds'
@@ -219,7 +220,7 @@ function journal.unjoin(w, id, r)
 end
 
 -- Ends the workflow's wait, whatever it waits for.
-local function forget_wait(w, id, r)
+function journal.forget_wait(w, id, r)
     r.awaits, r.waits_at, r.wait_until, r.has_branches, r.listens = nil, nil, nil, nil, nil
     if r.joins then
         journal.unjoin(w, id, r)
@@ -232,13 +233,13 @@ function journal.clear(w, id, r)
     r.step_count, r.journal_bytes, r.journal_key = nil, nil, nil
     r.waits_at, r.wait_until, r.failed_step, r.requeues = nil, nil, nil, nil
     r.open_failure, r.kept_failure, r.round, r.requeued_round = nil, nil, nil, nil
-    r.has_branches, r.listens = nil, nil
+    r.has_branches, r.listens, r.is_waking = nil, nil, nil
 end
 
 -- Deletes all steps, because the workflow starts over or is deleted. This stops the tasks that it
 -- has called.
 function journal.drop(w, id, r)
-    forget_wait(w, id, r)
+    journal.forget_wait(w, id, r)
     journal.clear(w, id, r)
     callers.abandon(w, id, r)
     r.life, r.cuts, r.cut_index = nil, nil, nil
@@ -263,7 +264,7 @@ function journal.cut(w, id, r, step)
     if spans then
         put(w, 'HSET', key, 'spans', table.concat(kept))
     end
-    forget_wait(w, id, r)
+    journal.forget_wait(w, id, r)
     callers.cut(w, id, r, index)
     r.step_count, r.journal_bytes = step.index, step.offset
     for _, field in ipairs({'failed_step', 'open_failure', 'kept_failure'}) do
@@ -278,7 +279,7 @@ function journal.inherit(w, id, r, was)
     r.step_count, r.journal_bytes, r.requeues = was.step_count, was.journal_bytes, was.requeues
     r.generation, r.life, r.journal_key = was.generation, was.life, was.journal_key
     r.round, r.requeued_round = was.round, was.requeued_round
-    r.cuts, r.cut_index = was.cuts, was.cut_index
+    r.cuts, r.cut_index, r.keeps_progress = was.cuts, was.cut_index, was.keeps_progress
     if was.joins then
         put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
     end

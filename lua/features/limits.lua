@@ -192,6 +192,15 @@ local function runs_in_order(w, r)
     return false
 end
 
+local function has_rate(w, r)
+    for _, name in ipairs(limits.names(r.limits)) do
+        if limits.of(w, name).rate then
+            return true
+        end
+    end
+    return false
+end
+
 -- Returns true if one of the task's limits has become stricter since the task got its
 -- slots, or has got running=1 since the task was parked. The verbs assign and start then send
 -- the task back to its line.
@@ -481,6 +490,10 @@ function limits.line_up(w, id, r, score)
         end
         r.keeps_place = limits.keeps_place(w, r) and '1' or nil
         r.slot, r.passed_under, r.turn_in_line = nil, nil, nil
+    elseif r.is_waking and has_rate(w, r) and not runs_in_order(w, r) then
+        -- It has given up its place for its children, but must not stand behind tasks that wait
+        -- for the rate.
+        r.keeps_place = '1'
     end
     for _, name in ipairs(names) do
         if #names > 1 or r.keeps_place or r.parked then
@@ -505,15 +518,21 @@ end
 
 -- Records the start of the task's run: as its score in :slots of each limit, and in :starts of
 -- each limit that has a rate. Only now can such a limit work out when it will have room again. So
--- this also asks features/gates.lua, by touch(), to test the tasks that wait for that limit.
+-- this also asks features/gates.lua, by touch(), to test the tasks that wait for that limit. A
+-- workflow that wakes has started before, so no rate counts it.
 function limits.note_start(w, id, r, now)
     r.passed_under, r.turn_in_line = nil, nil
     for _, name in ipairs(limits.names(r.limits)) do
         put(w, 'ZADD', w.base .. keys.SLOTS_OF .. name, num(now), id)
         if limits.of(w, name).rate then
-            put(w, 'ZADD', w.base .. keys.STARTS_OF .. name, num(now), r.fence .. ' ' .. id)
+            if not r.is_waking then
+                put(w, 'ZADD', w.base .. keys.STARTS_OF .. name, num(now), r.fence .. ' ' .. id)
+            end
             limits.touch(w, '+' .. name)
         end
+    end
+    if r.is_waking then
+        r.is_waking = nil
     end
 end
 

@@ -5,7 +5,10 @@
 --   nNUMBER  the data of a signal
 --
 -- Fields of a record: named_sent gives each signal its number, and named_kept counts the lines.
+--
+-- A step with the mark ANY waits for the first of several signals. Its name lists them: "done|error".
 local num = require('base.numbers').num
+local payloads = require 'base.payloads'
 local put = require('base.writer').put
 local steps = require 'features.steps'
 
@@ -14,6 +17,8 @@ local find, format, sub = string.find, string.format, string.sub
 local NAME_MAX = 100
 
 local signals = {}
+
+signals.ANY = '1'
 
 -- Returns true if `name` may be the name of a signal. Users choose the names of steps by the same
 -- rule.
@@ -24,6 +29,15 @@ end
 -- Returns the name of the signal for which a step waits: the step's name without its count.
 function signals.name_for(step)
     return string.match(step.name, '^[^#]*')
+end
+
+-- Returns the set of the names of the signals that end a WAITING step.
+function signals.names_for(step)
+    local names, pattern = {}, step.mark == signals.ANY and '[^|]+' or '.+'
+    for name in string.gmatch(signals.name_for(step), pattern) do
+        names[name] = true
+    end
+    return names
 end
 
 local function read_lines(base, id, r)
@@ -49,24 +63,45 @@ function signals.keep(w, id, r, name, data, now)
     put(w, 'HSET', key, format('n%s', r.named_sent), data)
 end
 
--- Returns true if a signal with the step's name is kept. It does not decode the lines, so that
--- report stays quick.
+-- Returns true if a signal for the step is kept. It does not decode the lines, so that report stays
+-- quick.
 function signals.has(base, id, r, step)
-    local name = string.gsub(signals.name_for(step), '%p', '%%%0')
-    return find(format('\n%s', read_lines(base, id, r)), format('\n%%d+ %%d+ %s\n', name)) ~= nil
+    local lines = format('\n%s', read_lines(base, id, r))
+    for name in pairs(signals.names_for(step)) do
+        if find(lines, format('\n%%d+ %%d+ %s\n', (string.gsub(name, '%p', '%%%0')))) then
+            return true
+        end
+    end
+    return false
 end
 
--- Removes the oldest signal that has the step's name and came by the step's deadline. Returns its
--- data, or nil if there is no such signal.
+-- Returns the names of all signals that the task has not read, the oldest first. Those without a
+-- name come last, as ''.
+function signals.unread(base, id, r)
+    local names = {}
+    for i, signal in ipairs((signals.kept(base, id, r))) do
+        names[i] = signal.name
+    end
+    for _ = 1, math.min(steps.unheard(r), steps.SIGNALS_MAX) do
+        names[#names + 1] = ''
+    end
+    return names
+end
+
+-- Removes the oldest signal that is for the step and came by the step's deadline. Returns its data,
+-- or nil if there is no such signal. For a step with several names, the data gets the member
+-- signal_name.
 function signals.take(w, id, r, step)
-    local key, name = steps.key(w.base, id), signals.name_for(step)
+    local key, names = steps.key(w.base, id), signals.names_for(step)
     local all, lines = signals.kept(w.base, id, r)
     for _, signal in ipairs(all) do
-        if signal.name == name and (step.deadline == 0 or signal.time <= step.deadline) then
+        if names[signal.name] and (step.deadline == 0 or signal.time <= step.deadline) then
             put(w, 'HDEL', key, signal.field)
             put(w, 'HSET', key, 'named', sub(lines, 1, signal.from - 1) .. sub(lines, signal.after))
             r.named_kept = #all > 1 and num(#all - 1) or nil
-            return redis.call('HGET', key, signal.field) or nil
+            local data = redis.call('HGET', key, signal.field)
+            return data and step.mark == signals.ANY
+                and payloads.with_member(data, 'signal_name', signal.name) or data or nil
         end
     end
 end

@@ -5,6 +5,8 @@
 --   read   a function that takes the argument `detail` and the time. It returns what the argument
 --          means, or nil if it is malformed
 --   apply  a function that changes the step, and may return an error reply
+--   revisits  may be nil. A function of `c` that returns a true value if apply() is to be called
+--          although the step has ended
 --
 -- apply() gets `c`, the state of one call:
 --   w, id, r, now, now_us
@@ -159,6 +161,7 @@ function step_verbs.run(verb, base, argv, now, now_us)
     end
     c.step, c.leftover = journal.find(base, c.id, c.r, c.name)
     local has_ended = c.step and journal.ENDED[c.step.status] and c.step.kind ~= 'part'
+        and not (verb.revisits and verb.revisits(c))
     refusal = check_step(c, verb) or not has_ended and change(base, c, verb)
     local step = c.step
     return refusal or {num(now_us), 'OK', journal.head(step),

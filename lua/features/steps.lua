@@ -159,13 +159,13 @@ end
 
 -- Parses a worker's result "CONTINUED[ MATCH] !MS" or "CONTINUED[ MATCH] !signalMS". With the
 -- first form, the task goes on after MS. With the second, it waits for a signal, but for at most
--- MS. With "!flow0", a workflow pauses for what its steps wait for. Returns a result as report
--- uses it, or nil if the text is malformed.
-function steps.read_result(text, fn)
+-- MS. A key of `endings` may stand in place of "signal": see workflows.ENDINGS. Returns a result as
+-- report uses it, or nil if the text is malformed.
+function steps.read_result(text, fn, endings)
     local next_match, what, ms = match(text, '^CONTINUED ?(%d*) !(%l*)(%d+)$')
-    if (what == '' or what == 'signal' or what == 'flow') and #ms <= MS_DIGITS then
+    if (what == '' or what == 'signal' or endings[what or '']) and #ms <= MS_DIGITS then
         return {fn = fn, is_ruled = true, ms = tonumber(ms), next_match = tonumber(next_match),
-                awaits = what == 'signal' and steps.SIGNAL or steps.TIME, pauses = what == 'flow'}
+                awaits = what == 'signal' and steps.SIGNAL or steps.TIME, ending = endings[what]}
     end
 end
 
@@ -184,35 +184,39 @@ end
 -- user has asked to stop the task, it ends as STOPPED instead.
 --
 -- `report` is "LENGTH:", then a state of that many bytes, then the outcome of the run. With
--- the length 0, the saved state stays as it is. For a workflow that pauses, `pause` is the function
--- that begins its wait (features/workflows.lua).
-function steps.continue(w, id, r, result, report, now, turn, pause)
+-- the length 0, the saved state stays as it is. The ending of a workflow's run gets that state
+-- instead of having it saved.
+function steps.continue(w, id, r, result, report, now, turn)
     local length, from = match(report, '^(%d+):()')
     if not length or from + length - 1 > #report then
         error({err = 'INVALID report: the outcome of a step must begin with the length of its '
             .. 'state'})
     end
-    local outcome = sub(report, from + length)
+    local state, outcome = sub(report, from, from + length - 1), sub(report, from + length)
     -- The task was replaced or changed during this run, and will start over. So the run's state
     -- is not saved.
     local is_replaced = r.renew_at or r.has_outdated_state
-    if length ~= '0' and not is_replaced then
-        put(w, 'HSET', steps.key(w.base, id), 'state',
-            sub(report, from, from + length - 1))
-        r.has_state, r.seal = '1', r.seal or payloads.seal_of(report, from)
+    if state ~= '' and not is_replaced and not result.ending then
+        put(w, 'HSET', steps.key(w.base, id), 'state', state)
+        r.has_state, r.seal = '1', r.seal or payloads.seal_of(state)
     end
     r.start_time, r.stop = r.start_time or num(r.next), now
     if recent.is_schedule(r) then
         r.continued_since = r.continued_since or num(r.start)
     end
-    local due = is_replaced and now or (pause or begin_wait)(w, id, r, result, now)
+    local due, is_interrupted = now, false
+    if not is_replaced then
+        due, is_interrupted = (result.ending or begin_wait)(w, id, r, result, now, state)
+    end
     if r.stopping then
         r.next = due
         moves.finish(w, id, r, 'STOPPED', now, outcome, result.next_match)
         return
     end
     moves.add_to_history(w, id, r, 'CONTINUED', now, outcome)
-    series.note_progress(r)
+    if not is_interrupted then
+        series.note_progress(r)
+    end
     moves.requeue(w, id, r, due, nil, turn)
 end
 

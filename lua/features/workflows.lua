@@ -15,6 +15,8 @@
 --   has_paused   only during the report of a pause. It is not stored
 --   wait_until   during a run: the earliest time at which one of those waits ends
 --   failed_step  the index of the step that has failed last, unless a step was added since
+--   retry_at, must_replay  what follows if the current run fails: see verbs/workflows/fail_step.lua
+--   is_waking    the next run goes on from an earlier one, so the rates of limits ignore it
 --
 -- A step that begins after a failure may undo the work, so a requeue has to keep that failure. Such
 -- a step ends a *round*. A requeue opens the FAILED steps of the current round again.
@@ -24,7 +26,9 @@
 --   kept_failure    the same for the round before
 local keys = require 'base.keys'
 local num = require('base.numbers').num
+local payloads = require 'base.payloads'
 local callers = require 'features.callers'
+local declared = require 'features.declared'
 local dependencies = require 'features.dependencies'
 local journal = require 'features.journal'
 local limits = require 'features.limits'
@@ -61,10 +65,11 @@ local function listen(w, id, r)
 end
 
 -- Begins the wait of a workflow whose run has paused. Returns when the workflow is due.
-function workflows.pause(w, id, r, _, now)
+local function pause(w, id, r, _, now)
     local step, due = journal.at(w.base, id, r, r.waits_at), tonumber(r.wait_until or now)
     local is_call, has_news = not step or step.kind == 'call', r.wait_until
     r.awaits, r.wait_until, r.has_paused = steps.TIME, nil, true
+    r.is_waking = r.limits and '1'
     if r.joins and not w.posted then
         -- await_children may have posted links to other parts. Have the worker deliver them now.
         w.posted = redis.call('EXISTS', w.base .. keys.MESSAGES) == 1
@@ -84,6 +89,33 @@ function workflows.pause(w, id, r, _, now)
     return is_endless and now + workflows.NO_DEADLINE_MS or math.max(due, now)
 end
 
+-- Lets the workflow go on at once, whatever its steps wait for. Returns when it is due, and true
+-- because the run was only interrupted, so that the task's failures still count.
+function workflows.go_on(w, id, r, _, now)
+    journal.forget_wait(w, id, r)
+    r.awaits, r.is_waking = steps.TIME, r.limits and '1'
+    return now, true
+end
+
+-- Lets the workflow begin again without steps, and with `json` as its payload. Its unread signals
+-- stay. The worker has made that payload from the one with which the run began. So if the task has
+-- been changed since, the workflow first replays with the change.
+local function start_over(w, id, r, result, now, json)
+    if string.sub(json, 1, 1) ~= '{' then
+        error({err = 'INVALID report: a workflow that starts over needs a payload'})
+    end
+    if r.restart_at then
+        return workflows.go_on(w, id, r, result, now)
+    end
+    steps.restart(w, id, r)
+    local fn = payloads.function_of(redis.call('HGET', w.base .. keys.TASK, id))
+    declared.store_task(w, id, r, string.format('%s %s', fn, json))
+    return now
+end
+
+-- The ways in which a workflow's run can be CONTINUED, by their words in a report.
+workflows.ENDINGS = {flow = pause, next = workflows.go_on, over = start_over}
+
 -- Returns a true value if the workflow has paused for called tasks, alone or beside other waits. Its
 -- r.next may still lie ahead, because a change of many tasks postpones it.
 function workflows.waits_for_call(base, id, r)
@@ -91,10 +123,10 @@ function workflows.waits_for_call(base, id, r)
     return r.listens or step and step.kind == 'call'
 end
 
--- Returns the name of the signal that would wake the workflow now, or a false value.
-function workflows.awaited_signal(base, id, r, now)
+-- Returns the step whose signal would wake the workflow now, or a false value.
+function workflows.wakable_step(base, id, r, now)
     local step = r.awaits == steps.SIGNAL and journal.at(base, id, r, r.waits_at)
-    return step and (step.deadline == 0 or now <= step.deadline) and signals.name_for(step)
+    return step and (step.deadline == 0 or now <= step.deadline) and step
 end
 
 -- Ends the sleep or the wait for a signal at which a QUEUED workflow stands.

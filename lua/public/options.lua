@@ -136,7 +136,7 @@ options.STATUS_ORDER = {
     'max_crashes', 'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability',
     'tags', 'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique',
     'unique_for', 'on_duplicate', 'caller', 'detached', 'progress', 'result', 'output', 'state',
-    'error', 'error_class', 'runs'
+    'unread_signals', 'error', 'error_class', 'runs'
 }
 
 -- The counts of a status, and their fields in a record.

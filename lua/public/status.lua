@@ -104,6 +104,21 @@ local function add_times(fields, id, r)
     end
 end
 
+local function add_unread(fields, r, names)
+    local quoted = {}
+    for i, name in ipairs(names) do
+        quoted[i] = quote(name)
+    end
+    fields.unread_signals = '[' .. table.concat(quoted, ',') .. ']'
+    if records.ENDED[r.status] then
+        local output = match(fields.output, '^"(.*)"$') or ''
+        fields.output = format('"%s%s', output,
+                               (output == '' or string.sub(output, -2) == '\\n') and '' or '\\n')
+            .. 'stint: warning: the task has ended, and has not read all its signals. See '
+            .. 'unread_signals.\\n"'
+    end
+end
+
 -- `reply` is that of task_status with the detail "runs 0".
 function status.write(group, id, reply)
     local r = reply[2] ~= '' and records.decode(reply[2]) or records.fresh(count(reply[4]))
@@ -127,8 +142,13 @@ function status.write(group, id, reply)
     for name, field in pairs(options.COUNTS) do
         fields[name] = num(count(r[field]))
     end
-    if r.status == 'RUNNING' and last.progress then
-        local progress = syntax.members(last.progress, budget)
+    if reply[8] then
+        add_unread(fields, r, reply[8])
+    end
+    local told = r.keeps_progress and syntax.members(reply[5], budget).progress
+        or r.status == 'RUNNING' and last.progress
+    if told then
+        local progress = syntax.members(told, budget)
         fields.progress = (progress.percent or (progress.text or '""') ~= '""')
             and '{"percent":' .. (progress.percent or 'null') .. ',"text":'
             .. (progress.text or '""') .. '}'

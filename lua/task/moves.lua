@@ -60,9 +60,19 @@ end
 
 -- Deletes the output that a run has sent while it was going on.
 function moves.forget_output(w, id, r)
-    if r.has_live_output then
+    if r.has_live_output or r.keeps_progress then
         put(w, 'HDEL', w.base .. keys.RUN, id)
-        r.has_live_output, r.run_waits = nil, nil
+        r.has_live_output, r.keeps_progress, r.run_waits = nil, nil, nil
+    end
+end
+
+-- The last progress of a workflow stays between its runs, because a replay does not report it again.
+-- With r.run_waits, the progress is only the worker's note on that wait.
+local function keep_or_forget_output(w, id, r)
+    if r.step_count and not r.run_waits then
+        r.has_live_output, r.keeps_progress = nil, '1'
+    else
+        moves.forget_output(w, id, r)
     end
 end
 
@@ -78,7 +88,6 @@ end
 -- same ms (base/turns.lua), and may be nil. The payload `task` may be nil unless the task is
 -- parked (task/priorities.lua).
 function moves.requeue(w, id, r, due, task, turn)
-    moves.forget_output(w, id, r)
     end_stopping(w, id, r)
     -- A run of a schedule has to know for which time it was planned.
     -- A retry belongs to the same planned time as the run that failed, so remember that
@@ -91,6 +100,9 @@ function moves.requeue(w, id, r, due, task, turn)
         r.began_unscheduled = nil
     end
     due = w.hooks.on_requeue(w, id, r, due, task, turn)
+    if r.has_live_output or r.keeps_progress then
+        keep_or_forget_output(w, id, r)
+    end
     r.status, r.next = 'QUEUED', due
     if not r.copy_of then -- The copy of a broadcast stays with its worker.
         r.worker = '-'
@@ -137,8 +149,9 @@ function moves.finish(w, id, r, status, now, outcome, next_match)
         moves.forget_output(w, id, r)
     end
     r.status, r.stop = status, now
-    if r.parked or r.zone_was_missing or r.has_live_output then
+    if r.parked or r.zone_was_missing or r.has_live_output or r.keeps_progress then
         r.parked, r.zone_was_missing, r.has_live_output, r.run_waits = nil, nil, nil, nil
+        r.keeps_progress = nil
     end
     moves.save(w, id, r)
     put(w, 'ZADD', w.base .. keys.FINISHED, num(now + (r.result_ttl or DAY)), id)

@@ -46,17 +46,17 @@ end
 
 -- Returns when to retry a run that has failed `tries` times. The pause begins at retry_delay, and
 -- grows by the factor retry_backoff up to retry_max_delay. If retry_max_delay is lower than
--- retry_delay, the pause is retry_delay.
-local function next_try(r, now, tries)
-    local first = tonumber(r.retry_delay or r.period or PERIOD)
-    local factor, delay = tonumber(r.retry_backoff or 1), first
+-- retry_delay, the pause is retry_delay. The table `own` has the values that a step sets for itself.
+function series.next_try(r, now, tries, own)
+    local first = tonumber(own.retry_delay or r.retry_delay or r.period or PERIOD)
+    local factor, delay = tonumber(own.retry_backoff or r.retry_backoff or 1), first
     if factor > 1 then
         -- Multiply the pause by 0.75 to 1.25, so that tasks that failed together are not retried
         -- together. Scripts have no random numbers, so the last digits of the fence serve as one.
         delay = delay * factor ^ math.min(tries - 1, 200)
             * (0.75 + tonumber(string.sub(r.fence, -3)) / 2000)
     end
-    local longest = math.max(first, tonumber(r.retry_max_delay or HOUR))
+    local longest = math.max(first, tonumber(own.retry_max_delay or r.retry_max_delay or HOUR))
     return math.floor(now + math.min(delay, longest))
 end
 
@@ -136,9 +136,10 @@ local function judge_failure(r, status, now, next_match, advice)
     local has_retry = series.has_retry(r)
     r.times_failed = num(tonumber(r.times_failed or 0) + 1)
     local tries = tonumber(r.times_failed) - tonumber(r.earlier_failures or 0)
-    if has_retry and advice ~= '!never' then
+    if r.retry_at or has_retry and advice ~= '!never' then
         local wait = tonumber(string.sub(advice or '', 2))
-        return nil, wait and now + wait or next_try(r, now, tries)
+        return nil, wait and now + wait or r.retry_at and math.max(tonumber(r.retry_at), now)
+            or series.next_try(r, now, tries, r)
     end
     -- No retry is left. With on_failure=next, the series goes on with its next run. For a task
     -- with a cronline, that needs the next matching time, which only a worker can work out. That

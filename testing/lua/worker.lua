@@ -51,13 +51,27 @@ local function ms_of(seconds)
     return digits(math.floor(math.min(seconds, NO_DEADLINE_S) * 1000 + 0.5))
 end
 
--- after: "retry" or "after" of the child's last frame, or ''. signal: 'signal', 'flow' or ''.
+-- Fails the steps whose time is up, as worker/held/step_end.c does. `value` is what they store.
+local function fail_late_steps(run, value)
+    for _, step in ipairs(run.open) do
+        if step.due <= run.due then
+            call('fail_step', run.base, run.id, run.record.ticket, step.name,
+                 digits(clock - step.began) .. ' unseen' .. step.detail, value)
+        end
+    end
+end
+
+-- after: "retry" or "after" of the child's last frame, or ''. signal: 'signal', 'flow', 'over' or
+-- ''. With TIMEOUT, `state` is the value for the steps that are late.
 function commands.END(name, status, payload, why, after, signal, state)
     local advice = ''
+    if status == 'TIMEOUT' then
+        fail_late_steps(held[name], state)
+    end
     if status == 'CONTINUED' then
         advice = ' !' .. signal .. ms_of(tonumber(after) or signal == 'signal' and NO_DEADLINE_S or 0)
         payload = #state .. ':' .. state .. payload
-    elseif status == 'FAILED' and after ~= '' then
+    elseif (status == 'FAILED' or status == 'TIMEOUT') and after ~= '' then
         advice = ' !' .. (after == 'never' and after or ms_of(tonumber(after) or 0))
     end
     if status == 'FAILED' or status == 'TIMEOUT' then
@@ -78,6 +92,30 @@ end
 local STEP_VERBS = {complete = 'complete_step', fail = 'fail_step', sleep = 'sleep_step',
                     signal = 'await_signal', call = 'open_call', part = 'store_part',
                     join = 'await_children'}
+
+local ENDS_WORK = {complete = true, fail = true, abandon = true}
+
+-- Follows a frame "step" as worker/held/step_clock.c does. `ms` is the timeout of a step that
+-- begins, or else that of the task. Returns when the run times out, and after how many ms.
+function commands.TICK(name, op, step, detail, ms)
+    local run = held[name]
+    if run.due and clock >= run.due then
+        return {run.due, run.ms}
+    elseif op == 'begin' then
+        run.open[#run.open + 1] = {name = step, detail = detail, began = clock, ms = ms + 0,
+                                   due = clock + ms}
+    end
+    local first
+    for i = #run.open, 1, -1 do
+        if ENDS_WORK[op] and run.open[i].name == step then
+            table.remove(run.open, i)
+        elseif not first or run.open[i].due <= first.due then
+            first = run.open[i]
+        end
+    end
+    run.due, run.ms = first and first.due or clock + ms, first and first.ms or ms + 0
+    return {run.due, run.ms}
+end
 
 -- Takes the members of a frame "step", with the value as it is stored. Returns the verb's reply.
 function commands.STEP(name, op, step, detail, ...)
@@ -137,7 +175,7 @@ local function assign(taken, base, how, names)
     local reply = call('assign', base, WORKER, 't' .. n_tokens, how, '0', unpack(names))
     for i = 4, #reply, 3 do
         local r = record_read(reply[i + 1])
-        local run = {base = base, id = reply[i], record = r, n_saves = 0}
+        local run = {base = base, id = reply[i], record = r, n_saves = 0, open = {}}
         run.fn, run.json = string.match(reply[i + 2], '^(%S+) (.*)$')
         if r.dropped == r.next then
             report(run, 'STOPPED', ' !missed', '{"error":"skipped, because it was stopped"}')

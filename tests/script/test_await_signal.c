@@ -186,4 +186,23 @@ TEST(test_nor_if_that_time_was_declared_during_its_run)
     DUE_IN(1000);
 }
 
+TEST(test_the_first_of_several_names)
+{
+    flow_start("");
+    STEP_IS("0 signal WAITING 1 +0 0 0 no|\"ok", "await_signal", "no|\"ok",
+            " any", "");
+    PAUSES();
+    EXPECT("KEPT no|\"ok", "signal_task", "a", "1", "{\"signal\":1}",
+           "no|\"ok");
+    EXPECT("WOKEN", "signal_task", "a", "2", "{\"signal\":2} ", "\"ok");
+    EXPECT("KEPT", "signal_task", "a", "3", "{\"signal\":3}", "no");
+    TAKES("a");
+    STEP_IS("0 signal COMPLETED 1 +0 +0 0 no|\"ok "
+            "{\"signal\":2,\"signal_name\":\"\\\"ok\"}",
+            "await_signal", "no|\"ok", " any", "");
+    /* Without "any", the bar is a part of the name. */
+    STEP_IS("1 signal COMPLETED 1 +0 +0 0 no|\"ok#2 {\"signal\":1}",
+            "await_signal", "no|\"ok#2", "", "");
+}
+
 RULES_MAIN()

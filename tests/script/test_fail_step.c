@@ -76,4 +76,50 @@ TEST(test_earlier_runs_of_a_series_use_up_no_retry)
                "1 step RETRYING 1 +0 +0 0 x e");
 }
 
+TEST(test_a_run_that_ends_in_a_step_replays_after_the_last_try)
+{
+    flow_start("retry=1 delay=50");
+    STEP_IS("0 step RETRYING 1 +0 +0 0 x", "fail_step", "x", "0 unseen", "e");
+    ENDS("TIMEOUT");
+    DUE_IN(50);
+    flow_wait(50);
+    TAKES("a");
+    STEP_IS("0 step FAILED 2 +0 +50 0 x", "fail_step", "x", "0 unseen", "e");
+    ENDS("TIMEOUT");
+    DUE_IN(0);
+    FIELD_IS("failed", "");
+    TAKES("a");
+    ENDS("TIMEOUT !never"); /* The function has not caught it. */
+    STATUS_IS("a", "TIMEOUT");
+}
+
+TEST(test_a_step_that_completes_after_its_timeout_lets_the_workflow_go_on)
+{
+    flow_start("");
+    DONE("x");
+    STEP_IS("0 step COMPLETED 1 +0 +0 0 x {}", "fail_step", "x", "0 unseen",
+            "e");
+    ENDS("TIMEOUT");
+    TAKES("a");
+    ENDS("TIMEOUT"); /* between two steps */
+    STATUS_IS("a", "TIMEOUT");
+}
+
+TEST(test_retries_of_its_own)
+{
+    flow_start("");
+    STEP_IS("0 step RETRYING 1 +0 +0 0 x", "fail_step", "x", "0 retry=1,70,,",
+            "e");
+    ENDS("FAILED !never");
+    DUE_IN(70);
+    flow_wait(70);
+    TAKES("a");
+    STEP_IS("0 step FAILED 2 +0 +70 0 x", "fail_step", "x", "0 retry=1,70,,",
+            "e");
+    STEP_REFUSED("-INVALID", "fail_step", "y", "0 retry=1", "e");
+    STEP_REFUSED("-INVALID", "fail_step", "y", "0 retry=-,,1..2,", "e");
+    ENDS("FAILED !never");
+    STATUS_IS("a", "FAILED");
+}
+
 RULES_MAIN()

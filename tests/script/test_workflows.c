@@ -753,4 +753,37 @@ TEST(test_keys_that_belong_to_no_workflow)
     STATUS_IS("k", "QUEUED");
 }
 
+#define CONTINUES(word, outcome)                                               \
+    EXPECT_START("OK", "report", "w1", "a", rules_ticket("a"),                 \
+                 "CONTINUED !" word "0 @f", outcome)
+
+TEST(test_a_run_that_leaves_goes_on_at_once_and_keeps_its_failures)
+{
+    flow_start("retry=3 delay=0");
+    ENDS("FAILED");
+    TAKES("a");
+    STEP_OK("sleep_step", "s", "+5000", "");
+    CONTINUES("next", "0:");
+    DUE_IN(0);
+    FIELD_IS("failed", "1");
+}
+
+TEST(test_starting_over_keeps_only_the_unread_signals)
+{
+    flow_start("");
+    DONE("x");
+    EXPECT("OK", "save_state", "a", rules_ticket("a"), "1", "{\"state\":1}");
+    EXPECT("KEPT", "signal_task", "a", "1", "{\"signal\":1}", "go");
+    flow_queue("main", "b", flow_call("c"));
+    CONTINUES("over", "12:{\"args\":[2]}");
+    JOURNAL_IS("");
+    FIELD_IS("saved", "");
+    FIELD_IS("gen", "1");
+    STATUS_IS("b", "STOPPED");
+    assert_non_null(strstr(ASK("task_status", "1", "a"), "f {\"args\":[2]}"));
+    TAKES("a");
+    STEP_IS("0 signal COMPLETED 1 +0 +0 0 go {\"signal\":1}", "await_signal",
+            "go", "", "");
+}
+
 RULES_MAIN()

@@ -57,6 +57,9 @@ struct flow_waits {
     int is_wakable;   /* it has paused for a signal */
     int is_put_off;   /* it has got a start_time in the future since */
     int is_woken;     /* it has been due since the pause */
+    /* If the run fails: */
+    int must_replay;     /* it has ended in a step that has ended */
+    int64_t retry_at_ms; /* by a step's own retries; 0: none */
 };
 
 /* What Redis must have of a workflow's steps. */
@@ -92,6 +95,7 @@ struct flow_run {
     uint64_t key;
     int is_asking;
     struct json_t *answer; /* owned by the run's client */
+    char start_over[48];   /* the arguments with which it starts over */
     int is_locked;         /* its worker could not decrypt a step */
 };
 

@@ -3,7 +3,8 @@
  * about a step or a named signal:
  * - Only a run that has its task stores a step, and an ended step never changes.
  * - A step is tried again as often as the task's options say. Progress of the
- *   steps beside it gives it no more tries.
+ *   steps beside it gives it no more tries. It may have retries of its own.
+ * - If a run times out or crashes in a step that has ended, the workflow replays.
  * - A requeue opens the failed steps again, unless a step began after the function
  *   had seen one of their failures.
  * - A wait ends at its time, and each signal ends one wait, the oldest first.
@@ -25,7 +26,7 @@ struct ask {
     const struct sim_call_view *c;
     struct flow_step *step;
     int is_new, had_ended;
-    char detail[40]; /* without seen= */
+    char detail[60]; /* without seen= and any */
     int64_t value, now_ms;
 };
 
@@ -78,6 +79,9 @@ static int has_retry(const struct ask *a)
     const struct sim_task *t = a->t;
     const struct flow_journal *j = &t->steps.journal;
     int64_t retries = t->options.retry_failed;
+    const char *own = strstr(a->detail, "retry=");
+    if (own != NULL)
+        return a->step->n_tries < atoi(own + strlen("retry="));
     int is_alone = place_of(a) == j->n && open_failure(j) < 0;
     return retries < 0 || (t->n_failed - t->n_past < retries &&
                            (is_alone || a->step->n_tries < retries));
@@ -101,6 +105,10 @@ static void on_fail(struct ask *a)
     }
     a->step->failer = a->r;
     a->step->n_tries++;
+    const char *delay = strchr(a->detail, ',');
+    int64_t *at_ms = &a->t->steps.journal.waits.retry_at_ms;
+    if (delay != NULL && (*at_ms == 0 || a->now_ms + atoi(delay + 1) < *at_ms))
+        *at_ms = a->now_ms + atoi(delay + 1);
     a->step->value = a->value;
 }
 
@@ -241,6 +249,8 @@ static void step_follow(struct sim *s, const struct sim_call_view *c,
     snprintf(a.detail, sizeof(a.detail), "%s", c->argv[3]);
     if (strstr(a.detail, " seen=") != NULL)
         *strstr(a.detail, " seen=") = '\0';
+    if (strstr(a.detail, " any") != NULL)
+        *strstr(a.detail, " any") = '\0';
     a.value = *c->argv[4] != '\0' ? sim_steps_value(c->argv[4]) : 0;
     a.now_ms = sim_redis_ms(s);
     a.step = flow_step_find(a.t, c->argv[2]);
@@ -250,6 +260,8 @@ static void step_follow(struct sim *s, const struct sim_call_view *c,
     a.had_ended = a.step->status != FLOW_OPEN;
     if (!a.had_ended)
         verb->apply(&a);
+    if (strstr(a.detail, " unseen") != NULL && a.step->status != FLOW_OPEN)
+        a.t->steps.journal.waits.must_replay = 1;
     answer_check(&a);
 }
 

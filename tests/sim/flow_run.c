@@ -24,10 +24,12 @@ enum line_kind { LINE_STEP, LINE_SLEEP, LINE_SIGNAL, LINE_CALL };
 struct line {
     enum line_kind kind;
     char name[FLOW_NAME_CAP];
-    int64_t ms;     /* of a sleep, or a deadline; -1: there is none */
-    int n_children; /* of a call */
-    int is_caught;  /* the function goes on if the step fails */
-    int is_shaky;   /* the step fails more often than not */
+    int64_t ms;      /* of a sleep, or a deadline; -1: there is none */
+    int n_children;  /* of a call */
+    int is_caught;   /* the function goes on if the step fails */
+    int is_shaky;    /* the step fails more often than not */
+    int is_any;      /* the wait takes another name, too */
+    int own_retries; /* of a step; -1: those of its task */
     int branch;
 };
 
@@ -36,10 +38,11 @@ struct source {
     struct line lines[FLOW_STEPS_MAX];
     int n;
     int is_race; /* it returns when one branch has ended, not when all have */
+    int starts_over; /* now and then, instead of returning */
 };
 
 /* What a branch does after a line. If they differ, the later one counts. */
-enum next { NEXT_LINE, NEXT_PAUSE, NEXT_RAISE, NEXT_RETRY };
+enum next { NEXT_LINE, NEXT_PAUSE, NEXT_LEAVE, NEXT_RAISE, NEXT_RETRY };
 
 struct branch {
     const struct line *line; /* its next one; NULL: it can go no further */
@@ -53,7 +56,8 @@ struct flow {
     json_t *steps; /* name -> step; owned */
     char caller[80];
     int64_t n_asks;
-    int seen; /* index + 1 of the last failure that it has seen */
+    int has_left; /* a step did not begin, because the worker shuts down */
+    int seen;     /* index + 1 of the last failure that it has seen */
     const struct branch *branch; /* whose turn it is; NULL: there is only one */
 };
 
@@ -100,6 +104,15 @@ static struct source source_draw(const struct sim *s, const struct sim_task *t)
         fn.lines[i].is_shaky = n_branches > 1 && dice_chance(&dice, 500);
     }
     fn.is_race = dice_chance(&dice, 200);
+    fn.starts_over = dice_chance(&dice, 300);
+    for (struct line *l = fn.lines; l < fn.lines + FLOW_STEPS_MAX; l++) {
+        l->own_retries =
+            dice_chance(&dice, 300) ? (int)dice_random(&dice, 3) : -1;
+        l->is_any = l->kind == LINE_SIGNAL && dice_chance(&dice, 400);
+        if (l->is_any)
+            snprintf(l->name, sizeof(l->name), "%c|" FLOW_SIGNAL,
+                     (int)('a' + (l - fn.lines)));
+    }
     return fn;
 }
 
@@ -145,14 +158,20 @@ static int has_ended(const json_t *step)
     return has_status(step, "COMPLETED") || has_status(step, "FAILED");
 }
 
+/* Waits while the worker is stopped. Returns 0 if the run has ended. */
+static int worker_hears(struct flow *f)
+{
+    while (is_alive(f) && f->r->life->paused_until_ms > f->s->now_ms)
+        sim_client_sleep(f->c, 100, 100);
+    return is_alive(f);
+}
+
 /* Returns the answer, which lasts until the next one, or NULL if the run is to
  * end. */
 static json_t *answer_get(struct flow *f, struct step_ask *ask)
 {
     struct flow_run *run = &f->r->flow;
-    while (is_alive(f) && f->r->life->paused_until_ms > f->s->now_ms)
-        sim_client_sleep(f->c, 100, 100);
-    if (!is_alive(f))
+    if (!worker_hears(f))
         return NULL;
     json_decref(run->answer);
     run->answer = NULL;
@@ -216,6 +235,29 @@ static int64_t value_of(const json_t *step)
 
 /* ---- Steps and waits ----------------------------------------------------- */
 
+/* Tells the worker that the step begins. `own` has its retries. */
+static void step_begin(struct flow *f, const struct line *l, const char *own,
+                       int64_t timeout_ms)
+{
+    struct step_ask ask = {.op = STEP_OP_BEGIN, .timeout_ms = timeout_ms};
+    snprintf(ask.name, sizeof(ask.name), "%s", l->name);
+    snprintf(ask.detail, sizeof(ask.detail),
+             f->branch != NULL ? "%s seen=%d" : "%s", own,
+             f->branch != NULL ? f->branch->seen : 0);
+    if (worker_hears(f))
+        held_on_step(f->r->run, &ask, &f->r->life->worker);
+}
+
+/* The run times out or crashes in its step. */
+static void run_break(struct flow *f, enum run_outcome outcome)
+{
+    if (!is_alive(f))
+        return;
+    f->r->outcome = outcome;
+    f->r->signal = 0;
+    sim_run_finish(f->s, f->r);
+}
+
 static json_t *step_do(struct flow *f, const struct line *l)
 {
     const struct flow_step *known = flow_step_find(f->r->task, l->name);
@@ -224,11 +266,29 @@ static json_t *step_do(struct flow *f, const struct line *l)
                  l->name, f->r->task->id);
     uint64_t *dice = &f->c->dice;
     int64_t value = dice_between(dice, 1, 1000000);
-    sim_client_sleep(f->c, 0, dice_chance(dice, 800) ? 20 : 1500);
-    if (dice_chance(dice, l->is_shaky ? 250 : 750))
-        return step_send(f, STEP_OP_COMPLETE, l->name, "1", value, NULL);
-    return step_send(f, STEP_OP_FAIL, l->name,
-                     dice_chance(dice, 200) ? "1 never" : "1", value, NULL);
+    char detail[32] = "1";
+    int is_late = dice_chance(dice, 100);
+    f->has_left = is_alive(f) && f->r->run->must_leave;
+    if (f->has_left)
+        return NULL;
+    if (l->own_retries >= 0)
+        snprintf(detail, sizeof(detail), "1 retry=%d,%" PRId64 ",1,",
+                 l->own_retries, l->ms);
+    step_begin(f, l, detail + 1, is_late ? 10 : 0);
+    sim_client_sleep(f->c, is_late ? 15 : 0,
+                     dice_chance(dice, 800) ? 20 : 1500);
+    json_t *step = NULL;
+    if (dice_chance(dice, is_late ? 700 : 50))
+        run_break(f, is_late ? RUN_TIMEOUT : RUN_FAILED);
+    else if (dice_chance(dice, l->is_shaky ? 250 : 750))
+        step = step_send(f, STEP_OP_COMPLETE, l->name, "1", value, NULL);
+    else
+        step =
+            step_send(f, STEP_OP_FAIL, l->name,
+                      dice_chance(dice, 200) ? "1 never" : detail, value, NULL);
+    if (is_late) /* It may have ended within the grace period. */
+        run_break(f, RUN_TIMEOUT);
+    return is_alive(f) ? step : NULL;
 }
 
 static json_t *wait_do(struct flow *f, const struct line *l)
@@ -236,8 +296,16 @@ static json_t *wait_do(struct flow *f, const struct line *l)
     char detail[24] = "";
     if (l->ms >= 0)
         snprintf(detail, sizeof(detail), "+%" PRId64, l->ms);
-    return step_send(f, l->kind == LINE_SLEEP ? STEP_OP_SLEEP : STEP_OP_SIGNAL,
-                     l->name, detail, 0, NULL);
+    if (l->is_any)
+        strcat(detail, " any");
+    json_t *step =
+        step_send(f, l->kind == LINE_SLEEP ? STEP_OP_SLEEP : STEP_OP_SIGNAL,
+                  l->name, detail, 0, NULL);
+    if (l->is_any && value_of(step) != 0 &&
+        strcmp(text_of(step, "signal_name"), FLOW_SIGNAL) != 0)
+        sim_fail(f->s, "%s of %s does not name its signal", l->name,
+                 f->r->task->id);
+    return step;
 }
 
 /* ---- Calls --------------------------------------------------------------- */
@@ -371,10 +439,13 @@ static void value_check(struct flow *f, const char *name, const json_t *step)
 static enum next line_do(struct flow *f, const struct line *l)
 {
     json_t *step = json_object_get(f->steps, l->name);
+    f->has_left = 0;
     if (!has_ended(step))
         step = l->kind == LINE_STEP   ? step_do(f, l)
                : l->kind == LINE_CALL ? call_do(f, l, step)
                                       : wait_do(f, l);
+    if (step == NULL && f->has_left)
+        return NEXT_LEAVE;
     if (step == NULL || has_status(step, "RETRYING"))
         return NEXT_RETRY;
     if (!has_ended(step))
@@ -448,6 +519,23 @@ static enum next function_do(struct flow *f)
     return branches_do(f, &fn);
 }
 
+/* The workflow starts over with the arguments that it has. */
+static void start_over_draw(struct flow *f)
+{
+    struct sim_run *r = f->r;
+    if (!source_draw(f->s, r->task).starts_over || r->run->scheduled_ms != 0 ||
+        f->s->ends_quietly || !dice_chance(&f->c->dice, 600))
+        return;
+    char *args = json_dumps(json_object_get(r->run->task, "args"), 0);
+    int len = snprintf(r->flow.start_over, sizeof(r->flow.start_over),
+                       "{\"args\":%s}", args);
+    free(args);
+    r->outcome = RUN_CONTINUED;
+    r->again = (struct run_again){.starts_over = 1,
+                                  .state = r->flow.start_over,
+                                  .state_len = (size_t)len};
+}
+
 static void flow_main(struct sim_client *c)
 {
     struct sim_run *r = c->run;
@@ -458,9 +546,12 @@ static void flow_main(struct sim_client *c)
     if (!is_alive(&f))
         return;
     r->outcome = next == NEXT_LINE    ? RUN_COMPLETED
-                 : next == NEXT_PAUSE ? RUN_CONTINUED
+                 : next <= NEXT_LEAVE ? RUN_CONTINUED
                                       : RUN_FAILED;
     r->again.is_pause = next == NEXT_PAUSE;
+    r->again.has_left = next == NEXT_LEAVE;
+    if (next == NEXT_LINE)
+        start_over_draw(&f);
     r->is_final = next == NEXT_RAISE;
     r->signal = 0;
     sim_push(c->sim, c->sim->now_ms, sim_run_finish, r);

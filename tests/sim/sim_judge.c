@@ -128,7 +128,11 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
         return (struct verdict){"QUEUED", t->begin_ms, t->begin_ms};
     if (strcmp(status, "CONTINUED") == 0) {
         int64_t due_ms = sim_steps_continued(s, t);
-        if (!is_stopping) {
+        const struct run_again *again = &t->reported->again;
+        int is_interrupted =
+            !t->is_outdated &&
+            (again->has_left || (again->starts_over && t->redo_ms != 0));
+        if (!is_stopping && !is_interrupted) {
             t->n_failed = t->n_past;
             t->n_lost = t->n_calm = 0;
         }
@@ -157,7 +161,15 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
     }
     if (!t->is_final && sim_breaker_spares(s, t))
         return (struct verdict){"QUEUED", sim_redis_ms(s), sim_redis_ms(s)};
+    const struct flow_waits *flow = &t->steps.journal.waits;
+    if (flow->must_replay)
+        return (struct verdict){"QUEUED", sim_redis_ms(s), sim_redis_ms(s)};
     t->n_failed++;
+    if (flow->retry_at_ms != 0) {
+        int64_t due_ms = flow->retry_at_ms > sim_redis_ms(s) ? flow->retry_at_ms
+                                                             : sim_redis_ms(s);
+        return (struct verdict){"QUEUED", due_ms, due_ms};
+    }
     int is_whole = o->broadcast && t->n_ran > 0; /* its parts were retried */
     if (!is_whole && !t->is_final &&
         (o->retry_failed == -1 || t->n_failed - t->n_past <= o->retry_failed))

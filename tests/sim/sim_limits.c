@@ -152,7 +152,7 @@ static void limit_look(struct sim *s, const struct sim_call_view *c,
         n += has_slot;
         n_ready += has_slot && strcmp(t->rec.status, "RUNNING") != 0;
         if (t->changed == s->n_calls && strcmp(t->rec.status, "RUNNING") == 0 &&
-            strcmp(t->before.status, "RUNNING") != 0)
+            strcmp(t->before.status, "RUNNING") != 0 && !t->before.is_waking)
             limit_started(s, l, name);
     }
     int64_t running = sim_limits_value(set, "running=");

@@ -79,6 +79,7 @@ int64_t sim_steps_value(const char *json)
     char why[KEYRING_WHY];
     json_t *o = json_loads(json, 0, NULL);
     check(seal_open(NULL, "", o, why) == 0);
+    json_object_del(o, "signal_name");
     int64_t n = json_integer_value(json_object_iter_value(json_object_iter(o)));
     json_decref(o);
     return n;
@@ -143,9 +144,11 @@ void sim_steps_call(struct sim *s, const struct sim_call_view *c)
 int64_t sim_steps_continued(const struct sim *s, struct sim_task *t)
 {
     const struct run_again *again = &t->reported->again;
-    if (again->state != NULL)
+    if (again->starts_over && t->redo_ms == 0)
+        sim_steps_restart(t);
+    else if (again->state != NULL && !again->starts_over)
         t->steps.state = strtoll(again->state, NULL, 10);
-    if (t->is_outdated)
+    if (t->is_outdated || again->starts_over || again->has_left)
         return sim_redis_ms(s);
     if (again->is_pause)
         return flow_waits_paused(s, t);

@@ -49,6 +49,8 @@ TYPES = {
         'properties': {'percent': {'type': ['number', 'null']},
                        'text': {'type': 'string'}},
         'additionalProperties': False}, ''),
+    'texts': Type('array', 'string[]',
+                  {'type': 'array', 'items': {'type': 'string'}}, ''),
     'runs': Type('array', 'RunStatus[]',
                  {'type': 'array', 'items': ref('Run')}, ''),
 }

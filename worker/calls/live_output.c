@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "held/gathering.h"
+#include "run/run_progress.h"
 #include "text/json_text.h"
 
 static void on_progress(const struct redisReply *reply,
@@ -35,14 +36,9 @@ static char *progress_text(struct held *h, const char **waits)
         json_t *o = json_object();
         json_object_set_new(
             o, "output", json_stringn(text.len > 0 ? text.data : "", text.len));
-        if (news.has_progress) {
-            json_t *p = json_object();
-            json_object_set_new(p, "percent",
-                                news.percent < 0 ? json_null()
-                                                 : json_real(news.percent));
-            json_object_set_new(p, "text", json_string(news.text));
-            json_object_set_new(o, "progress", p);
-        }
+        if (news.has_progress)
+            json_object_set_new(o, "progress",
+                                run_progress_json(news.percent, news.text));
         json = json_write(o, JSON_COMPACT | JSON_REAL_PRECISION(6));
         json_decref(o);
     }

@@ -90,6 +90,7 @@ static void save_heard(struct worker *w, struct held *h, int64_t n,
         held_forget_unsaved(w, h);
     if (h->state != HELD_RUNNING || h->is_lost)
         return;
+    step_clock_set_saving(w, h, h->step.unsaved != NULL);
     if (is_stale)
         held_drop(w, h);
     else if (e->ops->saved != NULL)

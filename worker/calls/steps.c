@@ -23,7 +23,8 @@ static const enum script_id scripts[STEP_OP_N] = {
     [STEP_OP_CALL] = SCRIPT_OPEN_CALL,
     [STEP_OP_PART] = SCRIPT_STORE_PART,
     [STEP_OP_JOIN] = SCRIPT_AWAIT_CHILDREN,
-    [STEP_OP_LOAD] = SCRIPT_LOAD_STEPS};
+    [STEP_OP_LOAD] = SCRIPT_LOAD_STEPS,
+    [STEP_OP_PROGRESS] = SCRIPT_PROGRESS};
 
 static size_t step_weight(const struct step_call *call)
 {
@@ -49,6 +50,10 @@ static void step_failed(struct worker *w, struct step_call *call,
                         const struct stint_err *err)
 {
     struct step_calls *steps = &w->steps;
+    if (call->ask.op == STEP_OP_PROGRESS) { /* it must not hold up a report */
+        step_call_end(call);
+        return;
+    }
     if (err->code != STINT_INVALID && err->code != STINT_TOO_BIG)
         call_failed(w, NULL, err, "step");
     if (is_refusal(err->code)) {
@@ -152,10 +157,14 @@ void call_step(struct worker *w, struct step_call *call)
                        : NULL;
     struct args a;
     args_init(&a);
+    if (call->ask.op == STEP_OP_PROGRESS)
+        args_add_str(&a, w->name);
     args_add_str(&a, h->run.id);
     args_add_str(&a, h->record.ticket);
     if (call->ask.op == STEP_OP_LOAD)
         args_add_str(&a, call->ask.detail);
+    else if (call->ask.op == STEP_OP_PROGRESS)
+        args_add_str(&a, call->value);
     else
         args_add_step(&a, call, placed != NULL ? placed : call->ask.children);
     w->steps.sent_bytes += step_weight(call);

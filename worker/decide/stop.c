@@ -58,6 +58,7 @@ static void stop_begin(struct worker *w, int64_t now_ms)
     for (int i = 0; i < w->groups.n; i++)
         w->groups.at[i].is_nudged = 1; /* broadcasts leave us out */
     wakeups_stop(w);
+    held_leave_steps(w);
 }
 
 /* What has not begun goes back. */

@@ -9,4 +9,6 @@ target_sources(stintworker PRIVATE
   sealed.c
   step.c
   step_calls.c
+  step_clock.c
+  step_end.c
   zones.c)

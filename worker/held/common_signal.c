@@ -124,6 +124,7 @@ int64_t common_signal_tick(struct worker *w, int64_t now_ms)
             doubt_end(w, h);
         } else if (now_ms >= h->doubt->until_ms) {
             held_note_end(w, h, &h->doubt->end);
+            step_end_blame(w, h, &h->doubt->end);
             doubt_end(w, h);
         } else if (h->doubt->until_ms < next) {
             next = h->doubt->until_ms;

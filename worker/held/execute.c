@@ -109,6 +109,7 @@ void held_run(struct worker *w, struct held *h)
         return;
     }
     struct executor *e = held_executor(h);
+    h->run.must_leave = w->stop.n_asked > 0;
     h->run.is_alone = h->record.unshared != 0;
     h->run.may_go_back =
         h->type->room != INT_MAX && !h->is_cast && !h->run.is_alone;
@@ -204,6 +205,20 @@ static void held_try_alone(const struct worker *w, struct held *h,
     h->is_released = 1;
 }
 
+/* The run is reported, and not released. */
+static void held_count_end(struct worker *w, struct held *h,
+                           const struct run_result *result)
+{
+    struct step_end end;
+    result = step_end_amend(w, h, result, &end);
+    held_set_outcome(w, h, result);
+    if (h->doubt == NULL) {
+        held_note_end(w, h, result);
+        step_end_blame(w, h, result);
+    }
+    free(end.payload);
+}
+
 void held_on_done(struct run *run, const struct run_result *result, void *arg)
 {
     struct worker *w = arg;
@@ -250,10 +265,9 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
         held_await_key(w, h, result);
         if (!h->is_released)
             h->is_released = common_signal_judge(w, h, result);
+        step_end_keep_progress(w, h, result);
         if (!h->is_released)
-            held_set_outcome(w, h, result);
-        if (!h->is_released && h->doubt == NULL)
-            held_note_end(w, h, result);
+            held_count_end(w, h, result);
         held_move(&w->held, h, HELD_DONE);
     }
     worker_wake(w);

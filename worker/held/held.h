@@ -110,12 +110,17 @@ void held_add_state(const struct worker *w, struct held *h,
 
 /* For executors; arg is the worker. */
 void held_on_step(struct run *run, const struct step_ask *ask, void *arg);
+/* Has a call sent for a task that has h->step.caller. `ask` is borrowed. */
+void held_add_step_call(struct worker *w, struct held *h,
+                        const struct step_ask *ask);
+/* The worker shuts down: tells all runs to begin no new step. */
+void held_leave_steps(struct worker *w);
 /* Must its report wait until Redis has its steps? */
 static inline int held_has_step_calls(const struct held *h)
 {
     return h->step.caller != NULL && h->step.caller->n_calls > 0;
 }
-/* The task is freed: its calls are not needed any more. */
+/* A task with h->step.caller is freed: its calls are not needed any more. */
 void held_forget_steps(struct held *h);
 /* Frees all calls that wait in a list. */
 void held_close_steps(struct worker *w);
@@ -128,6 +133,42 @@ void step_call_end(struct step_call *call);
 void step_list_add(struct step_list *list, struct step_call *call);
 /* Returns NULL if the list is empty. */
 struct step_call *step_list_take(struct step_list *list);
+
+/* ---- step_clock.c: the timeout of a workflow's run ----------------------- */
+
+/* Follows a frame "step" of the run, or with NULL the answer to one. */
+void step_clock_hear(const struct worker *w, struct held *h,
+                     const struct step_ask *ask);
+/* Stops the clock while a saved state waits for Redis. Does nothing for a run
+ * without steps. */
+void step_clock_set_saving(const struct worker *w, struct held *h,
+                           int is_saving);
+void step_clock_close(struct step_clock *clock);
+
+/* ---- step_end.c: the end of a workflow's run ----------------------------- */
+
+#define STEP_END_ERROR_CAP 48
+
+/* Room for an amended result. */
+struct step_end {
+    struct run_result result;
+    char error[STEP_END_ERROR_CAP];
+    char *payload; /* the caller frees it */
+};
+
+/* Returns the result as it is to be reported: `r` itself, or one in `end`. For a
+ * workflow that starts over, its state is the new payload. */
+const struct run_result *step_end_amend(const struct worker *w,
+                                        const struct held *h,
+                                        const struct run_result *r,
+                                        struct step_end *end);
+/* The end of the run counts against its task. If it has timed out, this fails the
+ * steps that were late. If it has failed, this fails all that were under way. */
+void step_end_blame(struct worker *w, struct held *h,
+                    const struct run_result *r);
+/* Publishes the last progress of a workflow that may go on. */
+void step_end_keep_progress(struct worker *w, struct held *h,
+                            const struct run_result *r);
 
 /* ---- zones.c: time zones that the host lacks ----------------------------- */
 

@@ -111,7 +111,8 @@ static void status_write(struct held *h, const struct run_result *r)
     const char *word = outcome_word(r->outcome);
     size_t len = strlen(word), cap = sizeof(h->status);
     memcpy(h->status, word, len + 1);
-    if (r->outcome == RUN_FAILED && r->retry == RETRY_NEVER)
+    if ((r->outcome == RUN_FAILED && r->retry == RETRY_NEVER) ||
+        (r->outcome == RUN_TIMEOUT && r->is_step_timeout))
         len += (size_t)snprintf(h->status + len, cap - len, " !never");
     else if (r->outcome == RUN_FAILED && r->retry == RETRY_AFTER)
         len += (size_t)snprintf(h->status + len, cap - len, " !%" PRId64,
@@ -120,9 +121,11 @@ static void status_write(struct held *h, const struct run_result *r)
         len += (size_t)snprintf(h->status + len, cap - len, " !missed");
     else if (r->outcome == RUN_CONTINUED)
         len += (size_t)snprintf(h->status + len, cap - len, " !%s%" PRId64,
-                                r->again.is_pause     ? "flow"
-                                : r->again.for_signal ? "signal"
-                                                      : "",
+                                r->again.is_pause      ? "flow"
+                                : r->again.has_left    ? "next"
+                                : r->again.starts_over ? "over"
+                                : r->again.for_signal  ? "signal"
+                                                       : "",
                                 r->again.after_ms);
     if (h->run.late_ms >= LATE_MS)
         snprintf(h->status + len, cap - len, " ~%" PRId64, h->run.late_ms);

@@ -37,16 +37,19 @@ void held_on_save(struct run *run, const char *state, size_t len, void *arg)
     h->step.unsaved = state_encode(w, h, state, len);
     h->step.n_saves++;
     w->held.n_unsaved++;
+    step_clock_set_saving(w, h, 1);
     worker_wake(w);
 }
 
 void held_add_state(const struct worker *w, struct held *h,
                     const struct run_again *again)
 {
-    char *state = again->state != NULL
+    char *state = again->state != NULL && !again->starts_over
                       ? state_encode(w, h, again->state, again->state_len)
                       : NULL;
-    const char *text = state != NULL ? state : "";
+    const char *text = again->starts_over ? again->state
+                       : state != NULL    ? state
+                                          : "";
     struct buf all;
     buf_init(&all, FRAME_BYTES_MAX);
     check(buf_printf(&all, "%zu:", strlen(text)) == 0 &&

@@ -59,7 +59,8 @@ static struct step_caller *caller_get(struct worker *w, struct held *h)
 void held_forget_steps(struct held *h)
 {
     struct step_caller *caller = h->step.caller;
-    if (caller != NULL && caller->n_calls > 0)
+    step_clock_close(&caller->clock);
+    if (caller->n_calls > 0)
         caller->held = NULL;
     else
         free(caller);
@@ -100,11 +101,15 @@ static void step_call_free(struct step_call *call)
 
 void step_call_end(struct step_call *call)
 {
-    if (!step_call_is_awaited(call))
-        worker_wake(call->caller->worker); /* its report may wait */
+    struct worker *w = call->caller->worker;
+    struct held *h = step_call_is_awaited(call) ? call->caller->held : NULL;
+    if (h == NULL)
+        worker_wake(w); /* its report may wait */
     else if (call->answer != NULL)
-        held_answer(call->caller->held, call->ask.n, call->answer);
+        held_answer(h, call->ask.n, call->answer);
     step_call_free(call);
+    if (h != NULL)
+        step_clock_hear(w, h, NULL);
 }
 
 static char *text_copy(const char *text, size_t len)
@@ -126,30 +131,53 @@ static void held_refuse_step(struct held *h, int64_t n)
     free(answer);
 }
 
-void held_on_step(struct run *run, const struct step_ask *ask, void *arg)
+static size_t children_len(const struct step_ask *ask)
 {
-    struct worker *w = arg;
-    struct held *h = (struct held *)run;
-    struct step_caller *caller = caller_get(w, h);
-    size_t children_len = ask->children != NULL ? strlen(ask->children) : 0;
-    size_t bytes = ask->value_len + children_len;
-    if (caller->n_calls >= JOURNAL_STEPS_MAX ||
-        caller->bytes + bytes > JOURNAL_BYTES_MAX) {
-        held_refuse_step(h, ask->n);
-        return;
-    }
+    return ask->children != NULL ? strlen(ask->children) : 0;
+}
+
+void held_add_step_call(struct worker *w, struct held *h,
+                        const struct step_ask *ask)
+{
+    struct step_caller *caller = h->step.caller;
+    size_t bytes = ask->value_len + children_len(ask);
     struct step_call *call = malloc(sizeof(*call));
     check(call != NULL);
     *call = (struct step_call){.caller = caller, .ask = *ask, .bytes = bytes};
     call->value = held_seal(w, h, text_copy(ask->value, ask->value_len));
     call->ask.value = NULL;
-    call->ask.children = text_copy(ask->children, children_len);
+    call->ask.children = text_copy(ask->children, children_len(ask));
     caller->n_calls++;
     caller->bytes += bytes;
     step_list_add(caller->replicas > 0 ? &w->steps.durable.unsent
                                        : &w->steps.unsent,
                   call);
     worker_wake(w);
+}
+
+void held_on_step(struct run *run, const struct step_ask *ask, void *arg)
+{
+    struct worker *w = arg;
+    struct held *h = (struct held *)run;
+    const struct step_caller *caller = caller_get(w, h);
+    size_t bytes = caller->bytes + ask->value_len + children_len(ask);
+    int is_for_redis = ask->op < STEP_OP_BEGIN;
+    if (is_for_redis &&
+        (caller->n_calls >= JOURNAL_STEPS_MAX || bytes > JOURNAL_BYTES_MAX))
+        held_refuse_step(h, ask->n);
+    else if (is_for_redis)
+        held_add_step_call(w, h, ask);
+    step_clock_hear(w, h, ask);
+}
+
+void held_leave_steps(struct worker *w)
+{
+    for (struct held *h = w->held.in[HELD_RUNNING].first; h; h = h->next) {
+        struct executor *e = h->config->executors[h->type->runs_on];
+        h->run.must_leave = 1;
+        if (e->ops->leave != NULL && h->gathered.in == NULL)
+            e->ops->leave(e, &h->run);
+    }
 }
 
 void held_close_steps(struct worker *w)

@@ -29,7 +29,12 @@ int again_of_frame(struct run_again *again, const json_t *frame,
     size_t len = 0;
     const char *state = frame_value(json, "state", &len);
     if (json_is_true(json_object_get(frame, "workflow"))) {
-        *again = (struct run_again){.is_pause = 1};
+        state = frame_value(json, "start_over", &len);
+        *again = (struct run_again){
+            .state = state, .state_len = len, .starts_over = state != NULL};
+        again->has_left =
+            state == NULL && json_is_true(json_object_get(frame, "left"));
+        again->is_pause = !again->starts_over && !again->has_left;
         return 0;
     }
     if (signal != NULL && !json_is_boolean(signal))

@@ -14,8 +14,8 @@
 int again_fill(struct run_again *again, double after_s, const char *state,
                size_t len, struct stint_err *err);
 /* The same from {"after": S, "signal": BOOL, "state": V} and its text. All keys
- * are optional. With {"workflow": true} it is a pause, and the others are
- * ignored. */
+ * are optional. With {"workflow": true} it is a pause, unless it has
+ * "start_over" or "left", and the others are ignored. */
 int again_of_frame(struct run_again *again, const struct json_t *frame,
                    const char *json, struct stint_err *err);
 /* The same from any text. It refuses other keys. */

@@ -52,6 +52,8 @@ struct run_again {
     const char *state; /* checked JSON text; NULL: it stays */
     size_t state_len;
     int is_pause; /* of a workflow: its journal says what it waits for */
+    int has_left; /* a workflow goes on at once, because the worker shuts down */
+    int starts_over; /* a workflow does; `state` is unchecked, and has args and vars */
 };
 
 /* How a run ended. Borrowed during on_done. */
@@ -64,8 +66,9 @@ struct run_result {
     const char *error;       /* why it did not complete; NULL: none */
     const char *error_class; /* of the exception that failed it; NULL: none */
     enum retry_advice retry; /* of RUN_FAILED */
-    int64_t retry_ms;        /* RETRY_AFTER: >= 0, from its end */
-    int overstays;           /* 1: its function goes on, and uses the run until
+    int is_step_timeout; /* FAILED by the stored timeout of a step: a final TIMEOUT */
+    int64_t retry_ms; /* RETRY_AFTER: >= 0, from its end */
+    int overstays;    /* 1: its function goes on, and uses the run until
                            on_return */
     const char *disturbance; /* what disturbed its process, if the task is to be
                                 released for that; otherwise NULL */

@@ -78,6 +78,7 @@ struct run_result result_of_failed(const struct json_t *frame,
     if (json_string_length(class) <= ERROR_BYTES_MAX)
         result.error_class = json_string_value(class);
     retry_read(json_object_get(frame, "retry"), &result);
+    result.is_step_timeout = json_is_true(json_object_get(frame, "timeout"));
     result.is_unrun = json_is_true(json_object_get(frame, "unrun"));
     double number = json_number_value(json_object_get(frame, "signal"));
     result.signal = number > 0 && number < NSIG ? (int)number : 0;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "run_progress.h"
 
+#include <jansson.h>
 #include <string.h>
 
 #include "text/utf8.h"
@@ -9,6 +10,13 @@ void run_progress_set(struct run_progress *p, double percent, const char *text)
 {
     *p = (struct run_progress){.is_told = 1, .is_new = 1, .percent = percent};
     memcpy(p->text, text, utf8_cut(text, strlen(text), PROGRESS_BYTES_MAX));
+}
+
+json_t *run_progress_json(double percent, const char *text)
+{
+    return json_pack("{s:o, s:s}", "percent",
+                     percent < 0 ? json_null() : json_real(percent), "text",
+                     text);
 }
 
 int run_progress_news(struct run_progress *p, struct capture *output,

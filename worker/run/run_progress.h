@@ -15,6 +15,8 @@ struct run_progress {
 
 /* text is valid UTF-8, and is cut to fit. */
 void run_progress_set(struct run_progress *p, double percent, const char *text);
+/* Returns the member "progress" of a run's outcome. NULL: out of memory. */
+struct json_t *run_progress_json(double percent, const char *text);
 /* The `news` of an executor. output NULL: the run has none. */
 int run_progress_news(struct run_progress *p, struct capture *output,
                       struct run_news *news);

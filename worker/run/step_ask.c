@@ -20,13 +20,16 @@ static const char *const ops[STEP_OP_N] = {
     [STEP_OP_COMPLETE] = "complete", [STEP_OP_FAIL] = "fail",
     [STEP_OP_SLEEP] = "sleep",       [STEP_OP_SIGNAL] = "signal",
     [STEP_OP_CALL] = "call",         [STEP_OP_PART] = "part",
-    [STEP_OP_JOIN] = "join",         [STEP_OP_LOAD] = "load"};
+    [STEP_OP_JOIN] = "join",         [STEP_OP_LOAD] = "load",
+    [STEP_OP_BEGIN] = "begin",       [STEP_OP_BEGIN_CALL] = "begin_call",
+    [STEP_OP_ABANDON] = "abandon"};
 
-static int64_t n_read(const char *json)
+/* Returns -1 if the member is absent, or no whole number. */
+static int64_t whole_read(const char *json, const char *key)
 {
     size_t len;
     int64_t n = 0;
-    const char *text = frame_value(json, "n", &len);
+    const char *text = frame_value(json, key, &len);
     if (text == NULL || len > N_DIGITS_MAX)
         return -1;
     for (size_t i = 0; i < len; i++) {
@@ -71,7 +74,7 @@ static int op_read(struct step_ask *ask, const char *json)
     char op[16];
     if (string_read(json, "op", op, sizeof(op)) < 0)
         return -1;
-    for (ask->op = 0; ask->op < STEP_OP_N; ask->op++)
+    for (ask->op = 0; ask->op < STEP_OP_PROGRESS; ask->op++)
         if (strcmp(op, ops[ask->op]) == 0)
             return 0;
     return -1;
@@ -117,13 +120,13 @@ static int children_read(struct step_ask *ask, const char *json,
 int step_ask_read(struct step_ask *ask, const char *json, struct stint_err *err)
 {
     ask->children = NULL;
-    ask->n = n_read(json);
+    ask->n = whole_read(json, "n");
     if (ask->n < 0)
         return err_set(err, STINT_INVALID, "a step without a whole number n");
     if (op_read(ask, json) < 0)
         return err_set(err, STINT_INVALID,
                        "step: op must be complete, fail, sleep, signal, call, "
-                       "part, join or load");
+                       "part, join, load, begin, begin_call or abandon");
     if (string_read(json, "name", ask->name, sizeof(ask->name)) < 0 ||
         (ask->op != STEP_OP_LOAD &&
          !journal_name_is_valid(ask->name, strlen(ask->name))))
@@ -136,6 +139,11 @@ int step_ask_read(struct step_ask *ask, const char *json, struct stint_err *err)
                        "step: detail must be a text of at most %d bytes",
                        STEP_DETAIL_LEN);
     size_t len;
+    ask->timeout_ms = 0;
+    if (ask->op == STEP_OP_BEGIN && frame_value(json, "timeout_ms", &len) &&
+        (ask->timeout_ms = whole_read(json, "timeout_ms")) <= 0)
+        return err_set(err, STINT_INVALID,
+                       "step: timeout_ms must be a whole number above 0");
     const char *brief = frame_value(json, "brief", &len);
     ask->is_brief =
         ask->op == STEP_OP_COMPLETE && brief != NULL && *brief == 't';

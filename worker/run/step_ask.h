@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <stint/stint.h>
 
-#define STEP_DETAIL_LEN 40
+#define STEP_DETAIL_LEN 140
 
 enum step_op {
     STEP_OP_COMPLETE,
@@ -19,13 +19,19 @@ enum step_op {
     STEP_OP_PART,
     STEP_OP_JOIN,
     STEP_OP_LOAD,
+    /* These three only move the run's timeout, and get no answer. */
+    STEP_OP_BEGIN,
+    STEP_OP_BEGIN_CALL,
+    STEP_OP_ABANDON,
+    STEP_OP_PROGRESS, /* the worker's own; no frame has it */
     STEP_OP_N
 };
 
 struct step_ask {
     int64_t n; /* the answer repeats it; -1: the frame has none */
     enum step_op op;
-    int is_brief; /* the answer may be "stored" */
+    int is_brief;       /* the answer may be "stored" */
+    int64_t timeout_ms; /* of a step that begins; 0: that of its task */
     char name[STINT_STEP_NAME_LEN + 1];
     char detail[STEP_DETAIL_LEN + 1];
     const char *value; /* a checked JSON object, borrowed; NULL: none */

@@ -13,6 +13,25 @@
 struct held;
 struct worker;
 
+/* A step whose function is under way. Times are mono ms. */
+struct open_step {
+    struct open_step *prev, *next;
+    int64_t began_ms, timeout_ms, due_ms;
+    int is_call; /* it only talks to Redis, so it fails with no run */
+    char name[STINT_STEP_NAME_LEN + 1];
+    char detail[STEP_DETAIL_LEN + 1]; /* ends the detail of its failure */
+};
+
+/* See held/step_clock.c. */
+struct step_clock {
+    struct open_step *first,
+        *last; /* owned; the one that is due first, first */
+    int n_open;
+    int64_t stretch_due_ms; /* counts while no step is under way */
+    int64_t saving_ms;      /* since when a state waits for Redis; 0: none */
+    int64_t due_ms;         /* as the executor was told; 0: not yet */
+};
+
 /* A run that has made such calls. It outlives its task until these end. */
 struct step_caller {
     struct worker *worker;
@@ -20,6 +39,7 @@ struct step_caller {
     int n_calls;       /* that have not ended: the report waits for them */
     size_t bytes;      /* of these */
     int replicas;      /* so many must have a step before the run hears of it */
+    struct step_clock clock;
 };
 
 struct step_call {

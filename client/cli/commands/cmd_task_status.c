@@ -172,6 +172,7 @@ static void status_print(const struct common *common,
     progress_print(t);
     if (flags & STINT_WITH_OUTPUT) {
         field_print("state", t->state);
+        field_print("unread_signals", t->unread_signals);
         field_print("result", t->result);
         written_print(common, "output", t->output);
         written_print(common, "error", t->error);

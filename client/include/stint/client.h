@@ -417,7 +417,8 @@ struct stint_status {
     size_t n_runs;
     /* The runs, newest first. */
     const struct stint_run_status *runs;
-    /* The progress that a RUNNING task has reported, or -1. */
+    /* The progress that a RUNNING task has reported, or -1. A workflow keeps
+     * it between its runs. */
     double percent;
     /* The text that it has reported with that, or NULL. */
     const char *progress;
@@ -458,6 +459,10 @@ struct stint_status {
     /* What QUEUED means for this task: "due", "later", "waiting", "paused",
      * "retrying", "schedule" or "disabled". NULL if it has another status. */
     const char *kind;
+    /* With STINT_WITH_OUTPUT, a JSON array with the names of the signals that
+     * the task has accepted and not read, or NULL if there are none. A signal
+     * without a name is "". If the task has ended, `output` warns of them. */
+    const char *unread_signals;
 };
 
 /* The flags of stint_task_status. */

@@ -17,6 +17,7 @@
 #include "redis/part.h"
 #include "task/seal.h"
 #include "task/task_kind.h"
+#include "text/buf.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
 
@@ -504,7 +505,8 @@ static void status_progress(struct status_box *b, const struct task_state *st,
                             const char *payload, size_t len)
 {
     struct stint_status *p = &b->pub;
-    if (!st->live || st->cast || strcmp(st->status, "RUNNING") != 0)
+    int is_live = st->live && !st->cast && strcmp(st->status, "RUNNING") == 0;
+    if (!is_live && !st->keeps_progress)
         return;
     json_t *o = box_load(b, payload, len);
     const json_t *progress = json_object_get(o, "progress");
@@ -588,6 +590,40 @@ static void status_state(struct status_box *b, const struct redisReply *r)
     json_decref(o);
 }
 
+/* The names of the unread signals are the element behind the state. */
+static void status_unread(struct status_box *b, const struct task_state *st,
+                          const struct redisReply *r)
+{
+    static const char warning[] =
+        "stint: warning: the task has ended, and has not read all its "
+        "signals. See unread_signals.\n";
+    const struct redisReply *names = reply_n(r) > 7 ? reply_at(r, 7) : NULL;
+    const char *output = b->pub.output != NULL ? b->pub.output : "";
+    struct buf all;
+    size_t len;
+    if (names == NULL)
+        return;
+    json_t *list = json_array();
+    for (size_t i = 0; i < reply_n(names); i++) {
+        json_t *name = json_string(reply_str(names, i, &len));
+        b->failed |= json_array_append_new(
+                         list, name != NULL ? name : json_string("?")) != 0;
+    }
+    b->pub.unread_signals = box_json(b, list);
+    json_decref(list);
+    if (!status_has_ended(st->status))
+        return;
+    len = strlen(output);
+    buf_init(&all, SIZE_MAX / 2);
+    if (buf_printf(&all, "%s%s%s", output,
+                   len > 0 && output[len - 1] != '\n' ? "\n" : "",
+                   warning) == 0)
+        b->pub.output = box_keep(b, all.data, all.len);
+    else
+        b->failed = 1;
+    buf_close(&all);
+}
+
 /* Sets `locked` if the key file lacks the key of a signal that the task keeps. */
 static void status_signals(struct status_box *b, const struct task_state *st,
                            const struct redisReply *r)
@@ -627,12 +663,13 @@ static int status_build(struct stint *s, struct status_box *b,
     status_outcome(b, &st, payload, len);
     status_progress(b, &st, payload, len);
     b->pub.reason = status_reason(b, &st, reply_i64(r, 0) / 1000);
-    if (!(flags & STINT_WITH_OUTPUT))
-        b->pub.result = b->pub.output = b->pub.error = NULL;
-    else
+    if (flags & STINT_WITH_OUTPUT) {
         status_state(b, r);
-    if (flags & STINT_WITH_OUTPUT)
+        status_unread(b, &st, r);
         status_signals(b, &st, r);
+    } else {
+        b->pub.result = b->pub.output = b->pub.error = NULL;
+    }
     if (!(flags & STINT_WITH_RUNS)) {
         b->pub.n_runs = 0;
         b->pub.runs = NULL;

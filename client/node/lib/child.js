@@ -202,6 +202,10 @@ export class Child {
             if (this.#runs.get(frame.run) !== undefined)
                 Run.stepped(this.#runs.get(frame.run).run, frame);
             break;
+        case 'leave':
+            if (this.#runs.get(frame.run) !== undefined)
+                Run.leave(this.#runs.get(frame.run).run);
+            break;
         case 'ping':
             if (this.#nBegun === this.#nTaken)
                 this.send({type: 'pong', n: frame.n});

@@ -115,7 +115,10 @@ export class Children {
             throw new Trouble(markFinal(new StintError('INVALID', `step ${this.#name} was stored ` +
                 `by run.${this.#isMap ? 'call' : 'map'}, and is used by run.${
                     this.#isMap ? 'map' : 'call'}: give it another name`)));
-        const step = ['COMPLETED', 'FAILED'].includes(this.#stored?.status) ? this.#stored
+        const hasEnded = ['COMPLETED', 'FAILED'].includes(this.#stored?.status);
+        if (!hasEnded)
+            this.#journal.begin(this.#name, 'begin_call');
+        const step = hasEnded ? this.#stored
             : await this.#goOn(clientGet).catch((err) => this.#onError(err));
         if (!step.parts && step.status === 'FAILED')
             throw new StepFailed(this.#name, step.error, step.error_class);

@@ -26,6 +26,13 @@ class Forgetful extends Journal {
 }
 
 class DirectWorkflow extends Workflow {
+    workerCheck() {}
+
+    /** @returns {Promise<never>} */
+    startOver() {
+        throw workerNeeded('startOver', 'start over');
+    }
+
     /** @param {string} kind @param {string} given
      * @param {(name: string) => Promise<unknown>} work */
     async begin(kind, given, work) {
@@ -52,7 +59,7 @@ export class DirectSteps extends Steps {
         for (const args of calls) {
             try {
                 outcomes.push([jsonRead(
-                    await storedText(callee.result, await callee.direct(...args)))]);
+                    await storedText(callee.result, await callee.direct(...args), () => {}))]);
             } catch (err) {
                 const {error, error_class: errorClass} = failureFrame(err);
                 outcomes.push(failureMake(idMake(), callee.options.group ?? 'main', 'FAILED',

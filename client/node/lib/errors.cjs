@@ -92,7 +92,7 @@ class TaskFailed extends StintError {
     }
 }
 
-// A step of a workflow has failed, and has no retry left.
+// A step of a workflow has thrown, timed out or crashed, and has no retry left.
 class StepFailed extends StintError {
     name = 'StepFailed';
 
@@ -101,6 +101,8 @@ class StepFailed extends StintError {
         this.step = step;
         this.error = error;
         this.errorClass = errorClass ?? null;
+        this.errorClasses = options?.errorClasses ?? (errorClass ? [errorClass] : []);
+        this.status = options?.status ?? 'FAILED';
     }
 }
 

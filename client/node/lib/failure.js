@@ -2,7 +2,7 @@
 // Makes the frame "failed" of what a handler threw.
 import {inspect} from 'node:util';
 
-import {StepFailed} from './errors.js';
+import {ChildFailed, StepFailed} from './errors.js';
 import {OWN_FOLDER} from './files.cjs';
 import {textClean} from './frames.js';
 import {ERROR_BYTES_MAX, OUTPUT_BYTES_MAX} from './generated.js';
@@ -90,6 +90,9 @@ export function failureFrame(thrown) {
                 cut(String(thrown.constructor?.name || thrown.name), ERROR_BYTES_MAX);
             if (unruns.has(thrown))
                 frame.unrun = true;
+            if (thrown instanceof StepFailed && !(thrown instanceof ChildFailed) &&
+                thrown.status === 'TIMEOUT')
+                frame.timeout = true;
         }
     } catch (err) { // a getter of the error threw
         frame.error = `an error that cannot be shown: ${err?.name}`;

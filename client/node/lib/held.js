@@ -19,6 +19,9 @@ export class Held {
     #name;
     #output = '';
     #isOver = false;
+    #payload; // as it was queued
+    #deadline;
+    #timeout; // of what is due first, in seconds
 
     /** @param {import('./memory.js').Call} call @param {string[]} taken
      * @param {boolean} steps */
@@ -46,11 +49,15 @@ export class Held {
             task.parents = this.#parents(task.depends_on);
         if (state || signal)
             task.step = {...objectRead(state), ...objectRead(signal)};
+        this.#payload = objectRead(text, fn);
+        [this.#timeout, this.#deadline] = [task.timeout, start + task.timeout * 1000];
         this.run = new Run(
-            {run: task.run_id, task, steps, workflows: steps, timeout: task.timeout,
-             deadline: start + task.timeout * 1000},
+            {run: task.run_id, task, steps, workflows: steps, step_clock: steps,
+             timeout: task.timeout, deadline: this.#deadline},
             (_, frame) => this.#hear(typeof frame === 'string' ? jsonRead(frame) : frame),
             (run, value) => this.end(jsonRead(answerFrame(run, value))));
+        // The run would move its deadline by the real clock.
+        Object.defineProperty(this.run, 'deadline', {get: () => this.#deadline, set() {}});
     }
 
     /** @param {string[]} names */
@@ -80,6 +87,25 @@ export class Held {
             .subarray(-OUTPUT_BYTES_MAX).toString();
     }
 
+    /** Moves the timeout of the run.
+     * @param {Record<string, any>} asked */
+    #tick({op, name = '', detail = '', timeout_ms: own = Math.ceil(this.run.timeout * 1000)}) {
+        const [deadline, ms] = this.#call('TICK', this.#name, op, name, detail, own);
+        [this.#timeout, this.#deadline] = [ms / 1000, deadline];
+    }
+
+    /** Returns the JSON of the task with other arguments.
+     * @param {{args: unknown[], vars: object}} given */
+    #payloadWith(given) {
+        const {run} = this, keys = keysLoad();
+        const rest = Object.entries(this.#payload)
+            .filter(([key]) => !['args', 'vars', 'context', 'sealed'].includes(key));
+        const own = Object.fromEntries(Object.entries({...given, context: run.context})
+            .filter(([, value]) => Object.keys(value).length > 0));
+        return jsonWrite({...keys ? {sealed: seal(keys, run.function, run.id, jsonWrite(own))} : own,
+                          ...Object.fromEntries(rest)});
+    }
+
     /** Returns the members of the frame "stepped".
      * @param {Record<string, any>} asked */
     #step({op, name = '', detail, value, children = []}) {
@@ -100,7 +126,9 @@ export class Held {
     #hear(frame) {
         const {type, text = '', percent = null, state} = frame;
         if (type === 'step') {
-            Run.stepped(this.run, {n: frame.n, ...this.#step(frame)});
+            this.#tick(frame);
+            if (!frame.op.startsWith('begin'))
+                Run.stepped(this.run, {n: frame.n, ...this.#step(frame)});
         } else if (type === 'output') {
             this.#log(text);
         } else if (type === 'progress') {
@@ -132,15 +160,19 @@ export class Held {
         const reason = this.run.signal.reason?.reason;
         if (reason !== undefined)
             frame = {type: reason, error: reason === 'stopped' ? reason
-                : `timeout after ${this.run.timeout} s`};
+                : `timeout after ${this.#timeout} s`};
+        else if (frame.timeout)
+            frame = {type: 'timeout', error: frame.error, retry: 'never'};
         else if ('after' in frame && !(typeof frame.after === 'number' && frame.after >= 0))
             frame = {type: 'failed', error: 'again: after must be a number of seconds'};
-        const {type, result, error, retry, after, signal, state} = frame;
+        const {type, result, error, retry, after, signal, state, start_over: given} = frame;
         this.#call('END', this.#name, STATUSES[type],
                    this.#encode({result, error, output: this.#output || null,
                                  ...frame.error_class && {error_class: frame.error_class}}),
                    error ?? '', retry ?? after ?? '',
-                   frame.workflow ? 'flow' : signal ? 'signal' : '',
-                   state === undefined ? '' : this.#encode({state}));
+                   given ? 'over' : frame.workflow ? 'flow' : signal ? 'signal' : '',
+                   type === 'timeout' ? this.#encode({error, timeout: true})
+                   : given ? this.#payloadWith(given)
+                   : state === undefined ? '' : this.#encode({state}));
     }
 }

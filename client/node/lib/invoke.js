@@ -6,12 +6,10 @@ import {AsyncLocalStorage} from 'node:async_hooks';
 
 import {Cancelled} from './errors.js';
 import {failureFrame, isError, isFinal, markFinal} from './failure.js';
-import {isCircular} from './loss.cjs';
-import {RESULT_BYTES_MAX} from './generated.js';
 import {hooksAround} from './hooks.cjs';
-import {jsonWrite} from './json.js';
 import {handlerNote} from './outside.js';
 import {registry} from './registry.cjs';
+import {resultText} from './result.js';
 import {Run} from './run.js';
 import {argsRead, Mismatch, travelled, valueWrite} from './schema.cjs';
 import {isTracing, traceRun} from './trace.js';
@@ -39,28 +37,11 @@ function mismatchThrow(err) {
     throw err instanceof Mismatch ? markFinal(new TypeError(err.message)) : err;
 }
 
-/** Returns the text of the frame "done", without its run. What JSON drops is only worth a
- * warning: the work is done, and many handlers return a value by accident.
+/** Returns the text of the frame "done", without its run.
  * @param {Run} run @param {unknown} value */
 function doneFrame(run, value) {
-    let text, loss;
-    if (isError(value))
-        loss = `is an error (${value}). To fail the run, throw it`;
-    try {
-        text = jsonWrite(value, (found) => { loss ??= found; });
-        if (text === undefined && value !== undefined)
-            loss = `is a ${typeof value}`;
-    } catch (err) {
-        if (!isCircular(value))
-            throw markFinal(new TypeError(`the result ${err.message}`, {cause: err}));
-        loss = 'refers to itself, as a timer or a connection does';
-    }
-    const bytes = Buffer.byteLength(text ?? '');
-    if (bytes > RESULT_BYTES_MAX)
-        throw markFinal(new RangeError(`the result has ${bytes} bytes, more than ${
-            RESULT_BYTES_MAX}`));
-    if (loss !== undefined)
-        run.log(`stint: warning: the result could not be kept: it ${loss}\n`);
+    const text = resultText(value, (loss) =>
+        run.log(`stint: warning: the result could not be kept: it ${loss}\n`));
     return text === undefined ? '{"type":"done"}' : `{"type":"done","result":${text}}`;
 }
 

@@ -104,8 +104,8 @@ function directRun(name, args, {group = 'main', vars = {}}) {
     const stepsGet = () => steps ??= import('./direct_steps.js').then(
         ({DirectSteps}) => new DirectSteps(run));
     const run = {
-        ...Object.fromEntries(['step', 'sleep', 'waitFor', 'call', 'map'].map((method) =>
-            [method, async (...given) => (await stepsGet())[method](...given)])),
+        ...Object.fromEntries(['step', 'sleep', 'waitFor', 'waitAny', 'call', 'map', 'startOver']
+            .map((method) => [method, async (...given) => (await stepsGet())[method](...given)])),
         id: '', runId: '', fence: 0, attempt: 1, isLastAttempt: true,
         function: name, groupName: group,
         args, vars, context: {}, parents: {}, runs: [], timeout: Infinity, deadline: Infinity,

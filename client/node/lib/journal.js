@@ -17,6 +17,9 @@ export class Trouble {
     }
 }
 
+// A step throws this if it must not begin, because the worker shuts down.
+export const LEAVES = Symbol('the run leaves');
+
 // A step throws this if it cannot end in this run.
 export const WAITS = Symbol('the step waits');
 
@@ -32,6 +35,14 @@ export class Journal {
      * seen when the step began. A requeue keeps these.
      * @type {Map<string, number>} */
     seen = new Map();
+    /** @type {Set<string>} the steps whose work the worker takes to be under way */
+    open = new Set();
+    isChanged = false; // this run has sent a step, and has not only replayed some
+    mustLeave = false; // no new step may begin
+    /** Is told that the run's timeout begins anew, with so many ms or else the task's. Workers of
+     * earlier releases have no such clock.
+     * @type {((ms?: number) => void) | undefined} */
+    restartClock;
     #runId;
     #send;
     #n = 0;
@@ -51,6 +62,8 @@ export class Journal {
     hear(answer) {
         const asked = this.#asked.get(answer.n);
         this.#asked.delete(answer.n);
+        if (this.open.size === 0)
+            this.restartClock?.();
         if (answer.code === undefined) {
             asked?.resolve(answer);
             return;
@@ -71,6 +84,21 @@ export class Journal {
     check() {
         if (this.#end !== undefined)
             throw this.#end;
+    }
+
+    /** Tells the worker that the work of a step begins. Throws LEAVES.
+     * @param {string} name @param {string} op @param {number} [timeoutMs] */
+    begin(name, op, detail = '', timeoutMs = undefined) {
+        this.check();
+        if (this.mustLeave)
+            throw LEAVES;
+        if (this.restartClock === undefined)
+            return;
+        this.open.add(name);
+        this.restartClock(timeoutMs);
+        this.#send(`{"type":"step","run":${this.#runId},"n":${this.#n++},"op":"${op}","name":${
+            JSON.stringify(name)},"detail":"${detail} seen=${this.seen.get(name)}"${
+            timeoutMs ? `,"timeout_ms":${timeoutMs}` : ''}}`);
     }
 
     /** @param {string} members @returns {Promise<Record<string, any>>} */
@@ -101,6 +129,9 @@ export class Journal {
      * @param {string} value the JSON of an object, or nothing
      * @param {string[]} [children] @returns {Promise<Step>} */
     async ask(op, name, detail = '', value = '', children = undefined) {
+        this.isChanged = true;
+        if (op === 'complete' || op === 'fail' || op === 'join')
+            this.open.delete(name);
         const seen = this.seen.has(name) ? ` seen=${this.seen.get(name)}` : '';
         const {step, caller} = await this.#exchange(
             `"op":"${op}","name":${JSON.stringify(name)},"detail":"${detail}${seen}"${

@@ -26,7 +26,7 @@ export const inside = new AsyncLocalStorage();
 
 /** @type {Map<string, boolean>} for each function that has run, whether it has steps */
 const hasSteps = new Map();
-/** The watched runs, since when they are watched, and what they have started.
+/** The watched runs, since when their timeouts count, and what they have started.
  * @type {Map<Run, {sinceMs: number, probes: Map<object, Probe>}>} */
 const watched = new Map();
 /** @type {WeakMap<object, Probe>} for each socket, its last request */
@@ -103,6 +103,13 @@ export function workflowNote(run) {
     hasSteps.set(run.function, true);
     if (!watched.has(run))
         watch(run);
+}
+
+/** Is told that the timeout of a run begins anew.
+ * @param {Run} run */
+export function restartNote(run) {
+    if (watched.has(run))
+        watched.get(run).sinceMs = performance.now();
 }
 
 /** Is told that a run is over.

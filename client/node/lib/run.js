@@ -4,13 +4,13 @@ import {Cancelled} from './errors.js';
 import {markFinal, markUnrun} from './failure.js';
 import {textClean} from './frames.js';
 import {Journal} from './journal.js';
-import {endNote, workflowNote} from './outside.js';
+import {endNote, restartNote, workflowNote} from './outside.js';
+import {Replay} from './replay.js';
 import {stateFrame} from './step_value.js';
 import {Steps} from './steps.js';
 import {Workflow} from './workflow.js';
 
 const PROGRESS_MS = 100; // people do not read faster
-const PAUSE = '{"type":"again","workflow":true}';
 const TEXT_CHARS = 256 * 1024; // of a frame: all escaped, 1.5 MiB
 
 /** Like a result, a state that cannot be stored is not worth another try.
@@ -39,6 +39,11 @@ export class Run {
     #saves = []; // of each that waits: its number, and what answers it
     #nSaves = 0;
     #hasWorkflows;
+    /** @type {number | undefined} Redis's clock less ours, if the worker moves the timeout */
+    #clockOffsetMs;
+    #mustLeave;
+    /** @type {Replay | undefined} if earlier runs have stored steps */
+    #replay;
     /** @type {(() => boolean) | undefined} */
     #isInHook;
     #clientGet;
@@ -65,6 +70,11 @@ export class Run {
         this.error = undefined; // what its answer() has failed it with
         this.#hasSteps = frame.steps === true;
         this.#hasWorkflows = frame.workflows === true;
+        if (frame.step_clock === true)
+            this.#clockOffsetMs = frame.deadline - frame.timeout * 1000 - performance.now();
+        this.#mustLeave = frame.leave === true;
+        if (task.workflow?.steps > 0)
+            this.#replay = new Replay();
         this.#clientGet = clientGet;
         this.state = task.step?.state ?? null;
         this.signalData = task.step?.signal ?? null;
@@ -102,6 +112,8 @@ export class Run {
     progress(percent, text) {
         if (percent != null && !Number.isFinite(percent))
             throw new TypeError('progress: percent must be a number');
+        if (this.#replay?.holds('progress', () => this.progress(percent, text)))
+            return;
         this.#progress = {type: 'progress'};
         if (percent != null)
             this.#progress.percent = percent;
@@ -126,6 +138,13 @@ export class Run {
     save(state) {
         this.#stepsCheck();
         const text = stateText({type: 'save', run: this.runId}, state);
+        if (this.#replay?.holds('save', () => this.#saveSend(text)))
+            return Promise.resolve(!this.#isOver && !this.isCancelled);
+        return this.#saveSend(text);
+    }
+
+    /** @param {string} text of the frame */
+    #saveSend(text) {
         if (!this.#isOver)
             this.#send(text);
         if (this.#isOver || this.isCancelled)
@@ -161,6 +180,14 @@ export class Run {
         return this.#stepsGet().waitFor(name, options);
     }
 
+    waitAny(names, options) {
+        return this.#stepsGet().waitAny(names, options);
+    }
+
+    startOver(...args) {
+        return this.#stepsGet().startOver(...args);
+    }
+
     call(name, task, ...args) {
         return this.#stepsGet().call(name, task, ...args);
     }
@@ -178,20 +205,36 @@ export class Run {
         if (!this.#isOver)
             workflowNote(this);
         const journal = new Journal(this.runId, (text) => this.#isOver || this.#send(text));
-        const flow = new Workflow(this, journal, (outcome) => {
-            if (outcome.isPause)
-                this.#again = PAUSE;
-            if ('error' in outcome)
-                this.#reject?.(outcome.error);
-            else
-                this.#resolve?.(outcome.value);
-        });
+        const flow = new Workflow(this, journal, (outcome) => this.#end(outcome));
+        flow.replay = this.#replay;
+        journal.mustLeave = this.#mustLeave;
+        if (this.#clockOffsetMs !== undefined)
+            journal.restartClock = (ms = this.timeout * 1000) => {
+                this.deadline = Math.round(performance.now() + this.#clockOffsetMs + ms);
+                restartNote(this);
+            };
         if (this.isCancelled)
             journal.hangUp(this.signal.reason);
         if (!this.#hasWorkflows)
             journal.hangUp(markUnrun(
                 new Error(`${this.function} is a workflow, and needs a newer worker`)));
         return this.#steps = new Steps(flow, this.#clientGet);
+    }
+
+    /** @param {import('./workflow.js').Outcome} outcome */
+    #end(outcome) {
+        if ('error' in outcome)
+            return this.#reject?.(outcome.error);
+        const journal = this.#steps?.flow.journal;
+        if (outcome.again !== undefined)
+            this.#again = outcome.again;
+        else if (this.#again !== null && journal?.steps.size > 0 && !journal.isChanged)
+            this.log(`stint: ${this.function} has only replayed its steps, and calls again() ` +
+                     'once more. again() keeps the steps, so they do not run again. To poll, ' +
+                     'loop with run.sleep, or use run.startOver.\n');
+        if ('value' in outcome)
+            this.#replay?.end();
+        return this.#resolve?.(outcome.value);
     }
 
     /** For this package: passes on the outcome of the handler. A workflow's run may end
@@ -202,7 +245,7 @@ export class Run {
         run.#resolve = resolve;
         run.#reject = reject;
         working.then(
-            (value) => run.#steps ? run.#steps.flow.handlerEnded({value}) : resolve(value),
+            (value) => run.#steps ? run.#steps.flow.handlerEnded({value}) : run.#end({value}),
             (error) => run.#steps ? run.#steps.flow.handlerEnded({error}) : reject(error));
     }
 
@@ -219,6 +262,14 @@ export class Run {
         if (run.attempt > 1 && ['COMPLETED', 'FAILED'].includes(frame.step?.status))
             run.isLastAttempt = false;
         run.#steps?.flow.journal.hear(frame);
+    }
+
+    /** For this package: takes a frame "leave".
+     * @param {Run} run */
+    static leave(run) {
+        run.#mustLeave = true;
+        if (run.#steps !== undefined)
+            run.#steps.flow.journal.mustLeave = true;
     }
 
     #stepsCheck() {

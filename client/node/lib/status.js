@@ -220,7 +220,7 @@ export function completedRead(record, payload) {
 
 // All of it, out of the elements of task_status's reply.
 export function statusFull(id, part, st, reply, parts, options, nowMs) {
-    const [, text, , payload, lines, state] = reply;
+    const [, text, , payload, lines, state, unread] = reply;
     const runs = runsRead(id, st, parts, lines);
     const isCast = st.status === 'RUNNING' && Boolean(st.rules.cast);
     let last = isCast ? outcomeRead('') : runs[0] ?? outcomeRead('');
@@ -237,7 +237,7 @@ export function statusFull(id, part, st, reply, parts, options, nowMs) {
         delete run.locked;
     }
     const {progress} = objectRead(payload);
-    if (st.status === 'RUNNING' && st.rules.live && !isCast && progress)
+    if (progress && (st.status === 'RUNNING' && st.rules.live && !isCast || st.rules.shown))
         status.progress = progress;
     if (options.output)
         Object.assign(status, {result: last.result, output: last.output,
@@ -247,6 +247,12 @@ export function statusFull(id, part, st, reply, parts, options, nowMs) {
         for (const [key, value] of Object.entries(objectRead(state)))
             if (key === 'state' || key === 'locked')
                 status[key] = value;
+    if (options.output && unread !== undefined) {
+        status.unread_signals = unread;
+        if (hasEnded(st.status))
+            status.output = `${(status.output ?? '').replace(/[^\n]$/, '$&\n')}stint: warning: ` +
+                'the task has ended, and has not read all its signals. See unread_signals.\n';
+    }
     if (options.runs)
         status.runs = runs;
     return status;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Checks the arguments of run.step, run.sleep, run.waitFor, run.call and run.map, and hands
-// each step to the run's Workflow.
+// Checks the arguments of run.step, run.sleep, run.waitFor, run.waitAny, run.call and run.map,
+// and hands each step to the run's Workflow.
 import {calleeRead, Children} from './children.js';
 import {Client} from './client.js';
 import {defaultClientOf} from './default_client.cjs';
@@ -8,6 +8,7 @@ import {markFinal} from './failure.js';
 import {MAP_CHILDREN_MAX, TEN_YEARS_S} from './generated.js';
 import {namesCheck} from './names.cjs';
 import {schemaCheck} from './schema.cjs';
+import {NO_RULES, RULE_OPTIONS, rulesRead} from './step_rules.js';
 
 /** Returns +MS. A span that is over already counts as none.
  * @param {unknown} seconds @param {string} what */
@@ -15,6 +16,14 @@ function spanWrite(seconds, what) {
     if (typeof seconds !== 'number' || !(seconds <= TEN_YEARS_S))
         throw new RangeError(`${what} must be seconds, at most ten years, not ${String(seconds)}`);
     return `+${Math.round(Math.max(0, seconds) * 1000)}`;
+}
+
+/** Returns the detail of a wait for a signal.
+ * @param {{timeout?: number}} options */
+function deadlineWrite(options) {
+    namesCheck(options, ['timeout']);
+    return (options.timeout ?? Infinity) === Infinity ? ''
+        : spanWrite(options.timeout, 'the timeout');
 }
 
 /** @param {Date} at */
@@ -50,11 +59,13 @@ export class Steps {
                 throw new TypeError(`step ${name} needs a function, not its result: ` +
                                     'write run.step(name, () => …)');
             if (options !== undefined)
-                namesCheck(options, ['result']);
+                namesCheck(options, ['result', ...RULE_OPTIONS]);
             if (options?.result !== undefined)
                 schemaCheck(`step ${name}: result`, options.result);
-            return this.flow.begin('step', name,
-                                   (counted) => this.flow.step(counted, fn, options?.result));
+            const rules = options === undefined ? NO_RULES : rulesRead(name, options);
+            this.flow.functionNote(name, fn);
+            return this.flow.begin('step', name, (counted) =>
+                this.flow.step(counted, fn, options?.result, rules));
         });
     }
 
@@ -71,11 +82,24 @@ export class Steps {
 
     /** @param {string} name @param {{timeout?: number}} options */
     waitFor(name, options = {}) {
+        return checked(() => this.#wait('signal', name, deadlineWrite(options)));
+    }
+
+    /** @param {string[]} names @param {{timeout?: number}} options */
+    waitAny(names, options = {}) {
         return checked(() => {
-            namesCheck(options, ['timeout']);
-            return this.#wait('signal', name, (options.timeout ?? Infinity) === Infinity ? ''
-                : spanWrite(options.timeout, 'the timeout'));
+            if (!Array.isArray(names) || names.length === 0 ||
+                !names.every((one) => typeof one === 'string' && /^[^|]+$/.test(one)))
+                throw new TypeError('waitAny takes an array of one or more names without |');
+            const detail = deadlineWrite(options);
+            return this.flow.begin('signal', [...new Set(names)].sort().join('|'),
+                                   (counted) => this.flow.waitAny(counted, detail));
         });
+    }
+
+    /** @param {unknown[]} args */
+    startOver(...args) {
+        return checked(() => this.flow.startOver(args));
     }
 
     /** @param {string} name @param {import('./children.js').Callee} callee

@@ -7,24 +7,31 @@
 // `finally` of the handler sees a pause.
 import {createHash} from 'node:crypto';
 
+import {causeBuilt, causeStored} from './cause.js';
 import {StepFailed, StintError} from './errors.js';
-import {failureFrame, isFinal, markFinal} from './failure.js';
-import {RESULT_BYTES_MAX, STEP_NAME_BYTES_MAX} from './generated.js';
-import {Trouble, WAITS} from './journal.js';
+import {failureFrame, isFinal, markFinal, markUnrun} from './failure.js';
+import {ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX} from './generated.js';
+import {LEAVES, Trouble, WAITS} from './journal.js';
 import {HALVES, jsonRead, jsonWrite} from './json.js';
+import {isCircular} from './loss.cjs';
 import {hasTime, inside, isFileBusy, isOutside, LOOK_MS, PATIENCE_MS} from './outside.js';
 import {registry} from './registry.cjs';
-import {valueRead, valueWrite} from './schema.cjs';
+import {resultText} from './result.js';
+import {argsWrite, valueRead, valueWrite} from './schema.cjs';
 import {Turns} from './turns.js';
 
 /** @typedef {import('./schema.cjs').Schema} Schema */
-/** @typedef {{error?: unknown, value?: unknown, isPause?: boolean}} Outcome of a handler */
+/** @typedef {{error?: unknown, value?: unknown, again?: string}} Outcome of a handler, or the
+ *     frame with which its run ends at a step */
+/** @typedef {import('./step_rules.js').Rules} Rules */
 
 const METHODS = {step: 'run.step', sleep: 'run.sleep', signal: 'run.waitFor',
                  call: 'run.call or run.map'};
 const {nextTick} = process, {setTimeout, clearTimeout} = globalThis; // before a test fakes them
 const FILE_LOOKS = 200; // how long a pause waits for files
 const STRAYS_MIN = 3;
+const PAUSE = '{"type":"again","workflow":true}';
+const LEFT = '{"type":"again","workflow":true,"left":true}';
 
 /** tests/vectors/step_keys.json has examples.
  * @param {Record<string, any>} task @param {string} name */
@@ -45,22 +52,46 @@ export function decoded(schema, name, json) {
         });
 }
 
-/** Returns the JSON of a step's value. Its errors are final: another try would repeat what
- * the step has done.
- * @param {Schema | undefined} schema @param {unknown} value */
-export async function storedText(schema, value) {
-    try {
-        const json = schema === undefined ? value : await valueWrite(schema, 'it', value);
-        const text = jsonWrite(json ?? null), bytes = Buffer.byteLength(text ?? '');
-        if (text === undefined)
-            throw new Error(`is a ${typeof value}, not JSON`);
-        if (bytes > RESULT_BYTES_MAX)
-            throw new Error(`has ${bytes} bytes of JSON, more than ${RESULT_BYTES_MAX}`);
-        return text;
-    } catch (err) {
+/** Returns the JSON of a step's value, by the rules for the result of a task. But the workflow
+ * would go on without the content of a Map or a Set, so these are refused.
+ * @param {Schema | undefined} schema @param {unknown} value @param {(loss: string) => void} warn */
+export async function storedText(schema, value, warn) {
+    const json = schema === undefined ? value : await valueWrite(schema, 'it', value).catch((err) => {
         throw markFinal(new TypeError(`the result ${
             err.name === 'Mismatch' ? 'does not fit its schema: ' : ''}${err.message}`));
-    }
+    });
+    return resultText(json, (loss) => {
+        try {
+            jsonWrite(json);
+        } catch (err) {
+            if (!isCircular(json))
+                throw markFinal(new TypeError(`the result ${err.message}`));
+        }
+        warn(loss);
+    }) ?? 'null';
+}
+
+/** Returns the frame with which a run starts over. Its named arguments stay.
+ * @param {import('./run.js').Run} run @param {unknown[]} given */
+async function startOverFrame(run, given) {
+    if (run.scheduledTime !== null)
+        throw new Error('startOver: a schedule cannot start over');
+    const {schemas} = registry.tasks.get(run.function) ?? {};
+    const args = [...given];
+    while (args.length > 0 && args.at(-1) === undefined) // as null, it would hide a default
+        args.pop();
+    const text = jsonWrite({args: schemas ? await argsWrite(schemas, args) : args,
+                            vars: run.task.vars ?? {}});
+    if (Buffer.byteLength(text) > ARGS_BYTES_MAX)
+        throw new RangeError('startOver: the arguments are too big for a task');
+    return `{"type":"again","workflow":true,"start_over":${text}}`;
+}
+
+/** @param {string} name @param {import('./journal.js').Step} step a FAILED one */
+function failureOf(name, {error, error_class: errorClass, timeout, cause}) {
+    return new StepFailed(name, error, errorClass, {
+        status: timeout ? 'TIMEOUT' : 'FAILED', errorClasses: cause?.classes,
+        ...cause && {cause: causeBuilt(cause)}});
 }
 
 // The promise of a step. It notes whether the handler has awaited it.
@@ -92,6 +123,14 @@ export class Workflow {
     #wait;
     /** @type {Trouble | undefined} */
     #trouble;
+    /** @type {Outcome | undefined} the run leaves, or starts over */
+    #ending;
+    /** @type {import('./replay.js').Replay | undefined} if earlier runs have stored steps */
+    replay;
+    /** @type {Map<string, Function | null>} the first of each name; null after a warning */
+    #functions = new Map();
+    /** @type {Map<StepFailed, unknown>} what the functions of FAILED steps have thrown */
+    #thrown = new Map();
     /** @type {Outcome | undefined} how the handler has ended */
     #outcome;
     #end;
@@ -116,18 +155,50 @@ export class Workflow {
     /** Checks a name, and returns it with its count.
      * @param {string} name */
     counted(name) {
-        const count = (this.#counts.get(name) ?? 0) + 1, outer = inside.getStore();
+        const count = (this.#counts.get(name) ?? 0) + 1;
         if (count === 1 && !(typeof name === 'string' && /^[ -"$-~\x80-\uffff]+$/.test(name) &&
                              name.search(HALVES) < 0 &&
                              Buffer.byteLength(name) <= STEP_NAME_BYTES_MAX))
             throw markFinal(new TypeError(`the name of a step must be 1 to ${
                 STEP_NAME_BYTES_MAX} bytes of text without # and control characters, not ${
                 String(name).slice(0, 120)}`));
+        this.#outsideCheck(name);
+        this.#counts.set(name, count);
+        return count === 1 ? name : `${name}#${count}`;
+    }
+
+    /** @param {string} name */
+    #outsideCheck(name) {
+        const outer = inside.getStore();
         if (outer?.flow === this)
             throw markFinal(new Error(`step ${name} is inside step ${outer.name}: a replay ` +
                 'would skip it. Move it out, or make the outer one a task for run.call'));
-        this.#counts.set(name, count);
-        return count === 1 ? name : `${name}#${count}`;
+    }
+
+    /** @param {string} name of a run.step @param {Function} fn */
+    functionNote(name, fn) {
+        const first = this.#functions.get(name);
+        if (first === undefined) {
+            this.#functions.set(name, fn);
+        } else if (first !== null && String(first) !== String(fn)) {
+            this.#functions.set(name, null);
+            this.run.log(`stint: steps at two places have the name ${name}. If a deployment ` +
+                'removes the first, workflows under way skip the second. Give each a name of ' +
+                'its own.\n');
+        }
+    }
+
+    // For what the first workers with workflows do not know.
+    workerCheck() {
+        if (this.journal.restartClock === undefined)
+            throw new Trouble(markUnrun(
+                new Error(`${this.run.function} is a workflow, and needs a newer worker`)));
+    }
+
+    /** What ends the run, so that no more steps begin.
+     * @returns {Outcome | undefined} */
+    get #stop() {
+        return this.#trouble ?? this.#ending;
     }
 
     /** Does a step.
@@ -137,14 +208,16 @@ export class Workflow {
     begin(kind, given, work) {
         const promise = new StepPromise((resolve, reject) => {
             const name = this.counted(given);
-            if (this.#trouble !== undefined || this.#isOver)
+            if (this.#stop !== undefined || this.#isOver)
                 return this.#lateNote();
             const leave = (how, what) => this.#turns.take(this.journal.steps.get(name), () => {
                 this.#nBusy--;
                 this.journal.seen.delete(name);
                 this.#outcomeNote(name);
-                if (this.#trouble === undefined)
+                if (this.#stop === undefined) {
+                    this.replay?.stepNote(name, this.journal.steps);
                     how?.(what);
+                }
                 this.#endSoon();
             });
             this.journal.seen.set(name, this.#seen);
@@ -152,6 +225,8 @@ export class Workflow {
             this.#do(kind, name, work).then((value) => leave(resolve, value), (err) => {
                 if (err === WAITS)
                     this.#waitNote(kind, name);
+                else if (err === LEAVES)
+                    this.#ending ??= {again: LEFT};
                 else if (err instanceof Trouble)
                     this.#trouble ??= err;
                 else if (err instanceof StepFailed) {
@@ -174,6 +249,8 @@ export class Workflow {
         if (stored !== undefined && stored.kind !== kind)
             throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
                 METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
+        if (stored === undefined || stored.status === 'RETRYING')
+            this.replay?.stepNote(name, this.journal.steps);
         return kind === 'call' ? inside.run({flow: this, name}, work, name) : work(name);
     }
 
@@ -192,7 +269,29 @@ export class Workflow {
         const first = this.#wait ??= {kind, name};
         if (first.name !== name && [first.kind, kind].includes('signal'))
             this.run.log(`stint: the steps ${first.name} and ${name} wait at the same time. ` +
-                         'The workflow goes on when both have ended, not at the first.\n');
+                         'The workflow goes on when both have ended, not at the first. For the ' +
+                         'first of several signals, use run.waitAny.\n');
+    }
+
+    /** Returns a promise that never settles.
+     * @param {unknown[]} args @returns {Promise<never>} */
+    startOver(args) {
+        this.#outsideCheck('startOver');
+        if (this.#stop === undefined && !this.#isOver) {
+            const ending = this.#ending = {again: ''};
+            this.#nBusy++;
+            (async () => {
+                this.journal.check();
+                this.workerCheck();
+                ending.again = await startOverFrame(this.run, args);
+            })().catch((err) => {
+                this.#trouble ??= err instanceof Trouble ? err : new Trouble(markFinal(err));
+            }).then(() => {
+                this.#nBusy--;
+                this.#endSoon();
+            });
+        }
+        return new Promise(() => {});
     }
 
     /** Is told that the handler has ended. The steps that are under way are stored first.
@@ -217,7 +316,7 @@ export class Workflow {
     // The other branches of a Promise.all go on until they wait, too. A tick that a
     // microtask has asked for comes when no microtask is left.
     #endSoon() {
-        if (this.#nBusy === 0 && (this.#wait ?? this.#trouble ?? this.#outcome) !== undefined)
+        if (this.#nBusy === 0 && (this.#wait ?? this.#stop ?? this.#outcome) !== undefined)
             Promise.resolve().then(() => nextTick(() => this.#endIfIdle(0)));
     }
 
@@ -237,7 +336,7 @@ export class Workflow {
      * @param {number} nLooks */
     #mayGoOn(nLooks) {
         const {run} = this;
-        if ((this.#trouble ?? this.#outcome) !== undefined || run.isCancelled)
+        if ((this.#stop ?? this.#outcome) !== undefined || run.isCancelled)
             return false;
         if (!isOutside(run))
             return nLooks < FILE_LOOKS && isFileBusy();
@@ -265,7 +364,7 @@ export class Workflow {
     // Warns if the run has begun new steps instead of the stored ones. A deployment may have
     // removed one or two.
     #straysNote() {
-        if (this.journal.steps.size < STRAYS_MIN || this.#trouble !== undefined)
+        if (this.journal.steps.size < STRAYS_MIN || this.#stop !== undefined)
             return;
         const stored = [...this.journal.steps.values()].filter(({kind}) => kind in METHODS);
         const strays = stored.filter(({name}) => {
@@ -284,61 +383,89 @@ export class Workflow {
             return;
         this.#isOver = true;
         this.#straysNote();
-        const outcome = this.#trouble ?? this.#withFailures(this.#outcome);
+        for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
+            Object.defineProperty(failure, 'cause', {value: cause});
+        const outcome = this.#stop ?? this.#withFailures(this.#outcome);
         this.#warnsIfLate = outcome === undefined;
-        if (outcome !== undefined && this.#wait !== undefined && !('error' in outcome))
+        if (outcome !== undefined && this.#wait !== undefined && 'value' in outcome)
             this.run.log(`stint: ${this.run.function} has returned while step ${
                 this.#wait.name} waits, and ends without it. Is an await missing?\n`);
-        this.#end(outcome ?? {isPause: true});
+        this.#end(outcome ?? {again: PAUSE});
     }
 
-    // ---- run.step, run.sleep and run.waitFor --------------------------------
+    // ---- run.step, and the waits --------------------------------------------
 
     /** @param {string} name @param {(step: {key: string}) => unknown} fn
-     * @param {Schema} [schema] */
-    async step(name, fn, schema) {
+     * @param {Schema | undefined} schema @param {Rules} rules */
+    async step(name, fn, schema, rules) {
         let step = this.journal.steps.get(name), cause;
         if (step === undefined || step.status === 'RETRYING') {
-            const startMs = performance.now(), {task} = this.run;
+            this.journal.begin(name, 'begin', rules.detail, rules.timeoutMs);
+            const startMs = performance.now(), {run} = this, wasLast = run.isLastAttempt;
+            if (rules.retries !== undefined) // A requeue counts anew.
+                run.isLastAttempt = rules.retries >= 0 &&
+                    rules.retries <= Math.min(step?.attempts ?? 0, run.attempt - 1);
             const took = () => String(Math.floor(performance.now() - startMs));
             let text;
             try {
                 text = await storedText(schema, await inside.run({flow: this, name}, fn, {
-                    get key() { return stepKey(task, name); }}));
+                    get key() { return stepKey(run.task, name); }}), (loss) => run.log(
+                    `stint: warning: the value of step ${name} could not be kept: it ${loss}\n`));
             } catch (err) {
                 cause = {cause: err};
             }
-            step = cause ? await this.#fail(name, took(), cause.cause)
+            if (rules.retries !== undefined)
+                run.isLastAttempt = wasLast;
+            step = cause ? await this.#fail(name, took(), cause.cause, rules)
                          : await this.journal.ask('complete', name, took(), `{"result":${text}}`);
             if (step.status === 'COMPLETED' && !('result' in step))
                 step.result = jsonRead(text ?? 'null');
         }
-        if (step.status === 'FAILED')
-            throw new StepFailed(name, step.error, step.error_class, cause);
-        return decoded(schema, name, step.result ?? null);
+        if (step.status !== 'FAILED')
+            return decoded(schema, name, step.result ?? null);
+        const failure = failureOf(name, step);
+        if (cause)
+            this.#thrown.set(failure, cause.cause);
+        throw failure;
     }
 
-    /** @param {string} name @param {string} took @param {unknown} err */
-    async #fail(name, took, err) {
+    /** @param {string} name @param {string} took @param {unknown} err @param {Rules} rules */
+    async #fail(name, took, err, rules) {
         this.journal.check(); // the cancel may have caused the error
-        const {error, error_class, retry} = failureFrame(err), value = {error, error_class};
-        const isLast = retry === undefined
-            ? isFinal(err, registry.tasks.get(this.run.function)?.retryOn) : retry === 'never';
-        const step = await this.journal.ask('fail', name, isLast ? `${took} never` : took,
-                                            JSON.stringify(value));
+        const {error, error_class, retry} = failureFrame(err);
+        const value = {error, error_class, cause: causeStored(err)};
+        const retryOn = rules.retryOn ?? registry.tasks.get(this.run.function)?.retryOn;
+        const isLast = retry === undefined ? isFinal(err, retryOn) : retry === 'never';
+        const own = this.journal.restartClock === undefined ? '' : rules.detail;
+        const step = await this.journal.ask('fail', name, took + (isLast ? ' never' : own),
+                                            jsonWrite(value));
         if (step.status === 'RETRYING')
             throw new Trouble(err);
         return 'error' in step ? step : {...value, ...step};
     }
 
-    /** Does a sleep, or a wait for a signal.
-     * @param {string} name @param {string} op @param {string} detail */
-    async wait(name, op, detail) {
+    /** @param {string} name @param {string} op @param {string} detail */
+    async #waited(name, op, detail) {
         let step = this.journal.steps.get(name);
         if (step?.status !== 'COMPLETED')
             step = await this.journal.ask(op, name, detail);
         if (step.status !== 'COMPLETED')
             throw WAITS;
-        return op === 'sleep' ? undefined : step.result ?? null;
+        return step;
+    }
+
+    /** Does a sleep, or a wait for a signal.
+     * @param {string} name @param {string} op @param {string} detail */
+    async wait(name, op, detail) {
+        const {result = null} = await this.#waited(name, op, detail);
+        return op === 'sleep' ? undefined : result;
+    }
+
+    /** @param {string} name @param {string} detail */
+    async waitAny(name, detail) {
+        this.workerCheck();
+        const step = await this.#waited(name, 'signal', `${detail} any`);
+        return 'result' in step ? {name: step.signal_name ?? name.split('#')[0], data: step.result}
+                                : null;
     }
 }

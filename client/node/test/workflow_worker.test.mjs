@@ -38,6 +38,21 @@ task('hangs', (run, file) => run.step('hang', () => {
     note(file, 'hangs');
     return sleep(1e6, null, {signal: run.signal});
 }).catch(() => run.step('late', () => note(file, 'late'))));
+task('saga', async (run, how) => {
+    if (how === 'begin')
+        return run.startOver((await run.waitAny(['hang', 'crash'])).name);
+    return run.step('hotel', () => how === 'crash' ? process.kill(process.pid, 9)
+        : sleep(1e6, null, {signal: run.signal}), how === 'crash' ? {} : {timeout: 0.2})
+        .catch((err) => run.step('undo', () => err.status));
+});
+task('relay', async (run, file) => {
+    await run.step('first', async () => {
+        note(file, 'begun');
+        while (!readFileSync(file, 'utf8').includes('go'))
+            await sleep(10);
+    });
+    await run.step('second', () => note(file, 'second'));
+});
 task('far', (run) => run.call('c', double.options({group: 'far'}), 3));
 task('many', async (run, nSteps, nChildren) => {
     const numbers = (length) => Array.from({length}, (_, i) => i);
@@ -67,6 +82,11 @@ test('workflows through a worker', async (context) => {
         assert.equal(JSON.stringify(await client.taskSteps(id)),
                      JSON.stringify((await server.stintJson('task-status', id, '--output')).steps));
     }
+    for (const [name, status] of [['hang', 'TIMEOUT'], ['crash', 'FAILED']]) {
+        const id = await client.queueTask('saga', ['begin']);
+        await client.signalTask(id, 1, {name});
+        assert.equal((await end(id)).result, status);
+    }
     const id = await client.queueTask('hangs', [file('hangs')]);
     while (!existsSync(file('hangs')))
         await sleep(10);
@@ -92,6 +112,24 @@ test('workflows through a worker', async (context) => {
     const {result, error} = await end(await client.queueTask('many', sizes, {timeout: 500}));
     assert.deepEqual(result, sizes.map((length, k) =>
         Array.from({length}, (_, i) => i * (k + 1))), error);
+});
+
+test('a worker that shuts down begins no step', async (context) => {
+    const file = path.join(server.folder, 'relay'), client = new Client(server.url);
+    context.after(() => client.close());
+    const worker = server.worker('--node', path.join(server.folder, 'tasks.mjs'),
+                                 '--group', 'relay', '--concurrency', '1');
+    const id = await client.queueTask('relay', [file], {group: 'relay'});
+    while (!existsSync(file))
+        await sleep(10);
+    worker.kill('SIGTERM');
+    while (!worker.log.includes('TERMINATING'))
+        await sleep(10);
+    writeFileSync(file, 'go ', {flag: 'a'});
+    while ((await client.taskStatus(id)).status === 'RUNNING')
+        await sleep(10);
+    assert.deepEqual([(await client.taskStatus(id)).status, readFileSync(file, 'utf8')],
+                     ['QUEUED', 'begun go ']);
 });
 
 test('a worker inside the application queues in its own Redis', async (context) => {

@@ -264,6 +264,7 @@ class Children:
                                   "map" if self._is_map else "call"),
                 "INVALID"))
         if step.get("status") not in ("COMPLETED", "FAILED"):
+            self._journal.begin(self._name, "begin_call")
             try:
                 step = await self._go_on()
             except Refused as why:

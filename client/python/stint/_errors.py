@@ -2,7 +2,12 @@
 """Errors of the client."""
 from __future__ import annotations
 
+from functools import cached_property
 from typing import Any
+
+from . import _cause
+
+_CAUSE = vars(BaseException)["__cause__"]
 
 
 class Error(Exception):
@@ -79,12 +84,13 @@ class TaskFailed(Error):
 
 
 class StepFailed(Error):
-    """A step of a workflow has failed, and has no retry left. Every later run
-    of the workflow gets the same exception there. If the workflow does not
-    catch it, its task fails without a retry."""
+    """A step of a workflow has raised, timed out or crashed, and has no retry
+    left. Every later run of the workflow gets the same exception there. If the
+    workflow does not catch it, its task ends without a retry."""
 
-    def __init__(self, step: str, error: str,
-                 error_class: str | None = None) -> None:
+    def __init__(self, step: str, error: str, error_class: str | None = None,
+                 status: str = "FAILED",
+                 stored: dict[str, Any] | None = None) -> None:
         super().__init__("step %s failed: %s" % (step, error), "FAILED")
         #: The name of the step.
         self.step: str = step
@@ -92,9 +98,29 @@ class StepFailed(Error):
         self.error: str = error
         #: The full name of the class of that exception, or None.
         self.error_class: str | None = error_class
+        #: TIMEOUT if its last try has timed out, and otherwise FAILED.
+        self.status: str = status
+        self._stored = stored
+
+    @cached_property
+    def cause(self) -> Exception | None:
+        """A copy of what the step's function has raised, with its class, its
+        text and those of its attributes that are JSON. It is None after a
+        timeout or a crash. `__cause__` is the same."""
+        return None if self._stored is None else _cause.built(self._stored)
+
+    @property
+    def __cause__(self) -> BaseException | None:
+        given: BaseException | None = _CAUSE.__get__(self)
+        return self.cause if given is None else given
+
+    @__cause__.setter
+    def __cause__(self, cause: BaseException | None) -> None:
+        _CAUSE.__set__(self, cause)
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return StepFailed, (self.step, self.error, self.error_class)
+        return StepFailed, (self.step, self.error, self.error_class,
+                            self.status, self._stored)
 
 
 class ChildFailed(StepFailed):

@@ -4,8 +4,10 @@ and its frames become commands of testing/lua/worker.lua."""
 from __future__ import annotations
 
 import json
+import math
 from typing import Any
 
+from . import _json
 from ._generated import OUTPUT_BYTES_MAX
 from ._memory import ResponseError, Server
 from ._outcome import answered, clean
@@ -20,13 +22,13 @@ _STATUSES = {"done": "COMPLETED", "failed": "FAILED", "again": "CONTINUED",
 
 
 def _step_read(head: str, text: str, children: str) -> dict[str, Any]:
-    index, kind, status, attempts, _, stop, _, name = head.split(" ", 7)
+    index, kind, status, attempts, start, stop, _, name = head.split(" ", 7)
     value = _object(text)
     if "signal" in value:
         value["result"] = value.pop("signal")
     return {**value, "name": name, "index": int(index), "kind": kind,
-            "status": status, "attempts": int(attempts), "stop": int(stop),
-            "children": children.split()}
+            "status": status, "attempts": int(attempts), "start": int(start),
+            "stop": int(stop), "children": children.split()}
 
 
 class Held:
@@ -61,12 +63,16 @@ class Held:
             task["parents"] = self._parents(task["depends_on"])
         if state or signal:
             task["step"] = {**_object(state), **_object(signal)}
+        self._timeout_s: float = task["timeout"]  # of what is due first
+        self._payload = _object(text, function)
         self._deadline_ms: float = st.start_ms + task["timeout"] * 1000
         self.run = Run({"run": task["run_id"], "task": task, "steps": steps,
-                        **({"workflows": True} if steps else {}),
+                        **({"workflows": True, "step_clock": True} if steps
+                           else {}),
                         "timeout": task["timeout"],
                         "deadline": self._deadline_ms}, self._hear)
         self.run.time_left = self._time_left  # type: ignore[method-assign]
+        vars(self.run)["_restart_clock"] = lambda *_: None  # _tick does that
 
     def _parents(self, names: list[str]) -> dict[str, Any] | str:
         parents = {}
@@ -107,9 +113,31 @@ class Held:
             run._saved.put(True)
         elif frame["type"] == "step" and run._flow is not None:
             asked = json.loads(frame["json"])
-            run._flow.journal.hear({"n": asked["n"], **self._step(asked)})
+            self._tick(asked)
+            if asked["op"] not in ("begin", "begin_call", "abandon"):
+                run._flow.journal.hear({"n": asked["n"], **self._step(asked)})
         else:
             self.end(answered(frame["value"], run, handlers[run.function]))
+
+    def _tick(self, asked: dict[str, Any]) -> None:
+        """Moves the timeout of the run."""
+        self._deadline_ms, ms = self._server.call(
+            "TICK", self._name, asked["op"], asked.get("name", ""),
+            asked.get("detail", ""),
+            asked.get("timeout_ms", math.ceil(self.run.task["timeout"] * 1000)))
+        self._timeout_s, self.run.deadline = ms / 1000, self._deadline_ms / 1000
+
+    def _payload_with(self, given: dict[str, Any]) -> str:
+        """Returns the JSON of the task with other arguments."""
+        rest = {key: value for key, value in self._payload.items()
+                if key not in ("args", "vars", "context", "sealed")}
+        own = {key: value for key, value in
+               {**given, "context": self.run.context}.items() if value}
+        keys = keys_load()
+        if keys is not None:
+            own = {"sealed": keys.seal(self.run.function, self.run.id,
+                                       _json.dumps(own))}
+        return _json.dumps({**own, **rest})
 
     def _step(self, asked: dict[str, Any]) -> dict[str, Any]:
         """Returns the members of the frame "stepped"."""
@@ -145,15 +173,20 @@ class Held:
         self.run._hang_up()
         self._log(frame.get("traceback", ""))
         reason = self.run.cancel_reason
+        state = self._encode(state=frame["state"]) if "state" in frame else ""
         if reason is not None:
             frame = {"type": reason, "error": reason if reason == "stopped"
-                     else "timeout after %.12g s" % self.run.task["timeout"]}
+                     else "timeout after %.12g s" % self._timeout_s}
+            state = self._encode(error=frame["error"], timeout=True)
+        elif frame.get("timeout"):
+            frame = dict(type="timeout", error=frame["error"], retry="never")
+        elif "start_over" in frame:
+            state = self._payload_with(frame["start_over"])
         evidence = {key: frame[key] for key in frame.keys() & {"error_class"}}
         self._server.call(
             "END", self._name, _STATUSES[frame["type"]],
             self._encode(result=frame.get("result"), error=frame.get("error"),
                          output=self._output or None, **evidence),
             frame.get("error", ""), frame.get("retry", frame.get("after", "")),
-            "flow" if frame.get("workflow")
-            else "signal" if frame.get("signal") else "",
-            self._encode(state=frame["state"]) if "state" in frame else "")
+            "over" if "start_over" in frame else "flow" if frame.get("workflow")
+            else "signal" if frame.get("signal") else "", state)

@@ -109,6 +109,10 @@ class Trouble(Exception):
         self.error, self.is_final = error, is_final
 
 
+class Leaves(Exception):
+    """A step must not begin, because the worker shuts down."""
+
+
 def _has_ended(answer: dict[str, Any]) -> bool:
     """Tells if a frame "stepped" is about a step that has ended."""
     return "stored" in answer or answer.get("step", {}).get("status") in (
@@ -128,6 +132,10 @@ class Journal:
         #: For each step under way, 1 + the highest index of the failures that
         #: the function had seen when the step began. A requeue keeps these.
         self.seen: dict[str, int] = {}
+        #: The steps whose work the worker takes to be under way.
+        self.open: set[str] = set()
+        #: This run has sent a step, and has not only replayed some.
+        self.is_changed = False
         self._numbers = itertools.count()
         #: The box for each answer that is due, by the number of its frame.
         self.asked: dict[int, Box] = {}
@@ -148,6 +156,31 @@ class Journal:
         if self._run.cancel_reason or self._run._is_over:
             raise Cancelled(self._run.cancel_reason or "stopped")
 
+    def begin(self, name: str, op: str, detail: str = "",
+              timeout_ms: int | None = None) -> None:
+        """Tells the worker that the work of a step begins. Raises Leaves."""
+        run = self._run
+        self.check()
+        if run._must_leave:
+            raise Leaves
+        if run._has_step_clock:
+            self.open.add(name)
+            run._restart_clock(timeout_ms and timeout_ms / 1000)
+            self._tell(op, name, f',"detail":"{detail} seen={self.seen[name]}"'
+                       + (f',"timeout_ms":{timeout_ms}' if timeout_ms else ""))
+
+    def abandon(self, name: str) -> None:
+        """Tells the worker that an open step has ended without an outcome."""
+        self.open.discard(name)
+        if not self._run.is_cancelled():
+            self._tell("abandon", name, "")
+
+    def _tell(self, op: str, name: str, more: str) -> None:
+        self._run._send(self._run, {
+            "type": "step", "blocks": False,
+            "json": f'{self._head},"n":{next(self._numbers)},"op":"{op}",'
+                    f'"name":{encode_basestring(name)}{more}}}'})
+
     async def _exchange(self, manner: Manner, members: str) -> dict[str, Any]:
         run, n = self._run, next(self._numbers)
         box = self.asked[n] = manner.box()
@@ -163,6 +196,8 @@ class Journal:
             del self.asked[n]
         if answer is None:
             self.check()
+        if run._has_step_clock and not self.open:
+            run._restart_clock()
         if "code" in answer:
             raise Trouble(Error(answer["error"], answer["code"]),
                           is_final=answer["code"] in ("INVALID", "TOOBIG"))
@@ -185,6 +220,8 @@ class Journal:
                        result: str) -> Step | None:
         """Stores the JSON of a step's result. Returns the step as it stands,
         or None if it has that result now."""
+        self.is_changed = True
+        self.open.discard(name)
         answer = await self._exchange(manner, (
             f'"op":"complete","brief":true,"name":{encode_basestring(name)},'
             f'"detail":"{ms} seen={self.seen[name]}",'
@@ -195,6 +232,9 @@ class Journal:
                   value: str = "", children: Sequence[str] = ()) -> Step:
         """Returns the step as it stands after the operation. `value` is the
         JSON of an object. The step may lack that value."""
+        self.is_changed = True
+        if op in ("complete", "fail", "join"):
+            self.open.discard(name)
         if name in self.seen:
             detail = f"{detail} seen={self.seen[name]}"
         members = (f'"op":"{op}","name":{encode_basestring(name)},'

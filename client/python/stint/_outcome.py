@@ -12,7 +12,7 @@ from types import TracebackType
 from typing import Any
 
 from . import _json
-from ._errors import StepFailed
+from ._errors import ChildFailed, StepFailed
 from ._generated import ERROR_BYTES_MAX, JSON_DEPTH_MAX, RESULT_BYTES_MAX
 from ._registry import Errors, Handler
 from ._run import NO_STEPS, Again, NoRetry, Retry, Run
@@ -88,6 +88,9 @@ def failed(e: BaseException, retry_on: Errors | None = None) -> Frame:
     tb = _own_traceback(e.__traceback__)
     if isinstance(e, StepFailed) and e.error_class:
         out["error_class"] = e.error_class
+    if (isinstance(e, StepFailed) and e.status == "TIMEOUT"
+            and not isinstance(e, ChildFailed)):
+        out["timeout"] = True
     if isinstance(e, Retry):
         out["retry"] = e.after or "now"
     elif _UNRUN in vars(e):
@@ -179,7 +182,7 @@ def text_of(o: Frame, run: Run) -> str:
             o.text, encode_basestring(run.run_id))
     if o == {"type": "done"}:
         return '{"type":"done","run":%s}' % encode_basestring(run.run_id)
-    return _json.dumps(dict(o, run=run.run_id), JSON_DEPTH_MAX + 1)
+    return _json.dumps(dict(o, run=run.run_id), JSON_DEPTH_MAX + 2)
 
 
 def answered(value: Any, run: Run, handler: Handler) -> Frame:

@@ -25,9 +25,9 @@ _NOT_THE_USERS = ("stint", "asyncio", "threading", "concurrent")
 class Paused(Again):
     """The workflow goes on in a later run. Do not catch this."""
 
-    def __init__(self, name: str) -> None:
+    def __init__(self, name: str, ending: dict[str, Any] | None = None) -> None:
         BaseException.__init__(self, "the workflow pauses at step %s" % name)
-        self.frame = {"type": "again", "workflow": True}
+        self.frame = {"type": "again", "workflow": True, **(ending or {})}
 
 
 def _is_pause(e: BaseException | None) -> bool:
@@ -48,6 +48,8 @@ class Pause:
         self._run, self.name = run, name
         #: What the run fails with. None: it is CONTINUED.
         self.error: BaseException | None = None
+        #: Further members of its frame "again", unless it waits.
+        self.ending: dict[str, Any] = {}
         # For each strand that has got the pause, how often it has gone on.
         self._catches: collections.Counter[object] = collections.Counter()
         self._n_unwinding = 0
@@ -99,7 +101,7 @@ class Pause:
                     self._break_out()
         elif self._n_unwinding:
             self._note_unwinding()
-        elif not (self.error or sys.exc_info()[1]):
+        elif not (self.error or self.ending or sys.exc_info()[1]):
             self._warn()  # the pause has not waited for this branch
 
     def _break_out(self) -> None:
@@ -133,7 +135,7 @@ class Pause:
         if not _is_pause(raised) and not isinstance(
                 raised, (StepFailed, asyncio.CancelledError)):
             self._warn()
-        error = self.error or Paused(self.name)
+        error = self.error or Paused(self.name, self.ending)
         context = error.__context__
         try:
             raise error

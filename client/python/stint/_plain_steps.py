@@ -6,8 +6,8 @@ from __future__ import annotations
 import asyncio
 import inspect
 import json
-from collections.abc import Sequence
-from typing import Any
+from collections.abc import Mapping, Sequence
+from typing import Any, NoReturn
 
 from . import _outcome
 from ._children import Call, Callee, failure, returned
@@ -44,6 +44,13 @@ class PlainWorkflow(Workflow):
     def _is_async(self) -> bool:
         """An async program may call a workflow that is a `def`."""
         return self._awaits and super()._is_async()
+
+    def _check_worker(self) -> None:
+        pass
+
+    def start_over(self, args: Sequence[Any],
+                   vars: Mapping[str, Any]) -> NoReturn:
+        raise _needs_worker("start_over", "start over").error
 
     async def _do(self, manner: Manner, kind: str, name: str,
                   work: Work) -> Any:

@@ -13,7 +13,7 @@ import weakref
 from collections.abc import Callable, Iterable, Mapping
 from contextvars import ContextVar
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING, Any, overload
+from typing import TYPE_CHECKING, Any, NoReturn, overload
 
 from ._errors import Error
 from ._step_value import state_copy
@@ -87,6 +87,7 @@ class Run:
     """One execution of a task. `current_run()` returns it."""
 
     _flow: Workflow | None = None  # from its first step on
+    _n_unawaited = 0  # saves that _replay.py has sent
     # The asyncio task that awaits its function.
     _main: weakref.ref[asyncio.Task[Any]] | None = None
     # Returns the client for its children, unless that is the default one.
@@ -131,18 +132,23 @@ class Run:
         self.signal_data: Any = self.task.get("step", {}).get("signal")
         self._has_steps = frame.get("steps") is True
         self._has_workflows = "workflows" in frame
+        self._has_step_clock = "step_clock" in frame
+        self._must_leave = "leave" in frame  # it begins no new step
         self._saving = threading.Lock()
         # True for each state that Redis has; False: no answer will come.
         self._saved: queue.SimpleQueue[bool] = queue.SimpleQueue()
         #: When the run times out, in seconds since the epoch by Redis's clock.
+        #: In a workflow it moves whenever a step begins or ends.
         self.deadline: float | None = None
         if isinstance(frame.get("deadline"), (int, float)):
             self.deadline = frame["deadline"] / 1000
         #: "timeout", "stopped" or "shutdown", once the run has to end.
         self.cancel_reason: str | None = None
         self._until: float | None = None
+        self._timeout_s: float = 0
         if isinstance(frame.get("timeout"), (int, float)):
-            self._until = time.monotonic() + frame["timeout"]
+            self._timeout_s = frame["timeout"]
+            self._until = time.monotonic() + self._timeout_s
         self._send = send
         self._overlaps = False  # with other work of its process
         self._is_guest = False  # its process is an application's
@@ -174,30 +180,50 @@ class Run:
         return self.cancel_reason is not None
 
     def time_left(self) -> float | None:
-        """Returns the seconds until the run times out, by this host's clock."""
+        """Returns the seconds until the run times out, by this host's clock. In
+        a workflow, that is the time which the latest step has left."""
         if self._until is None:
             return None
         return max(0.0, self._until - time.monotonic())
 
+    def _restart_clock(self, seconds: float | None = None) -> None:
+        if self._until is not None and self.deadline is not None:
+            until = time.monotonic() + (seconds or self._timeout_s)
+            self.deadline += until - self._until
+            self._until = until
+
+    def _is_replayed(self, frame: dict[str, Any]) -> bool:
+        """Returns True if a replay holds the frame back."""
+        return bool(self.task.get("workflow", {}).get("steps")
+                    and self._steps._flow.replay.holds(frame))
+
     def progress(self, percent: float | None = None,
                  text: str | None = None) -> None:
         """Reports how far the run is, for the dashboard and `task_status`. Any
-        thread may call it. It does nothing once the run is over."""
+        thread may call it. It does nothing once the run is over, or while a
+        workflow replays."""
         frame: dict[str, Any] = {"type": "progress"}
         if percent is not None:
             frame["percent"] = percent
         if text is not None:
             frame["text"] = str(text)
-        self._send(self, frame)
+        if not self._is_replayed(frame):
+            self._send(self, frame)
 
     def save(self, state: Any) -> bool:
         """Saves a state for later runs, and waits until Redis has it. Returns
-        False if the run is cancelled or over."""
+        False if the run is cancelled or over. A workflow that replays does not
+        save its old states again."""
         if not self._has_steps:
             raise RuntimeError(NO_STEPS)
+        frame = {"type": "save", "state": state_copy(state)}
+        if self._is_replayed(frame):
+            return not (self.is_cancelled() or self._is_over)
         with self._saving:
-            self._send(self, {"type": "save", "state": state_copy(state)})
-            if not self.is_cancelled() and self._saved.get():
+            self._send(self, frame)
+            n_answers, self._n_unawaited = self._n_unawaited + 1, 0
+            if not self.is_cancelled() and all(
+                    self._saved.get() for _ in range(n_answers)):
                 return True
             self._saved.put(False)  # for the next call
             return False
@@ -231,8 +257,8 @@ class Run:
 
     @functools.cached_property
     def aio(self) -> AwaitedSteps:
-        """Has `step`, `sleep`, `wait_for`, `call` and `map` with the types that
-        they have in an `async def`, for type checkers."""
+        """Has `step`, `sleep`, `wait_for`, `wait_any`, `call` and `map` with
+        the types that they have in an `async def`, for type checkers."""
         return self._steps_make(True)
 
     @property
@@ -247,9 +273,10 @@ class Run:
              **vars: P.kwargs) -> T:
         """Calls the function with the arguments, and returns its value once
         Redis has it. Later runs get that value without a call. If the function
-        raises, the run fails and the step is tried again, as `retry_failed`
-        allows. After the last try it raises StepFailed. In an `async def`,
-        await this method and the next four."""
+        raises, times out or crashes, the step is tried again, as `retry_failed`
+        allows. After the last try it raises StepFailed. A function under @task
+        has its own timeout and retries. In an `async def`, await this method
+        and the next five."""
         value: T = self._steps.step(name, fn, *args, **vars)
         return value
 
@@ -263,6 +290,12 @@ class Run:
         """Waits for a signal with this name, and returns its data. Returns None
         after `timeout` seconds. Meanwhile the workflow occupies no worker."""
         return self._steps.wait_for(name, timeout)
+
+    def wait_any(self, *names: str,
+                 timeout: float | timedelta | None = None) -> Any:
+        """Waits for the first signal with one of these names, and returns its
+        name and its data. Returns None after `timeout` seconds."""
+        return self._steps.wait_any(*names, timeout=timeout)
 
     @overload
     def call(self, name: str, task: Child[P, T], /, *args: P.args,
@@ -287,6 +320,12 @@ class Run:
         """Does what `call` does for each item, all at once. Returns the results
         in the order of the items."""
         return self._steps.map(name, task, items)
+
+    def start_over(self, /, *args: Any, **vars: Any) -> NoReturn:
+        """Ends the run. The workflow begins again under the same id, with these
+        arguments, and without steps or a saved state. It keeps the signals that
+        it has not read."""
+        raise self._steps._flow.start_over(args, vars)
 
 
 _current: Run | None = None  # it has the process to itself

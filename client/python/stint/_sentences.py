@@ -19,6 +19,7 @@ SENTENCES = {
     "failure_stays": "A requeue keeps the failure of step {step}, because later steps may have undone the work. To try it again, requeue with --from-step.",
     "last_step": "Its last step was {step}.",
     "keeps_named_signal": "It keeps the signal {signal} for a later wait.",
+    "signal_unread": "It has not read the signal {signal}.",
     "step_due": "Its next step is due in {left:span}.",
     "retry_due": "Retry {retry} is due in {left:span}.",
     "counted_retry_due": "Retry {retry} of {retries} is due in {left:span}.",

@@ -366,6 +366,10 @@ class Session:
         if member := self._members.get(o["run"]):
             member.cancel_reason = reason
 
+    def _on_leave(self, o: Frame) -> None:
+        if active := self._active.get(o["run"]):
+            active.run._must_leave = True
+
     def _on_saved(self, o: Frame) -> None:
         if active := self._active.get(o["run"]):
             active.run._saved.put(True)
@@ -556,6 +560,7 @@ class Session:
 _FRAMES: dict[str, Callable[[Session, Frame], None]] = {
     "ping": Session._on_ping, "run": Session._on_run,
     "cancel": Session._on_cancel, "saved": Session._on_saved,
+    "leave": Session._on_leave,
     "ready": lambda session, _: session._ready(),
     "exit": lambda session, _: session._hand_over(False),
 }

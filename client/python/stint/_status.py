@@ -222,6 +222,12 @@ def status_dict(id: str, part: str, st: State, text: str, now_ms: int,
     return status
 
 
+def _with_warning(output: str) -> str:
+    return (output + ("\n" if output[-1:] not in ("", "\n") else "")
+            + "stint: warning: the task has ended, and has not read all its "
+            "signals. See unread_signals.\n")
+
+
 def status_full(id: str, part: str, reply: list[Any],
                 parts: list[dict[str, Any]], output: bool,
                 with_runs: bool) -> dict[str, Any]:
@@ -243,7 +249,8 @@ def status_full(id: str, part: str, reply: list[Any],
         if locked:
             status.setdefault("locked", locked)
     progress = _object(payload).get("progress")
-    if st.status == "RUNNING" and st.rule("live") and not is_cast and progress:
+    is_live = st.status == "RUNNING" and st.rule("live") and not is_cast
+    if progress and (is_live or st.rule("shown")):
         status["progress"] = progress
     if output:
         status.update((key, last[key]) for key in ("result", "output"))
@@ -252,6 +259,10 @@ def status_full(id: str, part: str, reply: list[Any],
     if output and len(reply) > 6:
         status.update(item for item in _object(reply[6]).items()
                       if item[0] in ("state", "locked"))
+    if output and len(reply) > 7:
+        status["unread_signals"] = list(reply[7])
+        if st.has_ended():
+            status["output"] = _with_warning(status["output"] or "")
     if with_runs:
         status["runs"] = runs
     return status

@@ -45,6 +45,10 @@ class AwaitedSteps(Protocol):
     async def wait_for(self, name: str,
                        timeout: float | timedelta | None = None) -> Any: ...
 
+    async def wait_any(self, *names: str,
+                       timeout: float | timedelta | None = None
+                       ) -> tuple[str, Any] | None: ...
+
     @overload
     async def call(self, name: str, task: Child[P, T], /, *args: P.args,
                    **vars: P.kwargs) -> T: ...

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: MIT
-"""Checks the arguments of run.step, run.sleep, run.wait_for, run.call and
-run.map, and hands each step to the run's Workflow."""
+"""Checks the arguments of run.step, run.sleep, run.wait_for, run.wait_any,
+run.call and run.map, and hands each step to the run's Workflow."""
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable, Iterable
 from datetime import datetime, timedelta
 from typing import Any
@@ -11,6 +12,7 @@ from . import _outcome, _task
 from ._children import Call, Callee, Children
 from ._generated import MAP_CHILDREN_MAX, TEN_YEARS_S
 from ._journal import Manner
+from ._run import Run
 from ._workflow import Workflow
 
 
@@ -48,6 +50,11 @@ class Steps:
             raise _outcome.final(TypeError(
                 "step %s needs a function, not its result: write "
                 "run.step(name, function, argument, ...)" % (name,)))
+        caller = sys._getframe(1)
+        if caller.f_code is Run.step.__code__:
+            caller = caller.f_back or caller
+        self._flow.note_place(name, (caller.f_code.co_filename,
+                                     caller.f_lineno))
         return self._flow.begin(
             "step", name, lambda manner, counted: self._flow.step(
                 manner, counted, fn, args, vars), self._is_async)
@@ -65,6 +72,19 @@ class Steps:
                  timeout: float | timedelta | None = None) -> Any:
         return self._wait("signal", name, "" if timeout is None
                           else _span(timeout, "the timeout"))
+
+    def wait_any(self, *names: str,
+                 timeout: float | timedelta | None = None) -> Any:
+        if not names or not all(isinstance(one, str) and one and "|" not in one
+                                for one in names):
+            raise _outcome.final(ValueError(
+                "wait_any takes one or more names without |, not %.120r"
+                % (names,)))
+        detail = "" if timeout is None else _span(timeout, "the timeout")
+        return self._flow.begin(
+            "signal", "|".join(sorted(set(names))),
+            lambda manner, counted: self._flow.wait_any(
+                manner, counted, detail), self._is_async)
 
     def _children(self, name: str, task: Any, calls: list[Call],
                   is_map: bool) -> Any:

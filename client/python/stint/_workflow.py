@@ -13,22 +13,26 @@ import queue
 import re
 import threading
 import time
+import typing
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextvars import ContextVar
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Any
 
-from . import _hooks, _json, _outcome
+from . import _cause, _hooks, _json, _outcome
 from ._branches import POLL_S, Branches
 from ._errors import Error, StepFailed
-from ._generated import RESULT_BYTES_MAX, STEP_NAME_BYTES_MAX
-from ._journal import (AWAITING, BLOCKING, Box, Journal, Manner, Step, Trouble,
-                       deliver, finish)
+from ._generated import ARGS_BYTES_MAX, RESULT_BYTES_MAX, STEP_NAME_BYTES_MAX
+from ._job import Job
+from ._journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Manner, Step,
+                       Trouble, deliver, finish)
 from ._json import Unfit
-from ._pause import Pause
+from ._pause import Pause, Paused
 from ._registry import handlers
-from ._run import Run
+from ._replay import Replay
+from ._run import Again, Run
 from ._signature import result_codec
+from ._step_rules import Rules, rules_of
 from ._turns import SETTLE_TURNS, Turns
 from ._values import Codec
 
@@ -36,6 +40,7 @@ _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
 _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
             "call": "run.call or run.map"}
 _STRAYS_MIN = 3
+_JOBS_DEPTH_MAX = 4  # within a step's value
 
 # Does a step. It gets its manner, and its name with the count.
 Work = Callable[[Manner, str], Awaitable[Any]]
@@ -76,10 +81,15 @@ def _may_be_cancelled() -> bool:
 class Workflow:
     def __init__(self, run: Run) -> None:
         self.run, self.journal = run, Journal(run)
+        self.replay = Replay(run)
         self._lock = threading.Lock()
         # No earlier run has stored a step, so there is nothing to replay.
         self._is_fresh = run._has_workflows and self.journal.is_loaded
         self._counts: dict[str, int] = {}
+        self._places: dict[str, object] = {}  # of run.step in the source
+        self._warnings: set[str] = set()
+        # Each StepFailed of this run, with the exception as it was raised.
+        self._raised: list[tuple[StepFailed, Exception]] = []
         self._n_busy = 0  # steps under way
         self._is_loading = False
         self._watchers: list[Box] = []  # they wait for a change of those two
@@ -107,6 +117,19 @@ class Workflow:
         made = self._unbegun[name] = self._do(AWAITING, kind, name, work)
         return made
 
+    def _warn_once(self, text: str) -> None:
+        if text not in self._warnings:
+            self._warnings.add(text)
+            self.run.log("stint: " + text)
+
+    def note_place(self, name: str, place: object) -> None:
+        if (isinstance(name, str)
+                and self._places.setdefault(name, place) != place):
+            self._warn_once(
+                "steps at two places have the name %s. If a deployment removes "
+                "the first, workflows under way skip the second. Give each a "
+                "name of its own." % name)
+
     def _note_transaction(self, name: str) -> None:
         if any(is_open() for is_open in _hooks.transaction_checks):
             self._has_noted_transaction = True
@@ -127,15 +150,18 @@ class Workflow:
                 "the name of a step must be 1 to %d bytes of text without # "
                 "and control characters, not %.120r"
                 % (STEP_NAME_BYTES_MAX, name)))
+        self._check_outside(name)
+        with self._lock:
+            count = self._counts[name] = self._counts.get(name, 0) + 1
+        return name if count == 1 else "%s#%d" % (name, count)
+
+    def _check_outside(self, name: str) -> None:
         inside = _inside.get()
         if inside is not None and inside[0] is self:
             raise _outcome.final(RuntimeError(
                 "step %s is inside step %s: a replay would skip it. Move it "
                 "out, or make the outer one a task for run.call"
                 % (name, inside[1])))
-        with self._lock:
-            count = self._counts[name] = self._counts.get(name, 0) + 1
-        return name if count == 1 else "%s#%d" % (name, count)
 
     async def _do(self, manner: Manner, kind: str, name: str,
                   work: Work) -> Any:
@@ -148,6 +174,8 @@ class Workflow:
             try:
                 if not self._is_fresh:
                     await self._prepare(manner, kind, name)
+                if self.replay.goes_on:
+                    work = partial(self._replayed, work)
                 value = await (self._in_turn(name, work) if manner.is_async
                                else work(manner, name))
                 self._note_outcome(name)
@@ -157,10 +185,14 @@ class Workflow:
                 raise
             except Waits:
                 self._note_wait(kind, name)
+            except Leaves:
+                self._stop(name, ending={"left": True})
             except Trouble as why:
                 self._stop(name, _outcome.final(why.error) if why.is_final
                            else why.error)
             finally:
+                if name in self.journal.open:
+                    self.journal.abandon(name)
                 del self.journal.seen[name]
                 with self._lock:
                     self._n_busy -= 1
@@ -172,6 +204,10 @@ class Workflow:
         if manner.is_async:
             self._branches.note_pause()
         raise self._stop(name).exception()
+
+    async def _replayed(self, work: Work, manner: Manner, name: str) -> Any:
+        self.replay.note_step(name, self.journal.steps)
+        return await work(manner, name)
 
     def _note_outcome(self, name: str) -> None:
         """Is told that the function gets the outcome of a step. After the
@@ -231,11 +267,19 @@ class Workflow:
         finally:
             branches.waiting.discard(task)
 
+    def _too_old(self) -> Trouble:
+        return Trouble(_outcome.unrun(RuntimeError(
+            "%s is a workflow, and needs a newer worker" % self.run.function)),
+            is_final=False)
+
+    def _check_worker(self) -> None:
+        """For what the first workers with workflows do not know."""
+        if not self.run._has_step_clock:
+            raise self._too_old()
+
     async def _prepare(self, manner: Manner, kind: str, name: str) -> None:
         if not self.run._has_workflows:
-            raise Trouble(_outcome.unrun(RuntimeError(
-                "%s is a workflow, and needs a newer worker"
-                % self.run.function)), is_final=False)
+            raise self._too_old()
         while not self.journal.is_loaded:
             with self._lock:
                 is_mine, self._is_loading = not self._is_loading, True
@@ -282,25 +326,61 @@ class Workflow:
 
     # ---- The end of the run -------------------------------------------------
 
-    def _stop(self, name: str, error: BaseException | None = None) -> Pause:
+    def _stop(self, name: str, error: BaseException | None = None,
+              ending: dict[str, Any] | None = None) -> Pause:
         """Lets no more steps begin."""
         with self._lock:
             pause = self._pause = self._pause or Pause(self.run, name)
             pause.error = pause.error or error
+            pause.ending = pause.ending or ending or {}
         return pause
+
+    def _arguments(self, args: Sequence[Any],
+                   vars: Mapping[str, Any]) -> dict[str, Any]:
+        """Returns those of start_over as they travel."""
+        if "scheduled_time" in self.run.task:
+            raise RuntimeError("start_over: a schedule cannot start over")
+        text = _json.dumps(dict(zip(("args", "vars"), handlers[
+            self.run.function].signature.encode(args, vars))))
+        if len(text.encode("utf-8")) > ARGS_BYTES_MAX:
+            raise ValueError("start_over: the arguments are too big for a task")
+        given: dict[str, Any] = json.loads(text)
+        return given
+
+    def start_over(self, args: Sequence[Any],
+                   vars: Mapping[str, Any]) -> BaseException:
+        """Returns the exception that ends the run."""
+        self._check_outside("start_over")
+        self.journal.check()
+        if self._pause is not None:  # as in a `finally` at a pause
+            self._pause.note_step()
+        else:
+            try:
+                self._check_worker()
+                self._stop("start_over",
+                           ending={"start_over": self._arguments(args, vars)})
+            except Trouble as why:
+                self._stop("start_over", why.error)
+            except (RuntimeError, TypeError, ValueError) as why:
+                return _outcome.final(why)
+        if self._is_async():
+            self._branches.note_pause()
+        return self._stop("start_over").exception()
 
     def _note_wait(self, kind: str, name: str) -> None:
         first_kind, first = self._wait = self._wait or (kind, name)
         if first != name and "signal" in (first_kind, kind):
             self.run.log("stint: the steps %s and %s wait at the same time. "
                          "The workflow goes on when both have ended, not at "
-                         "the first." % (first, name))
+                         "the first. For the first of several signals, use "
+                         "run.wait_any." % (first, name))
 
     def _note_strays(self) -> None:
         """Warns if the run has begun new steps instead of the stored ones. A
         deployment may have removed one or two."""
         steps = self.journal.steps
-        if len(steps) < _STRAYS_MIN or (self._pause and self._pause.error):
+        if len(steps) < _STRAYS_MIN or self._pause and (
+                self._pause.error or self._pause.ending):
             return
         names = [(name, *name.partition("#")) for name, step in steps.items()
                  if step.get("kind", "part") != "part"]
@@ -331,7 +411,17 @@ class Workflow:
         for made in self._unbegun.values():
             made.close()
         self._note_strays()
+        for failure, cause in self._raised:  # for the traceback
+            failure.__cause__ = cause
         self.enforce_pause(raised)
+        is_again = isinstance(raised, Again) and not isinstance(raised, Paused)
+        if raised is None or is_again:
+            self.replay.end()
+        if is_again and self.journal.steps and not self.journal.is_changed:
+            self.run.log("stint: %s has only replayed its steps, and raises "
+                         "Again once more. Again keeps the steps, so they do "
+                         "not run again. To poll, loop with run.sleep, or use "
+                         "run.start_over." % self.run.function)
         if self._wait is not None and raised is None:
             self.run.log("stint: %s has returned while step %s waits, and ends "
                          "without it." % (self.run.function, self._wait[1]))
@@ -340,7 +430,7 @@ class Workflow:
                 "step %s has not run: in an async def, await it"
                 % forgotten[0]))
 
-    # ---- run.step, run.sleep and run.wait_for -------------------------------
+    # ---- run.step, and the waits --------------------------------------------
 
     def key(self) -> str:
         inside = _inside.get()
@@ -377,9 +467,11 @@ class Workflow:
 
     async def step(self, manner: Manner, name: str, fn: Callable[..., Any],
                    args: Sequence[Any], vars: Mapping[str, Any]) -> Any:
-        codec, step = result_codec(fn), self.journal.steps.get(name)
+        codec, step = _codec_of(fn), self.journal.steps.get(name)
         cause = None
         if step is None or step["status"] == "RETRYING":
+            rules, was_last = rules_of(fn), self.run.is_last_attempt
+            self._begin_work(name, rules, step)
             start = time.monotonic()
             try:
                 text, value = _stored_form(
@@ -389,18 +481,37 @@ class Workflow:
             except asyncio.CancelledError:
                 self._note_cancel(name)
                 raise
+            finally:
+                if rules.retries is not None:
+                    self.run.is_last_attempt = was_last
             ms = int((time.monotonic() - start) * 1000)
             if cause is not None:
-                step = await self._fail(manner, name, str(ms), cause)
+                step = await self._fail(manner, name, str(ms), cause, rules)
             else:
                 step = await self.journal.complete(manner, name, ms, text)
                 if step is None or (step["status"] == "COMPLETED"
                                     and "result" not in step):
                     return value
         if step["status"] == "FAILED":
-            raise StepFailed(name, step["error"],
-                             step.get("error_class")) from cause
+            failure = StepFailed(name, step["error"], step.get("error_class"),
+                                 "TIMEOUT" if step.get("timeout") else "FAILED",
+                                 step.get("cause"))
+            if cause is not None:
+                self._raised.append((failure, cause))
+            raise failure
         return decoded(codec, name, step.get("result"))
+
+    def _begin_work(self, name: str, rules: Rules, stored: Step | None) -> None:
+        self.journal.begin(name, "begin", rules.detail, rules.timeout_ms)
+        if rules.retries is not None:
+            n_failed = min(stored["attempts"] if stored else 0,
+                           self.run.attempt - 1)  # a requeue counts anew
+            self.run.is_last_attempt = 0 <= rules.retries <= n_failed
+        if rules.unused:
+            self._warn_once(
+                "step %s runs within its workflow, and so without its options "
+                "%s. Use run.call to queue it as a task."
+                % (name.partition("#")[0], ", ".join(rules.unused)))
 
     def _note_cancel(self, name: str) -> None:
         if not self.run.is_cancelled():
@@ -409,28 +520,72 @@ class Workflow:
                          "the step." % name)
 
     async def _fail(self, manner: Manner, name: str, took: str,
-                    e: Exception) -> Step:
+                    e: Exception, rules: Rules) -> Step:
         self.journal.check()  # the cancel may have caused the error
         handler = handlers.get(self.run.function)
-        frame = _outcome.failed(e, handler.retry_on if handler else None)
-        value = {key: frame[key] for key in ("error", "error_class")}
+        frame = _outcome.failed(e, rules.retry_on if rules.retry_on is not None
+                                else handler.retry_on if handler else None)
+        value = {"error": frame["error"], "error_class": frame["error_class"],
+                 "cause": _cause.stored(e)}
         step = await self.journal.ask(
             manner, "fail", name,
-            took + " never" if frame.get("retry") == "never" else took,
+            took + (" never" if frame.get("retry") == "never"
+                    else rules.detail if self.run._has_step_clock else ""),
             json.dumps(value, ensure_ascii=False, separators=(",", ":")))
         if step["status"] == "RETRYING":
             raise Trouble(e, is_final=False)
         return step if "error" in step else {**value, **step}
 
-    async def wait(self, manner: Manner, name: str, op: str,
-                   detail: str) -> Any:
-        """Does a sleep, or a wait for a signal."""
+    async def _waited(self, manner: Manner, name: str, op: str,
+                      detail: str) -> Step:
         step = self.journal.steps.get(name)
         if step is None or step["status"] != "COMPLETED":
             step = await self.journal.ask(manner, op, name, detail)
         if step["status"] != "COMPLETED":
             raise Waits
-        return step.get("result")
+        return step
+
+    async def wait(self, manner: Manner, name: str, op: str,
+                   detail: str) -> Any:
+        """Does a sleep, or a wait for a signal."""
+        return (await self._waited(manner, name, op, detail)).get("result")
+
+    async def wait_any(self, manner: Manner, name: str,
+                       detail: str) -> tuple[str, Any] | None:
+        self._check_worker()
+        step = await self._waited(manner, name, "signal", detail + " any")
+        if "result" not in step:
+            return None
+        return step.get("signal_name", name.partition("#")[0]), step["result"]
+
+
+def _names_job(kind: Any) -> bool:
+    return (typing.get_origin(kind) or kind) is Job or any(
+        map(_names_job, typing.get_args(kind)))
+
+
+def _codec_of(fn: Callable[..., Any]) -> Codec:
+    """A Job comes back as its id, whatever the annotation says."""
+    codec = result_codec(fn)
+    return Codec() if not codec.is_plain and _names_job(codec._kind) else codec
+
+
+def _with_ids(value: Any, room: int = _JOBS_DEPTH_MAX) -> Any:
+    """Returns the value with the id of each Job in its place."""
+    if isinstance(value, Job):
+        return value.id
+    if room and type(value) in (list, tuple):
+        return [_with_ids(one, room - 1) for one in value]
+    if room and type(value) is dict:
+        return {key: _with_ids(one, room - 1) for key, one in value.items()}
+    return value
+
+
+def _plain_text(value: Any) -> str:
+    try:
+        return _json.dumps(value)
+    except Unfit:
+        return _json.dumps(_with_ids(value))
 
 
 def _stored_form(codec: Codec, value: Any) -> tuple[str, Any]:
@@ -438,8 +593,8 @@ def _stored_form(codec: Codec, value: Any) -> tuple[str, Any]:
     if value is None:
         return "null", None
     try:
-        text = _json.dumps(value if codec.is_plain
-                           else codec.encode_result(value))
+        text = (_plain_text(value) if codec.is_plain
+                else _json.dumps(codec.encode_result(value)))
         size = len(text.encode("utf-8"))
         if size > RESULT_BYTES_MAX:
             raise Unfit("has %d bytes of JSON, more than %d"

@@ -3,6 +3,7 @@
 their rules. With MANY=1, the large cases have the sizes that are promised."""
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import time
@@ -40,6 +41,7 @@ class Workflows(WithServer):
                 stderr=log, env=dict(os.environ, STINT_PYTHON=sys.executable))
         self.addCleanup(process.wait)
         self.addCleanup(process.terminate)
+        return process
 
     def job(self, function, *args, **options):
         id = self.client.queue_task(function, args, **options)
@@ -52,6 +54,12 @@ class Workflows(WithServer):
         until = time.monotonic() + 100
         while ([step["status"] for step in self.client.task_steps(job.id)]
                in ([], ["REQUEUED"]) or job.status()["status"] == "RUNNING"):
+            self.assertLess(time.monotonic(), until)
+            time.sleep(0.01)
+
+    def until(self, holds):
+        until = time.monotonic() + 100
+        while not holds():
             self.assertLess(time.monotonic(), until)
             time.sleep(0.01)
 
@@ -94,6 +102,70 @@ class Workflows(WithServer):
         with stint.Worker(url=self.server.url, program=PROGRAM):
             self.assertEqual(self.result(self.job(
                 workflow_tasks.calls.name, "double", 2)), 4)
+
+    def test_a_step_that_hangs_or_crashes_raises_step_failed(self):
+        self.worker()
+        for how, status, error in [("hang", "TIMEOUT", "timeout after 0.2 s"),
+                                   ("crash", "FAILED", "signal 9")]:
+            job = self.job("saga", how, True)
+            self.until(lambda job=job: job.status()["reason"]
+                       == "waits for a signal")
+            self.assertEqual(self.shown(job.id)["progress"]["percent"], 50)
+            for name in "spare", "undo":
+                self.client.signal_task(job.id, name=name)
+            told = self.result(job)
+            self.assertEqual(told[0], status)
+            self.assertIn(error, told[1])
+            for key in "unread_signals", "output":
+                self.assertEqual(self.shown(job.id)[key], job.status()[key])
+            self.assertRaisesRegex(
+                stint.TaskFailed, "%s: step hotel failed" % status, self.result,
+                self.job("saga", how, False))
+
+    def begun(self, **options):
+        """Returns a workflow that is in its first step, and its file."""
+        path = self.folder / "relay"
+        job = self.job("relay", str(path), **options)
+        self.until(path.exists)
+        return job, path
+
+    def test_a_worker_that_shuts_down_begins_no_step(self):
+        first = self.worker()
+        job, path = self.begun()
+        first.terminate()
+        self.until(lambda: "TERMINATING" in (self.folder / "log").read_text())
+        workflow_tasks.note(path, "go")
+        self.assertEqual(first.wait(), 0)
+        self.assertEqual([step["name"] for step in
+                          self.client.task_steps(job.id)], ["first"])
+        self.worker()
+        self.result(job)
+        self.assertEqual(path.read_text().split(), ["begun", "go"])
+
+    def test_waiting_for_redis_does_not_count(self):
+        self.worker("--heartbeat", "30")
+        job, path = self.begun(timeout=2)
+        self.server.process.send_signal(signal.SIGSTOP)
+        try:
+            workflow_tasks.note(path, "go")
+            time.sleep(2.5)
+        finally:
+            self.server.process.send_signal(signal.SIGCONT)
+        self.result(job)
+        self.assertEqual(len(self.status(job.id)["runs"]), 1)
+
+    def test_wait_any_and_start_over_with_encryption(self):
+        keys = str(HERE.parents[2] / "tests" / "vectors" / "seal.keys")
+        with mock.patch.dict(os.environ, STINT_KEY_FILE=keys):
+            self.worker()
+            job = self.job("adds", 1, timeout=99.5)
+            for name, amount in ("add", 2), ("add", 4), ("end", 0):
+                self.client.signal_task(job.id, amount, name=name)
+            self.assertEqual(self.result(job), 7)
+            self.assertEqual([job.status()[key] for key in ("args", "timeout")],
+                             [[7], 99.5])
+        self.assertIsNone(job.status()["args"])
+        self.server.stint("fsck")
 
     def test_crashes_stops_and_collect(self):
         self.worker()

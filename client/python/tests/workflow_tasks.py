@@ -5,6 +5,7 @@ import os
 import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import stint
 from stint import current_run, task
@@ -73,6 +74,48 @@ def hangs(path):
         run.step("hang", hang)
     finally:
         run.step("late", note, path, "late")
+
+
+@task(timeout=0.2)
+def stumbles(how):
+    if how == "crash":
+        os.kill(os.getpid(), signal.SIGKILL)
+    time.sleep(600)
+
+
+@task
+def saga(how, catches):
+    run = current_run()
+    run.progress(50)
+    try:
+        run.step("hotel", stumbles, how)
+    except stint.StepFailed as e:
+        if not catches:
+            raise
+        run.wait_for("undo")
+        return [e.status, e.error]
+
+
+@task(timeout=600)
+def until(path, what):
+    """Notes that it has begun, and waits until the file has `what`."""
+    note(path, "begun")
+    while what not in Path(path).read_text().split():
+        time.sleep(0.01)
+
+
+@task
+def relay(path):
+    run = current_run()
+    run.step("first", until, path, "go")
+    return run.step("second", os.getppid)
+
+
+@task
+def adds(total):
+    run = current_run()
+    name, amount = run.wait_any("add", "end")
+    return total if name == "end" else run.start_over(total + amount)
 
 
 @task(default_timeout=600)

@@ -92,8 +92,8 @@ return function(KEYS, ARGV)
     if refusal then
         return refusal
     end
-    local awaited = workflows.awaited_signal(base, id, r, now)
-    local wakes = name and name == awaited
+    local step = workflows.wakable_step(base, id, r, now)
+    local wakes = name and step and signals.names_for(step)[name]
         or not name and r.awaits == steps.SIGNAL and not r.waits_at
     if not has_room(base, id, r, name, wakes) then
         return redis.error_reply('STATE it keeps ' .. num(steps.SIGNALS_MAX) .. ' signals already')
@@ -126,5 +126,6 @@ return function(KEYS, ARGV)
         events.tell(w, id, r, payloads.function_of(task))
     end
     writer.flush(w, now)
-    return {num(now_us), wakes and 'WOKEN' or 'KEPT', not wakes and awaited or nil}
+    return {num(now_us), wakes and 'WOKEN' or 'KEPT',
+            not wakes and step and signals.name_for(step) or nil}
 end

@@ -14,7 +14,7 @@
 --                     Clients from before library 2 ask for many tasks in this way, and do not
 --                     ask again.
 --   ARGV[4] id      The id of a task.
--- Reply: <now_us> [<record> <task> <due> <outcome> <runs>]... [<rest>]
+-- Reply: <now_us> [<record> <task> <due> <outcome> <runs>]... [<rest> [<unread>]]
 --   record   A task's state record. It is empty if the task has none, because it has no rules and
 --            is still as it was queued.
 --   task     The task's payload. It is empty if there is no such task, `-` if only its id is
@@ -24,6 +24,8 @@
 --   runs     Earlier runs, the newest first. The last element is MORE if there may be others.
 --   rest     With `outcomes`, the size in bytes of the outcomes for which there was no room. With
 --            `runs 0`, the saved state of the task.
+--   unread   With `runs 0`, the names of the signals that the task has not read, if there are
+--            any. A signal without a name is an empty text.
 -- Refuses: TOOBIG
 -- end generated: call
 local bounds = require 'base.bounds'
@@ -32,7 +34,9 @@ local numbers = require 'base.numbers'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
+local records = require 'base.records'
 local kept_ids = require 'features.kept_ids'
+local signals = require 'features.signals'
 local steps = require 'features.steps'
 
 local find, match = string.find, string.match
@@ -88,6 +92,9 @@ local function look_at_runs(base, id, record, first, found)
         found.outcomes = reads.fetch(base .. keys.RUN, {id})
         found.last = find(record or '', ' saved=', 1, true) -- saved= is the field has_state
             and redis.pcall('HMGET', steps.key(base, id), 'state')[1]
+        -- kept= and sent= are the fields named_kept and signals_sent.
+        found.unread = record and (find(record, ' kept=', 1, true) or find(record, ' sent=', 1, true))
+            and signals.unread(base, id, records.decode(record))
         bytes = #(found.tasks[1] or '') + #(found.outcomes[1] or '') + #(found.last or '')
     end
     local runs, has_more = read_runs(base, id, first, bounds.ROOM - bytes)
@@ -155,5 +162,8 @@ return function(KEYS, ARGV)
         n = n + 5
     end
     reply[n + 1] = found.last or nil
+    if found.unread and found.unread[1] then
+        reply[n + 1], reply[n + 2] = found.last or '', found.unread
+    end
     return reply
 end

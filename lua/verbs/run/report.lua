@@ -16,8 +16,10 @@
 --                    - ADVICE says when to run the task again. After a failure it is MS until the
 --                      retry, or `never`. With STOPPED it may be `missed`, for a run of a
 --                      cronline that was skipped as too late. With CONTINUED it is MS until the
---                      next step, or `signalMS` to wait at most so long for a signal, or `flow0`
---                      if a workflow pauses for what its steps wait for.
+--                      next step, or `signalMS` to wait at most so long for a signal, `flow0` if
+--                      a workflow pauses for what its steps wait for, `next0` if it goes on at
+--                      once, or `over0` if it starts over. With `over0`, the state in the outcome
+--                      is the JSON of the task's new payload.
 --                    - LATE is how many ms after its recorded start the run really began.
 --                    - DIGEST is a digest of the error, by which the circuit breaker tells errors
 --                      apart.
@@ -94,7 +96,7 @@ local function read_result(w, text, i)
     head = fn and digest and #digest <= 40 and rest or head
     local before, late = match(head, '^(.-) ~(%d+)$')
     local status, next_match, advice = match(before or head, '^(%u+) ?(%d*) ?(!?%w*)$')
-    local step = status == 'CONTINUED' and steps.read_result(before or head, fn)
+    local step = status == 'CONTINUED' and steps.read_result(before or head, fn, workflows.ENDINGS)
     if step then
         return step
     elseif not measures.ENDS[status or ''] or #(fn or '') > 128
@@ -126,6 +128,17 @@ local function run_again(c, id, r, result, outcome, due)
     c.turn = math.min(c.turn + 1, 999)
 end
 
+-- Queues a workflow whose run has timed out or crashed in a step that has ended. The failure is the
+-- step's, so it costs the task no attempt.
+local function replay(c, id, r, result, outcome)
+    measures.tally(result, r.start, c.now)
+    moves.add_to_history(c.w, id, r, result.status, c.now, outcome)
+    events.tell_failed(c.w, id, r, result.status, result.fn ~= measures.OTHER and result.fn or nil)
+    measures.tally_requeued(c.w, r, result.fn, result.status)
+    r.stop = c.now
+    moves.requeue(c.w, id, r, (workflows.go_on(c.w, id, r, result, c.now)), nil, c.turn)
+end
+
 -- Ends one run, whatever rules its task has. Returns true if the case was so simple that
 -- fast/alike.lua may end the following tasks in the same way.
 local function end_run(c, id, r, result, outcome)
@@ -133,7 +146,10 @@ local function end_run(c, id, r, result, outcome)
     if (result.is_watched or r.trial) and breaker.note_run(w, id, r, result, now, outcome) then
         return false -- The breaker has queued the task again.
     elseif result.awaits then
-        steps.continue(w, id, r, result, outcome, now, c.turn, result.pauses and workflows.pause)
+        steps.continue(w, id, r, result, outcome, now, c.turn)
+        return false
+    elseif r.must_replay and result.has_failed and not r.stopping and not r.renew_at then
+        replay(c, id, r, result, outcome)
         return false
     end
     if result.has_failed and recent.is_schedule(r) then

@@ -8,8 +8,9 @@
 --   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
 --                   in the record that the worker was given.
 --   ARGV[5] name    The name of the step. `#2`, `#3` and so on follow if a run uses a name again.
---   ARGV[6] detail  The deadline, as for `sleep_step`. Empty means that there is none. Only the
---                   first call counts.
+--   ARGV[6] detail  The deadline, as for `sleep_step`. Empty means that there is none. If ` any`
+--                   follows, the step's name lists several names with `|` between them, and its
+--                   value gets the member `signal_name`. Only the first call counts.
 --   ARGV[7] value   Empty.
 -- Reply: <now_us> OK <head> <stored> <children> <caller>
 --    or: <now_us> STALE
@@ -32,16 +33,20 @@ local workflows = require 'features.workflows'
 
 local verb = {name = 'await_signal', kind = 'signal'}
 
--- Returns the deadline, or 0 if there is none.
+-- Returns the deadline, which is 0 if there is none, and the mark of the step.
 function verb.read(detail, now)
-    local time = read_time(detail, now)
-    return detail == '' and 0 or time and math.max(time + 0, 1)
+    local listed = string.match(detail, '^(.*) any$')
+    local text = listed or detail
+    local time = read_time(text, now)
+    return (text == '' or time)
+        and {deadline = time and math.max(time + 0, 1) or 0, mark = listed and signals.ANY} or nil
 end
 
 function verb.apply(c)
     local is_new, step = not c.step, step_verbs.step_of(c, 'signal', c.now)
     if is_new then
-        step.status, step.attempts, step.deadline = 'WAITING', 1, c.detail
+        step.status, step.attempts, step.deadline = 'WAITING', 1, c.detail.deadline
+        step.mark = c.detail.mark
     end
     local data = signals.take(c.w, c.id, c.r, step)
     local due = step.deadline > 0 and step.deadline or c.now + workflows.NO_DEADLINE_MS

@@ -2,6 +2,12 @@
 -- step is RETRYING, and the next run repeats it. Otherwise it is FAILED, and every later run gets
 -- the same error from it.
 --
+-- Two fields of the record tell report what follows the failure of this run:
+--   retry_at     a step with retries of its own is RETRYING. The task is tried again at this time,
+--                whatever its own options say
+--   must_replay  the run has timed out or crashed in a step, which has ended. The function has not
+--                seen that, so it runs again at once
+--
 -- begin generated: call
 -- FLAGS: allow-oom
 -- Arguments: <id> <ticket> <name> <detail> <value>
@@ -9,8 +15,15 @@
 --   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
 --                   in the record that the worker was given.
 --   ARGV[5] name    The name of the step. `#2`, `#3` and so on follow if a run uses a name again.
---   ARGV[6] detail  `MS[ never]`: how many ms the step took, and `never` if it must not be tried
---                   again.
+--   ARGV[6] detail  `MS[ never][ unseen][ retry=RETRIES,DELAY,BACKOFF,MAX_DELAY]`:
+--                   - MS is how long the step took.
+--                   - `never` says that it must not be tried again.
+--                   - `unseen` says that the run has timed out or crashed in the step. If the
+--                     step has ended, the run's failure then costs no attempt, and the workflow
+--                     replays at once.
+--                   - `retry=` has the step's own `retry_failed`, `retry_delay` in ms,
+--                     `retry_backoff` and `retry_max_delay` in ms. For an empty one, the task's
+--                     counts.
 --   ARGV[7] value   The error, as a JSON object that may be encrypted.
 -- Reply: <now_us> OK <head> <stored> <children> <caller>
 --    or: <now_us> STALE
@@ -24,37 +37,80 @@
 --             workflow has opened a call.
 -- Refuses: INVALID, TOOBIG
 -- end generated: call
+local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local series = require 'task.series'
 local breaker = require 'features.breaker'
 local journal = require 'features.journal'
 local step_verbs = require 'features.step_verbs'
 
+local match = string.match
+
+local DIGITS_MAX = 15
+local OWN_OPTIONS = {'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay'}
+
 local verb = {name = 'fail_step', kind = 'step', ends = true}
 
+-- Returns the options that the step sets for itself, or nil if `text` is malformed.
+local function read_own(text)
+    local own, values = {}, {match(text, '^ retry=(%-?%d*),(%d*),([%d.]*),(%d*)$')}
+    for i, value in ipairs(values) do
+        if #value > DIGITS_MAX or value ~= '' and not tonumber(value) then
+            return nil
+        end
+        own[OWN_OPTIONS[i]] = tonumber(value)
+    end
+    return values[1] and own
+end
+
 function verb.read(detail)
-    local ms, advice = string.match(detail, '^(%d*)(.*)$')
-    return #ms <= 15 and (advice == '' or advice == ' never')
-        and {ms = tonumber(ms) or 0, is_final = advice ~= ''} or nil
+    local ms, rest = match(detail, '^(%d*)(.*)$')
+    local after_never = match(rest, '^ never(.*)$')
+    local after_unseen = match(after_never or rest, '^ unseen(.*)$')
+    rest = after_unseen or after_never or rest
+    local own = read_own(rest)
+    return #ms <= DIGITS_MAX and (rest == '' or own)
+        and {ms = tonumber(ms) or 0, is_final = after_never, is_unseen = after_unseen, own = own}
+        or nil
+end
+
+-- A step may complete after its timeout, and before its run has ended.
+function verb.revisits(c)
+    return c.detail.is_unseen
 end
 
 -- Returns true if the step has a retry left after so many tries. The task's count of failures is
 -- not enough for a step that runs beside others, because their progress resets that count.
-local function has_retry(r, step, tries)
+local function has_retry(r, step, tries, own)
     local is_alone = step.index + 1 == tonumber(r.step_count) and not r.open_failure
-    local retries = tonumber(r.retry_failed or 0)
+    local retries = own and own.retry_failed or tonumber(r.retry_failed or 0)
+    if own then
+        return retries < 0 or tries <= retries
+    end
     return series.has_retry(r) and (is_alone or retries < 0 or tries <= retries)
 end
 
 -- Returns true if a later run is to repeat the step. A stop may itself have caused the error.
 local function is_retried(c, tries)
-    return c.r.stopping or not c.detail.is_final
-        and (has_retry(c.r, c.step, tries) or breaker.would_spare(c.w, c.id, c.r, c.now))
+    return c.r.stopping or not c.detail.is_final and (has_retry(c.r, c.step, tries, c.detail.own)
+                                                      or breaker.would_spare(c.w, c.id, c.r, c.now))
 end
 
-function verb.apply(c)
+local function retry(c, tries)
+    local r, step = c.r, c.step
+    step.status, step.stop = 'RETRYING', math.max(c.now, step.start)
+    step.mark = string.format('%s.%s.%d', r.fence, r.requeues or '0', tries)
+    journal.set_value(c.w, c.id, r, step, c.value)
+    journal.save(c.w, c.id, step)
+    if c.detail.own then
+        r.retry_at = num(math.min(series.next_try(r, c.now, tries, c.detail.own),
+                                  tonumber(r.retry_at or math.huge)))
+    end
+end
+
+local function fail(c)
     local r, step = c.r, step_verbs.step_of(c, 'step', c.now - c.detail.ms)
-    local fence, requeues, tries = string.match(step.mark or '', '^(%d+)%.(%d+)%.(%d+)$')
+    local fence, requeues, tries = match(step.mark or '', '^(%d+)%.(%d+)%.(%d+)$')
     if step.kind == 'step' and fence == r.fence then
         return -- This run has already told of this failure.
     end
@@ -63,12 +119,18 @@ function verb.apply(c)
         step.attempts = step.attempts + 1
     end
     if step.kind == 'step' and is_retried(c, tries) then
-        step.status, step.stop = 'RETRYING', math.max(c.now, step.start)
-        step.mark = string.format('%s.%s.%d', r.fence, r.requeues or '0', tries)
-        journal.set_value(c.w, c.id, r, step, c.value)
-        journal.save(c.w, c.id, step)
+        retry(c, tries)
     else
         step_verbs.finish(c, 'FAILED', c.value)
+    end
+end
+
+function verb.apply(c)
+    if not (c.step and journal.ENDED[c.step.status]) then
+        fail(c)
+    end
+    if c.detail.is_unseen and journal.ENDED[c.step.status] then
+        c.r.must_replay = '1'
     end
 end
 

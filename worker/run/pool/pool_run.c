@@ -161,6 +161,8 @@ static int run_write(const struct pool_run *e, struct buf *frame)
                           ? ",\"steps\":true,\"workflows\":true,\"drafts\":"
                             "true,\"concurrent\":true}"
                           : ",\"steps\":true,\"workflows\":true}";
+    if (rc == 0 && run->collection == NULL)
+        rc = buf_add_str(frame, ",\"step_clock\":true");
     if (rc == 0 && run->must_leave)
         rc = buf_add_str(frame, ",\"leave\":true");
     return rc < 0 || buf_add_str(frame, end) < 0 ? -1 : frame_end(frame);
@@ -263,6 +265,8 @@ void pool_run_on_progress(struct pool_run *e, const struct json_t *frame,
 void pool_run_say_wait(struct pool_run *e, const char *word, const char *text)
 {
     const struct executor_options *o = &e->pool->pools->o;
+    if (e->waits == NULL)
+        e->own_progress = e->progress;
     e->waits = word;
     run_progress_set(&e->progress, -1, text);
     e->progress.is_told = word != NULL;
@@ -390,7 +394,7 @@ static void pool_run_deliver(struct pool_run *e, struct resident *r,
     capture_close(&e->output);
     if (result->outcome == RUN_FAILED || result->outcome == RUN_TIMEOUT)
         result->disturbance = e->disturbance;
-    result->progress = &e->progress;
+    result->progress = e->waits != NULL ? &e->own_progress : &e->progress;
     result->output = output.len > 0 ? output.data : NULL;
     result->output_len = output.len;
     result->error = e->error[0] != '\0' ? e->error : NULL;

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: MIT
+// The rules of docs/guides/workflows.md, within testing(). client/python/tests/test_step_rules.py
+// has the same cases, and workflow_worker.test.mjs those that need a real worker.
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import {setTimeout as sleep} from 'node:timers/promises';
+
+import {task, testing} from '../index.js';
+
+class PaymentError extends TypeError {}
+class Declined extends PaymentError {
+    code = 'expired';
+    card = {last: [4, 2]};
+    request = {send() {}};
+}
+
+const done = [];
+let t, body;
+
+const note = (what) => done.push(what) && what;
+const flow = task('flow', {retry_delay: 10}, (run, ...args) => body(run, ...args));
+const failureOf = (job) => job.result().then(() => assert.fail('it completed'), (err) => err);
+const runsOf = async (job) => (await job.status({runs: true})).runs.reverse();
+const outputOf = async (job) => (await runsOf(job)).map((run) => run.output ?? '').join('');
+
+function queue(fn, options = {}, ...args) {
+    body = fn;
+    return flow.options(options).delay(...args);
+}
+
+const resultOf = async (...given) => (await queue(...given)).result();
+
+async function hang(run, seconds) {
+    await t.skip(note(seconds));
+    run.signal.throwIfAborted();
+}
+
+function scenario(name, fn) {
+    test(name, async () => {
+        t = await testing();
+        done.length = 0;
+        await fn().finally(t.close);
+    });
+}
+
+scenario('each step and each stretch has the whole timeout', async () => {
+    assert.equal(await resultOf(async (run) => {
+        for (let i = 0; i < 9; i++) {
+            await run.step('slow', () => hang(run, 50));
+            await hang(run, 50);
+        }
+        return run.deadline - t.now;
+    }), 10000);
+    const late = await queue((run) => run.step('a', () => 1).then(() => hang(run, 60)));
+    assert.equal((await failureOf(late)).status, 'TIMEOUT');
+});
+
+scenario('the last timeout of a step throws StepFailed', async () => {
+    const hotel = (run) => run.step('hotel', () => hang(run, 60));
+    assert.deepEqual(await resultOf((run) => hotel(run).catch((err) =>
+        run.step('undo', () => [err.status, err.error])), {retry_failed: 1}),
+                     ['TIMEOUT', 'timeout after 60 s']);
+    assert.deepEqual(done, [60, 60]);
+    const {status, error} = await failureOf(await queue(hotel));
+    assert.deepEqual([status, error], ['TIMEOUT', 'step hotel failed: timeout after 60 s']);
+});
+
+scenario('a step that ignores its timeout and returns has completed', async () => {
+    assert.equal(await resultOf((run) => run.step('a', async () => {
+        await t.skip(61);
+        return note('once');
+    })), 'once');
+    assert.deepEqual(done, ['once']);
+});
+
+scenario('a step has a timeout and retries of its own', async () => {
+    await resultOf((run) => run.step('a', () => hang(run, 599), {timeout: 600}));
+    const startMs = +t.now;
+    done.length = 0;
+    const tries = (options) => queue((run) => run.step('a', () => {
+        throw new RangeError(note(run.isLastAttempt));
+    }, options)).then(failureOf);
+    await tries({retry_failed: 2, retry_delay: 5});
+    assert.deepEqual([done, t.now - startMs], [[false, false, true], 10000]);
+    await tries({retry_failed: 2, retry_on: TypeError});
+    assert.equal(done.length, 4);
+    assert.match((await tries({timeout: 'soon'})).error, /step a: timeout: must be/);
+});
+
+scenario('the cause is the same in every run', async () => {
+    const causesOf = async (thrown) => {
+        done.length = 0;
+        await resultOf(async (run) => {
+            await run.step('pay', () => { throw thrown; }).catch(note);
+            await run.sleep('s', 1);
+        });
+        assert.deepEqual(done[0].cause, done[1].cause);
+        return done[1];
+    };
+    const seen = [];
+    await resultOf(async (run) => {
+        await run.step('pay', () => { throw new Declined('no'); }).catch(({cause, errorClasses}) =>
+            seen.push([cause instanceof TypeError, cause.message, {...cause}, errorClasses]));
+        await run.sleep('s', 1);
+    });
+    const expected = [true, 'no', {code: 'expired', card: {last: [4, 2]}},
+                      ['Declined', 'PaymentError', 'TypeError', 'Error']];
+    assert.deepEqual(seen, [expected, expected]);
+    assert.deepEqual((await causesOf({status: 402})).cause, {status: 402});
+});
+
+scenario('progress and state stay, and never go back', async () => {
+    const shown = async () => {
+        const {progress, state} = await job.status({output: true});
+        return note(`${progress?.percent} ${state}`);
+    };
+    const job = await queue(async (run) => {
+        for (const i of [1, 2, 3]) {
+            run.progress(i);
+            await run.save(i);
+            await shown();
+            await run.sleep('s', 10);
+        }
+    });
+    await t.advance(15);
+    assert.deepEqual([(await job.status()).status, await shown()], ['QUEUED', '2 2']);
+    await job.result();
+    assert.deepEqual([done, done.at(-1)], [[...done].sort(), '3 3']);
+});
+
+scenario('a save before a new step counts although others are skipped', async () => {
+    const job = await queue(async (run) => {
+        if (run.state === null)
+            return run.step('first', () => 1).then(() => run.again({state: 1}));
+        await run.save(2);
+        return run.step('second', async () => (await job.status({output: true})).state);
+    });
+    assert.deepEqual([await job.result(), await outputOf(job)], [2, '']);
+});
+
+scenario('again() without a new step warns', async () => {
+    const job = await queue((run) => run.step('poll', () => 0).then(() => run.again({after: 10})));
+    await t.advance(5);
+    assert.equal(await outputOf(job), '');
+    await t.advance(10);
+    assert.match(await outputOf(job), /run\.startOver/);
+});
+
+scenario('waitAny takes the oldest signal, or times out', async () => {
+    const job = await queue(async (run) => {
+        const next = () => run.waitAny(['error', 'done'], {timeout: 60});
+        return [await next(), await next(), await next()];
+    });
+    await t.client.signalTask(job.id, false, {name: 'error'});
+    await t.advance(5);
+    assert.equal(await t.client.signalTask(job.id, 2, {name: 'done'}), 'WOKEN');
+    assert.deepEqual(await job.result(),
+                     [{name: 'error', data: false}, {name: 'done', data: 2}, null]);
+    assert.match((await failureOf(await queue((run) => run.waitAny('done')))).error, /an array/);
+});
+
+scenario('signals that were never read are reported', async () => {
+    const job = await queue((run) =>
+        run.step('pay', () => t.client.signalTask(run.id, 1, {name: 'item'})));
+    await job.result();
+    const {unread_signals: unread, output} = await job.status({output: true});
+    assert.deepEqual(unread, ['item']);
+    assert.match(output, /has not read/);
+});
+
+scenario('startOver has new arguments and keys, and keeps its signals', async () => {
+    const job = await queue(async (run, total) => {
+        await run.step('key', ({key}) => note(key));
+        const amount = await run.waitFor('add');
+        return amount ? run.startOver(total + amount) : total;
+    }, {timeout: 5, vars: {a: 1}}, 0);
+    for (const amount of [3, 4, 0])
+        await t.client.signalTask(job.id, amount, {name: 'add'});
+    assert.equal(await job.result(), 7);
+    const {args, vars, timeout} = await job.status();
+    assert.deepEqual([args, vars, timeout, new Set(done).size], [[7], {a: 1}, 5, 3]);
+});
+
+scenario('steps under way end before startOver, even if nobody awaits it', async () => {
+    assert.deepEqual(await resultOf(async (run, isFirst) => {
+        if (isFirst) {
+            run.step('slow', () => sleep(10).then(() => note('slow')));
+            run.startOver(false);
+            await run.step('late', () => note('late'));
+        }
+        return done;
+    }, {}, true), ['slow']);
+});
+
+scenario('what cannot start over', async () => {
+    for (const [text, fn, options] of [
+        [/inside step/, (run) => run.step('a', () => run.startOver())],
+        [/too big/, (run) => run.startOver('x'.repeat(2 ** 20))],
+        [/a schedule/, (run) => run.startOver(), {repeats: 2}]])
+        assert.match((await failureOf(await queue(fn, options))).error, text);
+    await assert.rejects(flow.direct(), /direct call/);
+});
+
+scenario('a value that was returned by accident is a warning, as for a task', async () => {
+    const circle = {};
+    circle.self = circle;
+    const job = await queue(async (run) =>
+        [await run.step('a', () => circle), await run.step('b', () => note)]);
+    assert.deepEqual(await job.result(), [null, null]);
+    assert.match(await outputOf(job), /step a could not be kept: it refers to itself.*\n.*step b/);
+});
+
+scenario('one name for two functions warns', async () => {
+    const job = await queue(async (run) => {
+        for (const i of [1, 2])
+            await run.step('loop', () => i);
+        await run.step('mail', () => 'welcome');
+        await run.step('mail', () => 'bye');
+    });
+    await job.result();
+    assert.match(await outputOf(job), /^[^\n]*the name mail[^\n]*\n$/);
+});

@@ -1,0 +1,286 @@
+# SPDX-License-Identifier: MIT
+"""The rules of docs/guides/workflows.md, within stint.testing().
+client/node/test/step_rules.test.mjs has the same cases, and
+test_workflow_worker.py those that need a real worker."""
+import asyncio
+import errno
+import pickle
+import unittest
+
+import stint
+from stint import StepFailed, current_run, task
+from test_workflows import Case, body, done, double, fail, flow, note
+
+
+class Declined(ValueError):
+    def __init__(self, code, connection):
+        super().__init__(code)
+        self.code, self.connection = code, connection
+
+    def __str__(self):
+        return "%s at %s" % (self.code, self.connection.__name__)
+
+
+def decline():
+    raise Declined("expired", unittest)
+
+
+@task(timeout=600, retry_failed=2, retry_delay=5, priority=3)
+def patient(work):
+    note(current_run().is_last_attempt)
+    return work()
+
+
+@task(retry_on=KeyError)
+def picky(kind):
+    raise kind(note("picky"))
+
+
+class Timeouts(Case):
+    def test_each_step_and_each_stretch_has_the_whole_timeout(self):
+        def nine(run):
+            for _ in range(9):
+                run.step("slow", self.t.skip, 50)
+                self.t.skip(50)
+            return run.time_left()
+
+        self.assertEqual(self.queue(nine).get(), 10)
+        late = self.queue(lambda run: [run.step("a", int), self.t.skip(60)])
+        self.assertEqual(self.failure(late).status, "TIMEOUT")
+        self.assertEqual(self.steps(late), ["a COMPLETED"])
+
+    def test_the_last_timeout_of_a_step_raises_step_failed(self):
+        def saga(run):
+            try:
+                run.step("hotel", lambda: self.t.skip(note(60)))
+            except StepFailed as e:
+                return run.step("undo", list, [e.status, e.error, e.cause])
+
+        job = self.queue(saga, retry_failed=1)
+        self.assertEqual(job.get(), ["TIMEOUT", "timeout after 60 s", None])
+        self.assertEqual(done, [60, 60])
+        self.assertEqual([run["status"] for run in self.runs(job)],
+                         ["TIMEOUT", "TIMEOUT", "COMPLETED"])
+
+    def test_a_timeout_that_is_not_caught_ends_the_task_as_timeout(self):
+        job = self.queue(lambda run: run.step("hotel", self.t.skip, note(60)),
+                         retry_failed=1)
+        failure = self.failure(job)
+        self.assertEqual((failure.status, failure.error),
+                         ("TIMEOUT", "step hotel failed: timeout after 60 s"))
+        self.assertEqual(self.steps(job, "status", "attempts"), ["FAILED 2"])
+
+    def test_a_cancelled_step_does_not_keep_its_timeout(self):
+        async def race(run):
+            loser = asyncio.ensure_future(run.step("a", asyncio.Event().wait))
+            await asyncio.sleep(0.01)
+            loser.cancel()
+            await asyncio.wait([loser])
+            for _ in range(2):
+                await run.step("b", self.t.skip, 50)
+
+        self.assertIsNone(self.queue(race).get())
+
+    def test_a_task_as_a_step_has_its_own_timeout_and_retries(self):
+        self.queue(lambda run: run.step("a", patient,
+                                        lambda: self.t.skip(599))).get()
+        done.clear()
+        job = self.queue(lambda run: run.step("a", patient, fail))
+        self.failure(job)
+        self.assertEqual(done, [False, "boom", False, "boom", True, "boom"])
+        self.assertEqual(self.passed(), 599 + 10)
+        self.assertIn("without its options priority", self.output(job))
+        for kind, n_tries in (KeyError, 2), (OSError, 1):
+            done.clear()
+            self.failure(self.queue(lambda run, kind=kind: run.step(
+                "a", picky, kind), retry_failed=1))
+            self.assertEqual(len(done), n_tries)
+
+
+class Replays(Case):
+    def causes(self, fn):
+        def twice(run):
+            try:
+                run.step("pay", fn)
+            except StepFailed as e:
+                self.assertIs(e.__cause__, e.cause)
+                note(pickle.loads(pickle.dumps(e)).cause)
+            run.sleep("s", 1)
+
+        self.queue(twice).get()
+        self.assertEqual(len(done), 2)
+        return [done.pop(), done.pop()]
+
+    def test_the_cause_is_the_same_in_every_run(self):
+        for cause in self.causes(decline):
+            self.assertIsInstance(cause, Declined)
+            self.assertEqual((str(cause), cause.code, cause.connection),
+                             ("expired at unittest", "expired", None))
+        for cause in self.causes(lambda: open("/no/such/file")):
+            self.assertIs(type(cause), FileNotFoundError)
+            self.assertEqual(cause.errno, errno.ENOENT)
+
+    def test_a_class_that_cannot_be_found_gives_way_to_its_base(self):
+        class Local(KeyError):
+            pass
+
+        def raises():
+            raise Local("k")
+
+        self.assertEqual([(type(one), one.args) for one in self.causes(raises)],
+                         [(KeyError, ("k",))] * 2)
+
+    def test_progress_and_state_stay_and_never_go_back(self):
+        def shown():
+            status = job.status()
+            return note([status.get("progress", {}).get("percent"),
+                         status.get("state")])
+
+        def counts(run):
+            for i in 1, 2, 3:
+                run.progress(i)
+                run.save(i)
+                shown()
+                run.sleep("s", 10)
+
+        job = self.queue(counts)
+        self.t.advance(15)
+        self.assertEqual((job.status()["status"], shown()), ("QUEUED", [2, 2]))
+        job.get()
+        self.assertEqual(done, sorted(done))
+        self.assertEqual(done[-1], [3, 3])
+
+    def test_a_save_before_a_new_step_counts_although_others_are_skipped(self):
+        def machine(run):
+            if run.state is None:
+                run.step("first", int)
+                raise stint.Again(state=1)
+            run.save(2)
+            return run.step("second", lambda: job.status()["state"])
+
+        job = self.queue(machine)
+        self.assertEqual(job.get(), 2)
+        self.assertNotIn("Again", self.output(job))
+
+    def test_again_without_a_new_step_warns(self):
+        def spins(run):
+            run.step("poll", bool)
+            raise stint.Again(after=10)
+
+        job = self.queue(spins)
+        self.t.advance(5)
+        self.assertEqual(self.output(job), "")
+        self.t.advance(10)
+        self.assertIn("run.start_over", self.output(job))
+
+
+class Signals(Case):
+    def test_wait_any_takes_the_oldest_or_times_out(self):
+        job = self.queue(lambda run: [run.wait_any("error", "done", timeout=60)
+                                      for _ in range(4)])
+        self.client.signal_task(job.id, 1, name="error")
+        self.client.signal_task(job.id, False, name="done")
+        self.t.advance(5)
+        self.assertEqual(self.client.signal_task(job.id, name="error"), "WOKEN")
+        self.assertEqual(job.get(), [["error", 1], ["done", False],
+                                     ["error", True], None])
+        self.assertEqual(self.passed(), 65)
+        self.assertIn("without |", self.failure(self.queue(
+            lambda run: run.wait_any("a|b"))).error)
+
+    def test_signals_that_were_never_read_are_reported(self):
+        def cart(run):
+            run.step("pay", self.client.signal_task, run.id, name="item")
+
+        job = self.queue(cart)
+        job.get()
+        self.assertEqual(job.status()["unread_signals"], ["item"])
+        self.assertIn("has not read", job.status()["output"])
+        self.assertIn("has not read the signal item",
+                      str(self.client.why(job.id)))
+
+
+class StartingOver(Case):
+    def test_it_has_new_arguments_and_keys_and_keeps_its_signals(self):
+        def counter(run, total):
+            run.step("key", lambda: note(run.step_key))
+            self.assertIn(run.state, (None, total))
+            run.save(total)
+            try:
+                amount = run.wait_for("add")
+            finally:
+                if total == 0 and len(self.steps(job)) == 2 and not self.sent:
+                    run.start_over(-1)  # at a pause, so it does not count
+            return run.start_over(total + amount) if amount else total
+
+        self.sent, job = False, self.queue(counter, 0, timeout=5, tags=["t"])
+        self.t.run()
+        self.sent = True
+        for amount in 3, 4, 0:
+            self.client.signal_task(job.id, amount, name="add")
+        self.assertEqual(job.get(), 7)
+        self.assertEqual(len(set(done)), 3)
+        self.assertEqual([job.status()[key] for key in
+                          ("args", "timeout", "tags")], [[7], 5, ["t"]])
+        self.assertEqual(len(self.steps(job)), 2)
+
+    def test_steps_under_way_end_first(self):
+        async def slow():
+            await asyncio.sleep(0.01)
+            note("slow")
+
+        async def branches(run, is_first):
+            if is_first:
+                asyncio.ensure_future(run.step("slow", slow))
+                await asyncio.sleep(0)
+                run.start_over(False)
+            return done
+
+        self.assertEqual(self.queue(branches, True).get(), ["slow"])
+
+    def test_what_cannot_start_over(self):
+        for text, fn in [
+                ("inside step", lambda run: run.step("a", run.start_over)),
+                ("set", lambda run: run.start_over({1})),
+                ("too big", lambda run: run.start_over("x" * 2**20))]:
+            self.assertIn(text, self.failure(self.queue(fn)).error)
+        self.assertIn("a schedule", self.failure(self.queue(
+            lambda run: run.start_over(), repeats=2)).error)
+        self.assertRaisesRegex(RuntimeError, "plain call", flow)
+
+
+class SmallerThings(Case):
+    def test_a_job_is_stored_as_its_id(self):
+        one, many = self.queue(lambda run: [
+            run.step("one", double.delay, 1),
+            run.step("many", lambda: {"jobs": [double.delay(2)]})]).get()
+        self.assertEqual([stint.Job(id).get() for id in (one, *many["jobs"])],
+                         [2, 4])
+
+    def test_one_name_at_two_places_warns(self):
+        def twice(run):
+            for _ in range(2):
+                run.step("loop", int)
+            run.step("mail", int)
+            run.step("mail", int)
+
+        job = self.queue(twice)
+        job.get()
+        self.assertRegex(self.output(job), r"^[^\n]*the name mail[^\n]*\n$")
+
+    def test_a_rate_counts_no_wake_up(self):
+        def pauses(run):
+            note(self.passed())
+            run.sleep("s", 1)
+            run.call("c", double, "x")
+            run.sleep("s", 1)
+            return self.passed()
+
+        self.client.set_limit("api", rate=1, per=100)
+        body.side_effect = pauses
+        jobs = [flow.options(limits=["api"]).delay() for _ in range(3)]
+        self.assertEqual([job.get() for job in jobs], [2, 102, 202])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: MIT
+"""Runs the recipes of docs/guides/workflows.md, as they stand there."""
+import re
+import unittest
+from datetime import timedelta
+from pathlib import Path
+from unittest import mock
+
+import stint
+
+GUIDE = Path(__file__).resolve().parents[3] / "docs" / "guides" / "workflows.md"
+DAY = 86400
+OWN = ("book", "cancel", "send", "export_url", "bill", "ask_model",
+       "create_machine", "delete_machine")
+own = mock.Mock()  # the functions that the recipes leave to their reader
+recipes = {"__name__": __name__, "stint": stint, "task": stint.task,
+           "timedelta": timedelta,
+           **{name: lambda *args, name=name: getattr(own, name)(*args)
+              for name in OWN}}
+exec("\n".join(re.findall(r"```python\n(.*?)```", re.search(
+    r"## Recipes\n(.*?)\n## ", GUIDE.read_text(), re.S)[1], re.S)), recipes)
+
+
+class Recipes(unittest.TestCase):
+    def setUp(self):
+        testing = stint.testing()
+        self.t = testing.__enter__()
+        self.addCleanup(testing.__exit__, None, None, None)
+        self.signal = self.t.client.signal_task
+        for name in OWN:
+            setattr(own, name, mock.Mock(return_value=None))
+
+    def last_arguments(self, fn):
+        return [call.args[-1] for call in fn.call_args_list]
+
+    def test_a_saga(self):
+        own.book.side_effect = lambda _, what: self.t.skip(
+            60 if what == "hotel" else 0)
+        self.assertRaisesRegex(stint.TaskFailed, "TIMEOUT",
+                               recipes["book_trip"].delay(1).get)
+        self.assertEqual(self.last_arguments(own.book), ["car"] + ["hotel"] * 4)
+        self.assertEqual(self.last_arguments(own.cancel), ["hotel", "car"])
+
+    def test_an_approval_with_a_reminder(self):
+        job = recipes["approve"].delay(1)
+        self.t.advance(3 * DAY)
+        self.signal(job.id, name="approval")
+        self.assertIs(job.get(), True)
+        self.assertEqual(self.last_arguments(own.send), ["request", "reminder"])
+        self.assertIs(recipes["approve"].delay(2).get(), False)
+
+    def test_polling(self):
+        own.export_url.side_effect = [None] * 52 + ["url"]
+        job = recipes["await_export"].delay(1)
+        self.assertEqual(job.get(), "url")
+        self.assertEqual(len(self.t.client.task_steps(job.id)), 5)
+
+    def test_the_first_of_two_events(self):
+        job = recipes["await_payment"].delay(1)
+        self.t.run()
+        self.signal(job.id, "expired", name="declined")
+        self.assertEqual(job.get(), "declined: expired")
+        self.assertEqual(recipes["await_payment"].delay(2).get(), "no answer")
+
+    def test_a_subscription_without_end(self):
+        job = recipes["subscription"].delay("ann")
+        self.t.advance(70 * DAY)
+        self.signal(job.id, name="cancel")
+        self.assertEqual(job.get(), 3)
+        self.assertEqual(self.last_arguments(own.bill), [1, 2, 3])
+
+    def test_an_agent(self):
+        own.ask_model.side_effect = [
+            OSError(), {"text": "which?", "is_final": False},
+            {"text": "done", "is_final": True}]
+        job = recipes["agent"].delay("help")
+        self.t.advance(60)
+        status = job.status()
+        self.assertEqual((status["progress"]["text"], status["state"]),
+                         ("waiting for your answer", ["help", "which?"]))
+        self.signal(job.id, "this", name="answer")
+        self.assertEqual(job.get(), "done")
+
+    def test_cleaning_up_after_a_stop(self):
+        job = recipes["render"].delay("m1")
+        self.t.run()
+        own.delete_machine.assert_not_called()
+        self.t.client.stop_task(job.id)
+        self.t.run()
+        own.delete_machine.assert_called_once_with("m1")
+
+
+if __name__ == "__main__":
+    unittest.main()

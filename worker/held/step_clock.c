@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: MIT */
+/* The timeout of a workflow's run. Each step has the timeout for itself, and so
+ * has each stretch of code between steps. Waiting for Redis does not count.
+ *
+ * Once the time is up, the clock does not change any more. So it still tells which
+ * step was late when the run has ended, and held/step_end.c can fail that step. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "err.h"
+#include "held/held.h"
+
+/* A call queues and reads its children with a client of its own, which gives up
+ * sooner than this when Redis is away. */
+#define CALL_MS 300000
+
+static int is_up(const struct step_clock *clock, int64_t now_ms)
+{
+    return clock->due_ms != 0 && now_ms >= clock->due_ms;
+}
+
+/* Tells the executor when the run times out. */
+static void due_update(struct held *h)
+{
+    struct step_clock *clock = &h->step.caller->clock;
+    struct executor *e = h->config->executors[h->type->runs_on];
+    clock->due_ms = clock->saving_ms != 0         ? INT64_MAX
+                    : clock->first != NULL        ? clock->first->due_ms
+                    : h->step.caller->n_calls > 0 ? INT64_MAX
+                                                  : clock->stretch_due_ms;
+    if (e->ops->set_due != NULL)
+        e->ops->set_due(e, &h->run, clock->due_ms);
+}
+
+/* ---- The steps under way ------------------------------------------------- */
+
+static void open_add(struct step_clock *clock, const struct step_ask *ask,
+                     int64_t timeout_ms, int64_t now_ms)
+{
+    struct open_step *step = malloc(sizeof(*step)), *before = clock->last;
+    check(step != NULL);
+    step->is_call = ask->op == STEP_OP_BEGIN_CALL;
+    step->began_ms = now_ms;
+    step->timeout_ms = timeout_ms;
+    step->due_ms = now_ms + timeout_ms + (step->is_call ? CALL_MS : 0);
+    strcpy(step->name, ask->name);
+    strcpy(step->detail, ask->detail);
+    while (before != NULL && before->due_ms > step->due_ms)
+        before = before->prev;
+    step->prev = before;
+    step->next = before != NULL ? before->next : clock->first;
+    *(before != NULL ? &before->next : &clock->first) = step;
+    *(step->next != NULL ? &step->next->prev : &clock->last) = step;
+    clock->n_open++;
+}
+
+static void open_remove(struct step_clock *clock, const char *name)
+{
+    struct open_step *step = clock->first;
+    while (step != NULL && strcmp(step->name, name) != 0)
+        step = step->next;
+    if (step == NULL)
+        return;
+    *(step->prev != NULL ? &step->prev->next : &clock->first) = step->next;
+    *(step->next != NULL ? &step->next->prev : &clock->last) = step->prev;
+    clock->n_open--;
+    free(step);
+}
+
+void step_clock_close(struct step_clock *clock)
+{
+    for (struct open_step *step = clock->first, *next; step; step = next) {
+        next = step->next;
+        free(step);
+    }
+    *clock = (struct step_clock){0};
+}
+
+/* ---- What moves the clock ------------------------------------------------ */
+
+void step_clock_hear(const struct worker *w, struct held *h,
+                     const struct step_ask *ask)
+{
+    struct step_clock *clock = &h->step.caller->clock;
+    int64_t now_ms = w->clock.mono_ms();
+    if (is_up(clock, now_ms))
+        return;
+    enum step_op op = ask != NULL ? ask->op : STEP_OP_LOAD;
+    if ((op == STEP_OP_BEGIN || op == STEP_OP_BEGIN_CALL) &&
+        clock->n_open < JOURNAL_STEPS_MAX)
+        open_add(clock, ask,
+                 ask->timeout_ms > 0 ? ask->timeout_ms : h->run.timeout_ms,
+                 now_ms);
+    if (op == STEP_OP_COMPLETE || op == STEP_OP_FAIL || op == STEP_OP_JOIN ||
+        op == STEP_OP_ABANDON)
+        open_remove(clock, ask->name);
+    clock->stretch_due_ms = now_ms + h->run.timeout_ms;
+    due_update(h);
+}
+
+void step_clock_set_saving(const struct worker *w, struct held *h,
+                           int is_saving)
+{
+    if (h->step.caller == NULL)
+        return;
+    struct step_clock *clock = &h->step.caller->clock;
+    int64_t now_ms = w->clock.mono_ms();
+    if (is_up(clock, now_ms) || is_saving == (clock->saving_ms != 0))
+        return;
+    if (!is_saving) {
+        int64_t waited_ms = now_ms - clock->saving_ms;
+        for (struct open_step *step = clock->first; step; step = step->next)
+            step->due_ms += waited_ms;
+        clock->stretch_due_ms += waited_ms;
+    }
+    clock->saving_ms = is_saving ? now_ms : 0;
+    due_update(h);
+}
