@@ -76,6 +76,6 @@ campaign_test(campaign --tasks 8000 --seconds 40 --seed 6)
 # Workflows in Python, while workers and Redis are killed.
 set(workflows ${python} ${CMAKE_CURRENT_SOURCE_DIR}/workflows.py $<TARGET_FILE:stint-cli>)
 stint_add_test(torture/workflows ENV ${python_env}
-  COMMAND ${workflows} --workflows 200 --kills 6 --restarts 2)
+  COMMAND ${workflows} --workflows 200 --kills 6 --terms 4 --restarts 2)
 stint_add_test(torture/workflows_long ENV ${python_env}
   COMMAND ${workflows} --workflows 1000)

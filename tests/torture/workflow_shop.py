@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: MIT
-"""The application of workflows.py: the example of docs/guides/workflows.md.
-Each step and each child notes in the file $SHOP_NOTES that it runs."""
+"""The application of workflows.py: the example and the saga of
+docs/guides/workflows.md. Each step and each child notes in the file $SHOP_NOTES
+that it runs."""
 import json
 import os
+import signal
 import time
 import uuid
 
@@ -57,3 +59,34 @@ def fulfil(order):
     labels = run.map("labels", print_label,
                      [[number, item] for item in order["items"]])
     return [payment, run.call("ship", ship, number, labels)]
+
+
+def stumble(order, how):
+    note("stumbled", order, "flight", how)
+    if how == "crash":
+        os.kill(os.getpid(), signal.SIGKILL)
+    while how == "hang":
+        time.sleep(0.01)
+    raise OSError("no seat")
+
+
+# Only the step that is meant to hang has a short timeout.
+hang = task(name="hang", timeout=0.2, retry_failed=1)(stumble)
+fail = task(name="fail", retry_failed=1)(stumble)
+
+
+@task(**STURDY)
+def trip(order):
+    run, number, fate = stint.current_run(), order["id"], order["fate"]
+    payment = step(run, number, "charge")
+    step(run, number, "hotel")
+    try:
+        if fate == "well":
+            step(run, number, "flight")
+        else:
+            run.step("flight", hang if fate == "hang" else fail, number, fate)
+    except stint.StepFailed as e:
+        step(run, number, "cancel")
+        step(run, number, "refund")
+        return [payment, "undone after " + e.status]
+    return [payment, "booked"]

@@ -2,10 +2,13 @@
 # SPDX-License-Identifier: MIT
 """Runs workflows on real workers, while it kills workers and Redis at random.
 
-    workflows.py STINT [--workflows N] [--kills N] [--restarts N] [--seed N]
+    workflows.py STINT [--workflows N] [--kills N] [--terms N] [--restarts N]
+                       [--seed N]
 
 Redis syncs every write. All workflows must complete with the right result, no
 step may run again after its value was stored, and no child may be queued twice.
+A quarter of them are sagas, whose last step may raise, hang or crash. Each
+must be booked or undone. A second round has only SIGTERMs, and repeats no step.
 The faults follow the progress of the work, not the clock, so a slow machine
 gets as many as a fast one. The application is workflow_shop.py."""
 import argparse
@@ -27,6 +30,7 @@ import stint
 HERE = Path(__file__).resolve().parent
 WORKERS = 2
 PATIENCE_S = 120  # without any progress
+FATES = ["well"] * 5 + ["raise", "raise", "hang", "hang", "crash"]  # of sagas
 WAVE = 50  # workflows that are queued together
 
 
@@ -46,6 +50,7 @@ class Site:
         self.redis = redis.Redis(unix_socket_path=f"{folder}/redis.sock")
         self.server, self.workers = None, []
         self.n_started = 0
+        self.leaving = []  # the workers that have got SIGTERM
 
     def start(self, *words, **options):
         with open(self.folder / "log", "a") as log:
@@ -95,13 +100,20 @@ class Site:
         worker.wait()
         self.start_worker()
 
+    def terminate_worker(self, index):
+        worker = self.workers.pop(index)
+        self.leaving.append(worker)
+        self.wait_for_start(worker)
+        worker.terminate()
+        self.start_worker()
+
     def ended(self, group):
         counts = self.redis.hgetall("{stint:%s}:ended" % group)
         return {key.decode(): int(n) for key, n in counts.items()
                 if key.decode().isupper()}
 
     def close(self):
-        for process in *self.workers, self.server:
+        for process in *self.workers, *self.leaving, self.server:
             if process:
                 process.kill()
                 process.wait()
@@ -111,7 +123,8 @@ def orders_draw(dice, count):
     """Half of the orders need an approval, which a quarter do not get."""
     return [{"id": number, "total": dice.choice([100, 1200]),
              "items": dice.sample(["desk", "lamp", "sofa"], dice.randint(1, 3)),
-             "approval": dice.random() < 0.75, "is_early": dice.random() < 0.5}
+             "approval": dice.random() < 0.75, "is_early": dice.random() < 0.5,
+             "fate": dice.choice(FATES) if number % 4 == 3 else None}
             for number in range(count)]
 
 
@@ -120,7 +133,8 @@ def is_refused(order):
 
 
 def children_of(order):
-    return [] if is_refused(order) else [*order["items"], "ship"]
+    return ([] if order["fate"] or is_refused(order)
+            else [*order["items"], "ship"])
 
 
 def id_of(order):
@@ -129,7 +143,8 @@ def id_of(order):
 
 def approve(client, orders, is_early):
     for order in orders:
-        if order["total"] > 1000 and order["is_early"] == is_early:
+        if (order["total"] > 1000 and order["is_early"] == is_early
+                and not order["fate"]):
             client.signal_task(id_of(order), order["approval"], name="approval",
                                group="main")
 
@@ -146,7 +161,8 @@ def run_all(site, client, orders, faults):
         elif turn < len(waves) + 2 and (done >= next_at or turn >= len(waves)):
             for wave in waves[turn:turn + 1]:
                 client.queue_tasks(
-                    {"function": "fulfil", "id": id_of(order), "args": [order],
+                    {"function": "trip" if order["fate"] else "fulfil",
+                     "id": id_of(order), "args": [order],
                      "retry_failed": 5, "retry_delay": 0, "max_crashes": -1}
                     for order in wave)
                 approve(client, wave, True)
@@ -181,6 +197,16 @@ def check_step(order, name, notes):
     return values.pop(), len(tries) - 1
 
 
+def check_saga(order, notes):
+    """Returns what must have come of it, and how many steps were repeated."""
+    fate, names = order["fate"], ["hotel", "cancel", "refund"]
+    outcome = "undone after " + ("TIMEOUT" if fate == "hang" else "FAILED")
+    if fate == "well":
+        names, outcome = ["hotel", "flight"], "booked"
+        expect(not notes["ran", order["id"], "cancel"], order, "is undone")
+    return outcome, sum(check_step(order, name, notes)[1] for name in names)
+
+
 def check(site, client, orders):
     """Returns how many steps and children have run again after a fault."""
     notes = collections.defaultdict(list)
@@ -193,7 +219,10 @@ def check(site, client, orders):
         repeats += again
         outcome = "shipped " + " and ".join(
             "%s of %d" % (item.upper(), order["id"]) for item in order["items"])
-        if is_refused(order):
+        if order["fate"]:
+            outcome, again = check_saga(order, notes)
+            repeats += again
+        elif is_refused(order):
             outcome = "refunded"
             repeats += check_step(order, "refund", notes)[1]
         status = client.task_status(id_of(order), group="main", output=True)
@@ -208,26 +237,17 @@ def check(site, client, orders):
     return repeats
 
 
-def faults_draw(dice, site, args):
+def faults_draw(dice, site, n_kills, n_terms, n_restarts):
     """Each fault comes when a share of the tasks has ended."""
-    kills = [functools.partial(site.replace_worker, dice.randrange(WORKERS))
-             for _ in range(args.kills)]
+    ways = [site.replace_worker] * n_kills + [site.terminate_worker] * n_terms
+    faults = [functools.partial(way, dice.randrange(WORKERS)) for way in ways]
     return sorted(((dice.uniform(0.02, 0.9), fault) for fault in
-                   kills + [site.restart_redis] * args.restarts),
+                   faults + [site.restart_redis] * n_restarts),
                   key=lambda pair: pair[0])
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("stint", help="the program")
-    parser.add_argument("--workflows", type=int, default=1000)
-    parser.add_argument("--kills", type=int, default=30, help="of workers")
-    parser.add_argument("--restarts", type=int, default=5, help="of Redis")
-    parser.add_argument("--seed", type=int, default=1)
-    args = parser.parse_args()
-    dice = random.Random(args.seed)
-    orders = orders_draw(dice, args.workflows)
-    program = os.path.abspath(args.stint)
+def campaign(program, dice, orders, *n_faults):
+    """Returns how many steps and children have run again."""
     with tempfile.TemporaryDirectory(prefix="st.") as folder, \
             contextlib.closing(Site(program, Path(folder))) as site:
         try:
@@ -235,14 +255,40 @@ def main():
             for _ in range(WORKERS):
                 site.start_worker()
             with stint.Client(site.url, timeout=PATIENCE_S) as client:
-                run_all(site, client, orders, faults_draw(dice, site, args))
-                repeats = check(site, client, orders)
+                run_all(site, client, orders,
+                        faults_draw(dice, site, *n_faults))
+                return check(site, client, orders)
         except BaseException:
             print((site.folder / "log").read_text()[-6000:], file=sys.stderr)
             raise
-    print(f"{args.workflows} workflows completed under {args.kills} kills and "
-          f"{args.restarts} restarts. {repeats} steps and children that a "
-          "fault had interrupted ran again.")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("stint", help="the program")
+    parser.add_argument("--workflows", type=int, default=1000)
+    parser.add_argument("--kills", type=int, default=30, help="of workers")
+    parser.add_argument("--terms", type=int, default=20, help="SIGTERMs")
+    parser.add_argument("--restarts", type=int, default=5, help="of Redis")
+    parser.add_argument("--seed", type=int, default=1)
+    args = parser.parse_args()
+    dice = random.Random(args.seed)
+    orders = orders_draw(dice, args.workflows)
+    program = os.path.abspath(args.stint)
+    repeats = campaign(program, dice, orders, args.kills, args.terms,
+                       args.restarts)
+    fates = collections.Counter(order["fate"] for order in orders)
+    print(f"{args.workflows} workflows completed under {args.kills} kills, "
+          f"{args.terms} SIGTERMs and {args.restarts} restarts. Of the sagas, "
+          f"{fates['well']} were booked. {fates['raise']} were undone after an "
+          f"error, {fates['hang']} after a hang and {fates['crash']} after a "
+          f"crash. {repeats} steps and children that a fault had interrupted "
+          "ran again.")
+    calm = [dict(order, fate="well") for order in orders[:args.workflows // 2]]
+    repeats = campaign(program, dice, calm, 0, args.terms, 0)
+    expect(repeats == 0, "SIGTERM has made", repeats, "steps run again")
+    print(f"{len(calm)} sagas were booked under {args.terms} SIGTERMs alone, "
+          "and no step ran again.")
 
 
 if __name__ == "__main__":
