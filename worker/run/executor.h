@@ -67,8 +67,8 @@ struct run_result {
     const char *error_class; /* of the exception that failed it; NULL: none */
     enum retry_advice retry; /* of RUN_FAILED */
     int is_step_timeout; /* FAILED by the stored timeout of a step: a final TIMEOUT */
-    int64_t retry_ms; /* RETRY_AFTER: >= 0, from its end */
-    int overstays;    /* 1: its function goes on, and uses the run until
+    int64_t retry_ms;        /* RETRY_AFTER: >= 0, from its end */
+    int overstays;           /* 1: its function goes on, and uses the run until
                            on_return */
     const char *disturbance; /* what disturbed its process, if the task is to be
                                 released for that; otherwise NULL */

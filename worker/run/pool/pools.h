@@ -64,7 +64,7 @@ struct pool_run {
     struct echo_line line; /* the unfinished line of its frames "output" */
     struct run_progress progress;
     struct run_progress own_progress; /* while `progress` describes a wait */
-    char name[STINT_ID_LEN + 24]; /* in frames: ID@FENCE; a call adds + */
+    char name[STINT_ID_LEN + 24];     /* in frames: ID@FENCE; a call adds + */
     char error[ERROR_BYTES_MAX + 1];
 };
 
