@@ -27,10 +27,10 @@ function actionButton(action, e, filter, done) {
 function counts(e) {
     const ended = endedOf(e);
     return [ended > 0 && h('a', {href: address(filterOf(e)), class: 'bad-text'}, count(ended)),
-        e.retrying > 0 && [' ', h('a', {href: address(retriesOf(e)), class: 'bad-text'},
-            `${count(e.retrying)} retrying`)],
-        e.runs > 0 && [' ', h('a', {href: '#/schedules', class: 'bad-text'},
-            `${count(e.runs)} scheduled ${e.runs === 1 ? 'run' : 'runs'}`)],
+        e.retrying > 0 && h('div', null, h('a', {href: address(retriesOf(e)), class: 'bad-text'},
+            `${count(e.retrying)} retrying`)),
+        e.runs > 0 && h('div', null, h('a', {href: '#/schedules', class: 'bad-text'},
+            `${count(e.runs)} scheduled ${e.runs === 1 ? 'run' : 'runs'}`)),
         e.failed_runs > e.count && h('span', {class: 'sub'}, `${count(e.failed_runs)} failed runs`)];
 }
 

@@ -4,7 +4,7 @@
 import {fill, h, refill, say, toast} from './dom.js';
 import {ageNote, get, madeAt} from './api.js';
 import {ACTIONS, actOnAll, actOnSome, fits} from './actions.js';
-import {count, short, tasks as some} from './format.js';
+import {brief, count, short, tasks as some} from './format.js';
 import {KINDS, address, filterForm, read} from './filter.js';
 import {STATES, badge, button, groupLink, select, taskLink, text, waits, when}
     from './parts.js';
@@ -66,7 +66,7 @@ class List {
         this.form = filterForm((filter) => this.go(filter));
         this.tabs = h('div', {class: 'tabs', role: 'navigation',
             'aria-label': 'Tasks by state'});
-        this.kinds = h('div', {class: 'tabs', role: 'navigation',
+        this.kinds = h('div', {class: 'tabs kinds', role: 'navigation',
             'aria-label': 'Queued tasks by kind'});
         this.counts = {};        /* of the kinds: the last answer, its group, and `rest` */
         this.told = h('p', {class: 'empty', role: 'status'});
@@ -191,7 +191,7 @@ class List {
                 href: address({...this.filter, status: 'QUEUED', kind}, ''),
                 'aria-current': this.filter.kind?.split(',').includes(kind) ? 'page' : null},
             kind, shows && [' ', h('span', {class: 'number'},
-                `${complete ? '' : '≈'}${count(kinds[kind])}`)])));
+                `${complete ? '' : '≈'}${brief(kinds[kind])}`)])));
     }
 
     async countKinds() {
