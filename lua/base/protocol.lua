@@ -68,7 +68,7 @@ function protocol.enter(argv, base)
 end
 
 local is_group_key = memo.of(function(base)
-    return find(base, '^{[^:{}]+:[%w_.-]+}$') or find(base, '^{[^:{}]+:[%w_.-]+~[1-9]%d*}$')
+    return find(base, '^{[%w_.-]+:[%w_.-]+}$') or find(base, '^{[%w_.-]+:[%w_.-]+~[1-9]%d*}$')
 end)
 
 -- Fails unless `base` has the form of a group's key. Under any other key no worker would look.

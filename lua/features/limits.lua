@@ -53,7 +53,7 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local placement = require 'task.placement'
 
-local find, format, match = string.find, string.format, string.match
+local format, match = string.format, string.match
 
 local NAMES_STEP = 40   -- how many limits the tasks of one call may name; each costs up to 80 us
 local SINGLE_READS = 3  -- how many limits a call reads one by one: see stored_values()

@@ -11,14 +11,14 @@ function canonical.real(x)
     local digits, text = 0, format('%.0e', x)
     while tonumber(text) ~= x do
         digits = digits + 1
-        text = format('%.' .. digits .. 'e', x)
+        text = format(format('%%.%de', digits), x)
     end
     local mantissa, exponent = match(text, '^(.*)e(.*)$')
     exponent = tonumber(exponent)
     if exponent < -4 or exponent >= 16 then
         return format('%se%d', mantissa, exponent)
     end
-    return format('%.' .. math.max(digits - exponent, 1) .. 'f', x)
+    return format(format('%%.%df', math.max(digits - exponent, 1)), x)
 end
 
 -- Compares bytes, whereas Lua's own < follows the locale of the server.

@@ -51,7 +51,7 @@ end
 function place.refusal(here, group, part)
     if group ~= here.group or part ~= here.part then
         return redis.error_reply(format('KEY {%s:%s%s} is the key of this task: call again with it',
-                                        here.prefix, group, part > 0 and '~' .. part or ''))
+                                        here.prefix, group, part > 0 and format('~%d', part) or ''))
     end
 end
 

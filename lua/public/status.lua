@@ -34,7 +34,7 @@ local function queued_reason(r, fn, now)
         return 'held by the breaker of ' .. fn
     elseif parked > 0 then
         return r.zone_was_missing and 'no worker here has its time zone'
-            or 'no worker here knows ' .. fn .. (r.seal and ' and has key ' .. r.seal or '')
+            or format('no worker here knows %s%s', fn, r.seal and ' and has key ' .. r.seal or '')
     elseif r.next > now then
         return r.awaits == '2' and 'waits for a signal'
             or 'due in ' .. times.span(r.next - now + 50)
@@ -150,14 +150,13 @@ function status.write(group, id, reply)
     if told then
         local progress = syntax.members(told, budget)
         fields.progress = (progress.percent or (progress.text or '""') ~= '""')
-            and '{"percent":' .. (progress.percent or 'null') .. ',"text":'
-            .. (progress.text or '""') .. '}'
+            and format('{"percent":%s,"text":%s}', progress.percent or 'null', progress.text or '""')
     end
     local members = {}
     for _, name in ipairs(options.STATUS_ORDER) do
         local value = fields[name] or options.BY_NAME[name] and option_value(name, r, queued)
         if value then -- A value may be large, so it is copied only once.
-            members[#members + 1] = (members[1] and ',"' or '{"') .. name .. '":'
+            members[#members + 1] = format('%s"%s":', members[1] and ',' or '{', name)
             members[#members + 1] = value
         end
     end

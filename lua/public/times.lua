@@ -31,7 +31,7 @@ local function read_offset(text)
     end
     local sign, hours, minutes = match(#text == 3 and text .. '00' or text, '^([-+])(%d%d):?(%d%d)$')
     return sign and tonumber(hours) < 24 and tonumber(minutes) < 60
-        and (sign .. '60000') * (hours * 60 + minutes) or nil
+        and (sign == '-' and -60000 or 60000) * (hours * 60 + minutes) or nil
 end
 
 -- Reads a time of day with its offset, and returns the ms since midnight in UTC.

@@ -94,10 +94,10 @@ export function checksAdd({prototype}) {
     for (const [name, call] of Object.entries(CALLS)) {
         const method = prototype[name];
         prototype[name] = GENERATORS.includes(name)
-            ? async function* (...args) {
+            ? /** @this {unknown} */ async function* (...args) {
                 yield* method.apply(this, argumentsRead(args, call));
             }
-            : function (...args) {
+            : /** @this {unknown} */ function (...args) {
                 try {
                     return method.apply(this, argumentsRead(args, call));
                 } catch (err) {

@@ -22,6 +22,11 @@ local format = string.format
 
 local BYTES_MAX = 32768 -- A script needs too long to check more JSON.
 
+-- The text may name an option as the user has written it, and a line feed would end the reply.
+local function invalid(text)
+    return redis.error_reply('INVALID ' .. string.gsub(text, '%c', '?'))
+end
+
 -- Returns an error reply if the text is no JSON object that a script can check.
 local function check_text(text)
     local fault, is_too_big = nil, #text > BYTES_MAX
@@ -33,7 +38,7 @@ local function check_text(text)
                                         BYTES_MAX, syntax.VALUES_MAX, values.CLIENT))
     end
     fault = fault or not string.find(text, '^%s*{') and 'must be a JSON object'
-    return fault and redis.error_reply('INVALID task: ' .. fault)
+    return fault and invalid('task: ' .. fault)
 end
 
 -- Returns the ids of the task's parents, or nil if one of them has another key than the task.
@@ -54,7 +59,7 @@ end
 local function queue(here, task, rules, payload)
     local reply
     for is_repeated = 0, 1 do
-        reply = place.call(here, queue_task, is_repeated .. ' ' .. here.parts, task.id,
+        reply = place.call(here, queue_task, format('%d %d', is_repeated, here.parts), task.id,
                            task['function'], task.start_time or '+0', task.stop_time or '', rules,
                            payload)
         if reply[3] ~= 'EXISTS' or reply[4] ~= 'id' then
@@ -79,7 +84,7 @@ return function(KEYS, ARGV)
     end
     local task, given, faults = values.read(ARGV[1])
     if faults[1] then
-        return redis.error_reply('INVALID ' .. table.concat(faults, '. '))
+        return invalid(table.concat(faults, '. '))
     end
     if task.unique == true or not task.unique and (task.unique_for or 0) > 0 then
         task.unique = canonical.key(task['function'], task.args, task.vars)
@@ -91,8 +96,8 @@ return function(KEYS, ARGV)
     refusal = place.refusal(here, group, group == here.group and place.part_of(here, task.id) or 0)
     local parents = parents_of(here, task)
     if refusal or not parents then
-        return refusal or redis.error_reply('INVALID depends_on: a parent in another group or part '
-                                            .. 'needs a client: ' .. values.CLIENT)
+        return refusal or invalid('depends_on: a parent in another group or part needs a client: '
+                                  .. values.CLIENT)
     end
     return queue(here, task, encode.rules(task, parents), encode.payload(task, given))
 end

@@ -25,7 +25,7 @@ return function(KEYS, ARGV)
     end
     local reply = place.call(here, task_status, 'runs 0', id)
     if reply[3] == '' or reply[3] == '-' then
-        return redis.error_reply('NOTFOUND the group ' .. here.group .. ' has no task ' .. id)
+        return redis.error_reply('NOTFOUND the group has no task with this id')
     elseif #reply[3] + #reply[5] + #(reply[6][1] or '') + #(reply[7] or '') > BYTES_MAX then
         return redis.error_reply('TOOBIG the task is too large for a script: use stint '
                                  .. 'task-status, HTTP or stint_task_status')
