@@ -26,11 +26,11 @@ function linkOf({code, group_name: group, subject, name}) {
 const withCommands = (words) => words.split('`')
     .map((part, i) => (i % 2 ? h('code', null, part) : part));
 
-function notice(t, ...content) {
+function notice(t, what, ...more) {
     const link = linkOf(t);
     return h('li', {class: `notice ${t.severity === 'fault' ? 'bad' : 'warn'}`, 'data-code': t.code},
-        h('b', null, t.severity === 'fault' ? 'Fault' : 'Warning'),
-        link && h('a', {href: link[1]}, text(link[0], 60)), content);
+        h('b', null, t.severity === 'fault' ? 'Fault' : 'Warning'), what,
+        link && h('a', {href: link[1]}, text(link[0], 60)), more);
 }
 
 const whole = (t) => notice(t,

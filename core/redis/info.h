@@ -8,10 +8,6 @@
 
 #define INFO_COUNT_MAX (INT64_C(1) << 53) /* more is no count */
 
-/* In a cluster, the text of each primary begins with this line, whose value is
- * its HOST:PORT. */
-#define INFO_NODE "stint_node"
-
 /* Returns the value of the first line "name:value"; NULL: there is none. */
 const char *info_find(const char *text, const char *name);
 /* Adds up to INFO_COUNT_MAX; `more` may be any number. */

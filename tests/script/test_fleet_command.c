@@ -17,11 +17,13 @@ TEST(test_a_worker_is_told_once_that_it_was_forgotten)
 {
     static const char known[] = "{\"known\":true}";
     assert_string_equal(beat("a", "60000"), "1 []");
-    assert_string_equal(ASK_ALL("fleet_heartbeat", "a", known, "60000"), "1 []");
+    assert_string_equal(ASK_ALL("fleet_heartbeat", "a", known, "60000"),
+                        "1 []");
     rules_redis("DEL {stint}:workers");
     assert_string_equal(ASK_ALL("fleet_heartbeat", "a", known, "60000"),
                         "1 [0 forgotten]");
-    assert_string_equal(ASK_ALL("fleet_heartbeat", "a", known, "60000"), "1 []");
+    assert_string_equal(ASK_ALL("fleet_heartbeat", "a", known, "60000"),
+                        "1 []");
 }
 
 TEST(test_order)

@@ -3,7 +3,7 @@
 # Troubles: the manual lists each code. After a restart without persistence, workers in
 # Python and Node.js declare their schedules again, and a hook of an earlier release is told.
 # A declared schedule that is gone is a trouble, and one that its owner has removed is none.
-# shellcheck disable=SC2317 # functions are called by until_true
+# shellcheck disable=SC2016,SC2317 # backticks of Markdown; until_true calls functions
 . "$(dirname "$0")/lib.sh"
 . "$here/broker.sh"
 cd "$tmp" || exit 1

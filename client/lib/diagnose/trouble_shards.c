@@ -121,7 +121,7 @@ static void connections_judge(const struct shard *h)
 static void info_judge(struct trouble_look *l, const char *info)
 {
     while (*info != '\0') {
-        const char *next = strstr(info + 1, "\n" INFO_NODE ":");
+        const char *next = strstr(info + 1, "\n" STORE_INFO_NODE ":");
         size_t len = next != NULL ? (size_t)(next + 1 - info) : strlen(info);
         char *own = strndup(info, len);
         struct shard h = {l, own, ""};
@@ -129,7 +129,7 @@ static void info_judge(struct trouble_look *l, const char *info)
             l->lacks_memory = 1;
             return;
         }
-        (void)info_text(own, INFO_NODE, h.address, sizeof(h.address));
+        (void)info_text(own, STORE_INFO_NODE, h.address, sizeof(h.address));
         role_judge(&h);
         replicas_judge(&h);
         disk_judge(&h);
@@ -155,10 +155,10 @@ int trouble_look_shards(struct trouble_look *l)
 static int shortage_tell(const struct stint_shortage *shortage, void *arg)
 {
     if (shortage->kept_s > 0)
-        trouble_tell(arg, &(struct trouble_facts){
-                              TROUBLE_RETENTION_SHORTENED,
-                              .shard = shortage->shard,
-                              .time_ms = (int64_t)(shortage->kept_s * 1000)});
+        trouble_tell(arg,
+                     &(struct trouble_facts){
+                         TROUBLE_RETENTION_SHORTENED, .shard = shortage->shard,
+                         .time_ms = (int64_t)(shortage->kept_s * 1000)});
     return 0;
 }
 

@@ -13,9 +13,9 @@ enum { WARNING, FAULT };
 
 #define REDIS "Redis[ at {shard}]"
 #define MOST  "[; {name} has {n} of {of}]"
-#define FREE_MEMORY \
-    "raise maxmemory.[ Or let ended tasks give way to living ones: " \
-    "`{command}`.] If queued tasks fill it, `stint backlog` names their " \
+#define FREE_MEMORY                                                            \
+    "raise maxmemory.[ Or let ended tasks give way to living ones: "           \
+    "`{command}`.] If queued tasks fill it, `stint backlog` names their "      \
     "functions"
 
 /* clang-format off */
@@ -68,7 +68,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_DATA_LOST] = {"data_lost", FAULT, "data",
         "Redis has lost its data",
         "Redis has lost its data: a worker noticed that {time} ago. The tasks, schedules and limits from before are gone",
-        "workers repeat what their code declares at its start. Deploy again to set all other schedules and limits; the "
+        "deploy again, to set the schedules and limits that the code of the workers does not declare by itself. The "
         "restart of the workers ends this trouble. Queue the lost tasks again, and check persistence with `stint doctor`"},
 
     /* ---- Workers ---- */

@@ -154,9 +154,9 @@ int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g)
     const struct stint_stats *t = &g->stats;
     struct wait waits[REASONS] = {0};
     if (t->paused != 0)
-        trouble_tell(l,
-                     &(struct trouble_facts){TROUBLE_GROUP_PAUSED,
-                                             .group = g->name, .of = t->due + t->due_held});
+        trouble_tell(l, &(struct trouble_facts){TROUBLE_GROUP_PAUSED,
+                                                .group = g->name,
+                                                .of = t->due + t->due_held});
     if ((double)t->oldest_due_ms < late_ms(l) / 2 && t->unknown == 0 &&
         t->breakers_open == 0 && (t->due == 0 || t->workers > 0) &&
         (t->waiting == 0 || !l->o.with_parents))

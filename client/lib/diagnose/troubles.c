@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* stint_troubles: reads the counts of all groups, and then takes each look. A
- * group without tasks costs only the call for its counts. */
+ * group whose tasks have all ended well costs only two small calls. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -132,11 +132,11 @@ struct trouble_group *trouble_group_find(const struct trouble_look *l,
                                       sizeof(*l->groups), name_compare);
 }
 
-static int has_tasks(const struct stint_stats *t)
+/* Only a group with living tasks or with failed runs needs a closer look. */
+static int may_have_trouble(const struct stint_stats *t)
 {
     return t->queued + t->unknown + t->due_held + t->disabled + t->assigned +
-               t->running + t->waiting + t->broadcasts + t->retained +
-               t->failed_runs >
+               t->running + t->waiting + t->broadcasts + t->failed_runs >
            0;
 }
 
@@ -167,7 +167,7 @@ static const struct {
 static int group_look(struct trouble_look *l, const struct trouble_group *g)
 {
     size_t n = sizeof(group_looks) / sizeof(*group_looks);
-    if (!has_tasks(&g->stats))
+    if (!may_have_trouble(&g->stats))
         n = 1; /* it may still be paused */
     for (size_t i = 0; i < n && !l->is_stopped; i++)
         if (look_end(l, group_looks[i].what, g->name,

@@ -23,7 +23,6 @@
 #include <strings.h>
 
 #include "err.h"
-#include "redis/info.h"
 
 /* How the answers of all primaries become one: any of them, the one that all
  * gave, or their texts one behind the other. An error always wins, and the
@@ -351,7 +350,7 @@ struct gather {
     size_t text_len;
     struct gather_node {
         struct gather *all;
-        char line[320]; /* INFO_NODE */
+        char line[320]; /* STORE_INFO_NODE */
     } nodes[];
 };
 
@@ -476,7 +475,7 @@ static void cluster_send_all(struct cluster *c, enum combine how, int argc,
     for (int i = 0; i < n; i++) {
         g->nodes[i].all = g;
         snprintf(g->nodes[i].line, sizeof(g->nodes[i].line),
-                 INFO_NODE ":%.255s:%d\r\n", c->slots.nodes[i].host,
+                 STORE_INFO_NODE ":%.255s:%d\r\n", c->slots.nodes[i].host,
                  c->slots.nodes[i].port);
     }
     for (int i = 0; i < n; i++)

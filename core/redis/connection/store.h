@@ -132,6 +132,10 @@ static inline void store_async_refresh(struct store *s)
 /* The error reply if they are not the same. */
 #define STORE_DIFFERS "ERR the primaries of the cluster are not set up alike"
 
+/* In a cluster, each primary's part of INFO begins with a line of this name, whose
+ * value is its HOST:PORT. */
+#define STORE_INFO_NODE "stint_node"
+
 /* Opens a blocking store (store_open.c). It connects at once (AUTH, SELECT,
  * CLIENT SETNAME), and again at the next call after a failure. A reply later
  * than timeout_ms drops the connection (UNKNOWN). */

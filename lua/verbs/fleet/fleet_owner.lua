@@ -135,9 +135,9 @@ steps['end'] = function(owner, argv, now_us)
     if not owner.digest or argv[5] ~= owner.generation .. '.' .. owner.digest then
         return {num(now_us), 'SUPERSEDED'}
     end
-    local declared = match(owner.places, '^[^\n]*\n') or ''
-    local left = other_places(owner, words_of(declared .. ' ' .. argv[6]))
-    write_owner(owner, argv[5], owner.seen, declared .. concat(left, ' '))
+    local head = match(owner.places, '^[^\n]*\n') or '' -- the places that it declares
+    local left = other_places(owner, words_of(head .. ' ' .. argv[6]))
+    write_owner(owner, argv[5], owner.seen, head .. concat(left, ' '))
     return {num(now_us), 'OK'}
 end
 
