@@ -246,12 +246,14 @@ void reload_now(stint_worker *sw)
 }
 
 /* After Redis has lost its data, new processes repeat what the application
- * declares at its start, such as its schedules. */
+ * declares at its start, such as its schedules. An attached one is asked to. */
 static void declarations_repeat(stint_worker *sw)
 {
+    struct executor *children = sw->config->executors[EXECUTOR_CHILDREN];
     sw->w.fleet.must_declare = 0;
-    if (sw->config->executors[EXECUTOR_CHILDREN] != NULL &&
-        !executors_are_attached(sw))
+    if (children != NULL && executors_are_attached(sw))
+        children_executor_declare(children);
+    else if (children != NULL)
         reload_now(sw);
 }
 

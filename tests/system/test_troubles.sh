@@ -44,8 +44,31 @@ worker py --python tasks --concurrency 1
 py=$worker_pid
 worker js --node ./tasks.mjs --concurrency 1 --group node
 js=$worker_pid
-are_declared() { [ "$("$STINT" schedules | grep -c '^backup \|^digest ')" = 2 ]; }
-until_true 30 "both have declared their schedules" are_declared
+cat >app.py <<'END'
+import os, signal, stint
+
+@stint.task(cronline="0 3 29 2 *", group_name="apps")
+def in_python(): ...
+
+stint.sync_schedules("python-app")
+with stint.Worker(groups=["apps"], program=os.environ["STINT"]):
+    signal.pause()
+END
+cat >app.mjs <<'END'
+import {startWorker, syncSchedules, task} from 'stint';
+task('in_node', {cronline: '0 3 29 2 *', group_name: 'apps'}, () => {});
+await syncSchedules('node-app');
+await startWorker({group: 'apps', program: process.env.STINT});
+END
+python3 app.py >app.py.log 2>&1 </dev/null &
+apps=("$!")
+node app.mjs >app.mjs.log 2>&1 </dev/null &
+apps+=("$!")
+pids+=("${apps[@]}")
+are_active() { [ "$("$STINT" workers | grep -c ACTIVE)" = 4 ]; }
+until_true 30 "two more run inside applications" are_active
+are_declared() { [ "$("$STINT" schedules | grep -cE '^(backup|digest|in_python|in_node) ')" = 4 ]; }
+until_true 30 "all have declared their schedules" are_declared
 
 echo 200 >answer
 python3 "$here/webhook_receiver.py" . none >receiver.log 2>&1 </dev/null &
@@ -69,7 +92,7 @@ until_true 30 "the schedules come back" are_declared
 equal "each worker has logged the loss once" 2 "$(cat py.log js.log | grep -c event=data_lost)"
 until_true 30 "doctor finds a fault" has '^fault  *data .*\[data_lost\]'
 until_true 30 "a hook that has not asked for troubles gets the fault" sent ' /old .*"alert":"data_lost"'
-kill "$py" "$js"
+kill "$py" "$js" "${apps[@]}"
 until_true 30 "it ends with the workers that have noticed it" lacks data_lost
 until_true 30 "and is resolved" sent ' /old .*"alert":"data_lost","state":"resolved"'
 

@@ -304,6 +304,8 @@ struct child_news {
 int children_executor_news(struct executor *e, struct child_news *news);
 /* Tells an attached process, once, that the worker serves. */
 void children_executor_ready(struct executor *e);
+/* Asks an attached application to declare its schedules again. */
+void children_executor_declare(struct executor *e);
 /* Tells the templates, once, that the worker takes no more tasks. */
 void children_executor_terminating(struct executor *e);
 /* Has an attached process closed its socket unasked? Its runs never end. */

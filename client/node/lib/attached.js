@@ -6,6 +6,7 @@ import {spawn} from 'node:child_process';
 import {Child, GRACE_S} from './child.js';
 import {Client} from './client.js';
 import {current} from './current.cjs';
+import {syncAgain} from './declared_tasks.js';
 import {embeddedUrl} from './default_client.cjs';
 import {StintError} from './errors.js';
 import {traceback} from './failure.js';
@@ -119,6 +120,7 @@ async function serveAttached(options, onReady) {
     const child = new Child(/** @type {any} */ (program.stdio[3]), {
         isGuest: true, graceMs: (Number(options.grace) || GRACE_S) * 1000, clientGet,
         onReady: () => onReady(program),
+        onDeclare: syncAgain,
         onIdle: () => program.stdio[3].destroyed && forget(),
         onEnd: () => program.stdio[3].destroy()});
     children.add(child);

@@ -35,6 +35,7 @@ const NEVER_SET = new Int32Array(new SharedArrayBuffer(4)); // to sleep on
  * @property {(fault?: string) => void} onEnd the worker is done, or breaks the protocol
  * @property {() => import('./client.js').Client} [clientGet] for the children of workflows
  * @property {() => void} [onReady]
+ * @property {() => unknown} [onDeclare] Redis has lost its data
  * @property {() => void} [onIdle] the last run has ended */
 
 /** @typedef {object} Going a run that has not been answered
@@ -211,6 +212,9 @@ export class Child {
                 this.send({type: 'pong', n: frame.n});
             else // the worker wants to know whether those handlers block
                 setImmediate(() => this.send({type: 'pong', n: frame.n}));
+            break;
+        case 'declare':
+            this.#host.onDeclare?.();
             break;
         case 'ready':
             this.#host.onReady?.();

@@ -4,6 +4,10 @@ import {defaultClient} from './define.js';
 import {Refused} from './errors.js';
 import {registry} from './registry.cjs';
 
+/** Repeats the last synchronization of each owner.
+ * @type {Map<string, () => Promise<unknown>>} */
+const synced = new Map();
+
 /** @param {import('./definition.cjs').Definition} definition */
 function isSchedule({name, defaults}) {
     const {cronline, period, repeats, retry_failed: retries, retry_delay: delay} = defaults;
@@ -18,9 +22,22 @@ function isSchedule({name, defaults}) {
 }
 
 /** See index.d.cts.
- * @param {string} owner @param {{more?: Iterable<Record<string, any>>}} options */
+ * @param {string} owner @param {Record<string, any>} options */
 export async function syncSchedules(owner, {more = [], ...options} = {}) {
     const found = [...registry.tasks.values()].filter(isSchedule).map(({name, defaults}) =>
         ({id: name.replaceAll('/', '.'), function: name, ...defaults}));
-    return defaultClient().syncSchedules(owner, [...found, ...more], options);
+    const schedules = [...found, ...more], {release, dryRun} = options;
+    const result = await defaultClient().syncSchedules(owner, schedules, options);
+    if (!dryRun && result.superseded)
+        synced.delete(owner);
+    else if (!dryRun)
+        synced.set(owner, () => defaultClient().syncSchedules(owner, schedules, {release}));
+    return result;
+}
+
+// Repeats this process's syncSchedules after Redis has lost its data.
+export async function syncAgain() {
+    for (const [owner, repeat] of synced)
+        await repeat().catch((err) => process.emitWarning(
+            `the schedules of ${owner} could not be declared again: ${err.message}`, 'StintWarning'));
 }

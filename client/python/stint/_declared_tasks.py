@@ -7,7 +7,7 @@ from typing import Any
 
 from ._declare import log
 from ._default import default_client
-from ._errors import Refused
+from ._errors import Error, Refused
 from ._link import Link
 from ._registry import Handler, registry
 
@@ -15,6 +15,9 @@ from ._registry import Handler, registry
 _OF_THE_SCHEDULE = frozenset({
     "id", "cronline", "timezone", "missed", "repeats", "prevent_drift",
     "on_failure", "start_time", "stop_time"})
+
+# The schedules and the release that this process has given each owner.
+_synced: dict[str, tuple[list[Mapping[str, Any]], str | None]] = {}
 
 
 def _is_schedule(name: str, options: Mapping[str, Any]) -> bool:
@@ -85,6 +88,22 @@ def sync_schedules(owner: str, more: Iterable[Mapping[str, Any]] = (), *,
     `more` has further schedules as dicts, such as those with arguments. For
     these, the other parameters and the result, see Client.sync_schedules."""
     found = map(_schedule_of, dict.fromkeys(registry.handlers.values()))
-    return default_client().sync_schedules(
-        owner, [*filter(None, found), *more], release=release,
-        rollback=rollback, allow_empty=allow_empty, dry_run=dry_run)
+    schedules = [*filter(None, found), *more]
+    result = default_client().sync_schedules(
+        owner, schedules, release=release, rollback=rollback,
+        allow_empty=allow_empty, dry_run=dry_run)
+    if not dry_run:
+        _synced.pop(owner, None)
+        if not result["superseded"]:
+            _synced[owner] = schedules, release
+    return result
+
+
+def sync_again() -> None:
+    """Repeats this process's sync_schedules after Redis has lost its data."""
+    for owner, (schedules, release) in list(_synced.items()):
+        try:
+            default_client().sync_schedules(owner, schedules, release=release)
+        except Error as why:
+            log.error("the schedules of %s could not be declared again: %s",
+                      owner, why)

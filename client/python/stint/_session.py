@@ -121,6 +121,9 @@ class Session:
     def _ready(self) -> None:
         """Is told that the worker has Redis."""
 
+    def _declare(self) -> None:
+        """Is told that Redis has lost its data."""
+
     # ---- Frames out ---------------------------------------------------------
 
     def _write(self, data: bytes, *, is_last: bool = False) -> None:
@@ -562,6 +565,7 @@ _FRAMES: dict[str, Callable[[Session, Frame], None]] = {
     "cancel": Session._on_cancel, "saved": Session._on_saved,
     "leave": Session._on_leave,
     "ready": lambda session, _: session._ready(),
+    "declare": lambda session, _: session._declare(),
     "exit": lambda session, _: session._hand_over(False),
 }
 

@@ -19,6 +19,7 @@ from concurrent.futures import Future
 
 from . import _memory
 from ._client import Client
+from ._declared_tasks import sync_again
 from ._default import _PROGRAM, _embedded_url
 from ._errors import Error
 from ._loop import SIGNAL_S, Loop
@@ -57,6 +58,9 @@ class _Guest(Session):
 
     def _ready(self) -> None:
         self._started.set_result(None)
+
+    def _declare(self) -> None:
+        threading.Thread(target=sync_again, daemon=True).start()
 
     def _lost(self, text: str) -> None:
         with contextlib.suppress(OSError):

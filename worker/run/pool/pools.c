@@ -269,6 +269,14 @@ void children_executor_ready(struct executor *e)
     ps->is_ready = 1;
 }
 
+void children_executor_declare(struct executor *e)
+{
+    struct pools *ps = (struct pools *)e;
+    for (int i = 0; i < ps->n_pools && ps->is_ready; i++)
+        if (ps->pools[i].how->attach_fd > 0)
+            place_tell(ps->pools[i].places, "declare", 0);
+}
+
 void children_executor_terminating(struct executor *e)
 {
     struct pools *ps = (struct pools *)e;

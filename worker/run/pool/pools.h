@@ -218,7 +218,7 @@ void place_vacate(struct place *p);
 /* Tells the process to exit. */
 void place_dismiss(struct place *p);
 void place_kill(struct place *p);
-/* Sends "exit", "ready" or "terminating", or "ping" with the number n. */
+/* Sends "exit", "ready", "declare" or "terminating", or "ping" with the number n. */
 void place_tell(struct place *p, const char *type, int64_t n);
 /* Sends a ping, unless one still waits for its pong. */
 void place_ping(struct place *p, int64_t now_ms);
