@@ -65,22 +65,30 @@ struct run_result {
     size_t output_len;
     const char *error;       /* why it did not complete; NULL: none */
     const char *error_class; /* of the exception that failed it; NULL: none */
-    enum retry_advice retry; /* of RUN_FAILED */
+    /* When a failed run wants its retry. */
+    enum retry_advice retry;
     int is_step_timeout; /* FAILED by the stored timeout of a step: a final TIMEOUT */
-    int64_t retry_ms;        /* RETRY_AFTER: >= 0, from its end */
-    int overstays;           /* 1: its function goes on, and uses the run until
-                           on_return */
-    const char *disturbance; /* what disturbed its process, if the task is to be
-                                released for that; otherwise NULL */
-    int is_unrun; /* FAILED before it reached its function: release it */
+    /* With RETRY_AFTER, how long after the end of the run. */
+    int64_t retry_ms;
+    /* Its function goes on, and uses the run until on_return comes. */
+    int overstays;
+    /* What has disturbed its process, if the task must be released for that.
+     * Otherwise it is NULL. */
+    const char *disturbance;
+    /* It has failed before it reached its function, so the task is released. */
+    int is_unrun;
     struct run_again again;
     const struct run_progress *progress; /* its last; NULL: unknown */
-    /* Of processes that failed: */
-    int has_exit; /* 1: exit_status, 2: signal */
+
+    /* The rest is about a process that has failed. */
+
+    /* 1 if exit_status tells how the process ended, and 2 if signal does. */
+    int has_exit;
     int exit_status;
-    int signal;         /* with has_exit 0: the one that ended the run, by the
-                           word of a process that stays; 0: none */
-    int64_t max_rss_kb; /* 0: unknown */
+    /* If has_exit is 0, this is the signal that ended the run according to its
+     * child, or 0. */
+    int signal;
+    int64_t max_rss_kb;      /* 0: unknown */
     const char *stderr_tail; /* its last lines, UTF-8; NULL: none */
 };
 typedef void (*executor_done_fn)(struct run *run,
@@ -100,8 +108,9 @@ struct run_news {
     int has_progress;
     double percent; /* < 0: not given */
     char text[PROGRESS_BYTES_MAX + 1];
-    const char
-        *waits; /* a word for the verb progress; NULL: it does not wait */
+    /* The word for the verb progress if the run waits in the worker, or
+     * NULL. */
+    const char *waits;
 };
 
 /* What the settings of its function say about a run. 0: nothing. */
@@ -121,24 +130,30 @@ struct run {
     const char *traceparent;  /* W3C, from whoever queued it; NULL: none */
     int64_t timeout_ms;       /* > 0 */
     int64_t deadline_wall_ms; /* start + timeout by Redis's clock */
-    int64_t late_ms;  /* so long it waited for its process; timeout_ms and
-                             deadline_wall_ms count from then on */
+    /* How long it has waited for its process. Its timeout and its deadline
+     * count from the end of that wait. */
+    int64_t late_ms;
     const char *json; /* the whole task as JSON, for stdin */
     size_t json_len;
-    struct json_t *task;    /* the same, parsed by whoever needs it first; NULL
-                             until then. The worker frees it */
-    struct json_t *parents; /* an object: status and result of each task that it
-                             depends on; or a string: why there are none;
-                             NULL: it depends on none. The worker's */
-    const void *how;        /* what to run: struct program, child_pool or
+    /* The same, parsed. It is NULL until somebody needs it. The worker frees
+     * it. */
+    struct json_t *task;
+    /* An object with the status and result of each parent, or a string that
+     * says why these are missing. It is NULL for a task without parents. The
+     * worker owns it. */
+    struct json_t *parents;
+    const void *how; /* what to run: struct program, child_pool or
                              function */
-    void *slot;             /* the executor's; NULL: not running */
-    struct collection *collection; /* it is a call for many tasks; or NULL */
+    /* The executor keeps its own data here while it has the run. */
+    void *slot;
+    /* If this is one call for many tasks, these tasks. Otherwise it is NULL. */
+    struct collection *collection;
     struct run_settings settings;
     int is_alone;  /* it must have its process to itself, and its end counts */
     int is_secret; /* its task is encrypted */
     int is_echoed; /* its output goes to the worker's, too */
-    int may_go_back; /* it is "unrun" if it waits long for a process */
+    /* The pool may give it back as "unrun" if it waits long for a process. */
+    int may_go_back;
     int is_recalled; /* it is stopped because the worker shuts down */
     int must_leave;  /* the worker shuts down: it is to begin no new step */
 };
@@ -150,17 +165,26 @@ struct room_query {
     const void *how; /* as in struct run */
     const char *function;
     int collects;
-    int64_t look; /* the same number: nothing has changed since */
-    /* The answer: */
-    int n;          /* less those that wait; so it may be below 0 */
-    int n_taken;    /* runs that its processes have, or that wait */
-    int is_down;    /* none, and no end of a run changes that */
+    /* Questions with the same number may get the same answer, as nothing has
+     * changed between them. */
+    int64_t look;
+
+    /* The executor fills in the rest. */
+
+    /* How many runs it can start, less those that wait. This may be below 0. */
+    int n;
+    /* How many runs its processes have, together with those that wait. */
+    int n_taken;
+    /* It can start none, and the end of a run would not change that. */
+    int is_down;
     int is_loading; /* no process is ready, and their start takes long */
     int is_stalled; /* retired processes have long kept it from taking runs */
     int is_brisk;   /* its processes have just ended runs */
-    int n_ahead;    /* so many more may wait then: its runs are quick */
+    /* If it is brisk, so many more runs may wait, because they are quick. */
+    int n_ahead;
     const char *fault; /* why its processes do not start; borrowed, or NULL */
-    const char *lack;  /* why they cannot run this function; the same */
+    /* Why they cannot run this function. It is borrowed, or NULL. */
+    const char *lack;
 };
 
 struct executor_ops {
@@ -177,12 +201,12 @@ struct executor_ops {
     /* Frees it. The worker has ended all runs; waits for functions on
      * threads. */
     void (*close)(struct executor *e);
-    /* 1: there is something new since the last call; fills news. 0: nothing is
-     * new. */
+    /* Fills news and returns 1 if anything is new since the last call. */
     int (*news)(struct executor *e, struct run *run, struct run_news *news);
-    /* Redis has the run's n-th state. NULL: runs do not wait for that. */
+    /* Tells the run that Redis has its n-th state. May be NULL. */
     void (*saved)(struct executor *e, struct run *run, int64_t n);
-    /* NULL: it can start as many runs as the worker has slots. */
+    /* Answers a room_query. An executor without this function can start as many
+     * runs as the worker has slots. */
     void (*room)(struct executor *e, struct room_query *q);
     /* Answers the run's step_ask with this n. answer is a JSON object with what
      * the frame "stepped" says. NULL: it never calls on_step. */
@@ -215,9 +239,11 @@ struct executor_options {
     void *arg;
     const struct conf *conf; /* thread.c: the worker's Redis, for clients in C
                                  functions; NULL: none */
-    int n_threads;           /* and processes of a pool that sets no number */
-    const struct log *log;   /* NULL: none */
-    struct echo *echo;       /* NULL: none */
+    /* The worker's concurrency. It is the number of threads, and the most
+     * processes of a pool that sets no number. */
+    int n_threads;
+    const struct log *log; /* NULL: none */
+    struct echo *echo;     /* NULL: none */
     /* pools.c: for pools that do not say. A timeout of 0 is none. */
     enum echo_mode log_output;
     int64_t start_timeout_ms;
@@ -263,21 +289,27 @@ void thread_executor_abandon(struct executor *e);
 
 /* The settings of a pool of processes that stay. */
 struct child_pool {
-    char **argv;     /* NULL-terminated, owned; NULL: C functions */
+    /* The command, owned and ended by NULL. A pool of C functions has none. */
+    char **argv;
     int processes;   /* the most that it has; 0: the worker's concurrency */
     int n_kept;      /* how many it keeps even without work; 0: all */
     int concurrency; /* the most runs that share one process; 0: one */
-    int reports;  /* the worker serves the functions that its children name */
-    int threads;  /* the child is asked to run plain functions on so many */
+    int reports; /* the worker serves the functions that its children name */
+    /* The child is asked to run plain functions on this many threads. */
+    int threads;
     int preloads; /* its processes are forks of one that has loaded the tasks */
-    int attach_fd; /* the socket of a process that is not ours; 0: none */
+    /* The socket of an application that has started the worker, or 0. */
+    int attach_fd;
     int64_t start_timeout_ms; /* 0: the executor's */
     enum echo_mode log_output;
-    int64_t max_tasks;      /* runs of a child, then a new one; 0: any */
-    int64_t max_rss_bytes;  /* memory after a run, then a new one; 0: any */
+    /* A process is replaced after this many runs. 0 means never. */
+    int64_t max_tasks;
+    /* It is replaced if it uses more memory after a run. 0 means never. */
+    int64_t max_rss_bytes;
     struct confine confine; /* of each process; owned */
-    char *settings; /* all of it as JSON: functions with the same share the
-                              pool; owned */
+    /* All of these as JSON, owned. Functions with equal settings share a
+     * pool. */
+    char *settings;
 };
 static inline int child_pool_is_of_functions(const struct child_pool *p)
 {
@@ -293,11 +325,16 @@ void children_executor_retire(struct executor *e);
 /* How a child of the pool that reports has started. Borrowed until the event
  * loop goes on. */
 struct child_news {
-    struct json_t *functions; /* their names are its keys */
-    struct json_t *settings;  /* of its hello, or NULL */
-    const char *url;          /* likewise */
-    const char *error;        /* NULL: it has said hello */
-    const char *stderr_tail;  /* with an error */
+    /* An object whose keys name the functions of its hello. */
+    struct json_t *functions;
+    /* The settings of its hello, or NULL. */
+    struct json_t *settings;
+    /* The URL of its hello, or NULL. */
+    const char *url;
+    /* Why it did not start. It is NULL after a hello. */
+    const char *error;
+    /* With an error, the last lines of its stderr. */
+    const char *stderr_tail;
 };
 /* Returns 1 and fills news if there is any since the last call. Of failures in
  * a row only the first is news. */
