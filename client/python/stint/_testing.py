@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import atexit
-import atexit
 import contextlib
 import contextvars
 import copy
