@@ -227,6 +227,9 @@ static int follow(const struct model *m, struct sim_task *t, unsigned names)
         p->keeps = strstr(t->text, " keeps=") != NULL;
     else if (has_run || is_made)
         p->keeps = has_run && is_retry(t);
+    /* A workflow that wakes may get its place back and pass in one call. */
+    if (has_passed && t->rec.is_waking)
+        p->keeps |= strstr(t->text, " stood=first") != NULL;
     if (is_made && p->stage != STAGE_AWAY)
         p->arrival = ++s->n_arrivals;
     else if (is_changed && !(has_passed && was.stage == STAGE_WAITING &&

@@ -138,7 +138,8 @@ static void check_progress(struct sim *s, const struct sim_call_view *c,
                  t->rec.status, word);
     redisReply *r = sim_redis_ask(s, "HGET %s:run %s", c->key, a[0]);
     int is_there = r->type == REDIS_REPLY_STRING && strcmp(r->str, a[2]) == 0;
-    if (is_there != is_live)
+    /* A call may come again while a workflow keeps what it has written. */
+    if (is_there != is_live && (is_live || !t->rec.keeps_progress))
         sim_fail(s, "progress of %s is answered %s, but %s", t->id, word,
                  is_there ? "is written" : "is not there");
     sim_redis_free(s, r);
