@@ -235,8 +235,10 @@ local function explain_running(e)
     else
         say(e, 'running', {worker = r.worker, past = past, since = r.start})
     end
-    if r.run_waits then
-        say(e, 'run_waits_' .. r.run_waits)
+    if r.run_waits == 'turn' then
+        say(e, 'run_waits_turn')
+    elseif r.run_waits then
+        say(e, 'run_lingers', {doing = 'doing_' .. r.run_waits})
     end
     if r.stopping then
         say(e, 'stopping')

@@ -3,8 +3,8 @@
 task that has failed or was cancelled. A run that completes may leave anything.
 
 - A program gets STINT_RUN in its environment, and the worker ends it.
-- An asyncio task is cancelled. It may have served other runs too, so the process
-  counts as disturbed.
+- An asyncio task is cancelled. It may have served other runs too, so the
+  process counts as disturbed.
 - Nothing can end a thread. The process is replaced when its other runs have
   ended, and then the run is reported.
 - Nobody replaces an application's process, and a library may keep a program

@@ -172,7 +172,8 @@ class Testing:
 
     def _stop(self) -> None:
         """Calls the stop hooks. Without a start hook, nothing could open again
-        for the next test what they close, so they wait for the process's end."""
+        for the next test what they close. So they then wait for the end of the
+        process."""
         if self._set_up is not None and _hooks.starts:
             _stop_in(self._set_up)
         elif self._set_up is not None:

@@ -91,14 +91,21 @@ NODE = '''
 import {setTimeout as sleep} from 'node:timers/promises';
 import {task} from 'stint';
 
-const block = (s) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, s * 1000);
+const never = new Int32Array(new SharedArrayBuffer(4));
+const block = (s) => Atomics.wait(never, 0, 0, s * 1000);
 const boom = () => { throw new Error('stray'); };
-task('waits', async (run, s) => { await sleep(s * 1000, 0, run); await sleep(s * 1000, 0, run); });
+task('waits', async (run, s) => {
+    await sleep(s * 1000, 0, run);
+    await sleep(s * 1000, 0, run);
+});
 task('blocks', async (run, s) => { await sleep(s * 1000); block(4.5); });
 task('leaves_error', (run, s) => void setTimeout(boom, 50 + s * 1000));
 task('exclusive', {concurrent: false}, (run, s) => block(s));
 task('fails', (run, s) => sleep(s * 1000).then(boom));
-task('strays', (run, s) => { sleep(s * 1000).then(boom); return sleep(1e6, 0, run); });
+task('strays', (run, s) => {
+    sleep(s * 1000).then(boom);
+    return sleep(1e6, 0, run);
+});
 task('crashes', (run, s) => sleep(s * 1000).then(() => process.exit(3)));
 task('is_slow', (run) => sleep(1e6, 0, run));
 task('is_deaf', () => sleep(1e6));
