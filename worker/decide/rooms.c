@@ -82,8 +82,8 @@ static int trouble_note(struct worker *w, const struct room_query *q)
         trouble_set(w, "tasks", "it is still loading its tasks");
     else if (q->is_stalled)
         trouble_set(w, "tasks",
-                    "it takes no tasks until the runs of a retired process "
-                    "have ended: allow it more processes");
+                    "it takes no tasks until the runs of a retired process, "
+                    "or runs that must be alone, have ended");
     else
         return 0;
     return 1;

@@ -19,6 +19,7 @@ import {sharedUseForget, sharedWatch} from './shared_callbacks.js';
 
 const {writeSync} = fs; // before output.js watches it
 const PROTOCOL = 1;
+const FAILED = '{"type":"failed"'; // how that frame begins
 export const GRACE_S = 5; // unless the worker has been given another
 // A handler usually goes on after an error that it has not caught. Nobody can end it in an
 // application's process, where its next try would run beside it, so it has this long.
@@ -336,9 +337,14 @@ export class Child {
         this.#runs.delete(run.runId);
         if (going.isSole)
             current.sole = null;
-        if (going.disturbance && !going.fault && JSON.parse(frame).type === 'failed')
-            this.#excuse(going);
-        this.#sendLast(run, going.early ?? frame, going.giveUp !== undefined);
+        let last = going.early ?? frame;
+        if (last.startsWith(FAILED)) {
+            if (!going.fault)
+                this.#excuse(going);
+            if (Run.knowsLast(run))
+                last = `{"last":true,${last.slice(1)}`;
+        }
+        this.#sendLast(run, last, going.giveUp !== undefined);
         if (this.isIdle)
             this.#host.onIdle?.();
     }

@@ -34,6 +34,8 @@ export class Run {
     #progress = null; // to be sent when the timer fires
     #timer = null;
     #isOver = false;
+    #isLast;
+    #knowsLast = false;
     #hasSteps;
     #again = null; // the text of that frame
     #saves = []; // of each that waits: its number, and what answers it
@@ -60,7 +62,7 @@ export class Run {
         this.runId = frame.run;
         this.fence = task.fence;
         this.attempt = task.attempt;
-        this.isLastAttempt = task.is_last_attempt ?? false;
+        this.#isLast = task.is_last_attempt ?? false;
         this.scheduledTime = task.scheduled_time ? new Date(task.scheduled_time) : null;
         this.function = task.function;
         this.groupName = task.group_name;
@@ -314,6 +316,21 @@ export class Run {
             Run.abort(one, why);
         Run.saved(run, Infinity, false);
         run.#steps?.flow.journal.hangUp(why);
+    }
+
+    get isLastAttempt() {
+        this.#knowsLast ||= this.#isLast && this.#steps === undefined;
+        return this.#isLast;
+    }
+
+    set isLastAttempt(isLast) {
+        this.#isLast = isLast;
+    }
+
+    /** For this package: has the handler seen that no run will follow? Then none may.
+     * @param {Run} run */
+    static knowsLast(run) {
+        return run.#knowsLast;
     }
 
     // For this package: sends no more frames of the run.

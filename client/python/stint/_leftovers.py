@@ -3,13 +3,13 @@
 task that has failed or was cancelled. A run that completes may leave anything.
 
 - A program gets STINT_RUN in its environment, and the worker ends it.
-- An asyncio task is cancelled. It may have served other runs too, so the
-  process counts as disturbed.
+- An asyncio task is cancelled. Unless the run has gathered it, it may have
+  served other runs too, so the process counts as disturbed.
 - Nothing can end a thread. The process is replaced when its other runs have
   ended, and then the run is reported.
 - Nobody replaces an application's process, and a library may keep a program
   for the life of that process. So there a program is ended only if the run
-  waits for its end, and asyncio tasks are left alone.
+  waits for its end, and so is an asyncio task.
 
 Python has no hooks for the start of threads and programs, so `install` wraps
 the calls that start them. Outside a run the wrappers change nothing."""
@@ -216,6 +216,13 @@ def tasks_of(run: Run) -> list[asyncio.Task[Any]]:
     loop = asyncio.get_running_loop()
     return [one for one in of(run) if isinstance(one, asyncio.Task)
             and one.get_loop() is loop and one is not asyncio.current_task()]
+
+
+def is_gathered(task: asyncio.Task[Any]) -> bool:
+    """Tells if asyncio.gather waits for the task. Then it is a part of its
+    run's work, and no service in the background."""
+    return any(getattr(callback, "__qualname__", "").startswith("gather.")
+               for callback, _ in getattr(task, "_callbacks", None) or ())
 
 
 async def linger(run: Run, seconds: float) -> bool:

@@ -115,9 +115,8 @@ class Run:
         self.fence: int = self.task.get("fence", 0)
         #: The number of this attempt, which is 1 for the first.
         self.attempt: int = self.task.get("attempt", 1)
-        #: True if the task has no retry left, should this run fail. It changes
-        #: when a step of a workflow ends, because each step has all retries.
-        self.is_last_attempt: bool = self.task.get("is_last_attempt", False)
+        self._is_last: bool = self.task.get("is_last_attempt", False)
+        self._knows_last = False  # then no further run may follow
         scheduled = self.task.get("scheduled_time")
         #: The time that this run of a schedule stands for, in UTC, however late
         #: it starts. Its retries have the same. It is None for other tasks.
@@ -174,6 +173,17 @@ class Run:
         exception to fail it. The first answer counts, whatever the function
         does later."""
         self._send(self, {"type": "answer", "value": value})
+
+    @property
+    def is_last_attempt(self) -> bool:
+        """True if the task has no retry left, should this run fail. It changes
+        when a step of a workflow ends, because each step has all retries."""
+        self._knows_last |= self._is_last and self._flow is None
+        return self._is_last
+
+    @is_last_attempt.setter
+    def is_last_attempt(self, is_last: bool) -> None:
+        self._is_last = is_last
 
     def is_cancelled(self) -> bool:
         """Returns True once the run has to end."""

@@ -208,6 +208,8 @@ class Session:
         if active.early is not None:
             o = dict(active.early, **({"lingers": True} if "lingers" in o
                                       else {}))
+        if run._knows_last and o["type"] == "failed":
+            o = dict(o, last=True)
         data = frame(_outcome.text_of(o, run))
         with self._lock:
             was_alone = self._alone is active
@@ -423,6 +425,8 @@ class Session:
         run = active.run
         seconds = min(
             SETTLE_S, active.handler.settings.get("grace", self._grace) / 4)
+        for task in filter(_leftovers.is_gathered, _leftovers.tasks_of(run)):
+            task.cancel()
         lingers = await _leftovers.linger(run, seconds)
         if not self.is_guest and (tasks := _leftovers.tasks_of(run)):
             self._send({"type": "retire", "broken": True, "reason":

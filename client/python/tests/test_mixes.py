@@ -35,7 +35,7 @@ KINDS = {
 
 PYTHON = '''
 import asyncio, contextlib, os, time
-from stint import task
+from stint import NoRetry, current_run, task
 
 async def boom(seconds):
     await asyncio.sleep(seconds)
@@ -82,6 +82,20 @@ async def is_deaf(s):
         with contextlib.suppress(BaseException):
             await asyncio.sleep(999)
 
+async def go():
+    while not os.path.exists("go"):
+        await asyncio.sleep(0.1)
+
+@task
+async def gives_up():
+    await go()
+    raise NoRetry
+
+@task
+async def knows_last():
+    await go()
+    assert not current_run().is_last_attempt
+
 @task
 async def hangs(s):
     time.sleep(999)
@@ -89,7 +103,8 @@ async def hangs(s):
 
 NODE = '''
 import {setTimeout as sleep} from 'node:timers/promises';
-import {task} from 'stint';
+import {existsSync} from 'node:fs';
+import {NoRetry, task} from 'stint';
 
 const never = new Int32Array(new SharedArrayBuffer(4));
 const block = (s) => Atomics.wait(never, 0, 0, s * 1000);
@@ -109,6 +124,9 @@ task('strays', (run, s) => {
 task('crashes', (run, s) => sleep(s * 1000).then(() => process.exit(3)));
 task('is_slow', (run) => sleep(1e6, 0, run));
 task('is_deaf', () => sleep(1e6));
+const go = async () => existsSync('go') || sleep(100).then(go);
+task('gives_up', () => go().then(() => { throw new NoRetry(); }));
+task('knows_last', (run) => go().then(() => run.isLastAttempt && boom()));
 task('hangs', () => block(999));
 '''
 
@@ -159,10 +177,21 @@ class Mixes(test_serve.Tools):
                         (status, status != "COMPLETED"), one + self.log())
                     self.assertLessEqual(len(task["runs"]), 2, task)
                 self.assertIn(f" processes={len(CORES)} ", self.log())
-                # Each of the kept processes may have a successor already.
-                self.assertLessEqual(
-                    most, 2 * len(CORES) + names.count("exclusive"))
+                # A retired process may have a successor already.
+                self.assertLessEqual(most, len(CORES) + names.count("exclusive")
+                                     + self.log().count("event=retire"))
                 self.assertGreaterEqual(most, len(CORES))
+
+    def test_a_run_that_knows_that_it_is_the_last_stays_so(self):
+        self.start(*self.OPTION, "--concurrency", "9", "--processes", "1")
+        for name in "gives_up", "knows_last":
+            self.queue(name, [name], timeout=600)
+        self.queue("blocks", ["blocks"], 0, timeout=600)
+        self.until(lambda: "event=stall" in self.log())
+        self.assertRegex(self.log(), "event=stall .*blocks")
+        self.write("go", "")
+        for name in "gives_up", "knows_last":
+            self.assertEqual(len(self.ends(name, "FAILED")["runs"]), 1)
 
 
 class Python(Mixes, unittest.TestCase):

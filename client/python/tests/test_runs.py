@@ -398,18 +398,17 @@ class WithAsync(InEachMode):
 
     def test_tasks_of_a_failed_run_are_cancelled_before_it_is_reported(self):
         self.d = self.start()
-        first = self.ask_plain("leaves_task")
-        self.assertEqual((first["type"], first["broken"], first["run"]),
-                         ("retire", True, "t@1"))
-        while (answer := self.d.get())["type"] == "output":
-            pass
+        answer = self.ask_plain("leaves_task")
+        while answer["type"] == "output":
+            answer = self.d.get()
         self.assertEqual(answer["error"], "KeyError")
         self.assertNotIn("lingers", answer)
         self.assertIn("sibling ends", self.history())
 
     def test_the_cancel_of_a_task_that_runs_may_share_disturbs(self):
         self.d = self.start()
-        self.assertIs(self.cancel("shares", False)["broken"], True)
+        first = self.cancel("shares", False)
+        self.assertEqual((first["broken"], first["run"]), (True, "t@1"))
         self.assertNotIn("lingers", self.d.get())
 
 

@@ -6,6 +6,9 @@
  * alone. Such a run is never marked, so its end counts.
  *
  * The worker sees a stall by pings, which it sends while runs share a process. */
+#include <stdio.h>
+#include <string.h>
+
 #include "pools.h"
 #include "text/log.h"
 
@@ -53,6 +56,27 @@ void stall_watch(struct place *p, int64_t now_ms)
         watch_at(p, now_ms + WATCH_MS);
 }
 
+/* One of the runs in the process is likely to block it, so the log names their
+ * functions. */
+static void stall_log(const struct place *p)
+{
+    char names[300] = " ", name[STINT_NAME_LEN * 2 + 3];
+    for (const struct pool_run *e = p->run; e != NULL; e = e->next) {
+        size_t len = strlen(names);
+        snprintf(name, sizeof(name), " %s ", e->run->function);
+        if (strstr(names, name) == NULL && len + strlen(name) < sizeof(names))
+            strcpy(names + len - 1, name);
+    }
+    names[strlen(names) - 1] = '\0';
+    log_warn(p->pool->pools->o.log, log_event("stall"),
+             log_n("pid", p->resident.kid.pid),
+             log_text("functions", names + 1),
+             log_text("text", "an event loop has stood still for 0.5 s while "
+                              "runs shared it. Give a function that blocks "
+                              "{concurrent: false} in Node.js, or make it a "
+                              "plain def in Python"));
+}
+
 void stall_look(struct place *p, int64_t now_ms)
 {
     if (now_ms < p->watch_ms)
@@ -62,12 +86,7 @@ void stall_look(struct place *p, int64_t now_ms)
     if (now_ms < p->watch_ms)
         return;
     if (!p->was_stalled)
-        log_warn(p->pool->pools->o.log, log_event("stall"),
-                 log_n("pid", p->resident.kid.pid),
-                 log_text("text", "an event loop has stood still for 0.5 s "
-                                  "while runs shared it. Give a function that "
-                                  "blocks {concurrent: false} in Node.js, or "
-                                  "make it a plain def in Python"));
+        stall_log(p);
     p->is_stalled = p->was_stalled = 1;
     p->watch_ms = INT64_MAX;
     place_disturb(p, STALLED, NULL);

@@ -645,6 +645,8 @@ static void place_hear(struct place *p, const struct heard *h,
     if (h->hear == pool_run_on_failed &&
         json_is_true(json_object_get(frame, "unsure")))
         place_spoil(p, "an error may have come from any run", NULL);
+    if (h->is_answer && json_is_true(json_object_get(frame, "last")))
+        e->disturbance = NULL;
     if (h->is_step && call != NULL)
         resident_break(&p->resident, AGAIN_COLLECTS);
     else if (m != NULL)

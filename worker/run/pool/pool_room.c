@@ -68,9 +68,9 @@ static void room_count(struct pool *pool)
     pool->room.is_brisk = quiet_ms <= (c.n_idle > 0 ? RESTED_MS : BRISK_MS);
     pool->room.alone = n_free - waiting;
     pool->room.shared = c.room + n_vacant * each - waiting;
-    pool->room.is_stalled = c.n_retired > 0 && c.n_retired == c.n_busy &&
-                            c.n_coming + n_vacant == 0 && each > 1 &&
-                            now_ms - c.retired_ms >= RETIRED_MS;
+    pool->room.is_stalled =
+        each > 1 && c.n_busy > 0 && c.n_retired + c.n_alone == c.n_busy &&
+        c.n_coming + n_vacant == 0 && now_ms - c.retired_ms >= RETIRED_MS;
     if (n_free == 0 && n_in_line == 0 && c.emptiest != NULL)
         pool->room.alone = 1;
     if (n_in_line > 0 &&

@@ -392,7 +392,8 @@ static void pool_run_deliver(struct pool_run *e, struct resident *r,
         capture_output(capture, &output);
     }
     capture_close(&e->output);
-    if (result->outcome == RUN_FAILED || result->outcome == RUN_TIMEOUT)
+    if ((result->outcome == RUN_FAILED || result->outcome == RUN_TIMEOUT) &&
+        result->retry != RETRY_NEVER)
         result->disturbance = e->disturbance;
     result->progress = e->waits != NULL ? &e->own_progress : &e->progress;
     result->output = output.len > 0 ? output.data : NULL;

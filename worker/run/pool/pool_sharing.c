@@ -6,8 +6,8 @@
  * - A run whose function cannot share gets a further process if none is idle.
  * - A run that must be alone because it was disturbed takes its turn in one of
  *   the n_kept.
- * - A retired process may need long to finish its runs. So it gets a successor
- *   meanwhile, but at most n_kept retired processes do so at once. */
+ * - A retired process may need long to finish its runs. So it does not count
+ *   among the n_kept, and gets a successor meanwhile. */
 #include <jansson.h>
 
 #include "pools.h"
@@ -74,8 +74,6 @@ struct census sharing_census(const struct pool *pool)
         if (p->state == PLACE_BUSY && p->run != NULL && p->run->is_concurrent)
             census_add_shared(&c, p);
     }
-    if (c.n_retired > pool->n_kept)
-        c.n_vacant -= c.n_retired - pool->n_kept;
     if (c.n_vacant < 0)
         c.n_vacant = 0;
     if (pool->fault[0] != '\0')
@@ -148,8 +146,7 @@ int64_t sharing_tick(struct pool *pool, int64_t now_ms)
     const struct census c = sharing_census(pool);
     if (pool->first->run->is_alone &&
         now_ms >= pool->first->came_ms + TURN_MS &&
-        c.n_alone + c.n_vacant == 0 && c.n_unused > 0 &&
-        c.n_retired < pool->n_kept && c.emptiest != NULL)
+        c.n_alone + c.n_vacant == 0 && c.n_unused > 0 && c.emptiest != NULL)
         place_retire(c.emptiest, "a run needs a process to itself");
     pool_feed(pool);
     return now_ms + LOOK_MS;
