@@ -7,6 +7,7 @@
 #include "task/public_json.h"
 #include "text/json_build.h"
 #include "text/sha1.h"
+#include "time/clock.h"
 
 enum { KEY_CAP = 512, TEXT_CAP = 1500, HASH_LEN = 12 };
 
@@ -204,16 +205,34 @@ static void gap_note(struct check *x, const struct stint_trouble *t)
     }
 }
 
+/* Has the schedule's last run succeeded, and is no other one due? */
+static bool has_recovered(stint *s, const struct key_parts *k)
+{
+    struct stint_status *t =
+        stint_task_status(s, k->group, k->subject, STINT_WITH_RUNS, NULL);
+    bool is_well =
+        t != NULL && (strcmp(t->status, "COMPLETED") == 0 ||
+                      (strcmp(t->status, "QUEUED") == 0 && t->n_runs > 0 &&
+                       strcmp(t->runs[0].status, "COMPLETED") == 0 &&
+                       t->next_run_time_ms > clock_wall_ms()));
+    stint_status_free(t);
+    return is_well;
+}
+
 /* Returns true if the trouble of an alert may last, although it is not listed. */
 static bool is_hidden(const struct check *x, const struct key_parts *k)
 {
     char all[KEY_CAP], schedules[KEY_CAP];
     snprintf(all, sizeof(all), "%s/", k->group);
     snprintf(schedules, sizeof(schedules), "%s/schedules", k->group);
-    return x->is_partial || json_object_get(x->unchecked, all) != NULL ||
-           (is_of_schedule(k->kind) &&
-            json_object_get(x->unchecked, schedules) != NULL &&
-            *idle_reason(x->s, k) == '\0');
+    if (x->is_partial || json_object_get(x->unchecked, all) != NULL)
+        return true;
+    /* If the list of schedules is not complete, the schedule must show that it
+     * is well. Missing schedules are found without that list. */
+    return is_of_schedule(k->kind) &&
+           strcmp(k->kind, "schedule_missing") != 0 &&
+           json_object_get(x->unchecked, schedules) != NULL &&
+           *idle_reason(x->s, k) == '\0' && !has_recovered(x->s, k);
 }
 
 /* An alert with a threshold lasts down to half of it, so that a value near the
