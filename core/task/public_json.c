@@ -213,11 +213,11 @@ json_t *task_json(const struct stint_status *t, const struct task_json *how)
         text_put(how, o, "error_class", t->error_class);
         if (t->state)
             value_put(how, o, "state", t->state);
-        if (t->unread_signals)
-            value_put(how, o, "unread_signals", t->unread_signals);
     }
     if (how->flags & (STINT_WITH_OUTPUT | TASK_JSON_ERROR))
         text_put(how, o, "error", t->error);
+    if (how->flags & STINT_WITH_OUTPUT && t->unread_signals)
+        value_put(how, o, "unread_signals", t->unread_signals);
     if (how->flags & STINT_WITH_RUNS) {
         json_t *runs = json_new_array();
         for (size_t i = 0; i < t->n_runs; i++)
