@@ -1254,8 +1254,8 @@ export class StepFailed extends StintError {
     readonly errorClasses: string[];
     /** TIMEOUT if its last try has timed out, and otherwise FAILED. */
     readonly status: Ending | 'REFUSED';
-    /** A copy of what its function has thrown, with the name, the message and the fields that
-     * are plain data. It is undefined after a timeout or a crash. */
+    /** A copy of what its function has thrown, with the name, the message, the plain fields
+     * and the causes. It is undefined after a timeout or a crash. */
     readonly cause?: any;
 }
 
@@ -1299,7 +1299,8 @@ export interface Testing {
     /** Moves the clock by a number of seconds or to a time, and runs each task when it is
      * due. Returns the number of runs. */
     advance(to: number | Date | string): Promise<number>;
-    /** Moves the clock and runs nothing. A task may call it to time out. */
+    /** Moves the clock and runs nothing. A task may call it to time out. In a step, it then
+     * throws. */
     skip(to: number | Date | string): void;
     /** Ends the test: calls the stop hooks, and then gives all clients their Redis back. */
     close(): Promise<void>;

@@ -1,74 +1,127 @@
 // SPDX-License-Identifier: MIT
 // Stores what a step has thrown as JSON, and builds an error from that. The first run and every
 // replay get the built one, so that they cannot differ.
-import {cut, isError} from './failure.js';
+import {types} from 'node:util';
+
+import {CAUSES_MAX, cut, isError, SECRET} from './failure.js';
 import {jsonRead, jsonWrite} from './json.js';
 
-const FIELDS_BYTES_MAX = 16384; // together
+const FIELDS_BYTES_MAX = 16384; // of all causes together
 const TEXT_BYTES_MAX = 4096;
 const DEPTH_MAX = 8;
 const CLASSES_MAX = 32;
 const BUILT_IN = {EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError};
+const TAG = '$stint'; // the only key of an object that stands for a Date or a Buffer
+const NO_FIELDS = ['name', 'message', 'stack', 'cause'];
+const INHERITED = ['code', 'status']; // by a DOMException, and by a Response
 
-/** @typedef {{classes: string[], name: string, message: string, fields: object} |
+/** @typedef {{classes: string[], name: string, message: string, fields: object, cause?: Cause} |
  *      {value?: unknown}} Cause */
 
-/** Is it data that JSON keeps as it is? The request within an error of HTTP is not.
- * @param {any} v @param {number} room */
-function isPlain(v, room) {
-    if (v === null || typeof v !== 'object')
-        return !['function', 'symbol', 'undefined'].includes(typeof v);
+/** Returns plain data as JSON can keep it, and throws for anything else.
+ * @param {any} v @param {number} depth @returns {unknown} */
+function plain(v, depth = DEPTH_MAX) {
+    if (v === null || !['object', 'function', 'symbol', 'undefined'].includes(typeof v))
+        return v;
+    if (types.isDate(v))
+        return {[TAG]: v.getTime()};
+    if (Buffer.isBuffer(v))
+        return {[TAG]: v.toString('base64')};
+    if (depth > 0 && Array.isArray(v))
+        return v.map((one) => plain(one, depth - 1));
     // A test runner may have an Object.prototype of its own.
     const base = Object.getPrototypeOf(v);
-    return room > 0 && (Array.isArray(v) || base === null || Object.getPrototypeOf(base) === null) &&
-        Object.values(v).every((one) => isPlain(one, room - 1));
+    if (depth === 0 || typeof v !== 'object' || TAG in v || (base && Object.getPrototypeOf(base)))
+        throw new TypeError('no plain data');
+    return Object.fromEntries(Object.entries(v)
+        .filter(([name, one]) => one !== undefined && !SECRET.test(name))
+        .map(([name, one]) => [name, plain(one, depth - 1)]));
 }
 
-/** Returns those fields that are plain data and find room.
- * @param {Record<string, unknown>} object */
-function fieldsOf(object) {
-    const fields = [];
-    let room = FIELDS_BYTES_MAX;
-    for (const name of Object.keys(object)) {
+// Writes an error and its causes, which share the room.
+class Writer {
+    #room = FIELDS_BYTES_MAX;
+
+    /** Returns undefined for what is no plain data, or finds no room.
+     * @param {any} owner @param {string} name */
+    #fitted(owner, name) {
         try {
-            const text = isPlain(object[name], DEPTH_MAX) && jsonWrite([name, object[name]]);
-            if (text && Buffer.byteLength(text) <= room) {
-                room -= Buffer.byteLength(text);
-                fields.push(jsonRead(text));
-            }
+            const text = jsonWrite([name, plain(owner[name])]), size = Buffer.byteLength(text);
+            if (size > this.#room)
+                return undefined;
+            this.#room -= size;
+            return jsonRead(text)[1];
         } catch { // it is no JSON, or its getter has thrown
+            return undefined;
         }
     }
-    return Object.fromEntries(fields);
-}
 
-/** @param {any} thrown @returns {Cause} */
-export function causeStored(thrown) {
-    try {
+    /** Of an object that is no plain data as a whole, it keeps the public fields that are.
+     * @param {any} owner @param {string} name */
+    #field(owner, name) {
+        const whole = this.#fitted(owner, name);
+        const v = Object.getOwnPropertyDescriptor(owner, name)?.value;
+        if (whole !== undefined || typeof v !== 'object' || this.#fitted({name}, 'name') !== name ||
+            Array.isArray(v) || ArrayBuffer.isView(v))
+            return whole;
+        return this.#fields(Object.keys(v).filter((key) => !key.startsWith('_') && key !== TAG),
+                            (key) => this.#fitted(v, key));
+    }
+
+    /** @param {string[]} names @param {(name: string) => unknown} read */
+    #fields(names, read) {
+        return Object.fromEntries([...new Set([...INHERITED, ...names])]
+            .filter((name) => !SECRET.test(name)).map((name) => [name, read(name)])
+            .filter(([, v]) => v !== undefined));
+    }
+
+    /** @param {any} thrown @param {number} nCauses @returns {Cause} */
+    cause(thrown, nCauses) {
         if (!isError(thrown))
-            return fieldsOf({value: thrown});
+            return this.#fields(['value'], (name) => this.#field({value: thrown}, name));
         const classes = [];
         for (let at = Object.getPrototypeOf(thrown); Object.getPrototypeOf(at) !== null &&
              classes.length < CLASSES_MAX; at = Object.getPrototypeOf(at))
             classes.push(cut(String(at.constructor?.name), TEXT_BYTES_MAX));
-        // A DOMException inherits its code.
+        const names = Object.getOwnPropertyNames(thrown).filter((one) => !NO_FIELDS.includes(one));
         return {classes, name: cut(String(thrown.name), TEXT_BYTES_MAX),
                 message: cut(String(thrown.message), TEXT_BYTES_MAX),
-                fields: {...fieldsOf({code: thrown.code}), ...fieldsOf(thrown)}};
+                fields: this.#fields(names, (name) => this.#field(thrown, name)),
+                ...nCauses > 0 && thrown.cause !== undefined &&
+                    {cause: this.cause(thrown.cause, nCauses - 1)}};
+    }
+}
+
+/** @param {unknown} thrown @returns {Cause} */
+export function causeStored(thrown) {
+    try {
+        return new Writer().cause(thrown, CAUSES_MAX);
     } catch { // a getter has thrown
         return {};
     }
 }
 
+/** @param {any} data @returns {unknown} */
+function valueOf(data) {
+    if (data === null || typeof data !== 'object')
+        return data;
+    if (Array.isArray(data))
+        return data.map(valueOf);
+    if (TAG in data)
+        return typeof data[TAG] === 'string' ? Buffer.from(data[TAG], 'base64') : new Date(data[TAG]);
+    return Object.fromEntries(Object.entries(data).map(([name, one]) => [name, valueOf(one)]));
+}
+
 /** JavaScript cannot find a class by its name, so the error has the nearest built-in class.
- * @param {any} cause a Cause */
-export function causeBuilt({classes, name, message, fields, value}) {
+ * @param {any} stored a Cause @returns {unknown} */
+export function causeBuilt({classes, name, message, fields, value, cause}) {
     if (classes === undefined)
-        return value;
-    const err = new (BUILT_IN[classes.find((one) => Object.hasOwn(BUILT_IN, one))] ?? Error)(message);
+        return valueOf(value);
+    const err = new (BUILT_IN[classes.find((one) => Object.hasOwn(BUILT_IN, one))] ?? Error)(
+        message, cause && {cause: causeBuilt(cause)});
     const own = (v, enumerable) => ({value: v, enumerable, writable: true, configurable: true});
     Object.defineProperties(err, {name: own(name, false), stack: own(`${name}: ${message}`, false)});
     for (const [key, v] of Object.entries(fields))
-        Object.defineProperty(err, key, own(v, true));
+        Object.defineProperty(err, key, own(valueOf(v), true));
     return err;
 }

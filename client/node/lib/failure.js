@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Makes the frame "failed" of what a handler threw.
-import {inspect} from 'node:util';
+import {inspect, types} from 'node:util';
 
 import {ChildFailed, StepFailed} from './errors.js';
 import {OWN_FOLDER} from './files.cjs';
@@ -8,6 +8,12 @@ import {textClean} from './frames.js';
 import {ERROR_BYTES_MAX, OUTPUT_BYTES_MAX} from './generated.js';
 
 const ADVICE = Symbol.for('stint.retry'); // see errors.cjs
+
+export const CAUSES_MAX = 4; // behind the error itself
+const ERRORS_MAX = 5; // of an AggregateError
+// The names of fields that may hold credentials. client/python/stint/_cause.py has the same.
+export const SECRET = new RegExp('(headers?|hdrs|cookies?|config|configuration|options|request|' +
+    '^_?req|auth|authorization|password|secret|token|api[-_]?key|credentials?)$', 'i');
 
 // Returns at most so many bytes of UTF-8, without a broken character.
 export function cut(text, bytes) {
@@ -56,6 +62,33 @@ export function isFinal(thrown, retryOn) {
         (retryOn !== undefined && !retryOn.some(fits));
 }
 
+/** Returns a copy to print. That of an error lacks nested objects, because those of a client for
+ * HTTP or a database hold credentials.
+ * @param {any} thrown @param {number} nCauses @returns {unknown} */
+function shown(thrown, nCauses = CAUSES_MAX) {
+    const isFlat = (v) => Object(v) !== v || types.isDate(v);
+    const isPlain = (v) => isFlat(v) || (Array.isArray(v) && v.every(isFlat));
+    if (isPlain(thrown) || typeof thrown === 'function')
+        return thrown;
+    const copy = isError(thrown) ? new Error() : {};
+    const put = (name, value, enumerable = false) =>
+        Object.defineProperty(copy, name, {value, enumerable, configurable: true});
+    for (const name of Object.keys(thrown).filter((one) => !SECRET.test(one))) {
+        const {value} = Object.getOwnPropertyDescriptor(thrown, name);
+        if (isPlain(value) || (!isError(thrown) && nCauses > 0)) // it may wrap the message
+            put(name, shown(value, 0), true);
+    }
+    for (const name of ['stack', 'name', 'message'].filter((one) => one in thrown))
+        put(name, isFlat(thrown[name]) ? thrown[name] : '', !isError(thrown));
+    if (!isError(thrown))
+        return copy;
+    if (nCauses > 0 && thrown.cause !== undefined)
+        put('cause', shown(thrown.cause, nCauses - 1));
+    if (nCauses > 0 && Array.isArray(thrown.errors) && thrown.errors.every(isError))
+        put('errors', thrown.errors.slice(0, ERRORS_MAX).map((one) => shown(one, nCauses - 1)));
+    return Object.setPrototypeOf(copy, Object.getPrototypeOf(thrown));
+}
+
 function errorText(thrown) {
     if (thrown?.[ADVICE] !== undefined || thrown instanceof StepFailed)
         return thrown.message;
@@ -63,14 +96,14 @@ function errorText(thrown) {
         return thrown.message ? `${thrown.name}: ${thrown.message}`
                               : String(thrown.name);
     return typeof thrown === 'string' && thrown !== '' ? thrown
-        : `thrown: ${inspect(thrown, {depth: 1, breakLength: Infinity})}`;
+        : `thrown: ${inspect(shown(thrown), {depth: 1, breakLength: Infinity})}`;
 }
 
-// Returns the stack with causes and members of the error, without the frames of
+// Returns the stack with the causes and the plain fields of the error, without the frames of
 // this package and of Node.js.
 export function traceback(thrown) {
-    const text = inspect(thrown, {depth: 3, maxArrayLength: 20,
-                                  maxStringLength: 10000});
+    const text = inspect(shown(thrown), {depth: CAUSES_MAX + 1, maxArrayLength: 20,
+                                         maxStringLength: 10000, customInspect: false});
     const isHidden = (line) => (OWN_FOLDER !== null && line.includes(OWN_FOLDER)) ||
         /node:(internal\/|async_hooks)/.test(line);
     // The brace before the members of an error stands behind its last frame.

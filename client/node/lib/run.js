@@ -261,8 +261,8 @@ export class Run {
      * @param {Run} run @param {Record<string, any>} frame */
     static stepped(run, frame) {
         // When a step has ended, the task has all its retries again.
-        if (run.attempt > 1 && ['COMPLETED', 'FAILED'].includes(frame.step?.status))
-            run.isLastAttempt = false;
+        if (run.task.attempt > 1 && ['COMPLETED', 'FAILED'].includes(frame.step?.status))
+            [run.attempt, run.isLastAttempt] = [1, false];
         run.#steps?.flow.journal.hear(frame);
     }
 

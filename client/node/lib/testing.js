@@ -14,6 +14,7 @@ import {invoke} from './invoke.js';
 import {jsonRead} from './json.js';
 import {memory, serverMake} from './memory.js';
 import {namesCheck} from './names.cjs';
+import {inside} from './outside.js';
 import {registry} from './registry.cjs';
 import {Run} from './run.js';
 import {keysLoad, sealReady} from './seal.js';
@@ -182,7 +183,8 @@ export class Worker {
         if (!goesOn())
             return;
         const {id, reason, status} = await client.taskStatus(left.at(-1), {group});
-        throw new StintError('TIMEOUT', `task ${id} has not ended on the test's clock: ${
+        throw new StintError('TIMEOUT', `task ${id} has not ended on the test's clock, which is at ${
+            new Date(this.#call('CLOCK')).toISOString()} (testing({now}) sets its start): ${
             reason || status}`);
     }
 }
@@ -232,5 +234,9 @@ export async function testing(options = {}) {
         get now() { return new Date(clock()); },
         run: () => worker.work(0),
         advance: async (to) => worker.work(msOf(to, clock())),
-        skip(to) { worker.command(['CLOCK', msOf(to, clock())]); }};
+        skip(to) {
+            worker.command(['CLOCK', msOf(to, clock())]);
+            // A step that returned after its timeout would count as completed.
+            inside.getStore()?.flow.run.signal.throwIfAborted();
+        }};
 }

@@ -15,6 +15,7 @@ import {LEAVES, Trouble, WAITS} from './journal.js';
 import {HALVES, jsonRead, jsonWrite} from './json.js';
 import {isCircular} from './loss.cjs';
 import {hasTime, inside, isFileBusy, isOutside, LOOK_MS, PATIENCE_MS} from './outside.js';
+import {Overlaps} from './overlaps.js';
 import {registry} from './registry.cjs';
 import {resultText} from './result.js';
 import {argsWrite, valueRead, valueWrite} from './schema.cjs';
@@ -119,8 +120,14 @@ export class Workflow {
     #nBusy = 0; // steps under way
     /** @type {Promise<void> | undefined} */
     #loading;
-    /** @type {{kind: string, name: string} | undefined} the first step that waits */
+    /** @type {string | undefined} the first step that waits */
     #wait;
+    #overlaps;
+    /** @type {Set<string>} each run.step whose turn has not come */
+    #working = new Set();
+    /** @type {{name: string, give: () => void}[]} the failures that wait for those, in order */
+    #held = [];
+    #isReleasing = false; // the first of them waits for a turn
     /** @type {Trouble | undefined} */
     #trouble;
     /** @type {Outcome | undefined} the run leaves, or starts over */
@@ -148,6 +155,7 @@ export class Workflow {
         this.run = run;
         this.journal = journal;
         this.#end = end;
+        this.#overlaps = new Overlaps(run);
     }
 
     // ---- What all kinds of steps share --------------------------------------
@@ -210,21 +218,35 @@ export class Workflow {
             const name = this.counted(given);
             if (this.#stop !== undefined || this.#isOver)
                 return this.#lateNote();
-            const leave = (how, what) => this.#turns.take(this.journal.steps.get(name), () => {
+            const give = (how, what) => {
                 this.#nBusy--;
                 this.journal.seen.delete(name);
                 this.#outcomeNote(name);
                 if (this.#stop === undefined) {
                     this.replay?.stepNote(name, this.journal.steps);
+                    if (how !== undefined && kind !== 'step')
+                        this.#overlaps.end(kind, name, what);
                     how?.(what);
                 }
                 this.#endSoon();
+            };
+            const leave = (how, what) => this.#turns.take(this.journal.steps.get(name), () => {
+                this.#working.delete(name);
+                if (what instanceof StepFailed)
+                    this.#held.push({name, give: () => give(how, what)});
+                else
+                    give(how, what);
+                this.#releaseSoon();
             });
+            if (kind === 'step')
+                this.#working.add(name);
+            else
+                this.#overlaps.begin(kind, name);
             this.journal.seen.set(name, this.#seen);
             this.#nBusy++;
             this.#do(kind, name, work).then((value) => leave(resolve, value), (err) => {
                 if (err === WAITS)
-                    this.#waitNote(kind, name);
+                    this.#wait ??= name;
                 else if (err === LEAVES)
                     this.#ending ??= {again: LEFT};
                 else if (err instanceof Trouble)
@@ -239,6 +261,20 @@ export class Workflow {
         return promise;
     }
 
+    // Gives the handler a failure when no run.step is under way, so that it cannot undo what is
+    // still being done. The turn lets the other branches begin their next steps first.
+    #releaseSoon() {
+        if (this.#held.length === 0 || this.#working.size > 0 || this.#isReleasing)
+            return;
+        this.#isReleasing = true;
+        this.#turns.take(this.journal.steps.get(this.#held[0].name), () => {
+            this.#isReleasing = false;
+            if (this.#working.size === 0)
+                this.#held.shift().give();
+            this.#releaseSoon();
+        });
+    }
+
     /** @param {string} kind @param {string} name
      * @param {(name: string) => Promise<unknown>} work */
     async #do(kind, name, work) {
@@ -249,6 +285,8 @@ export class Workflow {
         if (stored !== undefined && stored.kind !== kind)
             throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
                 METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
+        if (stored === undefined && kind === 'signal')
+            this.#overlaps.check(name);
         if (stored === undefined || stored.status === 'RETRYING')
             this.replay?.stepNote(name, this.journal.steps);
         return kind === 'call' ? inside.run({flow: this, name}, work, name) : work(name);
@@ -263,15 +301,6 @@ export class Workflow {
     }
 
     // ---- The end of the run -------------------------------------------------
-
-    /** @param {string} kind @param {string} name */
-    #waitNote(kind, name) {
-        const first = this.#wait ??= {kind, name};
-        if (first.name !== name && [first.kind, kind].includes('signal'))
-            this.run.log(`stint: the steps ${first.name} and ${name} wait at the same time. ` +
-                         'The workflow goes on when both have ended, not at the first. For the ' +
-                         'first of several signals, use run.waitAny.\n');
-    }
 
     /** Returns a promise that never settles.
      * @param {unknown[]} args @returns {Promise<never>} */
@@ -308,7 +337,7 @@ export class Workflow {
         if (this.#warnsIfLate)
             process.stderr.write(
                 `stint: ${this.run.function} (task ${this.run.id}) went on after it had paused ` +
-                `at step ${this.#wait?.name}, and that does not count. It has awaited ` +
+                `at step ${this.#wait}, and that does not count. It has awaited ` +
                 'something outside a step: move that into a step.\n');
         this.#warnsIfLate = false;
     }
@@ -326,7 +355,7 @@ export class Workflow {
         if (this.#nBusy > 0 || this.#isOver)
             return;
         if (this.#mayGoOn(nLooks)) // The timer must not count as the handler's.
-            this.#lookTimer = inside.run({flow: this, name: this.#wait.name}, setTimeout,
+            this.#lookTimer = inside.run({flow: this, name: this.#wait}, setTimeout,
                                          () => this.#endIfIdle(nLooks + 1), LOOK_MS);
         else
             this.#endNow();
@@ -389,7 +418,7 @@ export class Workflow {
         this.#warnsIfLate = outcome === undefined;
         if (outcome !== undefined && this.#wait !== undefined && 'value' in outcome)
             this.run.log(`stint: ${this.run.function} has returned while step ${
-                this.#wait.name} waits, and ends without it. Is an await missing?\n`);
+                this.#wait} waits, and ends without it. Is an await missing?\n`);
         this.#end(outcome ?? {again: PAUSE});
     }
 
@@ -404,7 +433,7 @@ export class Workflow {
             const startMs = performance.now(), {run} = this, wasLast = run.isLastAttempt;
             if (rules.retries !== undefined) // A requeue counts anew.
                 run.isLastAttempt = rules.retries >= 0 &&
-                    rules.retries <= Math.min(step?.attempts ?? 0, run.attempt - 1);
+                    rules.retries <= Math.min(step?.attempts ?? 0, (run.task.attempt ?? 1) - 1);
             const took = () => String(Math.floor(performance.now() - startMs));
             let text;
             try {

@@ -2,10 +2,11 @@
 // The rules of docs/guides/workflows.md, within testing(). client/python/tests/test_step_rules.py
 // has the same cases, and workflow_worker.test.mjs those that need a real worker.
 import assert from 'node:assert/strict';
+import {once} from 'node:events';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {task, testing} from '../index.js';
+import {NoRetry, task, testing} from '../index.js';
 
 class PaymentError extends TypeError {}
 class Declined extends PaymentError {
@@ -67,10 +68,25 @@ scenario('the last timeout of a step throws StepFailed', async () => {
 
 scenario('a step that ignores its timeout and returns has completed', async () => {
     assert.equal(await resultOf((run) => run.step('a', async () => {
-        await t.skip(61);
+        assert.throws(() => t.skip(61));
         return note('once');
     })), 'once');
     assert.deepEqual(done, ['once']);
+});
+
+scenario('a step that skips past its timeout times out', async () => {
+    assert.equal(await resultOf((run) =>
+        run.step('a', () => t.skip(61)).catch((err) => err.status)), 'TIMEOUT');
+});
+
+scenario('the next step begins with its first attempt', async () => {
+    assert.equal(await resultOf((run) => run.step('a', () => assert.equal(run.attempt, 2))
+        .then(() => run.step('b', () => run.attempt)), {retry_failed: 1}), 1);
+});
+
+scenario('giving up names the clock', async () => {
+    await assert.rejects(resultOf((run) => run.sleep('s', new Date('2026-01-01'))),
+                         /at 2000-01-01.*testing\({now}\)/);
 });
 
 scenario('a step has a timeout and retries of its own', async () => {
@@ -107,6 +123,66 @@ scenario('the cause is the same in every run', async () => {
                       ['Declined', 'PaymentError', 'TypeError', 'Error']];
     assert.deepEqual(seen, [expected, expected]);
     assert.deepEqual((await causesOf({status: 402})).cause, {status: 402});
+});
+
+scenario('the cause keeps what handlers branch on, and nothing has credentials', async () => {
+    const config = {headers: {Authorization: 'SECRET'}};
+    const inner = Object.assign(new Error('inner'), {
+        code: 'ECONNRESET', at: new Date(5), bytes: Buffer.from('a'), config,
+        reply: new Response('', {status: 503}),
+        response: {body: 'x'.repeat(20000), status: 402, data: {code: 7, cookie: 'SECRET'}, config,
+                   socket: new Map()}});
+    const job = await queue(async (run) => {
+        const err = await run.step('pay', () => { throw new Error('outer', {cause: inner}); })
+            .catch((failure) => failure);
+        note({...err.cause.cause});
+        await run.sleep('s', 1);
+        throw new AggregateError([inner, new DOMException('late', 'TimeoutError')], 'all', err);
+    });
+    const {traceback} = await failureOf(job);
+    assert.deepEqual(done, Array(2).fill({
+        code: 'ECONNRESET', at: new Date(5), bytes: Buffer.from('a'), reply: {status: 503},
+        response: {status: 402, data: {code: 7}}}));
+    for (const part of [/Error: outer/, /Error: inner\n +at /, /code: 'ECONNRESET'/, /late/])
+        assert.match(traceback, part);
+    assert.doesNotMatch(traceback, /SECRET|402/);
+});
+
+scenario('a failure waits for the steps beside it', async () => {
+    for (const nBusy of [0, 1]) {
+        done.length = 0;
+        const book = (run, what) => run.step(what, async () => {
+            await sleep(20);
+            if (nBusy > 0 && !done.includes('busy'))
+                throw new Error(note('busy'));
+            note(what);
+        });
+        await resultOf(async (run) => {
+            await Promise.all([run.step('flight', () => { throw new NoRetry(note('full')); }),
+                               book(run, 'car').then(() => book(run, 'seat'))])
+                .catch(() => note('caught') && run.step('undo', () => note('undo')));
+            await run.sleep('s', 1);
+        }, {retry_failed: 1});
+        assert.deepEqual(done, ['full', ...Array(nBusy).fill('busy'), 'car', 'seat', 'caught',
+                                'undo', 'caught']);
+    }
+});
+
+const race = (run) => Promise.race([run.waitFor('go'), run.sleep('t', 1)]);
+
+scenario('a race warns, and reports the signal that its loser takes', async () => {
+    const warned = once(process, 'warning');
+    const job = await queue((run) => race(run).then(() => run.sleep('more', 60)));
+    await t.advance(5);
+    assert.match((await warned)[0].message, /go and t wait .* a timeout, or use run.waitAny/);
+    await t.client.signalTask(job.id, true, {name: 'go'});
+    await job.result();
+    assert.match((await job.status({output: true})).output, /go has taken a signal after step t/);
+});
+
+scenario('a wait whose signal the loser of a race would take is refused', async () => {
+    const job = await queue((run) => race(run).then(() => run.waitFor('go', {timeout: 20})));
+    assert.match((await failureOf(job)).error, /would take the signal of step go#2/);
 });
 
 scenario('progress and state stay, and never go back', async () => {

@@ -90,14 +90,30 @@ class Branches:
             return task
         return next(filter(_stops_its_loop, asyncio.all_tasks()), None)
 
-    def _outside(self, main: asyncio.Task[Any] | None
-                 ) -> asyncio.Task[Any] | None:
+    def _tasks(self, main: asyncio.Task[Any] | None) -> set[asyncio.Task[Any]]:
         started = ([one() for one in self._run._started.copy()]
                    if is_watched(asyncio.get_running_loop())
                    else asyncio.all_tasks())
-        tasks = {one for one in (main, *started)
-                 if isinstance(one, asyncio.Task) and not one.done()
-                 and one not in self.of_steps}
+        return {one for one in (main, *started)
+                if isinstance(one, asyncio.Task) and not one.done()
+                and one not in self.of_steps}
+
+    def has_timeout(self) -> bool:
+        """Is a task within asyncio's `timeout`, `wait_for` or `wait`, and is
+        the timer of that set? asyncio has no public names for its timers."""
+        tasks = self._tasks(self._main())
+        waiters = [one for one in map(_waiter, tasks) if one is not None]
+        for timer in getattr(asyncio.get_running_loop(), "_scheduled", ()):
+            name = getattr(timer._callback, "__qualname__", "")
+            if (name == "_release_waiter" and timer._args[0] in waiters
+                    or name == "Timeout._on_timeout" and getattr(
+                        timer._callback.__self__, "_task", None) in tasks):
+                return True
+        return False
+
+    def _outside(self, main: asyncio.Task[Any] | None
+                 ) -> asyncio.Task[Any] | None:
+        tasks = self._tasks(main)
         return next((one for one in tasks - self.waiting
                      if _is_outside(one, tasks)), None)
 

@@ -105,8 +105,9 @@ class StepFailed(Error):
     @cached_property
     def cause(self) -> Exception | None:
         """A copy of what the step's function has raised, with its class, its
-        text and those of its attributes that are JSON. It is None after a
-        timeout or a crash. `__cause__` is the same."""
+        text, its causes and its plain attributes. Reading an attribute that is
+        not stored raises AttributeError. It is None after a timeout or a
+        crash. `__cause__` is the same."""
         return None if self._stored is None else _cause.built(self._stored)
 
     @property

@@ -201,8 +201,9 @@ class Journal:
         if "code" in answer:
             raise Trouble(Error(answer["error"], answer["code"]),
                           is_final=answer["code"] in ("INVALID", "TOOBIG"))
-        if run.attempt > 1 and _has_ended(answer):
-            run.is_last_attempt = False  # the task has all its retries again
+        if run.task.get("attempt", 1) > 1 and _has_ended(answer):
+            # The task has all its retries again.
+            run.attempt, run.is_last_attempt = 1, False
         return answer
 
     async def load(self, manner: Manner) -> None:

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from . import _task
-from ._registry import Errors
+from ._registry import Errors, Handler
 
 _RETRY_OPTIONS = ("retry_failed", "retry_delay", "retry_backoff",
                   "retry_max_delay")
@@ -32,7 +32,7 @@ def _ms(seconds: float | None) -> int | None:
 def rules_of(fn: Callable[..., Any]) -> Rules:
     call = getattr(getattr(fn, "options", None), "__self__", None)
     handler = getattr(call, "_handler", None)
-    if handler is None:
+    if not isinstance(handler, Handler):  # a mock has any attribute
         return NONE
     given = {k: v for k, v in handler.defaults.items() if v is not None}
     own = _task._each_read(given, {})  # @task has checked them

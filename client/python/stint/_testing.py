@@ -10,6 +10,7 @@ import copy
 import functools
 import math
 import threading
+import warnings
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta
@@ -112,6 +113,7 @@ class Testing:
         self._turn = threading.Lock()
         self._groups: dict[object, Any] = {}  # what each Link knows here
         self._set_up: contextvars.Context | None = None  # by the start hooks
+        self._warnings: set[tuple[str, str]] = set()
         self.skip(now)
 
     @cached_property
@@ -247,6 +249,14 @@ class Testing:
         self._server.call("BEAT")
         return function in handlers
 
+    def _warn(self, function: str, text: str) -> None:
+        """Shows a warning once. A filter must not turn it into an exception,
+        because the function would see that."""
+        if (function, text) not in self._warnings:
+            self._warnings.add((function, text))
+            warnings.showwarning(RuntimeWarning(text), RuntimeWarning,
+                                 function, 0)
+
     def _queued(self) -> None:
         if self._is_eager and not self._held:
             self.run()
@@ -268,9 +278,12 @@ class Testing:
                    else self._now_ms() + timeout * 1000, goes_on)
         if goes_on():
             task = client.task_status(left[-1], group=group)
-            raise WaitTimeout("task %s has not ended on the test's clock: %s"
-                              % (left[-1], task["reason"] or task["status"]),
-                              list(filter(is_open, left)))
+            raise WaitTimeout(
+                "task %s has not ended on the test's clock, which is at %s "
+                "(testing(now=...) sets its start): %s"
+                % (left[-1], self.now.isoformat(),
+                   task["reason"] or task["status"]),
+                list(filter(is_open, left)))
 
 
 @contextlib.contextmanager

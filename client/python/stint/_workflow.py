@@ -27,6 +27,7 @@ from ._job import Job
 from ._journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Manner, Step,
                        Trouble, deliver, finish)
 from ._json import Unfit
+from ._overlaps import ADVICE, Overlaps, warn
 from ._pause import Pause, Paused
 from ._registry import handlers
 from ._replay import Replay
@@ -93,8 +94,12 @@ class Workflow:
         self._n_busy = 0  # steps under way
         self._is_loading = False
         self._watchers: list[Box] = []  # they wait for a change of those two
+        self._working: set[str] = set()  # each run.step without an outcome
+        # The failures that wait for those, in order, each with its watchers.
+        self._held: dict[str, list[Box]] = {}
         self._pause: Pause | None = None
-        self._wait: tuple[str, str] | None = None  # the first kind and name
+        self._wait: str | None = None  # the first step that waits
+        self._overlaps = Overlaps(run)
         self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
         self._turns: dict[asyncio.AbstractEventLoop, Turns] = {}
         self._seen = 0  # see Journal.seen
@@ -172,19 +177,33 @@ class Workflow:
                 self._n_busy += 1
             self.journal.seen[name] = self._seen
             try:
+                if kind == "step":
+                    self._working.add(name)
+                else:
+                    self._overlaps.begin(kind, name)
                 if not self._is_fresh:
                     await self._prepare(manner, kind, name)
+                if kind == "signal" and name not in self.journal.steps:
+                    self._overlaps.check(name)
                 if self.replay.goes_on:
                     work = partial(self._replayed, work)
                 value = await (self._in_turn(name, work) if manner.is_async
                                else work(manner, name))
                 self._note_outcome(name)
+                if kind != "step":
+                    self._overlaps.end(kind, name, value)
                 return value
             except StepFailed:
-                self._note_outcome(name)
+                self._overlaps.forget(name)
+                await self._hold(manner, name)
+                if self._pause is None:
+                    self._note_outcome(name)
+                    raise
+            except asyncio.CancelledError:
+                self._overlaps.forget(name)
                 raise
             except Waits:
-                self._note_wait(kind, name)
+                self._wait = self._wait or name
             except Leaves:
                 self._stop(name, ending={"left": True})
             except Trouble as why:
@@ -196,14 +215,53 @@ class Workflow:
                 del self.journal.seen[name]
                 with self._lock:
                     self._n_busy -= 1
-                if not self._n_busy:
+                self._working.discard(name)
+                if self._held or not self._n_busy:
                     self._tell()
-        await self._settle(manner)
+        try:
+            await self._settle(manner)
+        except asyncio.CancelledError:
+            self._overlaps.forget(name)
+            raise
         if self._has_returned and manner.is_async:
             raise asyncio.CancelledError  # nobody awaits this branch
         if manner.is_async:
+            if self._pause is None and self._branches.has_timeout():
+                warn(self.run,
+                     "step %s pauses inside a timeout of asyncio, which ends "
+                     "with the run and so never fires. Instead, %s"
+                     % (name, ADVICE))
             self._branches.note_pause()
         raise self._stop(name).exception()
+
+    async def _hold(self, manner: Manner, name: str) -> None:
+        """Holds a failure back until no run.step is under way, so that the
+        function cannot undo what is still being done. The turn lets the other
+        branches begin their next steps first."""
+
+        def is_due() -> bool:
+            with self._lock:
+                return not self._working and next(iter(self._held)) == name
+
+        watchers: list[Box] = []
+        with self._lock:
+            self._held[name] = watchers
+        self._working.discard(name)
+        try:
+            self._tell()
+            if manner.is_async:
+                await asyncio.sleep(0)  # a branch may not have started yet
+            while not is_due():
+                await self._until(manner, is_due, watchers)
+                stored = self.journal.steps.get(name)
+                turns = manner.is_async and self._turns.get(
+                    asyncio.get_running_loop())
+                if turns:
+                    await turns.take(stored if stored and stored["status"]
+                                     == "FAILED" else None)
+        finally:
+            with self._lock:
+                del self._held[name]
 
     async def _replayed(self, work: Work, manner: Manner, name: str) -> Any:
         self.replay.note_step(name, self.journal.steps)
@@ -304,19 +362,22 @@ class Workflow:
     def is_idle(self) -> bool:
         return self._n_busy == 0
 
-    async def _until(self, manner: Manner, holds: Callable[[], bool]) -> None:
+    async def _until(self, manner: Manner, holds: Callable[[], bool],
+                     watchers: list[Box] | None = None) -> None:
         while not holds():
             box = manner.box()
             with self._lock:
-                self._watchers.append(box)
+                (self._watchers if watchers is None else watchers).append(box)
             self.journal.check()
             if not holds():
                 box.get() if isinstance(box, queue.SimpleQueue) else await box
 
     def _tell(self) -> None:
-        if self._watchers:
+        if self._watchers or self._held:
             with self._lock:
-                watchers, self._watchers = self._watchers, []
+                first = next(iter(self._held.values()), [])
+                watchers, self._watchers = self._watchers + first, []
+                first.clear()
             deliver([(box, None) for box in watchers])
 
     def hang_up(self) -> None:
@@ -367,14 +428,6 @@ class Workflow:
             self._branches.note_pause()
         return self._stop("start_over").exception()
 
-    def _note_wait(self, kind: str, name: str) -> None:
-        first_kind, first = self._wait = self._wait or (kind, name)
-        if first != name and "signal" in (first_kind, kind):
-            self.run.log("stint: the steps %s and %s wait at the same time. "
-                         "The workflow goes on when both have ended, not at "
-                         "the first. For the first of several signals, use "
-                         "run.wait_any." % (first, name))
-
     def _note_strays(self) -> None:
         """Warns if the run has begun new steps instead of the stored ones. A
         deployment may have removed one or two."""
@@ -424,7 +477,7 @@ class Workflow:
                          "run.start_over." % self.run.function)
         if self._wait is not None and raised is None:
             self.run.log("stint: %s has returned while step %s waits, and ends "
-                         "without it." % (self.run.function, self._wait[1]))
+                         "without it." % (self.run.function, self._wait))
         if forgotten and raised is None:
             raise _outcome.final(RuntimeError(
                 "step %s has not run: in an async def, await it"
@@ -504,8 +557,9 @@ class Workflow:
     def _begin_work(self, name: str, rules: Rules, stored: Step | None) -> None:
         self.journal.begin(name, "begin", rules.detail, rules.timeout_ms)
         if rules.retries is not None:
-            n_failed = min(stored["attempts"] if stored else 0,
-                           self.run.attempt - 1)  # a requeue counts anew
+            n_failed = min(  # a requeue counts anew
+                stored["attempts"] if stored else 0,
+                self.run.task.get("attempt", 1) - 1)
             self.run.is_last_attempt = 0 <= rules.retries <= n_failed
         if rules.unused:
             self._warn_once(

@@ -3,9 +3,16 @@
 client/node/test/step_rules.test.mjs has the same cases, and
 test_workflow_worker.py those that need a real worker."""
 import asyncio
+import enum
 import errno
 import pickle
+import traceback
 import unittest
+import urllib.error
+import warnings
+from decimal import Decimal
+from types import SimpleNamespace
+from unittest import mock
 
 import stint
 from stint import StepFailed, current_run, task
@@ -19,6 +26,10 @@ class Declined(ValueError):
 
     def __str__(self):
         return "%s at %s" % (self.code, self.connection.__name__)
+
+
+class Reason(enum.Enum):
+    FUNDS = "funds"
 
 
 def decline():
@@ -114,11 +125,38 @@ class Replays(Case):
     def test_the_cause_is_the_same_in_every_run(self):
         for cause in self.causes(decline):
             self.assertIsInstance(cause, Declined)
-            self.assertEqual((str(cause), cause.code, cause.connection),
-                             ("expired at unittest", "expired", None))
+            self.assertEqual((str(cause), cause.code),
+                             ("expired at unittest", "expired"))
+            self.assertRaisesRegex(AttributeError, "lacks the field connection",
+                                   getattr, cause, "connection")
         for cause in self.causes(lambda: open("/no/such/file")):
             self.assertIs(type(cause), FileNotFoundError)
             self.assertEqual(cause.errno, errno.ENOENT)
+
+    def test_the_cause_keeps_what_handlers_branch_on_but_no_credentials(self):
+        def pay():
+            e = OSError("declined")
+            e.values = [Reason.FUNDS, Decimal("1.10"), b"\0\xff"]
+            e.response = SimpleNamespace(
+                body="x" * 20000, status_code=402, headers={"a": "SECRET"},
+                data={"code": 7, "cookies": "SECRET"})
+            e.request = SimpleNamespace(body="SECRET")
+            raise stint.NoRetry("no") from e
+
+        for outer in self.causes(pay):
+            cause = outer.__cause__
+            self.assertEqual(cause.values,
+                             [Reason.FUNDS, Decimal("1.10"), b"\0\xff"])
+            self.assertEqual(vars(cause.response),
+                             {"status_code": 402, "data": {"code": 7}})
+            for owner, name in (cause, "request"), (cause.response, "body"):
+                self.assertRaisesRegex(AttributeError, "the field " + name,
+                                       getattr, owner, name)
+        error = urllib.error.HTTPError("u", 404, "gone", {}, None)
+        for cause in self.causes(mock.Mock(side_effect=error)):
+            self.assertEqual(cause.code, 404)
+            self.assertIn("404: gone", traceback.format_exception(
+                type(cause), cause, None)[-1])
 
     def test_a_class_that_cannot_be_found_gives_way_to_its_base(self):
         class Local(KeyError):
@@ -172,6 +210,102 @@ class Replays(Case):
         self.assertEqual(self.output(job), "")
         self.t.advance(10)
         self.assertIn("run.start_over", self.output(job))
+
+
+class StepsAtOnce(Case):
+    def test_a_failure_waits_for_the_steps_beside_it(self):
+        async def book(what):
+            await asyncio.sleep(0.02)
+            if done.count("busy") < n_busy:
+                fail("busy")
+            note(what)
+
+        async def car(run):
+            await run.step("car", book, "car")
+            await run.step("seat", book, "seat")
+
+        async def saga(run):
+            try:
+                await asyncio.gather(run.step("flight", picky, OSError),
+                                     car(run))
+            except StepFailed:
+                note("caught")
+                await run.step("undo", note, "undo")
+            await run.sleep("s", 1)
+
+        for n_busy in 0, 1:
+            done.clear()
+            self.queue(saga, retry_failed=1).get()
+            self.assertEqual(done, ["picky", *["busy"] * n_busy, "car", "seat",
+                                    "caught", "undo", "caught"])
+
+    def test_failures_keep_their_order_in_a_replay(self):
+        async def late():
+            await asyncio.sleep(0.02)
+            self.t.skip(1)
+            fail()
+
+        async def both(run):
+            try:
+                await asyncio.gather(run.step("late", late),
+                                     run.step("early", fail))
+            except StepFailed as e:
+                note(e.step)
+            await run.sleep("s", 1)
+
+        self.queue(both).get()
+        self.assertEqual(done[2:], ["early", "early"])
+
+
+class Races(Case):
+    def setUp(self):
+        super().setUp()
+        catcher = warnings.catch_warnings(record=True)
+        self.shown = catcher.__enter__()
+        self.addCleanup(catcher.__exit__, None, None, None)
+
+    async def race(self, run):
+        await asyncio.wait(map(asyncio.ensure_future, (
+            run.wait_for("go"), run.sleep("t", 1))),
+            return_when=asyncio.FIRST_COMPLETED)
+
+    def test_a_race_warns_and_reports_the_signal_that_its_loser_takes(self):
+        async def goes_on(run):
+            await self.race(run)
+            await run.sleep("more", 60)
+
+        job = self.queue(goes_on)
+        self.t.advance(5)
+        self.assertRegex(str(self.shown[0].message),
+                         "go and t wait .* a timeout, or use run.wait_any")
+        self.client.signal_task(job.id, name="go")
+        job.get()
+        self.assertIn("step go has taken a signal after step t",
+                      job.status()["output"])
+
+    def test_a_wait_whose_signal_the_loser_would_take_is_refused(self):
+        async def again(run):
+            await self.race(run)
+            await run.wait_for("go", 20)
+
+        self.assertIn("would take the signal of step go#2",
+                      self.failure(self.queue(again)).error)
+
+    def test_a_timeout_of_asyncio_around_a_wait_warns(self):
+        async def bounded(run):
+            await asyncio.wait_for(run.wait_for("x"), 1000)
+
+        async def within(run):
+            async with asyncio.timeout(1000):
+                await run.wait_for("x")
+
+        for fn in [bounded, within][:1 + hasattr(asyncio, "timeout")]:
+            job = self.queue(fn)
+            self.t.run()
+            self.assertIn("never fires", self.output(job))
+        self.assertEqual(["run.wait_any" in str(one.message)
+                          for one in self.shown
+                          if one.category is RuntimeWarning], [True])
 
 
 class Signals(Case):
@@ -256,6 +390,23 @@ class SmallerThings(Case):
             run.step("many", lambda: {"jobs": [double.delay(2)]})]).get()
         self.assertEqual([stint.Job(id).get() for id in (one, *many["jobs"])],
                          [2, 4])
+
+    def test_the_next_step_begins_with_its_first_attempt(self):
+        def second(run):
+            run.step("a", lambda: run.attempt > 1 or fail())
+            return run.step("b", lambda: run.attempt)
+
+        self.assertEqual(self.queue(second, retry_failed=1).get(), 1)
+
+    def test_a_mock_of_a_task_can_be_a_step(self):
+        fake = mock.create_autospec(double, return_value=5)
+        job = self.queue(lambda run: run.step("a", fake, 1))
+        self.assertEqual(job.get(), 5)
+
+    def test_giving_up_names_the_clock(self):
+        job = self.queue(lambda run: run.sleep("s", self.t.now.replace(2026)))
+        self.assertRaisesRegex(stint.WaitTimeout,
+                               r"at 2000-01-01.*testing\(now=", job.get)
 
     def test_one_name_at_two_places_warns(self):
         def twice(run):
