@@ -97,7 +97,7 @@ size_t key_unique_decode(char to[static KEY_STORED_CAP], const char *at,
     for (size_t i = 1; i < len; i++) {
         int high = to[i] == '%' ? digit_of(to[i + 1]) : -1;
         int low = high >= 0 ? digit_of(to[i + 2]) : -1;
-        to[n++] = low >= 0 ? (char)(high << 4 | low) : to[i];
+        to[n++] = (char)(low >= 0 ? high << 4 | low : to[i]);
         i += low >= 0 ? 2 : 0;
     }
     return key_is_valid(to, n) ? n : value_join(to, at, end);
