@@ -451,7 +451,7 @@ class Queueing(WithServer):
         stint.Client(self.server.url).queue_task("f", id="other")
         name = self.server.redis.execute_command(
             "FCALL", "stint_fleet_list", 1, "{stint}", "1", "0", "0")[2]
-        self.assertTrue(name.startswith(b"3 0"))
+        self.assertTrue(name.startswith(b"4 0"))
         newer = old.replace("LIBRARY = '0 ", "LIBRARY = '4 ")
         self.server.redis.execute_command("FUNCTION", "LOAD", "REPLACE", newer)
         stint.Client(self.server.url).queue_task("f", id="d")
