@@ -114,7 +114,7 @@ enum option_kind {
     OPTION_COUNT,  /* int64_t */
     OPTION_TIME,   /* const char *; gives the command --timezone */
     OPTION_WORDS,  /* struct words: may be given again */
-    OPTION_LIST,   /* const char *: all values, with commas; one a command */
+    OPTION_LIST,   /* const char *: all values, with commas; two a command */
     OPTION_MAYBE   /* const char *: the value, or "" without one */
 };
 
@@ -135,8 +135,11 @@ struct common {
     int64_t spool_max;
     const char *timezone; /* of a command with an OPTION_TIME; NULL: none */
     char times[2][TIME_TEXT_LEN]; /* those that were read in that zone */
-    char list[256];               /* of an OPTION_LIST */
-    struct words words;           /* what is no option */
+    struct {
+        const char **option; /* NULL: the slot is free */
+        char text[256];
+    } lists[2];         /* the values of each OPTION_LIST */
+    struct words words; /* what is no option */
 };
 
 /* Parses argv[0..argc). Returns -1 to go on, otherwise the exit status: 0 after

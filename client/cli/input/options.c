@@ -196,9 +196,12 @@ static void url_hide(struct common *common, char *url)
 /* Adds *value to the earlier ones, and points it to all. false: too long. */
 static bool list_join(struct common *common, const char **value)
 {
-    size_t len = strlen(common->list), room = sizeof common->list - len;
-    int n = snprintf(common->list + len, room, "%s%s", len ? "," : "", *value);
-    *value = common->list;
+    size_t i = common->lists[0].option && common->lists[0].option != value;
+    char *list = common->lists[i].text;
+    size_t len = strlen(list), room = sizeof common->lists[i].text - len;
+    int n = snprintf(list + len, room, "%s%s", len ? "," : "", *value);
+    common->lists[i].option = value;
+    *value = list;
     return (size_t)n < room;
 }
 
