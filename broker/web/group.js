@@ -82,8 +82,8 @@ async function purge(name, look) {
     const n = await countFirst(path, body, kinds);
     if (n === null) return;
     if (n === 0) {
-        const hasEnded = body.status && body.status !== 'QUEUED';
-        toast(`No task of it is ${status.value}${hasEnded ? ', or all are still needed' : ''}.`);
+        const spares = body.status !== 'QUEUED';
+        toast(`No task of it is ${status.value}${spares ? ', or all are still needed' : ''}.`);
         return;
     }
     const sure = await confirm(`Delete ${tasks(n)}?`,

@@ -225,6 +225,12 @@ function callers.is_near(base, r)
     return near
 end
 
+-- Returns a true value if the task's caller needs its result, or is in another part.
+function callers.may_need(base, r)
+    local ref, life, near = caller_of(base, r)
+    return ref and (not near or needs_results(base, near, life))
+end
+
 -- Returns true if the ended task has to stay for its caller. A caller in another part is asked, and
 -- the task stays until the answer is there.
 function callers.must_keep(w, id, r, now)

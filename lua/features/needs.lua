@@ -9,7 +9,9 @@
 -- a batch in :after:NAME. A reader that is known to have ended has the score DONE there. A reader
 -- or a batch in another part is asked by the message "wanted". It answers "unwanted", or never.
 --
--- The functions return nil if nothing needs the task, and otherwise one of three words:
+-- A deletion by kind asks the same about a QUEUED task: see is_awaited().
+--
+-- The other functions return nil if nothing needs the task, and otherwise one of three words:
 --   NEEDED  something needs it
 --   ASKED   another part has been asked, and the task stays until the answer is there
 --   MORE    it has more readers than one call can check, and the next call goes on with them
@@ -121,6 +123,30 @@ function needs.of(w, id, r, now)
         end
     end
     return r.has_children and by_children(w, id, now) or nil
+end
+
+-- Returns true if a batch, a workflow or a dependent task needs the QUEUED task. It asks no other
+-- part, and checks one step of readers. Whatever it cannot check counts as a need.
+function needs.is_awaited(base, id, r)
+    if r.batch or r.caller and callers.may_need(base, r) then
+        return true
+    elseif not r.has_children then
+        return false
+    end
+    local refs = redis.call('ZRANGE', base .. keys.CHILDREN_OF .. id, '0', num(READERS_STEP))
+    local own, near = dependencies.own_group(base) .. '/', {}
+    for i, ref in ipairs(refs) do
+        if i > READERS_STEP or find(ref, own, 1, true) ~= 1 then
+            return true
+        end
+        near[i] = sub(ref, #own + 1)
+    end
+    for _, text in ipairs(reads.fetch(base .. keys.STATE, near)) do
+        if is_alive(text) then
+            return true
+        end
+    end
+    return false
 end
 
 -- Applies the message "wanted", by which `from` asks the task `id`, or the batch @NAME.

@@ -161,6 +161,38 @@ static void batch_queue(const char *group, const char *id, const char *rule,
     flow_deliver_all();
 }
 
+#define BY_KIND(verdict, id)                                                   \
+    EXPECT(verdict, "delete_task", id, "unneeded", "queued")
+
+TEST(test_a_deletion_by_kind_takes_only_queued_tasks)
+{
+    for (int i = 0; i < RULES_STATES; i++) {
+        int is_queued = !strcmp(rules_states[i], "QUEUED");
+        rules_clean(NULL);
+        rules_bring("a", rules_states[i], "");
+        BY_KIND(is_queued ? "OK" : "LEFT", "a");
+        STATUS_IS("a", is_queued ? "" : rules_states[i]);
+        BY_KIND("LEFT", "unknown");
+    }
+}
+
+TEST(test_a_deletion_by_kind_leaves_what_a_workflow_has_called)
+{
+    IN_EACH_GROUP(group)
+    {
+        flow_start("");
+        flow_queue(group, "k", flow_call("c"));
+        flow_deliver_all();
+        rules_group = group;
+        ASSERT_NO_WRITE(EXPECT("NEEDED", "delete_task", "k", "dry", "queued"));
+        BY_KIND("NEEDED", "k");
+        rules_group = "main";
+        ENDS("COMPLETED");
+        rules_group = group;
+        BY_KIND(strcmp(group, "main") ? "NEEDED" : "OK", "k");
+    }
+}
+
 TEST(test_a_batch_needs_its_members)
 {
     IN_EACH_GROUP(group)

@@ -40,9 +40,10 @@ def main() -> None:
         assert {one[1] for one in wanted} == set(kind.split(",")), wanted
         assert essence(found) == wanted, (kind, found)
         assert essence(list(client.search(kind=kind))) == wanted, kind
-        assert counted["matched"] == len(wanted), kind
-        counted = client.act("delete", kind=kind, dry_run=True)
-        assert counted["matched"] == len(wanted), kind
+        needed = int("due" in kind)  # The task "waiting" needs due-4.
+        for n in counted, client.act("delete", kind=kind, dry_run=True):
+            assert n["matched"] == len(wanted) - needed, kind
+            assert n.get("needed", 0) == needed, kind
     assert refusal == "INVALID", refusal
     try:
         client.act("delete", kind="soon")

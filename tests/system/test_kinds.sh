@@ -67,6 +67,9 @@ contains "a retry comes with its error" "503 from" "$("$STINT" list --kind retry
 exits "an unknown kind" 2 "$STINT" list --kind soon
 exits "an empty one among them" 2 "$STINT" list --kind due,
 exits "an ended task has no kind" 2 "$STINT" list --kind due --status FAILED
+equal "a status beside kinds" "later schedule" "$(ids --kind later --status QUEUED --kind schedule)"
+equal "also in a change" "1 task would be stopped" \
+    "$("$STINT" stop-task --matching --status QUEUED --kind later --dry-run)"
 equal "tasks at a limit are due" 4 "$("$STINT" groups | awk '$1 == "main" { print $3 }')"
 
 STINT_URL=unix://$STINT_HOME/redis/redis.sock STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua \
@@ -100,6 +103,7 @@ for filter in kind function; do
     exits "so does the command" 2 "$STINT" group main --purge "--$filter" "" --yes
 done
 equal "a dry run counts" "$all" "$("$STINT" group main --purge --dry-run --json | counts)"
+exits "two functions" 2 "$STINT" group main --purge --function send --function asks --yes
 exits "a kind without a purge" 2 "$STINT" group main --kind due
 
 if have script; then
@@ -129,5 +133,40 @@ S queue-task light --id bystander --group-name large
 equal "the remedy" "400 tasks deleted: 400 due" \
     "$("$STINT" group large --purge --function heavy --kind due --yes)"
 equal "harms no other task" "bystander reminder" "$(ids --group large)"
+
+# ---- A deletion by kind leaves what is needed ------------------------------------------
+
+# Each prints how many tasks of the group match, are deleted and are needed. $2 is 1 for a dry run.
+numbers() { of '"%d %d %d" % (j["matched"], j["done"], j.get("needed", 0))'; }
+by_command() {
+    "$STINT" group "$1" --purge --function mail --kind due --json \
+        "$([ "$2" = 1 ] && echo --dry-run || echo --yes)" | numbers
+}
+by_python() {
+    /usr/bin/python3 -B -c "import json, stint
+print(json.dumps(stint.Client().act('delete', group='$1', kind='due', dry_run=bool($2))))" | numbers
+}
+by_node() {
+    timeout 120 node --input-type=module -e "
+import {Client} from '$here/../../client/node/index.js';
+const client = new Client();
+console.log(JSON.stringify(await client.act('delete', {group: '$1', kind: 'due'}, {dry_run: !!$2})));
+await client.close();" | numbers
+}
+export STINT_URL=unix://$STINT_HOME/redis/redis.sock
+for way in command python node; do
+    S limit line --group "$way" --running 1
+    mail=(queue-task mail --group-name "$way" --limit line)
+    S "${mail[@]}" --id "$way-free"
+    S "${mail[@]}" --id "$way-parent"
+    S "${mail[@]}" --id "$way-member" --batch "$way"
+    S "${mail[@]}" --id "$way-free-too"
+    S queue-task other --group-name "$way" --id "$way-child" --depends-on "$way-parent"
+    equal "$way: a dry run counts the needed tasks" "2 0 2" "$("by_$way" "$way" 1)"
+    equal "the deletion leaves them" "2 2 2" "$("by_$way" "$way" 0)"
+    equal "and fails nobody" "$way-child $way-member $way-parent" "$(ids --group "$way" --status QUEUED)"
+    equal "nor postpones them" 0 "$(redis-cli -s "$STINT_HOME/redis/redis.sock" \
+        HVALS "{stint:$way}:state" | grep -c doomed)"
+done
 
 passed

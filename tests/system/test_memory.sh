@@ -32,6 +32,18 @@ start_redis "$tmp/redis/socket" --rename-command CONFIG HIDDEN
 export STINT_URL=unix://$tmp/redis/socket
 exits "a share of 100" 2 "$STINT" memory --share 100
 exits "a budget without a number" 2 "$STINT" memory --budget G
+exits "a budget whose unit was forgotten" 2 "$STINT" memory --budget 512
+exits "a budget in an unknown unit" 2 "$STINT" memory --budget 2gx
+for size in 2g 2GB 2GiB 2048mb; do
+    equal "a budget of $size" $((2048 * mib)) "$("$STINT" memory --budget $size --json | json_field budget_bytes)"
+done
+exits "the budget is lifted" 0 "$STINT" memory --budget 0
+exits "a retention with a unit" 0 "$STINT" group main --retention 7d
+contains "is stored in seconds" "retention: at most 604800 s" "$out"
+for wrong in 7x 500ms -1d ''; do
+    exits "a retention of '$wrong'" 2 "$STINT" group main --retention "$wrong"
+done
+exits "the retention is lifted" 0 "$STINT" group main --retention 0
 exits "the rule is switched off" 0 "$STINT" memory --share off --json
 equal "and shown" '{"share":0,"budget_bytes":0,"short":[]}' "${out// /}"
 

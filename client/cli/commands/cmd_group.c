@@ -24,7 +24,8 @@ const char cmd_group_usage[] =
     "                    Release the held tasks of this function.\n"
     "  --retention SECONDS\n"
     "                    Keep ended tasks for at most this long, also those\n"
-    "                    that have ended already. 0 lifts that.\n"
+    "                    that have ended already. It may have a unit, as in\n"
+    "                    90m, 12h or 7d. 0 lifts that.\n"
     "  --events N        Keep about N entries of events. 0 means none.\n"
     "  --parts N         Spread the group over N parts, from 1 to 256.\n"
     "  --purge           Delete its QUEUED tasks of every kind, including\n"
@@ -268,6 +269,21 @@ static int group_show(const struct common *common,
     return status;
 }
 
+/* Reads whole seconds, or a duration with a unit, such as 7d. */
+static bool retention_parse(const char *text, int64_t *seconds)
+{
+    char offset[TIME_TEXT_LEN];
+    int64_t ms;
+    int is_relative;
+    if (count_parse(text, seconds))
+        return *seconds >= 0;
+    if (snprintf(offset, sizeof offset, "+%s", text) >= (int)sizeof offset ||
+        time_text_read(offset, &ms, &is_relative))
+        return false;
+    *seconds = ms / 1000;
+    return ms % 1000 == 0;
+}
+
 /* -1: go on. */
 static int group_check(const struct command *c, struct group_options *g,
                        const char *parts)
@@ -307,6 +323,7 @@ int cmd_group_run(const struct command *c, int argc, char **argv)
                               .m = {.act = STINT_ACT_OPTIONS_INIT,
                                     .filter = STINT_SEARCH_OPTIONS_INIT}};
     const char *parts = NULL, *events = NULL, *retention = NULL;
+    struct words functions = {0};
     const struct option_row rows[] = {
         {"parts", OPTION_TEXT, &parts},
         {"events", OPTION_TEXT, &events},
@@ -318,7 +335,7 @@ int cmd_group_run(const struct command *c, int argc, char **argv)
         {"purge", OPTION_FLAG, &g.purge},
         {"status", OPTION_TEXT, &g.m.filter.status},
         {"kind", OPTION_LIST, &g.m.filter.kind},
-        {"function", OPTION_TEXT, &g.m.filter.function},
+        {"function", OPTION_WORDS, &functions},
         {"dry-run", OPTION_FLAG, &g.m.dry_run},
         {"yes", OPTION_FLAG, &g.m.yes},
     };
@@ -329,14 +346,18 @@ int cmd_group_run(const struct command *c, int argc, char **argv)
     g.group = common.words.n ? common.words.at[0] : NULL;
     if (status < 0 && events && (!count_parse(events, &g.keep) || g.keep < 0))
         status = usage_fail(c, "--events: must be 0 or more");
-    if (status < 0 && retention &&
-        (!count_parse(retention, &g.retention) || g.retention < 0))
-        status = usage_fail(c, "--retention: must be whole seconds, or 0");
+    if (status < 0 && retention && !retention_parse(retention, &g.retention))
+        status = usage_fail(c, "--retention: must be whole seconds, a duration "
+                               "such as 12h or 7d, or 0");
+    if (status < 0 && functions.n > 1)
+        status = usage_fail(c, "--function: purge one function at a time");
+    g.m.filter.function = functions.n ? functions.at[0] : NULL;
     if (status < 0)
         status = group_check(c, &g, parts);
     if (status < 0)
         status =
             g.purge ? matching_run(&common, &g.m) : group_show(&common, &g);
+    words_free(&functions);
     words_free(&common.words);
     return status;
 }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "record.h"
 
@@ -17,16 +18,25 @@ const char cmd_memory_usage[] =
     "\n"
     "  --share PERCENT   Set the share, from 1 to 99. It is 80 at first. With\n"
     "                    off, ended tasks never give way.\n"
-    "  --budget SIZE     Use this size where maxmemory is 0. It is in bytes, "
-    "or\n"
-    "                    ends with M or G. 0 means no budget.\n";
+    "  --budget SIZE     Use this size where maxmemory is 0. It is in bytes,\n"
+    "                    or has a unit, as in 512M or 2GB. The least is 1M,\n"
+    "                    and 0 means no budget.\n";
+
+/* Returns the power of two for a unit such as M, mb or GiB, or else 0. */
+static int unit_shift(const char *unit)
+{
+    if (!*unit ||
+        (unit[1] && strcasecmp(unit + 1, "B") && strcasecmp(unit + 1, "iB")))
+        return 0;
+    return strchr("Mm", *unit) ? 20 : strchr("Gg", *unit) ? 30 : 0;
+}
 
 /* Reads a size such as 512M. */
 static bool size_parse(const char *text, int64_t *bytes)
 {
     size_t digits = strspn(text, "0123456789");
     const char *unit = text + digits;
-    int shift = !strcmp(unit, "M") ? 20 : !strcmp(unit, "G") ? 30 : 0;
+    int shift = unit_shift(unit);
     if (digits == 0 || digits > (shift ? 6u : 15u) || (*unit && !shift))
         return false;
     *bytes = (int64_t)strtoll(text, NULL, 10) << shift;

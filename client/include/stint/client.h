@@ -867,8 +867,8 @@ struct stint_acted {
     /* The tasks that the call has looked at. */
     uint64_t scanned;
     /* If the filter of "delete" names a status, ended tasks stay while a dependent
-     * task, a workflow, a batch or a waiting client needs them. They count only
-     * here. */
+     * task, a workflow, a batch or a waiting client needs them. If it names a kind,
+     * needed QUEUED tasks stay. They count only here. */
     uint64_t needed;
 };
 #define STINT_ACTED_INIT {sizeof(struct stint_acted), 0, 0, 0, 0, 0}

@@ -50,7 +50,8 @@ STINT_API STINT_CHECKED int stint_memory(stint *s, struct stint_memory *memory,
                                          struct stint_err *err);
 
 /* Sets the share, from 0 to 99, and the budget for all shards. Pass -1 for a value
- * that is to stay. At first the share is 80, and there is no budget.
+ * that is to stay. At first the share is 80, and there is no budget. A budget is
+ * at least 1 MiB, or 0 for none.
  *
  * Errors: INVALID. */
 STINT_API STINT_CHECKED int stint_set_memory(stint *s, int share,

@@ -15,9 +15,9 @@
  *
  *   And it reports the tasks that cannot be changed because a worker has them.
  *
- * A deletion by status leaves the ended tasks that something needs
- * (lua/features/needs.lua). The sweep tries them again and counts them, as the walk
- * may have deleted what needed them.
+ * A deletion by status leaves the ended tasks that something needs, and one by kind
+ * the QUEUED ones (lua/features/needs.lua). The sweep tries them again and counts
+ * them, as the walk may have deleted what needed them.
  *
  * All steps have one mark, which the cursor carries. By the mark, the scripts
  * change no task twice: see change_mark and requeue.h. */
@@ -52,8 +52,9 @@ struct act_task {
     group_name group;
     char id[STINT_ID_LEN + 1];
     const char
-        *kind;     /* NULL if it has none, or was counted when it was doomed */
-    int is_spared; /* it is deleted only if nothing needs it */
+        *kind;      /* NULL if it has none, or was counted when it was doomed */
+    int is_spared;  /* it is deleted only if nothing needs it */
+    int is_by_kind; /* and only while it is QUEUED */
     /* For a requeue: */
     int follows; /* it is requeued after its parents */
     int is_held; /* it is requeued already, and to be released */
@@ -181,8 +182,11 @@ static int act_collect(const struct stint_status *t, void *arg)
     *to = (struct act_task){.kind = is_marked ? NULL : t->kind};
     snprintf(to->group, sizeof(to->group), "%s", t->group_name);
     snprintf(to->id, sizeof(to->id), "%s", t->id);
-    to->is_spared = act_is(a, CHANGE_DELETE) && a->q.o.status != NULL &&
-                    strcmp(t->status, "QUEUED") != 0;
+    if (act_is(a, CHANGE_DELETE)) {
+        int is_queued = strcmp(t->status, "QUEUED") == 0;
+        to->is_by_kind = is_queued && a->q.f.kinds[0] != '\0';
+        to->is_spared = is_queued ? to->is_by_kind : a->q.o.status != NULL;
+    }
     if (act_is(a, CHANGE_REQUEUE) && !a->o.dry_run) {
         to->is_held = is_marked;
         to->follows = is_marked || st->parents > 0;
@@ -203,12 +207,16 @@ static enum script_id act_args(const struct acting *a, const struct act_task *t,
             requeue_add_rule(&a->order, args);
         if (t->is_spared)
             args_add_str(args, a->o.dry_run ? "dry" : "unneeded");
+        if (t->is_by_kind)
+            args_add_str(args, "queued");
         return a->order.change->script;
     }
     args_init(args);
     args_add_str(args, t->id);
     args_add_i64(args, act_doom_ms(a));
     args_add_str(args, a->order.change->postpones);
+    if (t->is_by_kind)
+        args_add_str(args, "unneeded");
     return SCRIPT_POSTPONE_TASK;
 }
 
@@ -309,7 +317,7 @@ static int act_flight(struct acting *a, struct act_task *t, size_t n,
             rc = act_settle_need(a, &t[i], is_last, err);
         if (t[i].is_spared && t[i].answer.reply != NULL &&
             !act_has_heard(&t[i], "OK"))
-            a->sum.needed += (uint64_t)is_last;
+            a->sum.needed += is_last && !act_has_heard(&t[i], "LEFT");
         else if (rc == 0 && !has_met)
             act_tell(a, &t[i]);
         client_reply_free(t[i].answer.reply);

@@ -53,12 +53,19 @@ static void value_add(struct args *a, int64_t value)
         args_add_i64(a, value);
 }
 
+/* A smaller budget is a number whose unit was forgotten. */
+#define BUDGET_MIN (1 << 20)
+
 int stint_set_memory(stint *s, int share, int64_t budget_bytes,
                      struct stint_err *err)
 {
     ERR_OWN(err);
     if (s == NULL)
         return err_null(err, "s");
+    if (budget_bytes > 0 && budget_bytes < BUDGET_MIN)
+        return err_set(err, STINT_INVALID,
+                       "budget: %d bytes is below the least budget, 1 MiB",
+                       (int)budget_bytes);
     struct args a;
     args_init(&a);
     args_add_str(&a, "limits");

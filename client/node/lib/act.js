@@ -65,7 +65,7 @@ async function deleteUnneeded(caller, {part, id}, how) {
     try {
         let verdict;
         do
-            [, verdict] = await caller.call('delete_task', part, [id, how]);
+            [, verdict] = await caller.call('delete_task', part, [id, ...how]);
         while (verdict === 'MORE');
         return verdict;
     } catch (err) {
@@ -75,22 +75,22 @@ async function deleteUnneeded(caller, {part, id}, how) {
     }
 }
 
-// Deletes the ended tasks that nothing needs, and adds them to `sum`. The others get further
+// Deletes the tasks that nothing needs, and adds them to `sum`. The others get further
 // tries, as what needed them may have gone meanwhile, and other parts may have answered.
-async function deleteEnded(caller, ended, isDry, sum) {
-    let rows = ended;
+async function deleteSpared(caller, spared, isDry, sum, only = []) {
+    let rows = spared;
     for (let round = 0; round <= (isDry ? 0 : ASKS_MAX); round++) {
         const verdicts = [];
         for (let i = 0; i < rows.length; i += FLIGHT)
             verdicts.push(...await Promise.all(rows.slice(i, i + FLIGHT).map(
-                (row) => deleteUnneeded(caller, row, isDry ? 'dry' : 'unneeded'))));
+                (row) => deleteUnneeded(caller, row, [isDry ? 'dry' : 'unneeded', ...only]))));
         const [done, failed] = ['OK', 'FAILED'].map(
             (word) => verdicts.filter((verdict) => verdict === word).length);
         sum.matched += done + failed;
         sum.done += isDry ? 0 : done;
         sum.failed += isDry ? 0 : failed;
         const asked = new Set(rows.filter((_, i) => verdicts[i] === 'ASKED').map((row) => row.part));
-        rows = rows.filter((_, i) => !['OK', 'FAILED'].includes(verdicts[i]));
+        rows = rows.filter((_, i) => !['OK', 'FAILED', 'LEFT'].includes(verdicts[i]));
         for (const part of asked)
             await deliver(caller, part);
         if (asked.size === 0 && done === 0)
@@ -100,11 +100,11 @@ async function deleteEnded(caller, ended, isDry, sum) {
 }
 
 // Does nothing if `how` is undefined.
-async function postponeAll(caller, rows, how) {
+async function postponeAll(caller, rows, how, only = []) {
     if (!how)
         return;
     const until = String(await caller.nowMs() + POSTPONE_MS);
-    await attemptAll(caller, rows, 'postpone_task', [until, how]);
+    await attemptAll(caller, rows, 'postpone_task', [until, how, ...only]);
 }
 
 // Returns how many different ids there are, and the part and id of each task that may exist.
@@ -205,6 +205,12 @@ export async function act(caller, groups, action, given, options, partOf) {
                                            (action === 'enable' && isDoomed(st))))
                 found.set(`${part}/${task.id}`, {part, id: task.id, st});
     }
+    if (action === 'delete' && kept.kind !== undefined) {
+        const queued = [...found.values()].sort(byQueueing);
+        if (!options.dry_run)
+            await postponeAll(caller, queued.filter(mayWait), postpones, ['unneeded']);
+        return deleteSpared(caller, queued, options.dry_run, sum, ['queued']);
+    }
     const isSpared = ({st}) =>
         action === 'delete' && kept.status !== undefined && !LIVING.includes(st.status);
     const ended = [...found.values()].filter(isSpared);
@@ -216,7 +222,7 @@ export async function act(caller, groups, action, given, options, partOf) {
     const dependents = more.filter((row) => !found.has(refOf(row)));
     sum.matched = rows.length + dependents.length;
     if (options.dry_run)
-        return deleteEnded(caller, ended, true, sum);
+        return deleteSpared(caller, ended, true, sum);
     await postponeAll(caller, rows.filter(mayWait), postpones);
     sum.failed = action === 'requeue'
         ? (await requeueAll(caller, groups, [...rows, ...dependents].sort(byQueueing).map(refOf),
@@ -224,5 +230,5 @@ export async function act(caller, groups, action, given, options, partOf) {
             new Set(refs.filter((_, i) => !rows[i].st.rules.parents)))).length
         : await attemptAll(caller, rows, verb, args, doneIn);
     sum.done = sum.matched - sum.failed;
-    return deleteEnded(caller, ended, false, sum);
+    return deleteSpared(caller, ended, false, sum);
 }

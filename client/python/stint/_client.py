@@ -769,7 +769,8 @@ class Client:
         """Changes all tasks that `search` finds, as --matching does. Returns
         the counts matched, done and failed. `action` is the name of an action,
         such as "stop", "requeue" or "run-now". A deletion by `status` leaves
-        the ended tasks that something needs, and adds their count as needed.
+        the ended tasks that something needs, and one by `kind` the QUEUED ones.
+        It adds their count as needed.
 
         With `ids`, it changes these tasks instead, so that none of them runs or
         fails because another was changed first. Then `group` is the only

@@ -34,14 +34,16 @@ def _is_doomed(st: State) -> bool:
             and "wait" not in st.rules)
 
 
-def _postpone(link: Link, how: str, keys: Iterable[tuple[str, str]]) -> None:
+def _postpone(link: Link, how: str, keys: Iterable[tuple[str, str]],
+              *only: str) -> None:
     """Takes the group and id of each task. Does nothing if `how` is empty."""
     if not how:
         return
     until = link.now_ms() + POSTPONE_MS
     for group, id in keys:
         with contextlib.suppress(NotFound, StateError):
-            link.call("postpone_task", link.route(group, id), id, until, how)
+            link.call("postpone_task", link.route(group, id), id, until, how,
+                      *only)
 
 
 def _change_all(keys: list[tuple[str, str]],
@@ -58,12 +60,12 @@ def _change_all(keys: list[tuple[str, str]],
     return counts
 
 
-def _delete_unneeded(link: Link, part: str, id: str, how: str) -> str:
-    """Returns OK, NEEDED, or FAILED if another client was quicker."""
+def _delete_unneeded(link: Link, part: str, id: str, *how: str) -> str:
+    """Returns OK, NEEDED, LEFT, or FAILED if another client was quicker."""
     asks = 0
     while True:
         try:
-            verdict = link.call("delete_task", part, id, how)[1]
+            verdict = link.call("delete_task", part, id, *how)[1]
         except NotFound:  # by an earlier try of this call, or by the reaper
             return "OK"
         except StateError:
@@ -72,19 +74,19 @@ def _delete_unneeded(link: Link, part: str, id: str, how: str) -> str:
             asks += 1
             deliver(link, part)
         elif verdict != "MORE":
-            return "OK" if verdict == "OK" else "NEEDED"
+            return "NEEDED" if verdict == "ASKED" else str(verdict)
 
 
-def _delete_ended(link: Link, keys: list[tuple[str, str]], is_dry: bool,
-                  counts: dict[str, int]) -> dict[str, int]:
-    """Deletes the ended tasks that nothing needs, and adds them to `counts`.
+def _delete_spared(link: Link, keys: list[tuple[str, str]], is_dry: bool,
+                   counts: dict[str, int], *only: str) -> dict[str, int]:
+    """Deletes the tasks that nothing needs, and adds them to `counts`.
     The others get a second try, as what needed them may have gone meanwhile."""
     for how in ("dry",) if is_dry else ("unneeded", "unneeded"):
-        verdicts = [_delete_unneeded(link, link.route(*key), key[1], how)
+        verdicts = [_delete_unneeded(link, link.route(*key), key[1], how, *only)
                     for key in keys]
         keys = [key for key, verdict in zip(keys, verdicts)
                 if verdict == "NEEDED"]
-        counts["matched"] += len(verdicts) - len(keys)
+        counts["matched"] += len(verdicts) - len(keys) - verdicts.count("LEFT")
         if not is_dry:
             counts["done"] += verdicts.count("OK")
             counts["failed"] += verdicts.count("FAILED")
@@ -146,15 +148,21 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
         keys = sorted(found, key=lambda key: found[key][2])
     else:
         keys = sorted(found, key=found.__getitem__)
+    if action == "delete" and "kind" in filter:
+        if change is not None:
+            _postpone(link, postpones, (key for key in keys if found[key][1]),
+                      "unneeded")
+        return _delete_spared(link, keys, change is None,
+                              {"matched": 0, "done": 0, "failed": 0}, "queued")
     ended = [key for key in keys if found[key][3]]
     keys = [key for key in keys if not found[key][3]]
     refs = ["%s/%s" % (link.route(group, id), id) for group, id in keys]
     refs, more = dependents_find(link, refs) if dependents else (refs, [])
     counts = {"matched": len(keys) + len(more), "done": 0, "failed": 0}
     if change is None:
-        return _delete_ended(link, ended, True, counts)
+        return _delete_spared(link, ended, True, counts)
     if action == "requeue":
         failed = len(requeue_all(link, refs, reset, more))
         return {**counts, "done": counts["matched"] - failed, "failed": failed}
     _postpone(link, postpones, (key for key in keys if found[key][1]))
-    return _delete_ended(link, ended, False, _change_all(keys, change))
+    return _delete_spared(link, ended, False, _change_all(keys, change))

@@ -1,19 +1,21 @@
 -- delete_task: deletes a task that is QUEUED or has ended, together with its runs. Its id
 -- is free at once. For the children of a QUEUED task, the deletion counts as a failure. A bulk
--- deletion asks the verb to leave an ended task that something needs (features/needs.lua).
+-- deletion asks the verb to leave a task that something needs (features/needs.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
--- Arguments: <id> [<how:unneeded|dry>]
+-- Arguments: <id> [<how:unneeded|dry> [queued]]
 --   ARGV[3] id   The id of a task.
 --   ARGV[4] how  With `unneeded`, the call leaves an ended task that something still needs. With
---                `dry`, it changes nothing, and only answers NEEDED or OK.
--- Reply: <now_us> <verdict:OK|NEEDED|ASKED|MORE>
+--                `dry`, it changes nothing, and only answers NEEDED, LEFT or OK. A deletion by
+--                kind adds `queued`. The call then deletes only a QUEUED task that nothing needs.
+-- Reply: <now_us> <verdict:OK|NEEDED|ASKED|MORE|LEFT>
 --   verdict  OK means that the task is deleted. With `how`, the other words say why it is not:
 --            - NEEDED: a dependent task, a workflow, a batch or a waiting client needs it.
 --            - ASKED: another part has to say whether it needs the task. Deliver the `messages`
 --              and their answers, and call again.
 --            - MORE: the task has too many dependent tasks for one call. Call again.
+--            - LEFT: the call has `queued`, and the task has left the queue or is gone.
 -- Refuses: NOTFOUND, STATE
 -- end generated: call
 local keys = require 'base.keys'
@@ -36,7 +38,10 @@ return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV, base)
     local r, task = reads.look_up(base, id)
-    if not r or r.copy_of then
+    local is_by_kind = ARGV[5] == 'queued'
+    if is_by_kind and not (r and r.status == 'QUEUED') then
+        return {num(now_us), 'LEFT'}
+    elseif not r or r.copy_of then
         return redis.error_reply('NOTFOUND no such task')
     end
     if r.status == 'ASSIGNED' or r.status == 'RUNNING' then
@@ -45,6 +50,7 @@ return function(KEYS, ARGV)
 
     local w = hooks.writer(base, 'delete_task')
     local need = ARGV[4] and ENDED[r.status] and needs.of(w, id, r, now)
+        or is_by_kind and needs.is_awaited(base, id, r) and 'NEEDED'
     if ARGV[4] == 'dry' then
         return {num(now_us), need == 'NEEDED' and need or 'OK'}
     elseif need then

@@ -7,7 +7,7 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
--- Arguments: <id> <until> [<how:doom|line>]
+-- Arguments: <id> <until> [<how:doom|line> [unneeded]]
 --   ARGV[3] id     The id of a task.
 --   ARGV[4] until  The time in ms since the epoch.
 --   ARGV[5] how    Without this argument, the task becomes due at that time, unless it is due
@@ -19,6 +19,8 @@
 --                    its line, and no later task overtakes it.
 --                  - `line` works like `doom`, but the call is refused unless the task waits for
 --                    a limit.
+--                  - A deletion by kind adds `unneeded`. The call is then refused for a task that
+--                    something needs.
 -- Reply: <now_us> OK
 -- Refuses: INVALID, NOTFOUND, STATE
 -- end generated: call
@@ -31,6 +33,7 @@ local moves = require 'task.moves'
 local placement = require 'task.placement'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
+local needs = require 'features.needs'
 
 local find = string.find
 
@@ -58,6 +61,8 @@ return function(KEYS, ARGV)
         return refusal
     elseif not may_postpone(r, how) then
         return redis.error_reply('STATE it waits neither for parents nor for a limit')
+    elseif ARGV[6] == 'unneeded' and needs.is_awaited(base, id, r) then
+        return redis.error_reply('STATE something needs it')
     end
 
     local w = hooks.writer(base, 'postpone_task')
