@@ -99,7 +99,7 @@ contains "is kept" '"timeout":60,' "$("$STINT" task-status e60 --json | tr -d ' 
 "$STINT" delete-task e60 >/dev/null
 printf 'function,timeout\nhello,5\n\nhello,"1,5"\nhello,0\n' >"$tmp/bad.csv"
 exits "a table with mistakes" 2 "$STINT" queue-task --file "$tmp/bad.csv"
-contains "line and column are named" "bad.csv:4: timeout: must be" "$errout"
+contains "line and column are named" "bad.csv:4: timeout: has a comma" "$errout"
 contains "each of them" "bad.csv:5: timeout: must be" "$errout"
 printf '{\n "function": "hello",\n "id": "e5",,\n}\n' >"$tmp/bad.json"
 exits "an object with a mistake" 2 "$STINT" queue-task --file "$tmp/bad.json"
