@@ -65,6 +65,14 @@ serve turns --python x --concurrency 40
 until_true 20 "its processes start" noted load $((loads + kept))
 "$STINT" group main --resume >/dev/null
 until_true 60 "one of them runs again" noted "run c" 7
+all_say_so() {
+    local id n=0
+    for id in c{1..6}; do
+        why_says "$id" "waits for a process to itself" && n=$((n + 1))
+    done
+    ((n + $(count_notes "run c") == 12))
+}
+until_true 30 "each of the others says what it waits for" all_say_so
 touch go4
 ends COMPLETED c{1..6}
 (($(count_notes load) - loads <= kept + 1)) || fail "too many processes"

@@ -49,7 +49,8 @@ static char *progress_text(struct held *h, const char **waits)
 
 void call_progress(struct worker *w, struct worker_group *g, int64_t now_ms)
 {
-    char *texts[BATCH_TASKS_MAX];
+    char *texts[BATCH_TASKS_MAX]; /* The call borrows these and the tickets. */
+    char tickets[BATCH_TASKS_MAX][sizeof(w->held.spare->record.ticket) + 16];
     size_t bytes = 0;
     int n = 0;
     struct args a;
@@ -62,14 +63,13 @@ void call_progress(struct worker *w, struct worker_group *g, int64_t now_ms)
             continue;
         h->live_mono_ms = now_ms + h->live_ms;
         const char *waits;
-        char ticket[sizeof(h->record.ticket) + 16];
         texts[n] = held_seal(w, h, progress_text(h, &waits));
         if (texts[n] == NULL)
             continue;
         args_add_str(&a, h->run.id);
-        snprintf(ticket, sizeof(ticket), "%s%s%s", h->record.ticket,
+        snprintf(tickets[n], sizeof(tickets[n]), "%s%s%s", h->record.ticket,
                  waits != NULL ? " " : "", waits != NULL ? waits : "");
-        args_add_str(&a, ticket);
+        args_add_str(&a, tickets[n]);
         args_add_str(&a, texts[n]);
         bytes += strlen(texts[n++]);
     }
