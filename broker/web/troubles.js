@@ -16,6 +16,7 @@ function linkOf({code, group_name: group, subject, name}) {
     return {
         release_failing: [`release ${subject}`, address({release: subject}, null, 'errors')],
         runs_failing: [name ?? group, address({group_name: group}, null, 'errors')],
+        tasks_retrying: [name, address({group_name: group}, null, 'errors')],
         workers_behind: [name ?? group, '#/backlog'],
         limit_clogged: [name ?? group, '#/backlog'],
         workflow_stranded: [name, `#/tasks/${seg(group)}/${seg(name)}`],

@@ -2,6 +2,7 @@
 # Webhooks and alerts.
 target_sources(stinthttp PRIVATE
   alerts.c
+  alerts_away.c
   alerts_troubles.c
   webhook.c
   webhook_config.c

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "alerts.h"
+#include "alerts_away.h"
 #include "text/json_build.h"
 #include "text/log.h"
 #include "time/clock.h"
@@ -40,6 +41,7 @@ struct hook {
     struct delivery *sending[SENDING_MAX];
     size_t next; /* of the page, to be sent */
     int is_down; /* trouble was logged */
+    struct away away;
 };
 
 struct webhooks {
@@ -103,7 +105,10 @@ static void hook_on_sent(struct delivery *d, int code, void *arg)
         hook_say(h, STINT_LOG_ERROR, log_text("delivery", delivery_id(d)),
                  log_n("status", code), log_n("tries", WEBHOOK_TRIES_MAX),
                  log_text("text", "given up"));
-    hook_send(h);
+    if (d == h->away.sending) /* it is no part of a page */
+        h->away.sending = NULL;
+    else
+        hook_send(h);
 }
 
 static void hook_on_retry(struct delivery *d, int code, void *arg)
@@ -200,6 +205,7 @@ static void hook_on_call(int rc, const struct stint_err *err, void *arg)
     if (rc != 0 && !h->is_down)
         hook_say(h, STINT_LOG_WARN, log_text("error", err->text));
     h->is_down = rc != 0;
+    away_note(&h->away, rc != 0 ? err : NULL, clock_mono_ms());
     if (rc != 0 && h->is_reading)
         webhook_page_close(&h->page);
     if (rc != 0)
@@ -262,6 +268,12 @@ struct webhooks *webhooks_new(const json_t *array, int hides_error,
             continue; /* it is closed with the others */
         h->c.hides_error = hides_error;
         h->counts = json_new_object();
+        h->away = (struct away){.net = &w->net,
+                                .c = &h->c,
+                                .who = w->who,
+                                .on_retry = hook_on_retry,
+                                .on_sent = hook_on_sent,
+                                .arg = h};
         for (size_t k = 0; k < w->n; k++)
             if (strcmp(hooks[k].c.name, h->c.name) == 0) {
                 err->code = STINT_INVALID;
@@ -315,6 +327,9 @@ void webhooks_stop(struct webhooks *w)
                 delivery_cancel(h->sending[k]);
             h->sending[k] = NULL;
         }
+        if (h->away.sending != NULL)
+            delivery_cancel(h->away.sending);
+        h->away.sending = NULL;
         if (h->timer != NULL)
             event_free(h->timer);
         h->timer = NULL;

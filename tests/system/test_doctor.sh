@@ -39,6 +39,7 @@ finds "eviction of keys that expire" 0 'warning +eviction .* is volatile-lru'
 contains "endangers no task" "Tasks are safe" "$out"
 set_to maxmemory-policy allkeys-lru
 finds "eviction of any key" 1 'fault +eviction +maxmemory-policy is allkeys-lru'
+equal "is a trouble, and is told once" '[eviction_on]' "$(awk '$2 == "eviction" { print $NF }' <<<"$out")"
 set_to maxmemory-policy noeviction
 set_to maxmemory 100k
 finds "too little memory" 1 'fault +memory .*above maxmemory'

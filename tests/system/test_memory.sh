@@ -81,6 +81,9 @@ until_true 20 "with room, the shortage is over" eval '! says uses'
 test_redis SETRANGE other $((20 * mib)) x >/dev/null
 exits "a budget" 0 "$STINT" memory --budget 20M
 until_true 30 "deleting gains nothing" says 'gains nothing'
+advice=$("$STINT" doctor | grep -A 1 retention_shortened)
+contains "doctor says so" "deleting more ended tasks gains nothing" "$advice"
+contains "and leads to the living tasks" "stint list --kind later" "$advice"
 left="$(count_status COMPLETED) $(count_status FAILED)"
 [[ $left =~ ^[23][0-9]\ [23][0-9]$ ]] || fail "3 % of each kind should stay: $left"
 sleep 2

@@ -3,6 +3,7 @@
 # Troubles: the manual lists each code. After a restart without persistence, workers in
 # Python and Node.js declare their schedules again, and a hook of an earlier release is told.
 # A declared schedule that is gone is a trouble, and one that its owner has removed is none.
+# Tasks that wait for retries are a trouble, and so is a Redis that stays away.
 # shellcheck disable=SC2016,SC2317 # backticks of Markdown; until_true calls functions
 . "$(dirname "$0")/lib.sh"
 . "$here/broker.sh"
@@ -126,4 +127,67 @@ S queue-task f --group long --start-time -11m
 until_true 30 "a long wait" sent 'long_wait/long/firing.* /few '
 equal "a short one is below that threshold" 1 "$(grep -c 'long_wait/nobody' received)"
 equal "and a hook can refuse all others" 1 "$(grep -c ' /few ' received)"
+
+# ---- A slow start, retries and releases ------------------------------------------------
+
+cat >shop.py <<'END'
+import os, time, stint
+
+while not os.path.exists("loaded"):
+    time.sleep(0.1)
+
+@stint.task
+def fine(): ...
+
+@stint.task
+def flaky():
+    if not os.path.exists("mended"):
+        raise OSError("the service is down")
+
+@stint.task
+def broken():
+    raise KeyError("currency")
+END
+queue() { # N FUNCTION
+    seq "$1" | sed "s/.*/{\"function\":\"$2\",\"group_name\":\"shop\",\"retry_failed\":9,\"retry_delay\":3600}/" |
+        S queue-task --file -
+}
+completed() { [ "$("$STINT" stats --group shop --json | json_field completed)" = "$1" ]; }
+is_loading() { grep -q 'still loading' <<<"$("$STINT" workers)"; }
+has_history() { curl -s "$url/api/v1/groups/shop/history" | grep -q '"completed"'; }
+worker first --python shop --concurrency 1 --group shop --release v1
+first=$worker_pid
+until_true 30 "a worker loads its tasks" is_loading
+lacks worker_impaired || fail "a slow start is no trouble"
+touch loaded
+until_true 60 "the history has begun" has_history
+queue 200 fine
+until_true 60 "healthy tasks have run" completed 200
+queue 20 flaky
+until_true 30 "retries are a trouble among them" has '20 tasks of flaky in group shop .*tasks_retrying'
+until_true 30 "with an alert that has the error" sent ' /all .*the service is down.*"alert":"tasks_retrying"'
+lacks release_failing || fail "the first release is not blamed"
+queue 20 flaky
+until_true 60 "many runs fail" has '40 of .*runs_failing'
+touch mended
+S run-now --matching --group shop --function flaky --kind retrying --yes
+until_true 60 "the remedy lets them succeed" completed 240
+until_true 30 "which ends the trouble" sent ' /all .*"alert":"tasks_retrying","state":"resolved"'
+lacks 'stint errors' || fail "nobody is sent to an empty list of errors"
+kill "$first"
+wait "$first"
+forget "$first"
+worker second --python shop --concurrency 1 --group shop --release v2
+S queue-task broken --group shop
+until_true 60 "the second release is blamed" has 'release v2 .*release_failing'
+kill "$worker_pid"
+
+# ---- Redis stays away ------------------------------------------------------------------
+
+kill_hard "$redis"
+until_true 60 "the broker says so by itself" sent ' /all .*"alert":"redis_away","state":"firing"'
+start_redis "$tmp/s"
+until_true 30 "and when Redis is back" sent ' /all .*"alert":"redis_away","state":"resolved"'
+equal "each once" 2 "$(grep -c ' /all .*"alert":"redis_away"' received)"
+equal "but not to a hook that refuses faults" 0 "$(grep -c ' /few .*redis_away' received)"
 passed

@@ -27,7 +27,7 @@ struct stint_trouble {
     const char *shard;
     /* The group, or NULL. */
     const char *group_name;
-    /* The worker, schedule, limit or release that has the trouble, or NULL. */
+    /* The worker, schedule, function, limit or release that has it, or NULL. */
     const char *subject;
     /* The function or the key of a limit that has most of the tasks, or NULL. */
     const char *name;

@@ -36,6 +36,8 @@ int look_policy(struct doctor *d, struct finding *f)
         if (*worst == '\0' || policy_harm(one) > policy_harm(worst))
             memcpy(worst, one, sizeof(worst));
     }
+    if (strncmp(worst, "allkeys-", strlen("allkeys-")) == 0)
+        return 0; /* that is a trouble */
     int rc =
         *worst != '\0' ? 1 : doctor_setting(d, f, "maxmemory-policy", worst);
     if (rc <= 0)

@@ -16,6 +16,7 @@ enum trouble_code {
     TROUBLE_DISK_FAILING,
     TROUBLE_DISK_UNWRITTEN,
     TROUBLE_SAVE_FAILED,
+    TROUBLE_EVICTION_ON,
     TROUBLE_MEMORY_FULL,
     TROUBLE_MEMORY_HIGH,
     TROUBLE_RETENTION_SHORTENED,
@@ -36,6 +37,7 @@ enum trouble_code {
     TROUBLE_PARENTS_LATE,
     TROUBLE_LIMIT_STRAY,
     TROUBLE_RUNS_FAILING,
+    TROUBLE_TASKS_RETRYING,
     TROUBLE_RELEASE_FAILING,
     TROUBLE_SCHEDULE_FAILING,
     TROUBLE_SCHEDULE_LATE,
@@ -54,6 +56,13 @@ struct trouble_row {
 };
 extern const struct trouble_row trouble_table[TROUBLE_CODES];
 
+/* Templates for a case that the words of the row do not fit. NULL keeps the
+ * row's. */
+struct trouble_words {
+    const char *text, *remedy;
+};
+extern const struct trouble_words trouble_memory_stuck, trouble_errors_gone;
+
 /* The facts of one trouble. Texts are borrowed, and NULL or "" if unknown. */
 struct trouble_facts {
     enum trouble_code code;
@@ -63,6 +72,7 @@ struct trouble_facts {
     int64_t time_ms;
     double value;
     const struct stint_schedule *schedule;
+    const struct trouble_words *words; /* or NULL */
     int is_fading;
 };
 
@@ -91,7 +101,8 @@ struct trouble_look {
     size_t n_groups, groups_cap;
     size_t n_active, n_resting; /* live workers that take tasks, and others */
     char release[STINT_RELEASE_LEN + 1]; /* if it is new, and otherwise "" */
-    int64_t n_scanned; /* tasks that the looks for errors may have read */
+    int64_t n_scanned;      /* tasks that the looks for errors may have read */
+    uint64_t n_queued_read; /* the same for the looks for retries */
     size_t n_told[TROUBLE_CODES];
     int is_partial; /* a primary of a cluster is away */
     int is_stopped; /* fn wants no more */
@@ -119,6 +130,7 @@ int trouble_look_releases(struct trouble_look *l);
 int trouble_look_declared(struct trouble_look *l);
 int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g);
 int trouble_look_runs(struct trouble_look *l, const struct trouble_group *g);
+int trouble_look_retries(struct trouble_look *l, const struct trouble_group *g);
 int trouble_look_schedules(struct trouble_look *l,
                            const struct trouble_group *g);
 int trouble_look_workflows(struct trouble_look *l,

@@ -11,19 +11,30 @@ enum {
     RELEASE_NEW_MS = 3600000 /* so long a release is blamed for new errors */
 };
 
+struct releases {
+    struct trouble_look *look;
+    int n;
+};
+
 static int release_keep(const struct stint_release *r, void *arg)
 {
-    struct trouble_look *l = arg;
-    if (l->now_ms - r->first_seen_ms < RELEASE_NEW_MS)
+    struct releases *all = arg;
+    struct trouble_look *l = all->look;
+    /* The newest comes first. */
+    if (++all->n == 1 && l->now_ms - r->first_seen_ms < RELEASE_NEW_MS)
         snprintf(l->release, sizeof(l->release), "%s", r->name);
-    return 1; /* the newest comes first */
+    return all->n > 1;
 }
 
 int trouble_look_releases(struct trouble_look *l)
 {
-    return trouble_read_clock(l)
-               ? -1
-               : stint_releases(l->s, release_keep, l, l->err);
+    struct releases all = {l, 0};
+    if (trouble_read_clock(l) ||
+        stint_releases(l->s, release_keep, &all, l->err))
+        return -1;
+    if (all.n < 2) /* every error is new in the first release */
+        *l->release = '\0';
+    return 0;
 }
 
 /* The most frequent error of some kind. */
@@ -69,6 +80,7 @@ int trouble_look_runs(struct trouble_look *l, const struct trouble_group *g)
 {
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
     int64_t window_ms = (int64_t)(l->o.window_s * 1000);
+    const struct trouble_words *words = NULL;
     int complete = 0;
     if (g->stats.failed_runs == 0)
         return 0;
@@ -88,13 +100,16 @@ int trouble_look_runs(struct trouble_look *l, const struct trouble_group *g)
         l->n_scanned += n < SCAN_MAX ? n : SCAN_MAX;
         if (stint_failures(l->s, &o, failure_see, &r, &complete, l->err))
             return -1;
+        if (*r.recent.function == '\0')
+            words = &trouble_errors_gone;
     }
     if (share >= l->o.failure_rate / 2)
         trouble_tell(l, &(struct trouble_facts){
                             TROUBLE_RUNS_FAILING, .group = g->name,
                             .name = r.recent.function, .error = r.recent.error,
                             .n = r.failed, .of = r.ended, .time_ms = window_ms,
-                            .value = share, .is_fading = !is_high});
+                            .value = share, .words = words,
+                            .is_fading = !is_high});
     if (complete && *r.of_release.function != '\0')
         trouble_tell(l, &(struct trouble_facts){TROUBLE_RELEASE_FAILING,
                                                 .group = g->name,

@@ -73,6 +73,15 @@ static void disk_judge(const struct shard *h)
         }
 }
 
+static void policy_judge(const struct shard *h)
+{
+    char policy[SETTING_CAP];
+    if (info_text(h->info, "maxmemory_policy", policy, sizeof(policy)) &&
+        strncmp(policy, "allkeys-", strlen("allkeys-")) == 0)
+        shard_tell(
+            h, (struct trouble_facts){TROUBLE_EVICTION_ON, .detail = policy});
+}
+
 /* Returns the command that lets ended tasks give way, or NULL if they do. */
 static const char *memory_command(const struct shard *h)
 {
@@ -133,6 +142,7 @@ static void info_judge(struct trouble_look *l, const char *info)
         role_judge(&h);
         replicas_judge(&h);
         disk_judge(&h);
+        policy_judge(&h);
         memory_judge(&h);
         connections_judge(&h);
         free(own);
@@ -155,10 +165,12 @@ int trouble_look_shards(struct trouble_look *l)
 static int shortage_tell(const struct stint_shortage *shortage, void *arg)
 {
     if (shortage->kept_s > 0)
-        trouble_tell(arg,
-                     &(struct trouble_facts){
-                         TROUBLE_RETENTION_SHORTENED, .shard = shortage->shard,
-                         .time_ms = (int64_t)(shortage->kept_s * 1000)});
+        trouble_tell(
+            arg,
+            &(struct trouble_facts){
+                TROUBLE_RETENTION_SHORTENED, .shard = shortage->shard,
+                .time_ms = (int64_t)(shortage->kept_s * 1000),
+                .words = shortage->is_stuck ? &trouble_memory_stuck : NULL});
     return 0;
 }
 

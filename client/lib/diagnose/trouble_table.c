@@ -13,10 +13,19 @@ enum { WARNING, FAULT };
 
 #define REDIS "Redis[ at {shard}]"
 #define MOST  "[; {name} has {n} of {of}]"
+#define FIND_TASKS                                                             \
+    "`stint groups` shows which group holds the tasks, and its page on the "   \
+    "dashboard "                                                               \
+    "counts them by kind. `stint list --kind later` lists those that are not " \
+    "due yet"
+#define RETRY_NOW                                                              \
+    "mend the cause, which `stint errors --group {group}` shows.[ Then retry " \
+    "at once: "                                                                \
+    "`stint run-now --matching --group {group} --function {word} --kind "      \
+    "retrying --yes`]"
 #define FREE_MEMORY                                                            \
     "raise maxmemory.[ Or let ended tasks give way to living ones: "           \
-    "`{command}`.] If queued tasks fill it, `stint backlog` names their "      \
-    "functions"
+    "`{command}`.] " FIND_TASKS
 
 /* clang-format off */
 const struct trouble_row trouble_table[TROUBLE_CODES] = {
@@ -49,6 +58,10 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "a snapshot or a rewrite has failed",
         REDIS " could not save its data in the background: {detail}",
         "look at Redis's log, and for room on its disk and memory for a fork"},
+    [TROUBLE_EVICTION_ON] = {"eviction_on", FAULT, "eviction",
+        "Redis drops tasks when memory is short",
+        "maxmemory-policy is {detail}, so " REDIS " drops tasks when memory is short",
+        "CONFIG SET maxmemory-policy noeviction, and set it in redis.conf or at your provider too"},
     [TROUBLE_MEMORY_FULL] = {"memory_full", FAULT, "memory",
         "Redis is full, and refuses new tasks",
         REDIS " is full, and refuses new tasks: {detail}",
@@ -83,7 +96,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_WORKER_DEAD] = {"worker_dead", WARNING, "workers",
         "a worker has died",
         "worker {name} has died: its last heartbeat came {time} ago",
-        "look for the reason in its log. Other workers run its tasks, and Stint forgets it after an hour"},
+        "look for the reason in its log. Its tasks go to any worker that serves their group, and Stint forgets it after an hour"},
     [TROUBLE_WORKER_CLOCK] = {"worker_clock", WARNING, "workers",
         "the clock of a worker's host is wrong",
         "the clock of {name}'s host is {time} off Redis's",
@@ -112,7 +125,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "`stint why ID` tells whether workers lack the function, a key or a time zone, or are only busy"},
     [TROUBLE_WORKERS_BEHIND] = {"workers_behind", WARNING, "backlog",
         "more tasks are due than the workers can run in time",
-        "{of} tasks of group {group} wait for a free worker, for up to {time}" MOST,
+        "{of} tasks of group {group} wait for a free worker, for up to {time}[; by a sample, {name} has about {n}]",
         "start more workers.[ If these tasks are a mistake, delete them: "
         "`stint group {group} --purge --function {word} --kind due --yes`]"},
     [TROUBLE_BREAKER_OPEN] = {"breaker_open", WARNING, "backlog",
@@ -137,8 +150,11 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_RUNS_FAILING] = {"runs_failing", WARNING, "errors",
         "many runs fail",
         "{n} of {of} runs in group {group} have failed within {time}[, most of them of {name}]",
-        "mend the cause, which `stint errors --group {group}` shows.[ Then retry at once: "
-        "`stint run-now --matching --group {group} --function {word} --kind retrying --yes`]"},
+        RETRY_NOW},
+    [TROUBLE_TASKS_RETRYING] = {"tasks_retrying", WARNING, "errors",
+        "many tasks of a function wait for a retry",
+        "[{detail} ]{n} tasks of {name} in group {group} have failed, and wait for a retry",
+        RETRY_NOW},
     [TROUBLE_RELEASE_FAILING] = {"release_failing", WARNING, "errors",
         "a release has brought a new error",
         "release {subject} has brought a new error in {name}, of group {group}",
@@ -171,6 +187,13 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "the {subject}[ of group {group}] could not be checked: {detail}",
         "`stint fsck` finds damaged data"},
 };
+
+const struct trouble_words trouble_memory_stuck = {
+    "memory is short in " REDIS ", and deleting more ended tasks gains nothing: living tasks, needed results or other data fill it",
+    "raise maxmemory. " FIND_TASKS ". A task also keeps the results of the tasks and batches that it waits for"};
+const struct trouble_words trouble_errors_gone = {NULL,
+    "no task was found that still has one of these errors, so the tasks have probably succeeded in a retry or were "
+    "deleted. If no more runs fail, this trouble ends by itself"};
 /* clang-format on */
 
 enum { WORD_CAP = 200 };

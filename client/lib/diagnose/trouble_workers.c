@@ -8,6 +8,7 @@
 enum {
     CLOCK_OFF_MS = 2000,
     OUTBOX_MAX = 1000,
+    START_MS = 60000,      /* so long a new worker may load its tasks */
     DATA_LOST_MS = 3600000 /* so long a loss of data is a trouble */
 };
 
@@ -37,6 +38,21 @@ static void worker_tell(struct trouble_look *l,
     trouble_tell(l, &f);
 }
 
+/* Returns the worker's first trouble that is not part of a normal start, or NULL.
+ * The sentence is that of worker/decide/rooms.c. */
+static const char *impairment_of(const struct trouble_look *l,
+                                 const struct stint_worker_status *w)
+{
+    /* started_ms is by the clock of its host. */
+    double age_ms =
+        (double)l->now_ms + (double)w->skew_ms - (double)w->started_ms;
+    for (int64_t i = 0; i < w->n_troubles; i++)
+        if (age_ms >= START_MS ||
+            strcmp(w->troubles[i], "it is still loading its tasks") != 0)
+            return w->troubles[i];
+    return NULL;
+}
+
 static int worker_judge(const struct stint_worker_status *w, void *arg)
 {
     struct fleet *fleet = arg;
@@ -54,10 +70,11 @@ static int worker_judge(const struct stint_worker_status *w, void *arg)
         room_note(l, w->groups);
     if (w->data_lost_ms > fleet->data_lost_ms)
         fleet->data_lost_ms = w->data_lost_ms;
-    if (w->n_troubles > 0)
+    const char *impairment = impairment_of(l, w);
+    if (impairment != NULL)
         worker_tell(l, w,
                     (struct trouble_facts){TROUBLE_WORKER_IMPAIRED,
-                                           .detail = w->troubles[0]});
+                                           .detail = impairment});
     if (w->outbox > OUTBOX_MAX)
         worker_tell(
             l, w,
@@ -73,7 +90,8 @@ static int worker_judge(const struct stint_worker_status *w, void *arg)
 int trouble_look_workers(struct trouble_look *l)
 {
     struct fleet fleet = {.look = l};
-    if (stint_workers(l->s, worker_judge, &fleet, l->err))
+    if (trouble_read_clock(l) ||
+        stint_workers(l->s, worker_judge, &fleet, l->err))
         return -1;
     const char *why = l->n_resting > 0
                           ? "all live workers are disabled or leaving"
@@ -84,8 +102,6 @@ int trouble_look_workers(struct trouble_look *l)
             l, &(struct trouble_facts){TROUBLE_NO_WORKERS, .detail = why});
     if (fleet.data_lost_ms <= 0)
         return 0;
-    if (trouble_read_clock(l))
-        return -1;
     int64_t age_ms = l->now_ms - fleet.data_lost_ms;
     if (age_ms < DATA_LOST_MS)
         trouble_tell(

@@ -26,8 +26,10 @@ void trouble_tell(struct trouble_look *l, const struct trouble_facts *f)
     if (l->is_stopped || (f->is_fading && !l->o.with_fading) ||
         l->n_told[f->code]++ >= OF_A_CODE_MAX)
         return;
-    trouble_write(text, sizeof(text), row->text, f);
-    trouble_write(remedy, sizeof(remedy), row->remedy, f);
+    struct trouble_words own = f->words ? *f->words : (struct trouble_words){0};
+    trouble_write(text, sizeof(text), own.text ? own.text : row->text, f);
+    trouble_write(remedy, sizeof(remedy), own.remedy ? own.remedy : row->remedy,
+                  f);
     const struct stint_trouble t = {.size = sizeof(t),
                                     .code = row->code,
                                     .severity =
@@ -160,6 +162,7 @@ static const struct {
 } group_looks[] = {
     {"waits", trouble_look_waits},
     {"runs", trouble_look_runs},
+    {"retries", trouble_look_retries},
     {"schedules", trouble_look_schedules},
     {"workflows", trouble_look_workflows},
 };
