@@ -34,8 +34,8 @@ counts() { of '" ".join("%d %s" % (n, kind) for kind, n in j["kinds"].items() if
 # ---- One of each kind ----------------------------------------------------------------
 
 retried=(--retry-failed 10 --retry-delay 3600)
-S queue-task notify --id retry-1 --args '["acme.com"]' "${retried[@]}"
 S queue-task notify --id retry-2 --args '["hooks.globex.de"]' "${retried[@]}"
+S queue-task notify --id retry-1 --args '["acme.com"]' "${retried[@]}"
 S queue-task notify --id schedule --args '["initech.io"]' "${retried[@]}" --repeats 0
 S queue-task asks --id paused
 child='["/usr/bin/python3", "-B", "-m", "stint", "tasks"]'

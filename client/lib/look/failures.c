@@ -37,6 +37,8 @@ struct row {
     char id[STINT_ID_LEN + STINT_NAME_LEN + 2]; /* ID@WORKER of a broadcast */
     char line[LINE_BYTES_MAX + 1];
     char first_worker[STINT_NAME_LEN + 1];
+    group_name first_group;
+    char first_id[STINT_ID_LEN + 1];
     /* The task that has failed most often, and so may have failed first. */
     struct {
         group_name group;
@@ -70,6 +72,8 @@ static void row_set_first(struct row *r, const struct stint_status *t,
         (ms == r->pub.first_ms && r->first_worker[0] == '\0')) {
         r->pub.first_ms = ms;
         snprintf(r->first_worker, sizeof(r->first_worker), "%s", t->worker);
+        snprintf(r->first_group, sizeof(r->first_group), "%s", t->group_name);
+        snprintf(r->first_id, sizeof(r->first_id), "%s", t->id);
     }
 }
 
@@ -246,6 +250,22 @@ static int tally_retried(struct tally *y, stint *s,
     return tally_search(y, s, o, tally_add_retried, err);
 }
 
+static void tally_note_runs_of(struct tally *y, stint *s, const char *group,
+                               const char *id)
+{
+    struct stint_status *t =
+        stint_task_status(s, group, id, STINT_WITH_RUNS, NULL);
+    for (size_t i = 0; t != NULL && i < t->n_runs; i++) {
+        struct stint_status run = *t;
+        int64_t ms = t->runs[i].stop_time_ms;
+        run.error = t->runs[i].error;
+        run.worker = t->runs[i].worker;
+        if (run.error != NULL && ms >= y->filter.from_ms)
+            tally_note_first(&run, ms, y);
+    }
+    stint_status_free(t);
+}
+
 /* Finds when and on which worker the error of each row first came. A search
  * knows only the last run of a task, and no worker of a QUEUED one. */
 static void tally_find_firsts(struct tally *y, stint *s)
@@ -255,17 +275,9 @@ static void tally_find_firsts(struct tally *y, stint *s)
         if ((r->oldest.failures <= 1 && r->pub.retrying == 0) ||
             clock_mono_ms() > end_ms)
             continue;
-        struct stint_status *t = stint_task_status(
-            s, r->oldest.group, r->oldest.id, STINT_WITH_RUNS, NULL);
-        for (size_t i = 0; t != NULL && i < t->n_runs; i++) {
-            struct stint_status run = *t;
-            int64_t ms = t->runs[i].stop_time_ms;
-            run.error = t->runs[i].error;
-            run.worker = t->runs[i].worker;
-            if (run.error != NULL && ms >= y->filter.from_ms)
-                tally_note_first(&run, ms, y);
-        }
-        stint_status_free(t);
+        tally_note_runs_of(y, s, r->oldest.group, r->oldest.id);
+        if (r->first_worker[0] == '\0' && r->pub.retrying > 1)
+            tally_note_runs_of(y, s, r->first_group, r->first_id);
     }
 }
 
