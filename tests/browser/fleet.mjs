@@ -107,8 +107,8 @@ export async function breaker() {
     await toast(page, 'The breaker is set.');
     await api('POST', '/tasks', {function: 'wrong'});
     page = await open('#/');
-    await use(page.getByLabel('What needs a hand').getByRole('listitem')
-        .filter({hasText: 'a breaker is open'}).getByRole('link', {name: 'main'}));
+    await use(page.getByLabel('What needs a hand').locator('[data-code=breaker_open]')
+        .getByRole('link', {name: 'main'}));
     const table = page.getByRole('table', {name: 'Held by the circuit breaker'});
     await table.getByText('open', {exact: true}).waitFor();
     await check(page, 'breaker');
