@@ -174,7 +174,7 @@ static int key_is_known(const char *key)
         ":task",       ":state",  ":finished", ":ids",       ":run",
         ":run:*",      ":ended",  ":wake",     ":wake:*",    ":large",
         ":children:*", ":levels", ":measures", ":history:*", ":kept:*",
-        ":settings",   ":batch*", ":schedules"};
+        ":settings",   ":batch*", ":after:*",  ":schedules"};
     /* Starts of the last moments count for the rate; a breaker closes slowly. */
     static const char *const of_rounds[] = {
         ":events",   ":limits", ":starts:pace", ":gates",    ":breakers",
