@@ -27,6 +27,7 @@ static redisContext *redis;
 
 /* A trial: one call, on a handle of its own. */
 struct trial {
+    int is_patient; /* Nothing fails in it, so a busy machine may take long. */
     stint *s;
     char name_space[32];
     char id[40];     /* unlike all before */
@@ -213,7 +214,7 @@ static stint *handle(const struct trial *t, struct stint_err *err)
     struct stint_options o = STINT_OPTIONS_INIT;
     o.url = server.url;
     o.name_space = t->name_space;
-    o.timeout_s = 0.5;
+    o.timeout_s = t->is_patient ? 60 : 0.5;
     return stint_open(&o, err);
 }
 
@@ -945,7 +946,7 @@ static void scenario_run(const struct scenario *c, enum scarce what)
 static void worlds_make(void)
 {
     for (size_t i = 0; i < SCENARIOS; i++) {
-        struct trial t = {0};
+        struct trial t = {.is_patient = 1};
         struct stint_err err = {0};
         snprintf(t.name_space, sizeof(t.name_space), "%s", scenarios[i].name);
         t.s = handle(&t, &err);
