@@ -86,7 +86,8 @@ TEST(test_worker_hears_of_it)
     EXPECT("STOPPING", "stop_task", "b");
     for (int i = 0; i < 3; i++) /* until it ends */
         EXPECT("OK 0 0 2 0 a b", "heartbeat", "w1", "1000", "0");
-    rules_queue("x", ""); /* Another run can take the place of the listed one. */
+    rules_queue("x",
+                ""); /* Another run can take the place of the listed one. */
     EXPECT("OK 0 0 2 1 x 1 y a b", "heartbeat", "w1", "1000", "1", "a",
            rules_ticket("a"), "b", rules_ticket("b"), "x", "1 y");
     EXPECT("OK 0 0 0 0", "heartbeat", "w2", "1000", "0");
