@@ -73,6 +73,10 @@ all_say_so() {
     ((n + $(count_notes "run c") == 12))
 }
 until_true 30 "each of the others says what it waits for" all_say_so
+if ((kept > 1)); then
+    queue fresh shared '["pid"]'
+    ends COMPLETED fresh
+fi
 touch go4
 ends COMPLETED c{1..6}
 (($(count_notes load) - loads <= kept + 1)) || fail "too many processes"

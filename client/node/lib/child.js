@@ -341,8 +341,9 @@ export class Child {
         if (last.startsWith(FAILED)) {
             if (!going.fault)
                 this.#excuse(going);
-            if (Run.knowsLast(run))
-                last = `{"last":true,${last.slice(1)}`;
+            const readMs = Run.readLastMs(run);
+            if (readMs !== undefined)
+                last = `{"last":${Math.floor(performance.now() - readMs)},${last.slice(1)}`;
         }
         this.#sendLast(run, last, going.giveUp !== undefined);
         if (this.isIdle)

@@ -35,7 +35,8 @@ export class Run {
     #timer = null;
     #isOver = false;
     #isLast;
-    #knowsLast = false;
+    /** @type {number | undefined} when isLastAttempt was last read as true */
+    #readLastMs;
     #hasSteps;
     #again = null; // the text of that frame
     #saves = []; // of each that waits: its number, and what answers it
@@ -319,7 +320,8 @@ export class Run {
     }
 
     get isLastAttempt() {
-        this.#knowsLast ||= this.#isLast && this.#steps === undefined;
+        if (this.#isLast && this.#steps === undefined)
+            this.#readLastMs = performance.now();
         return this.#isLast;
     }
 
@@ -327,10 +329,10 @@ export class Run {
         this.#isLast = isLast;
     }
 
-    /** For this package: has the handler seen that no run will follow? Then none may.
+    /** For this package: returns when the handler last saw that no run will follow.
      * @param {Run} run */
-    static knowsLast(run) {
-        return run.#knowsLast;
+    static readLastMs(run) {
+        return run.#readLastMs;
     }
 
     // For this package: sends no more frames of the run.

@@ -116,7 +116,7 @@ class Run:
         #: The number of this attempt, which is 1 for the first.
         self.attempt: int = self.task.get("attempt", 1)
         self._is_last: bool = self.task.get("is_last_attempt", False)
-        self._knows_last = False  # then no further run may follow
+        self._read_last_at: float | None = None  # when it was read as true
         scheduled = self.task.get("scheduled_time")
         #: The time that this run of a schedule stands for, in UTC, however late
         #: it starts. Its retries have the same. It is None for other tasks.
@@ -178,7 +178,8 @@ class Run:
     def is_last_attempt(self) -> bool:
         """True if the task has no retry left, should this run fail. It changes
         when a step of a workflow ends, because each step has all retries."""
-        self._knows_last |= self._is_last and self._flow is None
+        if self._is_last and self._flow is None:
+            self._read_last_at = time.monotonic()
         return self._is_last
 
     @is_last_attempt.setter

@@ -12,6 +12,7 @@ itself, and the reader does not watch the socket."""
 from __future__ import annotations
 
 import _thread
+import asyncio
 import binascii
 import contextlib
 import contextvars
@@ -208,8 +209,8 @@ class Session:
         if active.early is not None:
             o = dict(active.early, **({"lingers": True} if "lingers" in o
                                       else {}))
-        if run._knows_last and o["type"] == "failed":
-            o = dict(o, last=True)
+        if run._read_last_at is not None and o["type"] == "failed":
+            o = dict(o, last=int((time.monotonic() - run._read_last_at) * 1000))
         data = frame(_outcome.text_of(o, run))
         with self._lock:
             was_alone = self._alone is active
@@ -434,7 +435,17 @@ class Session:
             for task in tasks:
                 task.cancel()
             lingers = await _leftovers.linger(run, seconds)
+        if lingers and run._overlaps and not self.is_guest:
+            self._tell_when_settled(run)
         return dict(out, lingers=True) if lingers else out
+
+    def _tell_when_settled(self, run: Run) -> None:
+        """Spares the run the wait for its neighbours if its work ends first."""
+        if run._is_over and not _leftovers.of(run):
+            self._send({"type": "settled", "run": run.run_id})
+        else:
+            asyncio.get_running_loop().call_later(
+                NAG_S, self._tell_when_settled, run)
 
     async def _do_async(self, active: _Active) -> Frame:
         try:

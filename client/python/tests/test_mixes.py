@@ -97,13 +97,24 @@ async def knows_last():
     assert not current_run().is_last_attempt
 
 @task
+async def logs_last():
+    with open("logged", "w") as file:
+        print(current_run().is_last_attempt, file=file)
+    await go()
+    raise KeyError
+
+@task
+async def leaves_thread():
+    await asyncio.gather(boom(0.1), asyncio.to_thread(time.sleep, 3))
+
+@task
 async def hangs(s):
     time.sleep(999)
 '''
 
 NODE = '''
 import {setTimeout as sleep} from 'node:timers/promises';
-import {existsSync} from 'node:fs';
+import {existsSync, writeFileSync} from 'node:fs';
 import {NoRetry, task} from 'stint';
 
 const never = new Int32Array(new SharedArrayBuffer(4));
@@ -127,6 +138,10 @@ task('is_deaf', () => sleep(1e6));
 const go = async () => existsSync('go') || sleep(100).then(go);
 task('gives_up', () => go().then(() => { throw new NoRetry(); }));
 task('knows_last', (run) => go().then(() => run.isLastAttempt && boom()));
+task('logs_last', (run) => {
+    writeFileSync('logged', String(run.isLastAttempt));
+    return go().then(boom);
+});
 task('hangs', () => block(999));
 '''
 
@@ -186,16 +201,26 @@ class Mixes(test_serve.Tools):
         self.start(*self.OPTION, "--concurrency", "9", "--processes", "1")
         for name in "gives_up", "knows_last":
             self.queue(name, [name], timeout=600)
+        self.queue("logs_last", ["logs_last"], timeout=600)
+        self.until(lambda: (self.dir / "logged").exists())
         self.queue("blocks", ["blocks"], 0, timeout=600)
         self.until(lambda: "event=stall" in self.log())
         self.assertRegex(self.log(), "event=stall .*blocks")
         self.write("go", "")
         for name in "gives_up", "knows_last":
             self.assertEqual(len(self.ends(name, "FAILED")["runs"]), 1)
+        self.assertEqual(len(self.ends("logs_last", "FAILED")["runs"]), 2)
 
 
 class Python(Mixes, unittest.TestCase):
     FILE, SOURCE, OPTION = "tasks.py", PYTHON, ("--python", "tasks")
+
+    def test_a_run_is_reported_when_its_thread_has_ended(self):
+        self.start(*self.OPTION, "--concurrency", "9", "--processes", "1")
+        self.queue("gives_up", ["neighbour"], timeout=600)
+        self.queue("leaves_thread", ["leaves"], timeout=600)
+        self.ends("leaves", "FAILED")
+        self.assertEqual(self.status("neighbour")["status"], "RUNNING")
 
 
 @unittest.skipUnless(shutil.which("node"), "no node")

@@ -11,6 +11,7 @@
 
 #include "pools.h"
 #include "text/log.h"
+#include "time/clock.h"
 
 #define WATCH_MS 250 /* from a pong to the next ping */
 #define STALL_MS 500 /* from a ping without a pong to a stall */
@@ -19,9 +20,11 @@
 static void run_mark(struct pool_run *e, const char *why)
 {
     /* A call of many tasks is taken apart when it fails: see gathering.c. */
-    if (e->disturbance == NULL && e->answer == NULL && !e->lingers &&
-        !e->run->is_alone && e->run->collection == NULL)
-        e->disturbance = why;
+    if (e->answer != NULL || e->lingers || e->run->is_alone ||
+        e->run->collection != NULL)
+        return;
+    e->disturbance = why;
+    e->disturbed_ms = clock_mono_ms();
 }
 
 void place_disturb(struct place *p, const char *why, const struct pool_run *by)

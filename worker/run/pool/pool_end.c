@@ -165,6 +165,13 @@ int place_keeps_answer(struct pool_run *e, const json_t *frame,
     return 1;
 }
 
+void place_settle(struct pool_run *e)
+{
+    if (e->ending != RUN_COMPLETED ? cancelled_look(e) == LEFT_NOTHING
+                                   : programs_signal(e, 0).n_own == 0)
+        place_hear_kept(e->place, e);
+}
+
 /* ---- Cancelling ---------------------------------------------------------- */
 
 void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms)

@@ -645,7 +645,9 @@ static void place_hear(struct place *p, const struct heard *h,
     if (h->hear == pool_run_on_failed &&
         json_is_true(json_object_get(frame, "unsure")))
         place_spoil(p, "an error may have come from any run", NULL);
-    if (h->is_answer && json_is_true(json_object_get(frame, "last")))
+    const json_t *last = json_object_get(frame, "last");
+    if (h->is_answer && e->disturbance != NULL && json_is_number(last) &&
+        json_number_value(last) <= (double)(clock_mono_ms() - e->disturbed_ms))
         e->disturbance = NULL;
     if (h->is_step && call != NULL)
         resident_break(&p->resident, AGAIN_COLLECTS);
@@ -677,6 +679,15 @@ static void place_on_retire(struct place *p, const json_t *frame)
                     name != NULL ? place_find(p, name, strlen(name)) : NULL);
 }
 
+static void place_on_settled(struct place *p, const json_t *frame)
+{
+    const char *name = json_string_value(json_object_get(frame, "run"));
+    struct pool_run *e =
+        name != NULL ? place_find(p, name, strlen(name)) : NULL;
+    if (e != NULL && e->lingers && e->answer != NULL && p->state == PLACE_BUSY)
+        place_settle(e);
+}
+
 void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
                     const char *json)
 {
@@ -688,6 +699,8 @@ void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
         place_on_hello(p, frame, json);
     } else if (strcmp(type, "pong") == 0) {
         stall_on_pong(p, clock_mono_ms());
+    } else if (strcmp(type, "settled") == 0) {
+        place_on_settled(p, frame);
     } else if (strcmp(type, "retire") == 0) {
         place_on_retire(p, frame);
     } else if (strcmp(type, "forked") == 0 && p == p->pool->template) {

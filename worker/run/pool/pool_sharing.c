@@ -5,7 +5,7 @@
  *   fewest runs.
  * - A run whose function cannot share gets a further process if none is idle.
  * - A run that must be alone because it was disturbed takes its turn in one of
- *   the n_kept.
+ *   the n_kept. If there are several, one of them stays for the other runs.
  * - A retired process may need long to finish its runs. So it does not count
  *   among the n_kept, and gets a successor meanwhile. */
 #include <jansson.h>
@@ -98,7 +98,9 @@ struct place *sharing_find_place(struct pool *pool, const struct pool_run *e)
     if (pool->how->concurrency <= 1 || !can_share(e, pool->hello.concurrent))
         return pool->idle;
     const struct census c = sharing_census(pool);
-    if (pool->idle != NULL && c.n_vacant > 0)
+    int must_wait =
+        e->run->is_alone && c.n_alone > 0 && c.n_alone >= pool->n_kept - 1;
+    if (pool->idle != NULL && c.n_vacant > 0 && !must_wait)
         return pool->idle;
     return c.emptiest != NULL && !must_be_alone(e) &&
                    sharing_is_concurrent(c.emptiest, e)

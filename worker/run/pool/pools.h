@@ -54,6 +54,7 @@ struct pool_run {
     int is_given_up; /* It was reported, but goes on in an attached process. */
     /* What has disturbed its process while it ran, or NULL. */
     const char *disturbance;
+    int64_t disturbed_ms; /* when that last happened */
     /* The word that tells Redis what it waits for, or NULL. */
     const char *waits;
     /* Its last frame, if that has to wait for what the run has left. Owned. */
@@ -272,6 +273,9 @@ void place_cut(struct pool_run *e, int64_t now_ms);
  * then. */
 int place_keeps_answer(struct pool_run *e, const struct json_t *frame,
                        const char *json);
+/* What a lingering run had left in its process has ended. Reports the run,
+ * unless programs of it go on. */
+void place_settle(struct pool_run *e);
 /* Ends the process if all its runs linger. */
 void place_review(struct place *p);
 /* Cancels the runs whose timeouts have waited for a pong. */
