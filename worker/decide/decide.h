@@ -50,9 +50,4 @@ int64_t stop_tick(struct worker *w, int64_t now_ms);
 int64_t empty_tick(struct worker *w, int64_t now_ms);
 void spent_tick(struct worker *w);
 
-static inline int64_t sooner(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 #endif

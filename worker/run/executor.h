@@ -256,6 +256,12 @@ struct executor_options {
     void *find_arg;
 };
 
+/* Returns the earlier of two deadlines. */
+static inline int64_t sooner(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
 static inline int64_t run_grace_ms(const struct run *run,
                                    const struct executor_options *o)
 {

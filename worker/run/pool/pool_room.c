@@ -86,8 +86,7 @@ static const char *lack_find(const struct pool *pool,
         json_object_get(pool->hello.functions, q->function) == NULL)
         return "the child does not know it";
     if (pool->hello.has_come && q->collects && !pool->hello.collects)
-        return "the child cannot take many tasks in one call: upgrade it, or "
-               "remove \"collect\"";
+        return CANNOT_COLLECT;
     return pause_why(&pool->pause, q->function);
 }
 

@@ -5,6 +5,7 @@
 #include <event2/event.h>
 #include <inttypes.h>
 #include <jansson.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,17 +33,10 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
     else
         e = malloc(sizeof(*e));
     check(e != NULL); /* two kilobytes, once for each slot */
-    e->prev = e->next = NULL;
+    memset(e, 0, offsetof(struct pool_run, output)); /* the rest is large */
     e->pool = pool;
     e->run = run;
-    e->place = NULL;
     e->came_ms = now_ms;
-    e->ending = RUN_COMPLETED;
-    e->is_heard = e->is_concurrent = e->had_company = e->is_late = 0;
-    e->is_unrun = e->has_programs = e->is_given_up = e->n_looks = 0;
-    e->lingers = 0;
-    e->disturbance = e->waits = NULL;
-    e->answer = e->draft = NULL;
     e->line = (struct echo_line){0};
     capture_init(&e->output);
     e->progress = (struct run_progress){0};
@@ -209,9 +203,7 @@ int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms)
         return -1;
     }
     if (e->run->collection != NULL && !place->collects) {
-        snprintf(e->error, sizeof(e->error),
-                 "the child cannot take many tasks in one call: upgrade it, or "
-                 "remove \"collect\"");
+        snprintf(e->error, sizeof(e->error), CANNOT_COLLECT);
         e->is_unrun = 1;
         return -1;
     }

@@ -47,23 +47,15 @@ static int64_t pools_tick(struct executor *e, int64_t now_mono_ms)
             if (p->due_ms <= now_mono_ms)
                 place_due(p, now_mono_ms);
         }
-    for (int i = 0; i < ps->n_pools; i++) {
-        int64_t turn_ms = sharing_tick(&ps->pools[i], now_mono_ms);
-        if (turn_ms < next_ms)
-            next_ms = turn_ms;
+    for (struct pool *pool = ps->pools; pool < ps->pools + ps->n_pools;
+         pool++) {
+        next_ms = sooner(next_ms, sharing_tick(pool, now_mono_ms));
+        next_ms = sooner(next_ms, pool_pause_tick(pool, now_mono_ms));
+        next_ms = sooner(next_ms, pool_surplus_tick(pool, now_mono_ms));
     }
     for (int i = 0; i < ps->n_pools; i++)
         for (int k = 0; k < ps->pools[i].n_all; k++)
-            if (ps->pools[i].places[k].due_ms < next_ms)
-                next_ms = ps->pools[i].places[k].due_ms;
-    for (int i = 0; i < ps->n_pools; i++) {
-        int64_t until_ms = pool_pause_tick(&ps->pools[i], now_mono_ms);
-        int64_t surplus_ms = pool_surplus_tick(&ps->pools[i], now_mono_ms);
-        if (until_ms < next_ms)
-            next_ms = until_ms;
-        if (surplus_ms < next_ms)
-            next_ms = surplus_ms;
-    }
+            next_ms = sooner(next_ms, ps->pools[i].places[k].due_ms);
     ps->next_ms = next_ms;
     pools_set_timer(ps, now_mono_ms);
     return next_ms;

@@ -28,6 +28,10 @@
 #define EXIT_MS 5000 /* from "exit", or the end of its socket, to SIGKILL */
 #define TURN_MS 5000 /* that a run which must be alone waits for a process */
 
+#define CANNOT_COLLECT                                                         \
+    "the child cannot take many tasks in one call: upgrade it, or remove "     \
+    "\"collect\""
+
 struct member;
 struct place;
 struct pool;
