@@ -73,7 +73,8 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_RETENTION_SHORTENED] = {"retention_shortened", WARNING, "memory",
         "ended tasks are deleted early, because memory is short",
         "memory is short, so " REDIS " keeps ended tasks for only about {time}",
-        "raise maxmemory, or keep less: set discard_results, or shorten a group's retention with `stint group NAME --retention SECONDS`"},
+        "raise maxmemory, or keep less: set discard_results, or shorten a group's retention with `stint group NAME --retention SECONDS`, "
+        "which deletes failed tasks too"},
     [TROUBLE_CONNECTIONS_HIGH] = {"connections_high", WARNING, "connections",
         "Redis has nearly as many connections as it allows",
         REDIS " has {n} connections of maxclients {of}",
@@ -126,7 +127,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_WORKERS_BEHIND] = {"workers_behind", WARNING, "backlog",
         "more tasks are due than the workers can run in time",
         "{of} tasks of group {group} wait for a free worker, for up to {time}[; by a sample, {name} has about {n}]",
-        "start more workers.[ If these tasks are a mistake, delete them: "
+        "start more workers.[ If these tasks are a mistake, delete all due tasks of that function, also reminders whose time has come: "
         "`stint group {group} --purge --function {word} --kind due --yes`]"},
     [TROUBLE_BREAKER_OPEN] = {"breaker_open", WARNING, "backlog",
         "a breaker holds the tasks of a function",
