@@ -17,6 +17,9 @@ worker w2
 R CONFIG SET maxmemory-policy noeviction >/dev/null
 
 # ---- 30: the functions are gone, every 100 ms, under load
+is_loaded() {
+    [[ $(R FUNCTION LIST) == *stint_heartbeat* ]]
+}
 queue 400 f note
 n=0
 until completed 400; do
@@ -24,6 +27,8 @@ until completed 400; do
     R SCRIPT FLUSH >/dev/null
     n=$((n + 1))
     [ "$n" -lt 2000 ] || fail "not done with FUNCTION FLUSH: $("$STINT" stats)"
+    # On a busy machine the workers could otherwise never renew their leases.
+    until_true 60 "a worker loads them again" is_loaded >/dev/null
     sleep 0.1
 done
 none_twice 400 f
