@@ -144,12 +144,7 @@ exits "JSON" 0 "$STINT" doctor --json
 exits "nonsense" 2 "$STINT" doctor --durability 4
 exits "a word too many" 2 "$STINT" doctor now
 
-ended_by() {
-    kill "$1"
-    wait "$1" 2>/dev/null
-    forget "$1"
-}
-ended_by "$w1"
-ended_by "$redis"
+kill_hard "$w1"
+kill_hard "$redis" # It would refuse SIGTERM while it writes its first append-only file.
 exits "Redis is away" 3 "$STINT" doctor
 passed
