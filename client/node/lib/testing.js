@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Runs tasks inside an application's test (docs/guides/testing.md). It uses no timers,
 // so the test may fake them.
-import {AsyncLocalStorage} from 'node:async_hooks';
+import {AsyncLocalStorage, AsyncResource} from 'node:async_hooks';
 
 import {Client} from './client.js';
 import {current} from './current.cjs';
@@ -37,8 +37,25 @@ async function outcome(runs) {
     return jsonRead(await current.storage.run(run, invoke, run));
 }
 
+let isStopDue = false;
+
 function stopHooksCall() {
+    isStopDue = false;
     return hooksStop((err) => process.stderr.write(`stint: onStop: ${traceback(err)}\n`));
+}
+
+/** Has the stop hooks called after the last test. What they close may keep the process alive,
+ * so Mocha and node:test are asked to call them. The others end the process themselves. */
+function stopHooksPutOff() {
+    if (isStopDue)
+        return;
+    isStopDue = true;
+    const call = () => isStopDue ? stopHooksCall() : undefined;
+    const {after: mochas, process: {env, getBuiltinModule}} = /** @type {any} */ (globalThis);
+    const after = mochas ?? (env.NODE_TEST_CONTEXT && getBuiltinModule?.('node:test').after);
+    if (typeof after === 'function') // In the context of a test, it would follow that test.
+        new AsyncResource('stint', {triggerAsyncId: 0}).runInAsyncScope(after, null, call);
+    process.once('beforeExit', call);
 }
 
 export class Worker {
@@ -71,15 +88,14 @@ export class Worker {
     }
 
     /** Calls the stop hooks. Returns null if there is none to call now. Without a start hook,
-     * nothing could open again for the next test what they close. So they wait for the end
-     * of the process then. */
+     * nothing could open again for the next test what they close. So they wait for the last
+     * test then. */
     stop() {
         if (this.#phase !== 'started' || registry.hooks.onStop.length === 0)
             return null;
-        process.off('beforeExit', stopHooksCall);
         if (registry.hooks.onStart.length > 0)
             return stopHooksCall();
-        process.once('beforeExit', stopHooksCall);
+        stopHooksPutOff();
         return null;
     }
 

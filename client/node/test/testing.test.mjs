@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: MIT
 // testing(). tests/unit/test_scenarios.c explains the function act.
 import assert from 'node:assert/strict';
+import {execFileSync} from 'node:child_process';
 import {once} from 'node:events';
-import {readFileSync} from 'node:fs';
+import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import net from 'node:net';
+import {tmpdir} from 'node:os';
+import {dirname, join} from 'node:path';
 import test from 'node:test';
 
 import required from '../index.cjs';
@@ -156,17 +159,26 @@ test('each test calls the start hooks before its first run, and the stop hooks',
     assert.deepEqual(calls, ['start', 'run', 'run', 'stop', 'start', 'run', 'stop']);
 });
 
-test('without a start hook, a stop hook closes nothing between two tests', async (c) => {
-    let isOpen = true;
-    c.after(onStop(() => { isOpen = false; }));
-    for (const _ of 'ab') {
-        const t = await testing();
-        await (await echo.delay(_)).result();
-        await t.close();
-        assert.ok(isOpen);
-    }
-    process.listeners('beforeExit').find((one) => one.name === 'stopHooksCall')();
-    assert.ok(!isOpen);
+test('without a start hook, the stop hooks come after the last test', () => {
+    const file = join(mkdtempSync(join(tmpdir(), 'stint-')), 'pool.test.mjs');
+    writeFileSync(file, `
+        import test from 'node:test';
+        import {onStop, task, testing} from '${new URL('../index.js', import.meta.url)}';
+        const pool = setInterval(() => {}, 1000); // It keeps the process alive.
+        if (!process.getBuiltinModule)
+            pool.unref();
+        onStop(() => { clearInterval(pool); console.log('said stop'); });
+        const job = task('job', () => 1);
+        for (const name of 'ab')
+            test(name, async () => {
+                const t = await testing();
+                console.log('said', await (await job.delay()).result());
+                await t.close();
+            });`);
+    const {NODE_TEST_CONTEXT: _, ...env} = process.env;
+    const said = execFileSync(process.execPath, ['--test', file], {env, timeout: 120000});
+    rmSync(dirname(file), {recursive: true});
+    assert.deepEqual(String(said).match(/said \w+/g), ['said 1', 'said 1', 'said stop']);
 });
 
 test('a start hook that fails lets no task run', async (c) => {
