@@ -16,6 +16,7 @@ import {registry} from './registry.cjs';
 import {Roster} from './roster.js';
 import {Run} from './run.js';
 import {sharedUseForget, sharedWatch} from './shared_callbacks.js';
+import {siblingsEnd, siblingsWatch} from './siblings.js';
 
 const {writeSync} = fs; // before output.js watches it
 const PROTOCOL = 1;
@@ -103,6 +104,7 @@ export class Child {
         outputWatch();
         programsMark(host.isGuest);
         sharedWatch(socket);
+        siblingsWatch();
         socket.on('data', (chunk) => this.#hear(chunk));
         socket.on('end', () => this.end(this.#reader.rest.length > 0
             ? 'the socket ended within a frame' : undefined));
@@ -372,10 +374,16 @@ export class Child {
             else
                 how(outcome);
         });
+        const fail = (err) => {
+            const ending = siblingsEnd(going.run);
+            if (ending === undefined)
+                return settle(reject, err);
+            this.#giveUpAfter(going, err, this.#host.graceMs);
+            return void ending.then(() => settle(reject, err));
+        };
         going.giveUp = reject;
         Run.follow(going.run, working,
-                   (value) => settle(resolve, prepare ? prepare(value) : value),
-                   (err) => settle(reject, err));
+                   (value) => settle(resolve, prepare ? prepare(value) : value), fail);
     }
 
     // ---- Errors that nobody caught ------------------------------------------

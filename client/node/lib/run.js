@@ -252,6 +252,12 @@ export class Run {
             (error) => run.#steps ? run.#steps.flow.handlerEnded({error}) : reject(error));
     }
 
+    /** For this package.
+     * @param {Run} run */
+    static isWorkflow(run) {
+        return run.#steps !== undefined;
+    }
+
     /** For this package: refuses the steps of hooks, at which a run could not pause.
      * @param {Run} run @param {() => boolean} isInHook */
     static guardSteps(run, isInHook) {

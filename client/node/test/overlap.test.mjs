@@ -32,6 +32,9 @@ task('throws', async (run) => { setImmediate(() => { throw new Error('thrown'); 
                                 await once(run.signal, 'abort'); });
 task('leaves', () => { once(gate, 'late').then(() => { throw new Error('late'); }); });
 task('naps', () => sleep(300));
+task('gathers', (run, name) => Promise.all(new Set([
+    Promise.reject(new Error('one')), Promise.all([Promise.reject(new Error('inner')),
+        (name ? once(gate, name) : sleep(20)).then(() => run.log('sibling'))])])));
 const thread = once(gate, 'thread').then(() => new Worker(
     'const port = require("worker_threads").parentPort; port.onmessage = () => port.postMessage(1)',
     {eval: true}).on('message', async () => { throw new Error('answered'); }));
@@ -91,6 +94,21 @@ test('an unhandled rejection fails its own run, and the process stays', async ()
         assert.equal((await d.next()).text, 'cleaned up');
         assert.deepEqual(brief(await d.next()), ['failed', 'Error: polite', undefined]);
     });
+});
+
+test('a failed run is reported when the siblings in its Promise.all have ended', async () => {
+    const d = await started(true, {STINT_CHILD_OPTIONS: '{"grace":600}'});
+    d.run('gathers');
+    assert.equal((await d.next()).text, 'sibling');
+    assert.deepEqual(brief(await d.next()), ['failed', 'Error: one', undefined]);
+    await d.end();
+});
+
+test('and it lingers if they take long', async () => {
+    const d = await started();
+    d.run('gathers', ['never']);
+    assert.deepEqual(brief(await d.next()), ['failed', 'Error: one', true]);
+    await d.end();
 });
 
 test('the rejection of a run\'s own promise disturbs no other', async () => {
