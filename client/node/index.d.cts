@@ -448,7 +448,8 @@ type Snake<S> = S extends `${infer A}${infer B}`
 /** The options `T`, each of which may be named in snake case or in camel case. */
 export type Spelled<T> = T & {[K in keyof T as Exclude<Camel<K> | Snake<K>, keyof T>]?: T[K]};
 
-/** The id of a task. An integer stands for its text. */
+/** The id of a task. An integer stands for its text. Where a method looks for a task, GROUP/ID
+ * also names its group. */
 export type Id = string | number | bigint;
 
 /** The options of a task. */
@@ -961,6 +962,14 @@ export interface Limit extends LimitValues {
 export type OnDuplicate =
     (what: 'kept' | 'replaced', id: string, index: number) => void;
 
+/** What is called while tasks are queued. */
+export interface QueueHooks {
+    /** Is called from time to time. */
+    onProgress?: (queued: number, all: number) => void;
+    /** Is called for each task whose unique key another task owns. */
+    onDuplicate?: OnDuplicate;
+}
+
 /** The filters of `stint list`. A task must fit all. */
 export interface Filter extends OfGroup {
     /** The task has one of these statuses. */
@@ -968,7 +977,7 @@ export interface Filter extends OfGroup {
     /** The name of its function. */
     function?: string;
     /** The id of a task, or else the beginning of ids. */
-    id?: string;
+    id?: Id;
     /** Text in its label. */
     task_name?: string;
     /** One of its tags. */
@@ -977,6 +986,8 @@ export interface Filter extends OfGroup {
     batch?: string;
     /** Text in its error. */
     error?: string;
+    /** The digest of its error, as `stint errors` prints it. */
+    error_digest?: string;
     /** Text in the id, function, label, error, arguments or unique key. */
     text?: string;
     /** The earliest time, as for `stint list --from`. */
@@ -985,8 +996,8 @@ export interface Filter extends OfGroup {
     until?: Time;
     /** Only tasks with a cronline or repeats. */
     scheduled?: boolean;
-    /** Only QUEUED tasks of this kind, or of several with commas between them. */
-    kind?: Kind | `${Kind},${string}`;
+    /** Only QUEUED tasks of this kind, or of one of several. */
+    kind?: Kind | Kind[] | `${Kind},${string}`;
     /** Only tasks that name this limit: NAME/KEY, or NAME with any key. */
     limit_key?: string;
     /** Only QUEUED tasks that wait for this. 'function' is a worker that can run them. */
@@ -1041,7 +1052,7 @@ export class Client {
      * option. */
     queueTask(fn: string, args?: unknown[],
               options?: Spelled<TaskOptions>,
-              hooks?: {onDuplicate?: OnDuplicate}): Promise<string>;
+              hooks?: Spelled<QueueHooks>): Promise<string>;
     /** Queues one task, and returns it with its result once it has ended in any way.
      * After `timeout` seconds it throws the code TIMEOUT with the task's `id`, and the
      * task goes on. */
@@ -1049,10 +1060,7 @@ export class Client {
                  waiting?: {timeout?: number}): Promise<TaskStatus>;
     /** Queues any number of tasks, and returns their ids in the same order. It checks all
      * of them before it queues the first. */
-    queueTasks(tasks: Iterable<Spelled<Task>>, options?: {
-        onProgress?: (queued: number, all: number) => void;
-        onDuplicate?: OnDuplicate;
-    }): Promise<string[]>;
+    queueTasks(tasks: Iterable<Spelled<Task>>, options?: Spelled<QueueHooks>): Promise<string[]>;
     /** Returns a task as `stint task-status --json` prints it. `output` adds the result,
      * output and error of the last run. `runs` adds all runs that are kept. */
     taskStatus(id: Id, options?: OfGroup & {
@@ -1080,14 +1088,14 @@ export class Client {
     /** Returns the last 200 releases of workers, the newest first, each with the number of
      * its live workers. */
     releases(): Promise<{release: string, first_seen: string, workers: number}[]>;
-    /** Yields the tasks that fit the filter. A task that changes meanwhile may be missed,
-     * or come twice. */
-    search(filter?: Spelled<Filter>): AsyncGenerator<TaskStatus, void>;
+    /** Yields the tasks that fit the filter: all, or up to `limit`. A task that changes
+     * meanwhile may be missed, or come twice. */
+    search(filter?: Spelled<Filter> & {limit?: number}): AsyncGenerator<TaskStatus, void>;
     /** Yields all events that are kept, or those behind `after`, which is a cursor or ms
      * since the epoch. With `follow`, it begins at the present by default, and waits for
      * more. A group has events only after keepEvents(). */
     events(options?: OfGroup & {
-        id?: string; ended?: boolean; after?: string | number; follow?: boolean;
+        id?: Id; ended?: boolean; after?: string | number; follow?: boolean; limit?: number;
         signal?: AbortSignal;
     }): AsyncGenerator<TaskEvent, void>;
     /** Returns why a task does not run, or how it has ended. */
@@ -1130,8 +1138,8 @@ export class Client {
      * failed, and neither dry_run nor the action requeue is possible. A deletion by `status`
      * leaves the ended tasks that something needs, and counts them as `needed`. */
     act(action: Action, filter: Spelled<Filter> | OfGroup & {ids: Id[]},
-        options?: {priority?: number; reset?: boolean; dependents?: boolean; dry_run?: boolean;
-                   dryRun?: boolean}):
+        options?: Spelled<{priority?: number; reset?: boolean; dependents?: boolean;
+                           dry_run?: boolean}>):
         Promise<Record<'matched' | 'done' | 'failed' | 'scanned', number> & {needed?: number}>;
     /** Sends a command to workers, and returns those that got it. Throws NOTFOUND if no
      * live worker fits. */
@@ -1181,9 +1189,9 @@ export class Client {
      * ones, and with `reset` all of them. A failure stays if a later step may have undone the
      * work, and then the process emits a warning. A schedule does not make up for the runs
      * that it has missed, even with missed=all. */
-    requeueTask(id: Id, options?: OfGroup & {
-        reset?: boolean; dependents?: boolean; fromStep?: string; from_step?: string;
-    }): Promise<boolean>;
+    requeueTask(id: Id, options?: OfGroup & Spelled<{
+        reset?: boolean; dependents?: boolean; from_step?: string;
+    }>): Promise<boolean>;
     /** Declares a task: creates the task with that id, or changes it if it differs. */
     schedule(id: Id, fn: string, options?: Spelled<TaskOptions> & {args?: unknown[]}):
         Promise<'created' | 'changed' | 'unchanged' | 'restarted'>;

@@ -251,6 +251,9 @@ end
 
 -- Returns 1 if there is such a task, and it has not ended. group '': in any.
 function commands.OPEN(group, id)
+    if string.find(id, '/') then
+        group, id = string.match(id, '^(.-)/(.*)$')
+    end
     for _, base in ipairs(bases) do
         local got = (group == '' or string.match(base, ':([^~}]+)') == group)
             and call('task_status', base, 'there', id)

@@ -225,8 +225,8 @@ class Doors(unittest.TestCase):
         for name, method in methods:
             if name[0] != "_" and name not in own:
                 call = CALLS[name]
-                declared = {"self", "filter", "ids", *call.first, *call.named,
-                            *call.python}
+                declared = {"self", "filter", "named", "ids", *call.first,
+                            *call.named, *call.python}
                 self.assertLessEqual(
                     set(inspect.signature(method).parameters), declared, name)
 

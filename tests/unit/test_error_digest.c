@@ -44,14 +44,6 @@ TEST(test_words_count)
     assert_false(are_same("\xe6\x97\xa5", "\xe6\x9c\xac"));
 }
 
-/* printf 'exit status no ' | sha1sum */
-TEST(test_all_versions_agree)
-{
-    char digest[ERROR_DIGEST_LEN + 1];
-    error_digest("exit status 3: no", digest);
-    assert_string_equal(digest, "930bffa61d74");
-}
-
 TEST(test_only_the_beginning_counts)
 {
     char text[20001] = "";

@@ -10,6 +10,7 @@
 #include "task/option_table.h"
 #include "task/seal.h"
 #include "task/task.h"
+#include "text/error_digest.h"
 #include "text/time_text.h"
 #include "time/cron.h"
 
@@ -149,6 +150,19 @@ TEST(unique_tasks_are_in_the_part_of_their_key)
         if (strcmp(id, text_of(v, "made")) != 0 ||
             part_slot(id) != part_slot(text_of(v, "key")))
             FAILED("%s and %s: %s", text_of(v, "id"), text_of(v, "key"), id);
+    }
+    vectors_close(all);
+}
+
+TEST(errors_have_their_digests)
+{
+    json_t *all = vectors_load("error_digests.json"), *v;
+    size_t i;
+    json_array_foreach (all, i, v) {
+        char digest[ERROR_DIGEST_LEN + 1];
+        error_digest(text_of(v, "error"), digest);
+        if (strcmp(digest, text_of(v, "digest")) != 0)
+            FAILED("%s: %s", text_of(v, "error"), digest);
     }
     vectors_close(all);
 }

@@ -56,8 +56,9 @@ def load(source: Source) -> list[Call]:
 
 
 def filter_kinds(source: Source) -> Kinds:
-    search, = (call for call in load(source) if call.name == 'search')
-    return search.kinds_of([*search.named, 'ids'])
+    schema = source.toml('calls')
+    return {name: schema['arguments'].get(name, 'value')
+            for name in [*schema['shared']['filter'], 'ids']}
 
 
 def wrapped(text: str, width: int) -> str:
@@ -68,12 +69,14 @@ def for_python(source: Source) -> str:
     rows = ''
     for call in load(source):
         kinds = call.kinds_of(call.first + call.named + call.python)
-        if kinds.pop('filter', None):
+        if 'filter' in kinds:
             kinds.update(filter_kinds(source))
         if call.only != 'node':
             rows += wrapped(f'"{call.name}": {json.dumps(kinds)},', 80)
+    names = json.dumps([*filter_kinds(source)])
     return ('"""The methods of Client, with the kind of each argument."""\n'
             f'CALLS: dict[str, dict[str, str]] = {{\n{rows}}}\n'
+            f'FILTER = [\n{wrapped(names[1:], 80)}'
             f'ALIASES = {json.dumps(source.toml("calls")["aliases"])}\n')
 
 

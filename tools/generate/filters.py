@@ -16,13 +16,8 @@ def shared(source: Source) -> calls.Kinds:
             if name != 'ids'}
 
 
-def in_c(source: Source) -> calls.Kinds:
-    more = source.toml('calls')['shared']['filter_in_c']
-    return {**shared(source), **dict.fromkeys(more, 'value')}
-
-
 def text_names(source: Source) -> list[str]:
-    return [name for name, kind in in_c(source).items() if kind != 'flag']
+    return [name for name, kind in shared(source).items() if kind != 'flag']
 
 
 def over_http(name: str) -> str:
@@ -46,23 +41,23 @@ def texts(source: Source) -> str:
 
 
 def cli_count(source: Source) -> str:
-    return f'enum {{ FILTER_ROWS = {len(in_c(source))} }};\n'
+    return f'enum {{ FILTER_ROWS = {len(shared(source))} }};\n'
 
 
 def cli_rows(source: Source) -> str:
     return ''.join(f'        {{"{name.replace("_", "-")}", '
                    f'OPTION_{ROWS.get(kind, "TEXT")}, &o->{name}}},\n'
-                   for name, kind in in_c(source).items())
+                   for name, kind in shared(source).items())
 
 
 def cli_given(source: Source) -> str:
-    any_of = ' || '.join(f'o->{name}' for name in in_c(source))
+    any_of = ' || '.join(f'o->{name}' for name in shared(source))
     text = prose.lines(f'return {any_of};', 80, '    ', ' ' * 11)
     return unformatted(text, 4)
 
 
 def http_names(source: Source) -> str:
-    names = ' '.join(map(over_http, in_c(source)))
+    names = ' '.join(map(over_http, shared(source)))
     return unformatted(f'#define API_FILTER "{names}"\n', 0)
 
 

@@ -7,7 +7,7 @@ import {randomBytes} from 'node:crypto';
 import {ACTIONS} from './actions.js';
 import {StintError} from './errors.js';
 import {namesCheck} from './names.cjs';
-import {isObject, valuesRead} from './options.js';
+import {valuesRead} from './options.js';
 import {deliver} from './parents.js';
 import {byQueueing, dependentsFind, refOf, requeueAll} from './requeue.js';
 import {filterRead, searchPages} from './search.js';
@@ -174,22 +174,20 @@ export async function act(caller, groups, action, given, options, partOf) {
             await attemptAll(caller, named.rows, verb, args, doneIn);
         return {matched: named.n, done, failed: named.n - done, scanned: named.n};
     }
-    // A Map or a promise has no fields, and would match every task.
-    if (given instanceof Object && Object.keys(given).length === 0 &&
-        Object.prototype.toString.call(given) !== '[object Object]')
-        throw new StintError('INVALID', 'filter: must be a plain object');
-    if (isObject(given) && Object.keys(given).length === 0 && !HARMLESS.includes(action))
+    if (given === undefined)
         throw new StintError('INVALID', 'filter: is required');
+    const names = Object.keys(given);
+    const empty = names.filter((name) => (given[name] ?? '') === '' || given[name] === false);
+    if (names.length === 0 && !HARMLESS.includes(action))
+        throw new StintError('INVALID', 'filter: is empty, and would match every task');
+    if (empty.length > 0 && (!HARMLESS.includes(action) || empty.length === names.length))
+        throw new StintError('INVALID', `${empty[0]}: has no value, and would match every task`);
     const kept = {...given};
-    for (const [name, value] of Object.entries(given ?? {}))
-        if ((value ?? '') === '' || value === false) { // it matches every task
-            if (!HARMLESS.includes(action) || !Object.values(given).some(Boolean))
-                throw new StintError('INVALID', `${name}: has no value`);
-            warnOnce(`the filter ${name} has no value, so it matches every task`);
-            kept[name] = undefined;
-        }
-    // What is no object goes on as it is, and is refused.
-    const f = await filterRead(caller, isObject(given) ? kept : given);
+    for (const name of empty) {
+        warnOnce(`the filter ${name} has no value, so it matches every task`);
+        delete kept[name];
+    }
+    const f = await filterRead(caller, kept);
     const wanted = f.states.filter((state) => states.includes(state));
     if (wanted.length === 0)
         throw new StintError('INVALID',

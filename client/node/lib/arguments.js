@@ -6,7 +6,7 @@ import {StintError} from './errors.js';
 import {idText, inSnakeCase, snakeName, unknownName} from './names.cjs';
 import {STATUSES} from './status.js';
 
-const GENERATORS = ['search', 'events'];
+const GENERATORS = ['search', 'events']; // checksAdd applies their `limit`
 
 /** @param {string} name @param {string} why @returns {never} */
 function refuse(name, why) {
@@ -23,12 +23,6 @@ function words(v, name) {
         : refuse(name, 'must be a word, or a list of words');
 }
 
-/** @param {any} v @param {string} name @param {number} least */
-function whole(v, name, least) {
-    return String(v).trim() !== '' && Number.isInteger(Number(v)) && v >= least ? Number(v)
-        : refuse(name, `must be a whole number >= ${least}`);
-}
-
 /** @type {Record<string, (value: any, name: string) => unknown>} */
 const READERS = {
     id: idText,
@@ -39,24 +33,35 @@ const READERS = {
         return text === '' || text.split(',').every((word) => STATUSES.includes(word)) ? text
             : refuse(name, `no such status: ${v}`);
     },
-    most: (v, name) => v === Infinity ? 0 : whole(v, name, 0),
-    count: (v, name) => whole(v, name, 1),
+    most: (v, name) => v === Infinity ? 0
+        : /^\d+$/.test(v) ? Number(v) : refuse(name, 'must be a whole number >= 0'),
     flag: (v, name) => typeof v === 'string' && /^(false|no|off|0)$/i.test(v)
         ? refuse(name, 'must be true or false') : v,
     task: inSnakeCase,
     tasks: (v) => isList(v) ? Array.from(v, (task) => inSnakeCase(task)) : v,
-    // act() refuses what is no plain object, and a filter without a value.
-    filter: (v) => Object.prototype.toString.call(v) === '[object Object]'
-        ? namedRead(v, FILTER, true) : v,
+    // A Map or a promise has no fields, and would match every task. act() must see a filter
+    // without a value, to refuse it.
+    filter: (v, name) => Object.prototype.toString.call(v) === '[object Object]'
+        ? refSplit(namedRead(v, FILTER, true)) : refuse(name, 'must be a plain object'),
 };
+
+/** Moves the GROUP of GROUP/ID from `id` to `group`.
+ * @param {Record<string, unknown>} read */
+function refSplit(read) {
+    const [, group, id] = typeof read.id === 'string' && /^([^/]+)\/(.*)$/.exec(read.id) || [];
+    return group ? {...read, group, id} : read;
+}
 
 /** Returns the options under the names of the schema.
  * @param {any} given @param {Record<string, string>} kinds */
 function namedRead(given, kinds, keepsEmpty = false) {
     /** @type {Record<string, unknown>} */
     const read = {};
-    // The getters of a class are options, too.
-    const inherited = Object.keys(kinds).filter((name) => name in given);
+    // The getters and methods of a class are options, too.
+    const inherited = Object.getPrototypeOf(given) === Object.prototype ? []
+        : [...Object.keys(kinds), ...Object.keys(ALIASES)]
+            .flatMap((name) => [name, name.replace(/_(.)/g, (_, c) => c.toUpperCase())])
+            .filter((name) => name in given);
     for (const spelled of new Set([...Object.keys(given), ...inherited])) {
         const snake = snakeName(spelled), name = ALIASES[snake] ?? snake, value = given[spelled];
         if (!Object.hasOwn(kinds, name))
@@ -65,9 +70,9 @@ function namedRead(given, kinds, keepsEmpty = false) {
             read[name] = 0;
         } else if (value !== null && value !== undefined) {
             const one = READERS[kinds[name]]?.(value, spelled) ?? value;
-            if ((read[name] ?? one) !== one)
+            if (!Object.is(read[name] ?? one, one))
                 refuse(spelled, `${name} is given twice, and the two differ`);
-            read[name] = one;
+            read[name] = typeof one === 'function' ? one.bind(given) : one;
         } else if (keepsEmpty) {
             read[name] ??= value;
         }
@@ -75,16 +80,18 @@ function namedRead(given, kinds, keepsEmpty = false) {
     return read;
 }
 
-/** @param {unknown[]} args @param {(typeof CALLS)[string]} call */
+/** @param {any[]} args @param {(typeof CALLS)[string]} call @returns {any[]} */
 function argumentsRead(args, {first, named}) {
     const read = first.map((kind, i) => (args[i] ?? null) !== null
         ? READERS[kind]?.(args[i], kind) ?? args[i] : undefined);
-    const options = args[first.length];
-    if (typeof options === 'object' && options !== null)
-        read.push(namedRead(options, named));
-    else if (typeof (options ?? 0) !== 'number') // map() and forEach() pass an index
+    const given = args[first.length] ?? 0;
+    if (!['object', 'number'].includes(typeof given)) // map() and forEach() pass an index
         throw new TypeError('pass the options as an object');
-    return read;
+    const options = typeof given === 'object' ? refSplit(namedRead(given, named)) : {};
+    if (first[0] !== 'id' || !named.group)
+        return [...read, options];
+    const {id, ...others} = refSplit({...options, id: read[0]});
+    return [id, ...read.slice(1), others];
 }
 
 /** Lets the methods of the class check their arguments. A method fails as it does for any other
@@ -95,7 +102,13 @@ export function checksAdd({prototype}) {
         const method = prototype[name];
         prototype[name] = GENERATORS.includes(name)
             ? /** @this {unknown} */ async function* (...args) {
-                yield* method.apply(this, argumentsRead(args, call));
+                const [options] = argumentsRead(args, call);
+                let left = options.limit || Infinity;
+                for await (const row of method.call(this, options)) {
+                    yield row;
+                    if (--left === 0)
+                        return;
+                }
             }
             : /** @this {unknown} */ function (...args) {
                 try {

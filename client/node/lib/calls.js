@@ -24,17 +24,17 @@ export const CALLS = {
     "search": {"first": [], "named": {"status": "statuses", "kind": "words", "group": "value",
         "function": "value", "id": "id", "task_name": "value", "tag": "value", "batch": "value",
         "error": "value", "text": "value", "from": "time", "until": "time", "scheduled": "flag",
-        "limit_key": "value", "waits_for": "value"}},
+        "limit_key": "value", "waits_for": "value", "error_digest": "value", "limit": "most"}},
     "why": {"first": ["id"], "named": {"group": "value"}},
     "graph": {"first": ["id"], "named": {"group": "value", "limit": "most"}},
     "events": {"first": [], "named": {"group": "value", "id": "id", "ended": "flag",
-        "after": "cursor", "follow": "flag", "signal": "value"}},
+        "after": "cursor", "follow": "flag", "limit": "most", "signal": "value"}},
     "stats": {"first": [], "named": {"group": "value"}},
     "backlog": {"first": [], "named": {"group": "value"}},
     "workers": {"first": [], "named": {}},
     "releases": {"first": [], "named": {}},
     "command": {"first": ["value"], "named": {"worker": "value", "group": "value",
-        "limit": "count", "all": "flag"}},
+        "limit": "most", "all": "flag"}},
     "pauseGroup": {"first": ["value"], "named": {}},
     "resumeGroup": {"first": ["value"], "named": {}},
     "keepEvents": {"first": ["value"], "named": {"group": "value"}},
@@ -73,7 +73,7 @@ export const FILTER = {
     "status": "statuses", "kind": "words", "group": "value", "function": "value", "id": "id",
         "task_name": "value", "tag": "value", "batch": "value", "error": "value", "text": "value",
         "from": "time", "until": "time", "scheduled": "flag", "limit_key": "value",
-        "waits_for": "value", "ids": "ids"
+        "waits_for": "value", "error_digest": "value", "ids": "ids"
 };
 
 /** @type {Record<string, string>} */

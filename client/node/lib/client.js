@@ -28,7 +28,7 @@ import {jsonRead} from './json.js';
 import {limitsList, limitWords} from './limits.js';
 import {BATCH_TASKS_MAX} from './generated.js';
 import {memory} from './memory.js';
-import {AWAIT_YOUNG, groupOf, GROUPS, namesCheck, QUEUE_AWAITED} from './names.cjs';
+import {AWAIT_YOUNG, GROUPS, namesCheck, QUEUE_AWAITED} from './names.cjs';
 import {deliver, parentsAreFar, parentsOrder} from './parents.js';
 import {partName} from './parts.js';
 import {regroup} from './regroup.js';
@@ -57,6 +57,9 @@ const COUNTS = {
     queued: AT.QUEUED, unknown: AT.PARKED, disabled: AT.DISABLED, assigned: AT.ASSIGNED,
     running: AT.RUNNING, due: AT.DUE, completed: AT.COMPLETED, failed: AT.FAILED,
     timeout: AT.TIMEOUT, stopped: AT.STOPPED, expired: AT.EXPIRED, retained: AT.RETAINED};
+
+// Returns the ID of GROUP/ID.
+const bareId = (id) => String(id).replace(/^[^/]+\//, '');
 
 function notFound(id) {
     return new StintError('NOTFOUND', `there is no task ${id}`);
@@ -345,7 +348,7 @@ export class Client {
 
     async #look(groups, id, options) {
         await sealReady();
-        const part = await this.#locate(groups, groupOf(options), id);
+        const part = await this.#locate(groups, options.group, id);
         const reply = await groups.caller.call('task_status', part,
                                               ['runs 0', id]);
         if (!isThere(reply[2]))
@@ -371,14 +374,14 @@ export class Client {
     // result, output and error, options.runs all runs that are kept, newest
     // first. Throws NOTFOUND.
     async taskStatus(id, options = {}) {
-        return this.#groups.lookTwice(groupOf(options),
+        return this.#groups.lookTwice(options.group,
                                       (groups) => this.#look(groups, id, options));
     }
 
     // Returns the steps of a workflow, in the order in which they began.
     async taskSteps(id, options = {}) {
-        return this.#groups.lookTwice(groupOf(options), async (groups) => {
-            const part = await this.#locate(groups, groupOf(options), id);
+        return this.#groups.lookTwice(options.group, async (groups) => {
+            const part = await this.#locate(groups, options.group, id);
             if (!isThere((await groups.caller.call('task_status', part, ['there', id]))[2]))
                 throw notFound(id);
             return stepsRead(groups.caller, part, id);
@@ -393,7 +396,7 @@ export class Client {
     }
 
     async #wait(ids, options) {
-        const {timeout = Infinity, signal} = options, group = groupOf(options);
+        const {timeout = Infinity, signal, group} = options;
         if (Number.isNaN(Number(timeout)))
             throw new StintError('INVALID', 'timeout: must be a number of seconds');
         const all = typeof ids === 'string' ? [ids] : [...ids];
@@ -403,7 +406,9 @@ export class Client {
         const ended = new Map(); // id -> status
         const isMany = all.length > BATCH_TASKS_MAX; // that takes too long
         const look = async (name, some) => {
-            const found = await this.#groups.look(name, some);
+            const bare = await this.#groups.look(name, some.map(bareId));
+            const found = new Map(some.filter((id) => bare.has(bareId(id)))
+                .map((id) => [id, bare.get(bareId(id))]));
             for (const [id, [record, text]] of found) {
                 const {status} = stateRead(record);
                 if (hasEnded(status) || !isThere(text))
@@ -411,12 +416,16 @@ export class Client {
             }
             return found;
         };
-        for (const name of await this.#groups.wanted(group)) {
-            const some = all.filter((id) => !isMany || !where.has(id));
-            for (const id of (await look(name, some)).keys()) {
-                if (where.has(id))
-                    throw several(where.get(id), name, id);
-                where.set(id, name);
+        const groupNamed = (id) => /^[^/]+(?=\/)/.exec(id)?.[0] ?? group;
+        for (const named of new Set(all.map(groupNamed))) {
+            const own = all.filter((id) => groupNamed(id) === named);
+            for (const name of await this.#groups.wanted(named)) {
+                const some = own.filter((id) => !isMany || !where.has(id));
+                for (const id of (await look(name, some)).keys()) {
+                    if (where.has(id))
+                        throw several(where.get(id), name, id);
+                    where.set(id, name);
+                }
             }
         }
         const lost = all.find((id) => !where.has(id));
@@ -432,9 +441,10 @@ export class Client {
                 throw new StintError('TIMEOUT', `${open.length} of ${
                     all.length} have not ended; see \`stint why ${open[0]}\``);
             signal?.throwIfAborted();
+            const groups = new Map(open.map((id) => [bareId(id), where.get(id)]));
             pauseMs = await this.#watches.sleep(
-                open, (id) => this.#groups.route(where.get(id), id), until, pauseMs,
-                signal);
+                [...groups.keys()], (id) => this.#groups.route(groups.get(id), id), until,
+                pauseMs, signal);
             for (const name of new Set(open.map((id) => where.get(id)))) {
                 const some = open.filter((id) => where.get(id) === name);
                 const found = await look(name, some);
@@ -521,7 +531,7 @@ export class Client {
         const status = await (isPlain ? this.#sendWatched(task, ms, send) : send());
         if (status)
             return status;
-        const id = task.duplicate?.id ?? task.id, where = {group_name: task.group};
+        const id = task.duplicate?.id ?? task.id, where = {group: task.group};
         const leftMs = memory.active ? ms : until - performance.now();
         await this.wait(id, {...where, timeout: leftMs / 1000})
             .catch((err) => { throw Object.assign(err, {id}); });
@@ -530,7 +540,7 @@ export class Client {
 
     // Returns tasks, as taskStatus has them without options. limit 0: all.
     async list(options = {}) {
-        const {status = '', function: fn, limit = 100} = options, group = groupOf(options);
+        const {status = '', function: fn, limit = 100, group} = options;
         await sealReady();
         const found = [];
         const most = limit > 0 ? limit : Infinity;
@@ -560,7 +570,7 @@ export class Client {
     // Returns the counts of each group, or of one, as `stint stats --json`.
     async stats(options = {}) {
         const rows = [];
-        for (const name of await this.#groups.wanted(groupOf(options))) {
+        for (const name of await this.#groups.wanted(options.group)) {
             const row = {
                 group: name, ...Object.fromEntries(Object.keys(COUNTS).map((key) => [key, 0])),
                 workers: 0, waiting: 0, broadcasts: 0, oldest_due_ms: 0,
@@ -593,7 +603,7 @@ export class Client {
     // Returns the late tasks by what they wait for, as `stint backlog --json`.
     async backlog(options = {}) {
         const rows = [];
-        for (const name of (await this.#groups.wanted(groupOf(options))).sort())
+        for (const name of (await this.#groups.wanted(options.group)).sort())
             rows.push(...await backlogRead(this.#caller, this.#groups, name));
         return rows;
     }
@@ -624,14 +634,14 @@ export class Client {
 
     // Returns what `stint why ID --json` prints.
     async why(id, options = {}) {
-        const group = groupOf(options);
+        const {group} = options;
         return this.#groups.lookTwice(group, async (groups) =>
             whyRead(this, groups.caller, await this.#locate(groups, group, id), id));
     }
 
     // Returns what `stint graph ID --json` prints.
     async graph(id, options = {}) {
-        const group = groupOf(options);
+        const {group} = options;
         return this.#groups.lookTwice(group, async (groups) => graphRead(
             groups.caller, groups, `${await this.#locate(groups, group, id)}/${id}`,
             (options.limit ?? 10000) || 1e6));
@@ -662,14 +672,14 @@ export class Client {
     }
 
     async keepEvents(keep, options = {}) {
-        const group = groupOf(options) ?? 'main', args = [String(keep)];
+        const group = options.group ?? 'main', args = [String(keep)];
         await settingsChange(this.#caller, this.#groups, group, 'keep_events', args);
         for (const part of this.#groups.partsNamed(group).slice(1))
             await this.#caller.call('keep_events', part, args); // trims at once
     }
 
     setParts(parts, options = {}) {
-        return regroup(this.#caller, this.#groups, groupOf(options) ?? 'main', parts);
+        return regroup(this.#caller, this.#groups, options.group ?? 'main', parts);
     }
 
     // Returns what `stint group GROUP --json` prints.
@@ -697,24 +707,24 @@ export class Client {
 
     // Sets values of the limit NAME or NAME/KEY, as `stint limit` does.
     async setLimit(limit, options = {}) {
-        const {group: _group, ...values} = options;
-        await this.#limitSet(limit, limitWords(values), groupOf(options));
+        const {group, ...values} = options;
+        await this.#limitSet(limit, limitWords(values), group);
     }
 
     async deleteLimit(limit, options = {}) {
-        await this.#limitSet(limit, [], groupOf(options));
+        await this.#limitSet(limit, [], options.group);
     }
 
     // Returns all limits that are set, or options.limit, as `stint limits --json`.
     async limits(options = {}) {
-        const [group] = await this.#groups.wanted(groupOf(options) ?? 'main');
+        const [group] = await this.#groups.wanted(options.group ?? 'main');
         return limitsList(this.#caller, group, options.limit);
     }
 
     // ---- Circuit breakers ---------------------------------------------------
 
     async #callParts(verb, options, args) {
-        const [group] = await this.#groups.wanted(groupOf(options) ?? 'main');
+        const [group] = await this.#groups.wanted(options.group ?? 'main');
         const replies = [];
         for (const part of this.#groups.partsNamed(group))
             replies.push(await this.#caller.call(verb, part, args));
@@ -724,7 +734,7 @@ export class Client {
     async setBreaker(failures, window = 60, options = {}) {
         await this.#callParts('set_breaker', options,
                               [String(failures), String(Math.round(window * 1000))]);
-        await this.#groups.register(groupOf(options) ?? 'main');
+        await this.#groups.register(options.group ?? 'main');
     }
 
     async closeBreaker(name, options = {}) {
@@ -793,8 +803,8 @@ export class Client {
     }
 
     #change(verb, id, options, args, done) {
-        return this.#groups.lookTwice(groupOf(options), (groups) =>
-            this.#changeOnce(groups, verb, id, groupOf(options), args, done));
+        return this.#groups.lookTwice(options.group, (groups) =>
+            this.#changeOnce(groups, verb, id, options.group, args, done));
     }
 
     // Returns false while the task's worker kills it.
@@ -816,7 +826,7 @@ export class Client {
                                         fromStep ? [`=${fromStep}`, args[1]] : args,
                                         ACTIONS.requeue.doneIn);
         if (options.dependents) {
-            const part = await this.#locate(this.#groups, groupOf(options), id);
+            const part = await this.#locate(this.#groups, options.group, id);
             const more = (await dependentsFind(this.#caller, [refOf({part, id})])).map(refOf);
             for (const err of await requeueAll(this.#caller, this.#groups, [], args, more))
                 if (err.code === 'EXISTS')

@@ -2,7 +2,6 @@
 // Sends a command to workers, as client/lib/fleet/fleet.c does.
 import {StintError} from './errors.js';
 import {BATCH_TASKS_MAX} from './generated.js';
-import {groupOf} from './names.cjs';
 
 const VERBS = ['disable', 'resume', 'terminate', 'kill'];
 
@@ -11,7 +10,7 @@ const VERBS = ['disable', 'resume', 'terminate', 'kill'];
  * @param {Record<string, any>[]} workers
  * @param {string} verb */
 export async function commandSend(caller, workers, verb, options) {
-    const {worker, limit = 0, all} = options, group = groupOf(options);
+    const {worker, limit = 0, all, group} = options;
     if (!VERBS.includes(verb))
         throw new StintError('INVALID', `the command must be ${VERBS.join(', ')}`);
     if (!worker && !group && !limit && !all)

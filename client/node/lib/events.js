@@ -8,7 +8,6 @@ import {abortable} from './abort.js';
 import {mayRetry, replyMs} from './caller.js';
 import {StintError} from './errors.js';
 import {BATCH_TASKS_MAX} from './generated.js';
-import {groupOf} from './names.cjs';
 import {groupOfPart} from './parts.js';
 import {hasEnded} from './status.js';
 import {timeWrite} from './time.js';
@@ -87,7 +86,7 @@ async function functionsFill(caller, part, events) {
 }
 
 async function pageRead(caller, groups, place, options) {
-    const parts = (await groups.wanted(groupOf(options))).flatMap((name) =>
+    const parts = (await groups.wanted(options.group)).flatMap((name) =>
         options.id ? [groups.route(name, options.id)] : groups.partsNamed(name));
     const isOnly = parts.length === 1;
     const after = place.part === undefined && !isOnly ? placeRead(place.ms) : place;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
 // Lists schedules. Redis decides which of them are in trouble.
-import {groupOf} from './names.cjs';
 import {hasEnded, outcomeRead, stateRead, statusMake} from './status.js';
 
 const TROUBLES = ['failing', 'late', 'overdue', null];
@@ -32,7 +31,7 @@ function rankOf(one) {
  * @param {import('./groups.js').Groups} groups @param {Record<string, any>} options */
 export async function schedulesRead(groups, options) {
     const found = new Map(); // a schedule that runs between two pages comes twice
-    for (const group of await groups.wanted(groupOf(options)))
+    for (const group of await groups.wanted(options.group))
         for (const part of groups.partsNamed(group)) {
             // Without functions, an older program stores schedules with its own scripts,
             // which keep no index. So search all tasks.

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Finds tasks by a filter, as client/lib/look/search.c does. Redis leaves out what
 // certainly does not fit; this file decides about the rest.
-import {FILTER} from './calls.js';
+import {errorDigest} from './error_digest.js';
 import {StintError} from './errors.js';
 import {isLimit, LIMIT_RULE, limitStored} from './key_text.js';
 import {KINDS} from './kinds.js';
-import {groupOf, namesCheck} from './names.cjs';
 import {valuesRead} from './options.js';
 import {sealReady} from './seal.js';
 import {replyMs} from './caller.js';
@@ -50,14 +49,28 @@ function kindsRead({kind}, states) {
     return {kinds, states: ['QUEUED']};
 }
 
+/** Checks the filter error_digest, and returns what it adds to a filter.
+ * @param {Record<string, any>} given
+ * @param {string[]} states */
+function digestRead({error_digest: digest, kind}, states) {
+    if (!digest)
+        return {};
+    if (!/^[0-9a-f]{12}$/.test(digest))
+        throw new StintError('INVALID', 'error_digest: must be 12 of 0-9a-f');
+    const failed = states.filter((state) => ['FAILED', 'TIMEOUT'].includes(state));
+    if (!kind && failed.length === 0)
+        throw new StintError('INVALID', 'status: must be FAILED or TIMEOUT to look for errors');
+    return kind ? {digest} : {digest, states: failed};
+}
+
 /** Checks a filter, and returns it with its times in ms.
  * @param {import('./caller.js').Caller} caller
  * @param {Record<string, any>} given */
 export async function filterRead(caller, given) {
-    namesCheck(given, Object.keys(FILTER).filter((name) => name !== 'ids'));
     const states = given.status ? given.status.split(',') : STATUSES;
-    const filter = {states, group: groupOf(given), scheduled: given.scheduled,
-                    ...waitsRead(given, states), ...kindsRead(given, states)};
+    const filter = {states, group: given.group, scheduled: given.scheduled,
+                    ...digestRead(given, states), ...waitsRead(given, states),
+                    ...kindsRead(given, states)};
     for (const name of TEXTS) {
         const text = given[name] ?? '';
         if (typeof text !== 'string' || Buffer.byteLength(text) > TEXT_BYTES_MAX)
@@ -114,6 +127,7 @@ function fits(f, {task: t, st, nowMs}) {
         (!f.batch || t.batch === f.batch) && (!f.tag || t.tags.includes(f.tag)) &&
         (!f.waits_for || f.waits_for === waitsFor(st, nowMs)) &&
         (!f.limit_key || t.limits.some((one) => [one, one.split('/')[0]].includes(f.limit_key))) &&
+        (!f.digest || f.digest === errorDigest(t.error ?? '')) &&
         (!f.scheduled || t.repeats !== 1 || t.cronline !== null) &&
         has(t.task_name, f.task_name) && has(t.error ?? '', f.error) &&
         (!f.text || has(places.filter(Boolean), f.text));

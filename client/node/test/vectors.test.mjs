@@ -6,6 +6,7 @@ import test from 'node:test';
 
 import {CronError, cronNextMs, cronParse} from '../lib/cron.js';
 import {Refused} from '../index.js';
+import {errorDigest} from '../lib/error_digest.js';
 import {FrameReader} from '../lib/frames.js';
 import {jsonRead} from '../lib/json.js';
 import {idJoin, partName, partOfId, partSlot} from '../lib/parts.js';
@@ -95,6 +96,11 @@ test('parts', () => {
 test('unique tasks are in the part of their key', () => {
     for (const v of vectors('unique_ids'))
         assert.equal(idJoin(v.id, v.key), v.made);
+});
+
+test('errors have their digests', () => {
+    for (const {error, digest} of vectors('error_digests'))
+        assert.equal(errorDigest(error), digest, error);
 });
 
 test('times', () => {

@@ -5,11 +5,12 @@ from __future__ import annotations
 
 import functools
 import math
-from collections.abc import Callable, Iterable, Iterator
+import numbers
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from datetime import timedelta
 from typing import Any, TypeVar
 
-from ._calls import ALIASES, CALLS
+from ._calls import ALIASES, CALLS, FILTER
 from ._errors import Refused
 from ._status import ENDED
 from ._text import id_text, unknown_name
@@ -45,10 +46,23 @@ def _statuses(v: Any) -> str:
     return text
 
 
-def _whole(v: Any, least: int) -> int:
-    if type(v) not in (int, float) or not v >= least or v % 1:
-        raise _Wrong("must be a whole number >= %d" % least)
-    return int(v)
+def _most(v: Any) -> int | None:
+    if v == math.inf:
+        return None
+    if not isinstance(v, numbers.Real) or v < 0 or v % 1:
+        raise _Wrong("must be a whole number >= 0")
+    return int(float(v)) or None
+
+
+def _filter(v: Any) -> dict[str, Any]:
+    if not isinstance(v, Mapping):
+        raise _Wrong("must be a dict")
+    for name in v:
+        if ALIASES.get(name, name) not in FILTER:
+            raise WrongName({name: unknown_name(name, FILTER)})
+    if v.get("ids", ()) is None:
+        raise Refused({"ids": "has no value"})
+    return _read("act", v.items(), ())
 
 
 def _flag(v: Any) -> Any:
@@ -60,9 +74,7 @@ def _flag(v: Any) -> Any:
 _READERS: dict[str, Callable[[Any], Any]] = {
     "id": id_text, "ids": _ids, "statuses": _statuses, "words": _words,
     "seconds": lambda v: v.total_seconds() if isinstance(v, timedelta) else v,
-    "most": lambda v: None if v == math.inf else _whole(v, 0) or None,
-    "count": lambda v: _whole(v, 1), "flag": _flag,
-    "cursor": lambda v: str(v) if type(v) is int else v,
+    "most": _most, "flag": _flag, "filter": _filter,
 }
 
 
@@ -78,12 +90,16 @@ def _read(call: str, given: Iterable[tuple[str, Any]],
                 value = _READERS[kinds[name]](value)
         except _Wrong as why:
             raise Refused({spelled: str(why)}) from None
+        # `act` must see a filter without a value, to refuse it.
         if value is None and name not in required and kinds[name] != "most" \
-                and not (call == "act" and name in CALLS["search"]):
+                and (call != "act" or name not in FILTER or name == "ids"):
             continue
         name = "since" if name == "from" else name  # `from` is a keyword
-        if read.setdefault(name, value) != value:
+        if name in read and read[name] != value:
             raise WrongName({spelled: "is given twice"})
+        read[name] = value
+    if isinstance(read.get("id"), str) and "/" in read["id"][1:]:
+        read["group"], _, read["id"] = read["id"].partition("/")
     return read
 
 

@@ -61,6 +61,11 @@ def _id(given: TaskId) -> str:
     return id
 
 
+def _bare(id: str) -> str:
+    """Returns the ID of GROUP/ID."""
+    return id.rpartition("/")[2]
+
+
 def _not_found(id: str) -> NotFound:
     return NotFound("there is no task %.128s" % id)
 
@@ -122,9 +127,9 @@ class Client:
     "stint". `timeout` is how many seconds a call may take, with its retries.
 
     A method that takes the id of a task looks in all groups, unless you pass
-    `group`. It raises NotFound if there is no such task, and StateError if the
-    task's status forbids the change. Threads may share a Client if they may
-    share its client of Redis."""
+    `group` or write GROUP/ID. It raises NotFound if there is no such task, and
+    StateError if the task's status forbids the change. Threads may share a
+    Client if they may share its client of Redis."""
 
     def __init__(self, redis: Any = None, *, namespace: str | None = None,
                  timeout: float = 10, library: str | None = None) -> None:
@@ -439,16 +444,16 @@ class Client:
             self._link, self._locate(group, id), id, limit or 10**6))
         return got
 
-    def events(self, *, group: str | None = None, id: str | None = None,
-               ended: bool = False, after: str | None = None,
+    def events(self, *, group: str | None = None, id: TaskId | None = None,
+               ended: bool = False, after: str | int | None = None,
                follow: bool = False, limit: int | None = None
                ) -> Iterator[dict[str, Any]]:
         """Yields events as `stint events --json` prints them: all that are
         kept, or those behind the cursor `after`. With `follow`, it begins at
         the present by default, and waits for more, even while Redis is away. A
         group has events only after `keep_events`."""
-        events = Events(self._link, group, id, ended,
-                        after or ("$" if follow else "0"))
+        events = Events(self._link, group, id_text(id), ended,
+                        id_text(after) or ("$" if follow else "0"))
         return islice(events.read(follow), limit)
 
     # ---- Workers and groups -------------------------------------------------
@@ -541,9 +546,13 @@ class Client:
         where: dict[str, str] = {}  # the group of each
         ended: dict[str, str] = {}
         is_many = len(wanted) > BATCH_TASKS_MAX  # do not ask all groups for all
-        for name in self._link.groups_wanted(group):
-            here = self._link.look(name, [id for id in wanted if not is_many
-                                          or id not in where])
+        by_group: dict[str | None, Texts] = {}
+        for id in wanted:
+            by_group.setdefault(id.rpartition("/")[0] or group, []).append(id)
+        for name, own in [(name, own) for named, own in by_group.items()
+                          for name in self._link.groups_wanted(named)]:
+            here = self._look(name, [id for id in own if not is_many
+                                     or id not in where])
             for id in here:
                 if where.setdefault(id, name) != name:
                     raise _several(where[id], name, id)
@@ -554,6 +563,11 @@ class Client:
         self._wait(Watch(self._link), wanted, where, ended, until)
         return {id: ended[id] for id in wanted}
 
+    def _look(self, group: str, ids: Texts) -> dict[str, Texts]:
+        """Does what Link.look does, for ids that may be GROUP/ID."""
+        found = self._link.look(group, map(_bare, ids))
+        return {id: found[_bare(id)] for id in ids if _bare(id) in found}
+
     def _wait(self, watch: Watch, wanted: Texts, where: dict[str, str],
               ended: dict[str, str], until: float) -> None:
         while len(ended) < len(where):
@@ -561,11 +575,11 @@ class Client:
             if time.monotonic() >= until:
                 raise WaitTimeout("%d of %d have not ended"
                                   % (len(still), len(wanted)), still)
-            watch.sleep_for_all({id: where[id] for id in still}, until)
+            watch.sleep_for_all({_bare(id): where[id] for id in still}, until)
             for name in set(where.values()):
                 open_ = [id for id in where if where[id] == name
                          and id not in ended]
-                here = self._link.look(name, open_)
+                here = self._look(name, open_)
                 ended.update(_ended(here))
                 ended.update((id, "GONE") for id in open_ if id not in here)
 
@@ -762,21 +776,31 @@ class Client:
                             signal_encode(id, data),
                             *(() if name is None else (name,)))
 
-    def act(self, action: str, *, priority: int | None = None,
-            reset: bool = False, dependents: bool = False,
-            dry_run: bool = False, ids: Iterable[str] | None = None,
-            **filter: Unpack[_search.Filter]) -> dict[str, int]:
+    def act(self, action: str, filter: Mapping[str, Any] | None = None, *,
+            priority: int | None = None, reset: bool = False,
+            dependents: bool = False, dry_run: bool = False,
+            ids: Iterable[TaskId] | None = None,
+            **named: Unpack[_search.Filter]) -> dict[str, int]:
         """Changes all tasks that `search` finds, as --matching does. Returns
         the counts matched, done and failed. `action` is the name of an action,
         such as "stop", "requeue" or "run-now". A deletion by `status` leaves
         the ended tasks that something needs, and one by `kind` the QUEUED ones.
         It adds their count as needed.
 
+        Pass the filters as named arguments, or as the dict `filter`. The filter
+        {} means every task, but stop, stop-run and delete refuse it.
+
         With `ids`, it changes these tasks instead, so that none of them runs or
         fails because another was changed first. Then `group` is the only
         filter, and an id without a task counts as failed."""
         if action not in ACTIONS:
             raise Refused({"action": "must be " + ", ".join(ACTIONS)})
+        if filter is None and ids is None and not named:
+            raise Refused({"filter": "is required"})
+        if filter and named:
+            raise Refused({"filter": "does not go with named filters"})
+        filter = dict(filter or named)
+        ids = filter.pop("ids", ids)
         change = getattr(self, ACTIONS[action].verb)
         if action == "priority":
             change = partial(change, priority=priority)

@@ -93,7 +93,7 @@ def _delete_spared(link: Link, keys: list[tuple[str, str]], is_dry: bool,
     return {**counts, "needed": len(keys)} if keys else counts
 
 
-def act_on_ids(link: Link, action: str, ids: Iterable[str],
+def act_on_ids(link: Link, action: str, ids: Iterable[Any],
                change: Callable[..., Any],
                locate: Callable[[str | None, str], str],
                group: str | None) -> dict[str, int]:
@@ -119,13 +119,12 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     _, states, _, skips, postpones, busy = ACTIONS[action]
     if change is not None:  # Redis refuses these tasks, so they count as failed
         states += busy
-    if all(value is None or value is False or value == ""
-           for value in filter.values()):
-        raise Refused({"filter": "is required"})
+    if not filter and action not in _HARMLESS:
+        raise Refused({"filter": "is empty, and would match every task"})
     empty = [name for name, value in filter.items()
              if value is None or value is False or value == ""]
-    if empty and action not in _HARMLESS:  # it matches all
-        raise Refused({empty[0]: "has no value"})
+    if empty and (action not in _HARMLESS or len(empty) == len(filter)):
+        raise Refused({empty[0]: "has no value, and would match every task"})
     for name in empty:
         logging.getLogger("stint").warning(
             "the filter %s has no value, so it matches every task", name)

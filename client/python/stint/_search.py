@@ -4,11 +4,13 @@ cannot fit; the client decides about the rest."""
 from __future__ import annotations
 
 import heapq
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime, timedelta
 from typing import Any, TypedDict
 
 from . import _json
+from ._error_digest import error_digest
 from ._errors import Refused
 from ._key_text import LIMIT_RULE, is_limit, limit_stored
 from ._kinds import KINDS
@@ -40,6 +42,7 @@ class Filter(TypedDict, total=False):
     scheduled: bool | None
     limit_key: str | None
     waits_for: str | None
+    error_digest: str | None
     # end generated: filter
 
 
@@ -71,14 +74,14 @@ def _read(link: Link, name: str, value: Any) -> Any:
         raise Refused({name: "must be one of " + ", ".join(WAITS)})
     if name == "limit_key" and not is_limit(value):
         raise Refused({name: "must be " + LIMIT_RULE})
+    if name == "error_digest" and not re.fullmatch("[0-9a-f]{12}", value):
+        raise Refused({name: "must be 12 of 0-9a-f"})
     if name == "kind":
         value = value.lower().split(",")
         if not set(KINDS).issuperset(value):
             raise Refused({name: "must be of " + ",".join(KINDS)})
     if name == "status":
-        value = value.upper().split(",")
-        if not STATES.issuperset(value):
-            raise Refused({name: "must be of " + ",".join(sorted(STATES))})
+        value = value.split(",")
     return _lower(value) if name in ("task_name", "error", "text") else value
 
 
@@ -108,6 +111,8 @@ def _fits(f: dict[str, Any], t: dict[str, Any], st: State,
         and t["id"].startswith(f.get("id", ""))
         and f.get("since", ms) <= ms <= f.get("until", ms)
         and (not f.get("scheduled") or t["repeats"] != 1 or t["cronline"])
+        and ("error_digest" not in f
+             or f["error_digest"] == error_digest(t["error"] or ""))
         and ("tag" not in f or f["tag"] in t["tags"])
         and ("waits_for" not in f or f["waits_for"] == _waits_for(st, now_ms))
         and ("limit_key" not in f
@@ -173,6 +178,11 @@ def search(link: Link, given: Mapping[str, Any], sweeps: bool = False
         if "QUEUED" not in f.get("status", STATES):
             raise Refused({name: "only QUEUED tasks " + what})
         f["status"] = ["QUEUED"]
+    if "error_digest" in f and "kind" not in f:
+        f["status"] = {"FAILED", "TIMEOUT"} & {*f.get("status", STATES)}
+        if not f["status"]:
+            raise Refused({"status": "must be FAILED or TIMEOUT to look for "
+                                     "errors"})
     for row in _candidates(link, f, sweeps):
         part, now, id, record, text, due, outcome = row
         st, error = State(record, due), _outcome(outcome)["error"]

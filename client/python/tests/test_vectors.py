@@ -6,6 +6,7 @@ import unittest
 from unittest import mock
 
 from stint import _cron, _text
+from stint._error_digest import error_digest
 from stint._errors import Error, Refused
 from stint._task import Task
 from stint._url import Url
@@ -68,6 +69,10 @@ class Vectors(unittest.TestCase):
         for v in load("unique_ids.json"):
             with self.subTest(v["key"]):
                 self.assertEqual(_text.id_join(v["id"], v["key"]), v["made"])
+
+    def test_errors_have_their_digests(self):
+        for v in load("error_digests.json"):
+            self.assertEqual(error_digest(v["error"]), v["digest"], v)
 
     def test_steps_have_their_keys(self):
         for v in load("step_keys.json"):
