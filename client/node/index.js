@@ -1,18 +1,27 @@
 // SPDX-License-Identifier: MIT
-// Stint for Node.js: `task` and `serve` run tasks for a worker, `Client` queues
-// them.
-import './lib/bundled.js';
+// Stint for Node.js: `task` and `serve` run tasks for a worker, `Client` queues them.
+// index.d.cts says what each export does.
+'use strict';
+const {startWorker} = require('./lib/attached.js');
+const {LazyClient: Client} = require('./lib/client.js');
+const {currentRun, logFields} = require('./lib/current.js');
+const {syncSchedules} = require('./lib/declared_tasks.js');
+const {defaultClientOf, setDefaultClient} = require('./lib/default_client.js');
+const {onStart, task} = require('./lib/define.js');
+const {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
+       TaskFailed} = require('./lib/errors.js');
+const {around, onQueue, onStop} = require('./lib/hooks.js');
+const {configure} = require('./lib/registry.js');
+const {useSentry} = require('./lib/sentry.js');
+const {serve} = require('./lib/serve.js');
+const {testing} = require('./lib/testing.js');
 
-export {startWorker} from './lib/attached.js';
-export {Client} from './lib/client.js';
-export {currentRun, logFields} from './lib/current.cjs';
-export {setDefaultClient} from './lib/default_client.cjs';
-export {syncSchedules} from './lib/declared_tasks.js';
-export {defaultClient, onStart, task} from './lib/define.js';
-export {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
-        TaskFailed} from './lib/errors.js';
-export {around, onQueue, onStop} from './lib/hooks.cjs';
-export {configure} from './lib/registry.cjs';
-export {useSentry} from './lib/sentry.cjs';
-export {serve} from './lib/serve.js';
-export {testing} from './lib/testing.js';
+function defaultClient() {
+    return defaultClientOf(Client);
+}
+
+// Node.js finds the names for `import` in this text, so it has to stay a plain list.
+module.exports = {Cancelled, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError,
+                  TaskFailed, around, configure, currentRun, defaultClient, logFields, onQueue,
+                  onStart, onStop, serve, setDefaultClient, startWorker, syncSchedules, task,
+                  testing, useSentry};

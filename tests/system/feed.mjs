@@ -5,7 +5,7 @@ import {createWriteStream, existsSync} from 'node:fs';
 import {createRequire} from 'node:module';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {Client, StintError} from '../../client/node/index.js';
+import {Client, StintError} from '../../client/node/index.mjs';
 import {urlRead} from '../../client/node/lib/url.js';
 
 const [, , name, group, stop, out] = process.argv;

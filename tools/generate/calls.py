@@ -89,15 +89,15 @@ def for_node(source: Source) -> str:
 /** The methods of Client, with the kinds of their first and named arguments.
  * @type {{Record<string, {{first: string[],
  *     named: Record<string, string>}}>}} */
-export const CALLS = {{
+const CALLS = {{
 {rows}}};
 
 /** @type {{Record<string, string>}} */
-export const FILTER = {{
+const FILTER = {{
 {wrapped(json.dumps(filter_kinds(source))[1:-1], 98)}}};
 
 /** @type {{Record<string, string>}} */
-export const ALIASES = {json.dumps(source.toml("calls")["aliases"])};
+const ALIASES = {json.dumps(source.toml("calls")["aliases"])};
 '''
 
 

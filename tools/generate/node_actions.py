@@ -38,7 +38,7 @@ def table(source: Source) -> str:
  * @type {{Record<string, {{verb: import('./verbs.js').Verb, states: string[],
  *     doneIn: string[], skips: object, postpones?: string,
  *     busy?: string[]}}>}} */
-export const ACTIONS = {{
+const ACTIONS = {{
 {entries}}};
 '''
 
@@ -50,12 +50,6 @@ def methods(source: Source) -> str:
         f"        await this.#change('{action.verb}', id, options, [], "
         f"ACTIONS['{action.name}'].doneIn);\n    }}\n"
         for action in actions.plain(source))
-
-
-def method_names(source: Source) -> str:
-    camels = literal([action.camel for action in actions.load(source)])
-    return prose.wrap(f'const ACTION_METHODS = {camels};', WIDTH,
-                      rest=' ' * 24) + '\n'
 
 
 def types(source: Source) -> str:

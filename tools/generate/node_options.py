@@ -41,26 +41,26 @@ def tables(source: Source) -> str:
     needs = [{'name': o.name, 'others': o.needs, 'error': o.needs_error}
              for o in every if o.needs]
     counts = [[name, f.key] for name, f in status.counts(source).items()]
-    numbers = ''.join(f'export const {name} = {value};\n'
+    numbers = ''.join(f'const {name} = {value};\n'
                       for name, value in limits.load(source).items())
     return f'''\
 {numbers}
 {FIELD}
 /** @type {{Record<string, Field>}} */
-export const FIELDS = {{
+const FIELDS = {{
 {"".join(map(row, every))}}};
 // The defaults that differ for a task with a cronline.
-export const CRONLINE_DEFAULTS = {json.dumps(with_cronline)};
+const CRONLINE_DEFAULTS = {json.dumps(with_cronline)};
 // Options that need one of some others, and the message if all are missing.
-export const NEEDS = {json.dumps(needs)};
+const NEEDS = {json.dumps(needs)};
 // The options that the stored JSON has after the arguments, in their order.
-export const STORED = {json.dumps(options.json_order(source))};
+const STORED = {json.dumps(options.json_order(source))};
 // Those of them that the script queue_task is told, and under which key.
-export const ANNOUNCED = {json.dumps(announced)};
+const ANNOUNCED = {json.dumps(announced)};
 // The options that a status shows after its own fields.
-export const SHOWN = {json.dumps([o.name for o in every if o.is_shown])};
+const SHOWN = {json.dumps([o.name for o in every if o.is_shown])};
 // The counts of a status, and their keys in a state record.
-export const COUNTS = {json.dumps(counts)};
+const COUNTS = {json.dumps(counts)};
 '''
 
 

@@ -8,7 +8,7 @@ from source import Source
 
 def positions(verb: verbs.Verb) -> str:
     return (f'\n// The positions in the reply of {verb.name}.\n'
-            f'export const {verb.name.upper()}_REPLY = {{\n' +
+            f'const {verb.name.upper()}_REPLY = {{\n' +
             ''.join(f'    {name}: {i},\n'
                     for name, i in verb.reply_positions().items()) + '};\n')
 

@@ -32,6 +32,7 @@ import queued
 import reasons
 import web_actions
 import web_options
+from node_module import commonjs
 from output import Output
 
 OUTPUTS: list[Output] = [
@@ -50,7 +51,7 @@ OUTPUTS: list[Output] = [
     Output('docs/stint.1', cli_options.man_page, 'options'),
     Output('client/python/stint/_generated.py', python_options.tables),
     Output('client/python/stint/_options.py', python_options.types),
-    Output('client/node/lib/generated.js', node_options.tables),
+    Output('client/node/lib/generated.js', commonjs(node_options.tables)),
     Output('client/node/index.d.cts', node_options.task_options, 'options'),
     Output('client/node/index.d.cts', node_options.task_status, 'status'),
     Output('client/node/index.d.cts', node_options.run_status, 'run'),
@@ -65,7 +66,7 @@ OUTPUTS: list[Output] = [
     Output('core/task/task_kind.c', queued.c_names, 'names'),
     Output('core/task/task_kind.c', queued.for_c, 'kind'),
     Output('client/python/stint/_kinds.py', queued.for_python),
-    Output('client/node/lib/kinds.js', queued.for_node),
+    Output('client/node/lib/kinds.js', commonjs(queued.for_node)),
     Output('client/node/index.d.cts', queued.typescript, 'kinds'),
     Output('broker/web/filter.js', queued.for_web, 'kinds'),
     Output('docs/guides/changing.md', queued.table, 'kinds'),
@@ -74,7 +75,7 @@ OUTPUTS: list[Output] = [
     *lua_verbs.outputs(),
     Output('core/redis/script.h', c_verbs.write, 'verbs'),
     Output('client/python/stint/_verbs.py', python_verbs.write),
-    Output('client/node/lib/verbs.js', node_verbs.write),
+    Output('client/node/lib/verbs.js', commonjs(node_verbs.write)),
     Output('docs/reference/verbs.md', docs_verbs.write),
     Output('deploy/users.acl', acl.users),
     Output('docs/acl.md', acl.table, 'users'),
@@ -92,9 +93,8 @@ OUTPUTS: list[Output] = [
     Output('client/python/stint/_actions.py', python_actions.table),
     Output('client/python/stint/_client.py', python_actions.methods, 'actions'),
     Output('client/python/stint/aio.py', python_actions.awaited, 'actions'),
-    Output('client/node/lib/actions.js', node_actions.table),
+    Output('client/node/lib/actions.js', commonjs(node_actions.table)),
     Output('client/node/lib/client.js', node_actions.methods, 'actions'),
-    Output('client/node/index.cjs', node_actions.method_names, 'actions'),
     Output('client/node/index.d.cts', node_actions.types, 'actions'),
     Output('client/node/index.d.cts', node_actions.names, 'action-names'),
     Output('docs/stint.1', docs_actions.synopsis, 'action-synopsis'),
@@ -103,12 +103,12 @@ OUTPUTS: list[Output] = [
     Output('core/redis/script.h', c_verbs.positions, 'positions'),
     Output('client/lib/diagnose/sentences.c', reasons.for_c),
     Output('client/python/stint/_sentences.py', reasons.for_python),
-    Output('client/node/lib/sentences.js', reasons.for_node),
+    Output('client/node/lib/sentences.js', commonjs(reasons.for_node)),
     Output(openapi.PATH, openapi.write),
 
     # From calls.toml:
     Output('client/python/stint/_calls.py', calls.for_python),
-    Output('client/node/lib/calls.js', calls.for_node),
+    Output('client/node/lib/calls.js', commonjs(calls.for_node)),
     Output('client/python/stint/_search.py', filters.for_python, 'filter'),
     Output('client/lib/look/search_filter.c', filters.texts, 'filter'),
     Output('client/cli/input/filter.h', filters.cli_count, 'filter'),

@@ -91,10 +91,10 @@ def for_python(source: Source) -> str:
 
 def for_node(source: Source) -> str:
     return ('// The kinds of a QUEUED task.\n'
-            f'export const KINDS = {json.dumps(names(source))};\n\n'
+            f'const KINDS = {json.dumps(names(source))};\n\n'
             '/** @param {{rules: Record<string, any>, next: number}} st '
             '@param {number} nowMs */\n'
-            'export function kindOf({rules, next}, nowMs) {\n'
+            'function kindOf({rules, next}, nowMs) {\n'
             ).replace('"', "'") + body(source, Language(
         lambda f: f'(rules.{f.key} ?? {ABSENT.get(f.name, 0)})',
         {'next': 'next', 'now': 'nowMs', '!=': '!==', 'or': '||'},

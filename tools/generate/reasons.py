@@ -43,4 +43,4 @@ def for_python(source: Source) -> str:
 
 def for_node(source: Source) -> str:
     return ('// The sentences of why. schema/reasons.toml explains their '
-            f'placeholders.\nexport const SENTENCES = {{\n{rows(source)}}};\n')
+            f'placeholders.\nconst SENTENCES = {{\n{rows(source)}}};\n')

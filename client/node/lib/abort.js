@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Ends a wait when an AbortSignal says so.
+'use strict';
 
 /** Returns what begin() brings, or throws the signal's reason as soon as it has one.
  * @template T
  * @param {AbortSignal | undefined} signal
  * @param {() => Promise<T>} begin
  * @returns {Promise<T>} */
-export async function abortable(signal, begin) {
+async function abortable(signal, begin) {
     if (signal === undefined)
         return begin();
     signal.throwIfAborted();
@@ -17,3 +18,5 @@ export async function abortable(signal, begin) {
             .finally(() => signal.removeEventListener('abort', abort));
     });
 }
+
+module.exports = {abortable};

@@ -2,16 +2,17 @@
 // Changes all tasks that a search finds, as client/lib/change/change_matching.c does.
 // Stopping, deleting or disabling a task may release or fail others that are to go,
 // too. So these changes first doom the tasks that wait: see postpone_task.lua.
-import {randomBytes} from 'node:crypto';
+'use strict';
+const {randomBytes} = require('node:crypto');
 
-import {ACTIONS} from './actions.js';
-import {StintError} from './errors.js';
-import {namesCheck} from './names.cjs';
-import {valuesRead} from './options.js';
-import {deliver} from './parents.js';
-import {byQueueing, dependentsFind, refOf, requeueAll} from './requeue.js';
-import {filterRead, searchPages} from './search.js';
-import {warnOnce} from './warn.js';
+const {ACTIONS} = require('./actions.js');
+const {StintError} = require('./errors.js');
+const {namesCheck} = require('./names.js');
+const {valuesRead} = require('./options.js');
+const {deliver} = require('./parents.js');
+const {byQueueing, dependentsFind, refOf, requeueAll} = require('./requeue.js');
+const {filterRead, searchPages} = require('./search.js');
+const {warnOnce} = require('./warn.js');
 
 const POSTPONE_MS = 600000;
 const FLIGHT = 100; // calls at once
@@ -22,7 +23,7 @@ const REFUSALS = ['NOTFOUND', 'STATE', 'EXISTS'];
 const HARMLESS = ['requeue', 'resume', 'enable', 'disable', 'priority', 'run-now'];
 
 /** @param {number} priority */
-export function priorityWord(priority) {
+function priorityWord(priority) {
     const {errors} = valuesRead({priority: priority ?? null});
     if (errors['priority'])
         throw new StintError('INVALID', `priority: ${errors['priority']}`);
@@ -31,7 +32,7 @@ export function priorityWord(priority) {
 
 /** Was a repeated call refused only because its first attempt had succeeded?
  * @param {string[]} done */
-export function changeIsDone(err, done = []) {
+function changeIsDone(err, done = []) {
     return err.code === 'NOTFOUND' ? done.includes('GONE')
         : err.code === 'STATE' && done.includes(err.message.split(' ').at(-1));
 }
@@ -148,7 +149,7 @@ function keepersFirst(a, b) {
  * @param {import('./groups.js').Groups} groups
  * @param {string} action
  * @param {(group: string | undefined, id: string) => Promise<string>} partOf */
-export async function act(caller, groups, action, given, options, partOf) {
+async function act(caller, groups, action, given, options, partOf) {
     if (!Object.hasOwn(ACTIONS, action))
         throw new StintError('INVALID',
                              `action: must be ${Object.keys(ACTIONS).join(', ')}`);
@@ -230,3 +231,5 @@ export async function act(caller, groups, action, given, options, partOf) {
     sum.done = sum.matched - sum.failed;
     return deleteSpared(caller, ended, false, sum);
 }
+
+module.exports = {act, changeIsDone, priorityWord};

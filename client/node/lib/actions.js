@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Generated from schema/ by tools/generate. Do not edit.
+'use strict';
 /** The actions by name. schema/actions.toml explains their members.
  * @type {Record<string, {verb: import('./verbs.js').Verb, states: string[],
  *     doneIn: string[], skips: object, postpones?: string,
  *     busy?: string[]}>} */
-export const ACTIONS = {
+const ACTIONS = {
     'stop': {
         verb: 'stop_task',
         states: ['QUEUED', 'ASSIGNED', 'RUNNING'],
@@ -65,3 +66,5 @@ export const ACTIONS = {
         busy: ['RUNNING'],
     },
 };
+
+module.exports = {ACTIONS};

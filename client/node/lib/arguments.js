@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Checks the arguments of the methods of Client by schema/calls.toml, and gives each value one
 // form. client/python/stint/_arguments.py does the same.
-import {ALIASES, CALLS, FILTER} from './calls.js';
-import {StintError} from './errors.js';
-import {idText, inSnakeCase, snakeName, unknownName} from './names.cjs';
-import {STATUSES} from './status.js';
+'use strict';
+const {ALIASES, CALLS, FILTER} = require('./calls.js');
+const {StintError} = require('./errors.js');
+const {idText, inSnakeCase, snakeName, unknownName} = require('./names.js');
+const {STATUSES} = require('./status.js');
 
 const GENERATORS = ['search', 'events']; // checksAdd applies their `limit`
 
@@ -97,7 +98,7 @@ function argumentsRead(args, {first, named}) {
 /** Lets the methods of the class check their arguments. A method fails as it does for any other
  * fault: its promise is rejected, or its first next() is.
  * @param {any} Client */
-export function checksAdd({prototype}) {
+function checksAdd({prototype}) {
     for (const [name, call] of Object.entries(CALLS)) {
         const method = prototype[name];
         prototype[name] = GENERATORS.includes(name)
@@ -119,3 +120,5 @@ export function checksAdd({prototype}) {
             };
     }
 }
+
+module.exports = {checksAdd};

@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: MIT
 // Runs tasks inside an application: starts `stint worker --attach` beside it, and
 // serves as that worker's child.
-import {spawn} from 'node:child_process';
+'use strict';
+const {spawn} = require('node:child_process');
 
-import {Child, GRACE_S} from './child.js';
-import {Client} from './client.js';
-import {current} from './current.cjs';
-import {syncAgain} from './declared_tasks.js';
-import {embeddedUrl} from './default_client.cjs';
-import {StintError} from './errors.js';
-import {traceback} from './failure.js';
-import {hooksStart, hooksStop} from './hooks.cjs';
-import {groupOf, namesCheck} from './names.cjs';
-import {ownProgram} from './program.cjs';
-import {registry} from './registry.cjs';
-import {sharedCaller, sharedUnwatch} from './shared_callbacks.js';
-import {handledWatch, uncaughtJudge} from './uncaught.js';
+const {Child, GRACE_S} = require('./child.js');
+const {Client} = require('./client.js');
+const {current} = require('./current.js');
+const {syncAgain} = require('./declared_tasks.js');
+const {embeddedUrl} = require('./default_client.js');
+const {StintError} = require('./errors.js');
+const {traceback} = require('./failure.js');
+const {hooksStart, hooksStop} = require('./hooks.js');
+const {groupOf, namesCheck} = require('./names.js');
+const {ownProgram} = require('./program.js');
+const {registry} = require('./registry.js');
+const {sharedCaller, sharedUnwatch} = require('./shared_callbacks.js');
+const {handledWatch, uncaughtJudge} = require('./uncaught.js');
 
 const FLAGS = ['concurrency', 'group', 'name', 'namespace', 'prefetch', 'heartbeat',
                'grace', 'shutdown', 'release', 'log', 'log_level'];
@@ -134,7 +135,7 @@ async function serveAttached(options, onReady) {
 
 /** See index.d.cts.
  * @param {Record<string, any>} options */
-export async function startWorker(options = {}) {
+async function startWorker(options = {}) {
     namesCheck(options, [...FLAGS, 'program', 'url']);
     if (process.env.STINT_CHILD_FD !== undefined || registry.served !== null)
         throw new StintError('INVALID', 'startWorker: a worker has started this ' +
@@ -163,3 +164,5 @@ export async function startWorker(options = {}) {
     };
     return {pid: program.pid, closed, close};
 }
+
+module.exports = {startWorker};

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Records declarations in the audit log, with the old and the new options. The entries have
 // the form of those of core/task/audit_entry.c.
-import {randomBytes} from 'node:crypto';
-import {hostname, userInfo} from 'node:os';
-import {isDeepStrictEqual} from 'node:util';
+'use strict';
+const {randomBytes} = require('node:crypto');
+const {hostname, userInfo} = require('node:os');
+const {isDeepStrictEqual} = require('node:util');
 
-import {sealReady} from './seal.js';
-import {isThere, stateRead, statusMake} from './status.js';
+const {sealReady} = require('./seal.js');
+const {isThere, stateRead, statusMake} = require('./status.js');
 
 /** @typedef {import('./groups.js').Groups} Groups */
 /** @typedef {Record<string, any>} Options */
@@ -18,7 +19,7 @@ const LEFT_OUT = ['id', 'queued_time', 'last_run_time', 'times_run', 'times_fail
 /** Returns the options of a task, or none if there is no such task.
  * @param {Groups} groups @param {string} group @param {string} id
  * @returns {Promise<Options>} */
-export async function optionsNow(groups, group, id) {
+async function optionsNow(groups, group, id) {
     await Promise.all([groups.refresh(group), sealReady()]);
     const part = groups.route(group, id);
     const [nowUs, record, text, due] = await groups.caller.call('task_status', part, ['1', id]);
@@ -76,7 +77,7 @@ function entryOf(action, group, id, old, now) {
 
 /** @param {Groups} groups @param {string} action @param {string} group @param {string} id
  * @param {Options} old */
-export async function auditRecord(groups, action, group, id, old) {
+async function auditRecord(groups, action, group, id, old) {
     try {
         const now = action === 'sync-remove' ? {} : await optionsNow(groups, group, id);
         await groups.caller.call('fleet_add_audit', null, [entryOf(action, group, id, old, now)]);
@@ -84,3 +85,5 @@ export async function auditRecord(groups, action, group, id, old) {
         // The change is done, and not every user of Redis may write the log.
     }
 }
+
+module.exports = {auditRecord, optionsNow};

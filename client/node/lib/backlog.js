@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Adds up the late tasks of a group's parts, as client/lib/fleet/backlog.c does.
+'use strict';
 
 const REASONS = ['worker', 'paused', 'function', 'breaker', 'limit', 'parent'];
 
@@ -12,7 +13,7 @@ function compare(a, b) {
 /** @param {import('./caller.js').Caller} caller
  * @param {import('./groups.js').Groups} groups
  * @param {string} group */
-export async function backlogRead(caller, groups, group) {
+async function backlogRead(caller, groups, group) {
     const rows = new Map();
     for (const part of groups.partsNamed(group)) {
         const reply = await caller.call('backlog', part, []);
@@ -29,3 +30,5 @@ export async function backlogRead(caller, groups, group) {
     }
     return [...rows.values()].filter((row) => REASONS.includes(row.reason)).sort(compare);
 }
+
+module.exports = {backlogRead};

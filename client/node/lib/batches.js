@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Batches, as client/lib/change/batches.c and batch_join.c have them.
-import {randomBytes} from 'node:crypto';
-import {setTimeout as sleep} from 'node:timers/promises';
+'use strict';
+const {randomBytes} = require('node:crypto');
+const {setTimeout: sleep} = require('node:timers/promises');
 
-import {replyMs} from './caller.js';
-import {StintError} from './errors.js';
-import {deliver} from './parents.js';
-import {byQueueing, requeueAll} from './requeue.js';
-import {ENDED, stateRead} from './status.js';
-import {timeWrite} from './time.js';
+const {replyMs} = require('./caller.js');
+const {StintError} = require('./errors.js');
+const {deliver} = require('./parents.js');
+const {byQueueing, requeueAll} = require('./requeue.js');
+const {ENDED, stateRead} = require('./status.js');
+const {timeWrite} = require('./time.js');
 
 const HOME = 'main'; // the group that keeps all batches
 const STOP_PASSES = 3; // runs may add members until they are stopped
@@ -17,7 +18,7 @@ const POSTPONE_MS = 600000;
 const FLIGHT = 200; // calls at once
 
 // Returns the tickets that queue_task wants for these tasks of the part `base`.
-export async function batchesJoin(caller, groups, {base, tasks}) {
+async function batchesJoin(caller, groups, {base, tasks}) {
     const named = new Set();
     for (const {options} of tasks) {
         if (options.batch)
@@ -43,7 +44,7 @@ const allow = (...codes) => (err) => {
         throw err;
 };
 
-export class Batch {
+class Batch {
     #caller;
     #name;
     #parts = [];
@@ -182,3 +183,5 @@ export class Batch {
         await this.change('delete').catch(allow('NOTFOUND')); // a repeated call
     }
 }
+
+module.exports = {Batch, batchesJoin};

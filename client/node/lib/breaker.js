@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Circuit breakers. Each part of a group has its own.
-import {timeWrite} from './time.js';
+'use strict';
+const {timeWrite} = require('./time.js');
 
 // Joins the replies of breakers.lua. A breaker is open if any part's is.
 /** @param {string[][]} replies */
-export function breakersRead(replies) {
+function breakersRead(replies) {
     const rows = new Map();
     for (const reply of replies)
         for (let i = 4; i < reply.length; i += 7) {
@@ -20,3 +21,5 @@ export function breakersRead(replies) {
     return {failures: Number(replies[0][1]), window: Number(replies[0][2]) / 1000,
             functions: [...rows.values()]};
 }
+
+module.exports = {breakersRead};

@@ -3,17 +3,18 @@
 // if Redis has no functions. The library with them is loaded if it is missing
 // or older than this package. Every call may be repeated: so calls without a
 // reply, and those that Redis cannot serve yet, are repeated until the deadline.
-import {isReplyError, replyText} from './connection.js';
-import {Deadline} from './deadline.js';
-import {StintError} from './errors.js';
-import {Scripts} from './evalsha.js';
-import {luaText} from './files.cjs';
-import {CALL_DEADLINE_MS, SCRIPT_LIBRARY} from './generated.js';
-import {memory} from './memory.js';
-import {isDriverFault, reasonOf} from './reason.js';
+'use strict';
+const {isReplyError, replyText} = require('./connection.js');
+const {Deadline} = require('./deadline.js');
+const {StintError} = require('./errors.js');
+const {Scripts} = require('./evalsha.js');
+const {luaText} = require('./files.js');
+const {CALL_DEADLINE_MS, SCRIPT_LIBRARY} = require('./generated.js');
+const {memory} = require('./memory.js');
+const {isDriverFault, reasonOf} = require('./reason.js');
 
 const PROTOCOL = '1';
-export const RETRIED = ['UNKNOWN', 'UNREACHABLE', 'NOSCRIPT', 'LOADING', 'BUSY',
+const RETRIED = ['UNKNOWN', 'UNREACHABLE', 'NOSCRIPT', 'LOADING', 'BUSY',
                         'READONLY'];
 const OWN_WORDS = ['INVALID', 'EXISTS', 'NOTFOUND', 'STATE', 'STALE', 'LEASE',
                    'PROTOCOL', 'TOOBIG'];
@@ -25,7 +26,7 @@ const NOT_NOW = ['TRYAGAIN', 'CLUSTERDOWN', 'NOREPLICAS'];
 const UNKNOWN_COMMAND =
     /^ERR ((unknown|unsupported) (sub)?command|command is not available)/i;
 
-export function mayRetry(err) {
+function mayRetry(err) {
     return err instanceof StintError && RETRIED.includes(err.code);
 }
 
@@ -73,7 +74,7 @@ function libraryNeeded() {
 
 // ---- Calls ------------------------------------------------------------------
 
-export class Caller {
+class Caller {
     #connection;
     #namespace;
     #loaded = null; // a promise, and then true
@@ -283,6 +284,8 @@ export class Caller {
 }
 
 // Redis's clock at the time of a reply.
-export function replyMs(reply) {
+function replyMs(reply) {
     return Math.floor(Number(reply[0]) / 1000);
 }
+
+module.exports = {Caller, RETRIED, mayRetry, replyMs};

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Generated from schema/ by tools/generate. Do not edit.
+'use strict';
 /** The methods of Client, with the kinds of their first and named arguments.
  * @type {Record<string, {first: string[],
  *     named: Record<string, string>}>} */
-export const CALLS = {
+const CALLS = {
     "queueTask": {"first": ["value", "value", "task"], "named": {"on_duplicate": "value",
         "on_progress": "value"}},
     "queueAndWait": {"first": ["value", "value", "task"], "named": {"timeout": "seconds"}},
@@ -69,7 +70,7 @@ export const CALLS = {
 };
 
 /** @type {Record<string, string>} */
-export const FILTER = {
+const FILTER = {
     "status": "statuses", "kind": "words", "group": "value", "function": "value", "id": "id",
         "task_name": "value", "tag": "value", "batch": "value", "error": "value", "text": "value",
         "from": "time", "until": "time", "scheduled": "flag", "limit_key": "value",
@@ -77,4 +78,6 @@ export const FILTER = {
 };
 
 /** @type {Record<string, string>} */
-export const ALIASES = {"group_name": "group", "since": "from"};
+const ALIASES = {"group_name": "group", "since": "from"};
+
+module.exports = {ALIASES, CALLS, FILTER};

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Stores what a step has thrown as JSON, and builds an error from that. The first run and every
 // replay get the built one, so that they cannot differ.
-import {types} from 'node:util';
+'use strict';
+const {types} = require('node:util');
 
-import {CAUSES_MAX, cut, isError, SECRET} from './failure.js';
-import {jsonRead, jsonWrite} from './json.js';
+const {CAUSES_MAX, cut, isError, SECRET} = require('./failure.js');
+const {jsonRead, jsonWrite} = require('./json.js');
 
 const FIELDS_BYTES_MAX = 16384; // of all causes together
 const TEXT_BYTES_MAX = 4096;
@@ -93,7 +94,7 @@ class Writer {
 }
 
 /** @param {unknown} thrown @returns {Cause} */
-export function causeStored(thrown) {
+function causeStored(thrown) {
     try {
         return new Writer().cause(thrown, CAUSES_MAX);
     } catch { // a getter has thrown
@@ -114,7 +115,7 @@ function valueOf(data) {
 
 /** JavaScript cannot find a class by its name, so the error has the nearest built-in class.
  * @param {any} stored a Cause @returns {unknown} */
-export function causeBuilt({classes, name, message, fields, value, cause}) {
+function causeBuilt({classes, name, message, fields, value, cause}) {
     if (classes === undefined)
         return valueOf(value);
     const err = new (BUILT_IN[classes.find((one) => Object.hasOwn(BUILT_IN, one))] ?? Error)(
@@ -125,3 +126,5 @@ export function causeBuilt({classes, name, message, fields, value, cause}) {
         Object.defineProperty(err, key, own(valueOf(v), true));
     return err;
 }
+
+module.exports = {causeBuilt, causeStored};

@@ -2,26 +2,27 @@
 // Speaks the child's side of worker/PROTOCOL.md on a socket. What becomes of the
 // process is its host's matter: serve.js has a process of its own, and attached.js
 // is a guest in an application.
-import fs from 'node:fs';
+'use strict';
+const fs = require('node:fs');
 
-import {current} from './current.cjs';
-import {failureFrame, traceback} from './failure.js';
-import {FrameReader, frameBytes} from './frames.js';
-import {answerFrame, bareFrame, failedFrame, invoke, invokeBare} from './invoke.js';
-import {moduleName, sourceChecksum} from './origin.cjs';
-import {Outcomes} from './outcomes.js';
-import {flushed, outputFlushed, outputTap, outputUntap, outputWatch} from './output.js';
-import {programsEnd, programsGone, programsMark} from './programs.js';
-import {registry} from './registry.cjs';
-import {Roster} from './roster.js';
-import {Run} from './run.js';
-import {sharedUseForget, sharedWatch} from './shared_callbacks.js';
-import {siblingsEnd, siblingsWatch} from './siblings.js';
+const {current} = require('./current.js');
+const {failureFrame, traceback} = require('./failure.js');
+const {FrameReader, frameBytes} = require('./frames.js');
+const {answerFrame, bareFrame, failedFrame, invoke, invokeBare} = require('./invoke.js');
+const {moduleName, sourceChecksum} = require('./origin.js');
+const {Outcomes} = require('./outcomes.js');
+const {flushed, outputFlushed, outputTap, outputUntap, outputWatch} = require('./output.js');
+const {programsEnd, programsGone, programsMark} = require('./programs.js');
+const {registry} = require('./registry.js');
+const {Roster} = require('./roster.js');
+const {Run} = require('./run.js');
+const {sharedUseForget, sharedWatch} = require('./shared_callbacks.js');
+const {siblingsEnd, siblingsWatch} = require('./siblings.js');
 
 const {writeSync} = fs; // before output.js watches it
 const PROTOCOL = 1;
 const FAILED = '{"type":"failed"'; // how that frame begins
-export const GRACE_S = 5; // unless the worker has been given another
+const GRACE_S = 5; // unless the worker has been given another
 // A handler usually goes on after an error that it has not caught. Nobody can end it in an
 // application's process, where its next try would run beside it, so it has this long.
 const GUEST_FAULT_MS = 30000;
@@ -77,11 +78,11 @@ function say(text) {
 
 /** Logs an error that nobody caught.
  * @param {unknown} err @param {string} whose */
-export function uncaughtLog(err, whose) {
+function uncaughtLog(err, whose) {
     say(`uncaught: ${traceback(err)}\nstint: ${whose}`);
 }
 
-export class Child {
+class Child {
     #socket;
     #host;
     #reader = new FrameReader();
@@ -454,3 +455,5 @@ export class Child {
             lingers ? '"lingers":true,' : ''}${frame.slice(1)}`);
     }
 }
+
+module.exports = {Child, GRACE_S, uncaughtLog};

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Queues the children of a workflow and reads how they have ended, with the ordinary client.
-import {Refused, StintError} from './errors.js';
-import {cut, markUnrun} from './failure.js';
-import {ERROR_BYTES_MAX} from './generated.js';
-import {Trouble} from './journal.js';
-import {groupOf} from './names.cjs';
-import {deliver, parentPlace} from './parents.js';
-import {sealReady} from './seal.js';
-import {hasEnded, isThere, outcomeRead, reasonOf, stateRead} from './status.js';
+'use strict';
+const {Refused, StintError} = require('./errors.js');
+const {cut, markUnrun} = require('./failure.js');
+const {ERROR_BYTES_MAX} = require('./generated.js');
+const {Trouble} = require('./journal.js');
+const {groupOf} = require('./names.js');
+const {deliver, parentPlace} = require('./parents.js');
+const {sealReady} = require('./seal.js');
+const {hasEnded, isThere, outcomeRead, reasonOf, stateRead} = require('./status.js');
 
 /** @typedef {import('./groups.js').Groups} Groups */
 /** A child's result in an array, or what failureMake returns.
@@ -16,11 +17,11 @@ import {hasEnded, isThere, outcomeRead, reasonOf, stateRead} from './status.js';
 const TRIES_MAX = 3;
 
 // outcomesRead throws this if somebody has requeued a child just now.
-export const REOPENED = Symbol('a child has not ended');
+const REOPENED = Symbol('a child has not ended');
 
 /** Returns PART/ID for each GROUP/ID.
  * @param {Groups} groups @param {string[]} refs */
-export function refsPlaced(groups, refs) {
+function refsPlaced(groups, refs) {
     return refs.map((ref) => parentPlace(groups, ref));
 }
 
@@ -36,7 +37,7 @@ function byPlace(refs) {
 /** Queues those that are not there yet. Returns GROUP/ID of all.
  * @param {import('./client.js').Client} client @param {Groups} groups
  * @param {Record<string, any>[]} tasks of one group @param {boolean} mayExist */
-export async function tasksQueue(client, groups, tasks, mayExist) {
+async function tasksQueue(client, groups, tasks, mayExist) {
     const group = groupOf(tasks[0]) ?? 'main', ids = tasks.map(({id}) => id);
     for (let tries = 1; ; tries++) {
         let there = new Map();
@@ -57,7 +58,7 @@ export async function tasksQueue(client, groups, tasks, mayExist) {
 
 /** Returns GROUP/ID of each task, or '' if it is not there.
  * @param {Groups} groups @param {Record<string, any>[]} tasks of one group */
-export async function tasksFind(groups, tasks) {
+async function tasksFind(groups, tasks) {
     const group = groupOf(tasks[0]) ?? 'main', ids = tasks.map(({id}) => id);
     const there = await groups.look(group, ids);
     return ids.map((id) => there.has(id) ? `${group}/${id}` : '');
@@ -66,7 +67,7 @@ export async function tasksFind(groups, tasks) {
 /** Returns the status of each task that is still there, by PART/ID. It is STOPPING while a
  * run is being stopped.
  * @param {Groups} groups @param {string[]} refs @returns {Promise<Map<string, string>>} */
-export async function statusesRead(groups, refs) {
+async function statusesRead(groups, refs) {
     const found = new Map();
     for (const [group, ids] of byPlace(refs)) {
         await groups.refresh(group);
@@ -83,7 +84,7 @@ export async function statusesRead(groups, refs) {
 /** Returns the same for the children of a requeued workflow. First it lets the stops arrive that
  * the workflow has sent to other parts, because later they would fail its step.
  * @param {Groups} groups @param {import('./run.js').Run} run @param {string[]} refs */
-export async function statusesAfterStops(groups, run, refs) {
+async function statusesAfterStops(groups, run, refs) {
     await groups.refresh(run.groupName);
     const statuses = await statusesRead(groups, refs), part = groups.route(run.groupName, run.id);
     if ([...statuses].every(([ref, status]) => hasEnded(status) || ref.startsWith(`${part}/`)))
@@ -98,7 +99,7 @@ export async function statusesAfterStops(groups, run, refs) {
 
 /** @param {string} id @param {string} group @param {string} status @param {string} error
  * @param {string | null} errorClass @returns {Outcome} */
-export function failureMake(id, group, status, error, errorClass = null) {
+function failureMake(id, group, status, error, errorClass = null) {
     return {id, group, status, error: cut(error, ERROR_BYTES_MAX), error_class: errorClass};
 }
 
@@ -118,7 +119,7 @@ function outcomeOf(ref, [record, task, , payload]) {
 }
 
 /** @param {Groups} groups @param {string[]} refs at most BATCH_TASKS_MAX */
-export async function outcomesRead(groups, refs) {
+async function outcomesRead(groups, refs) {
     await sealReady();
     const placed = refsPlaced(groups, refs), replies = new Map();
     for (const [part, left] of byPlace(placed))
@@ -130,3 +131,6 @@ export async function outcomesRead(groups, refs) {
         }
     return refs.map((ref, i) => outcomeOf(ref, replies.get(placed[i])));
 }
+
+module.exports = {REOPENED, failureMake, outcomesRead, refsPlaced, statusesAfterStops, statusesRead,
+                  tasksFind, tasksQueue};

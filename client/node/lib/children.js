@@ -9,25 +9,26 @@
 // If Redis refuses some children, the step waits for the others. Then it tries the rest again,
 // and fails if that is refused while no child is under way. It also waits for the owner of a
 // unique key that is being stopped.
-import {createHash} from 'node:crypto';
-import {setTimeout as sleep} from 'node:timers/promises';
+'use strict';
+const {createHash} = require('node:crypto');
+const {setTimeout: sleep} = require('node:timers/promises');
 
-import {RETRIED} from './caller.js';
-import {failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfterStops, statusesRead,
-        tasksFind, tasksQueue} from './child_tasks.js';
-import {ChildFailed, Refused, StepFailed, StintError} from './errors.js';
-import {cut, markFinal} from './failure.js';
-import {BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} from './generated.js';
-import {Trouble, WAITS} from './journal.js';
-import {jsonWrite} from './json.js';
-import {CALLEE, groupOf, GROUPS, inSnakeCase} from './names.cjs';
-import {valuesRead} from './options.js';
-import {idJoin} from './parts.js';
-import {requeueAll} from './requeue.js';
-import {keysLoad} from './seal.js';
-import {hasEnded} from './status.js';
-import {taskMake} from './task.js';
-import {decoded, stepKey} from './workflow.js';
+const {RETRIED} = require('./caller.js');
+const {failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfterStops, statusesRead, tasksFind,
+       tasksQueue} = require('./child_tasks.js');
+const {ChildFailed, Refused, StepFailed, StintError} = require('./errors.js');
+const {cut, markFinal} = require('./failure.js');
+const {BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} = require('./generated.js');
+const {Trouble, WAITS} = require('./journal.js');
+const {jsonWrite} = require('./json.js');
+const {CALLEE, groupOf, GROUPS, inSnakeCase} = require('./names.js');
+const {valuesRead} = require('./options.js');
+const {idJoin} = require('./parts.js');
+const {requeueAll} = require('./requeue.js');
+const {keysLoad} = require('./seal.js');
+const {hasEnded} = require('./status.js');
+const {taskMake} = require('./task.js');
+const {decoded, stepKey} = require('./workflow.js');
 
 /** @typedef {import('./child_tasks.js').Outcome} Outcome */
 /** @typedef {import('./client.js').Client} Client */
@@ -40,11 +41,11 @@ const LEAVING = /^task (\S+): it is being stopped$/;
  * @typedef {object} Callee
  * @property {Record<string, any>} options of its tasks
  * @property {(args: unknown[]) => Promise<Record<string, any>>} task makes one of them
- * @property {import('./schema.cjs').Schema} [result]
+ * @property {import('./schema.js').Schema} [result]
  * @property {(...args: unknown[]) => unknown} [direct] */
 
 /** @param {any} given @returns {Callee} */
-export function calleeRead(given) {
+function calleeRead(given) {
     const options = typeof given === 'string' ? {function: given} : inSnakeCase(given);
     if (given?.[CALLEE] === undefined && typeof options?.function !== 'string')
         throw new TypeError('a child is what task() returns, or the name of a function. ' +
@@ -63,7 +64,7 @@ export function calleeRead(given) {
 /** Returns what the step returns, or throws ChildFailed.
  * @param {string} name @param {Callee} callee @param {Outcome[]} outcomes
  * @param {boolean} isMap */
-export async function returned(name, callee, outcomes, isMap) {
+async function returned(name, callee, outcomes, isMap) {
     const results = await Promise.all(outcomes.map((one) =>
         Array.isArray(one) ? decoded(callee.result, name, one[0]) : null));
     const failures = outcomes.flatMap((one, index) => Array.isArray(one) ? [] : [{index, ...one}]);
@@ -80,7 +81,7 @@ const outcomeWrite = (one) => Array.isArray(one) ? `[${jsonWrite(one[0])}]` : JS
 const isWhole = (chunk) => chunk.length > 0 && chunk.every(Boolean);
 
 // One run.call or run.map in one run.
-export class Children {
+class Children {
     #run;
     #journal;
     #name;
@@ -351,3 +352,5 @@ export class Children {
         return {...value, ...await this.#store('fail', '0 never', JSON.stringify(value))};
     }
 }
+
+module.exports = {Children, calleeRead, returned};

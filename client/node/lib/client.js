@@ -1,54 +1,56 @@
 // SPDX-License-Identifier: MIT
 // The client: queues tasks, looks at them and changes them through Redis.
-import {randomBytes} from 'node:crypto';
+'use strict';
+const {randomBytes} = require('node:crypto');
 
-import {abortable} from './abort.js';
-import {act, changeIsDone, priorityWord} from './act.js';
-import {ACTIONS} from './actions.js';
-import {checksAdd} from './arguments.js';
-import {backlogRead} from './backlog.js';
-import {Batch} from './batches.js';
-import {breakersRead} from './breaker.js';
-import {Caller, replyMs} from './caller.js';
-import {auditRecord, optionsNow} from './audit.js';
-import {commandSend} from './command.js';
-import {Connection} from './connection.js';
-import {cycleCheck} from './cycle.js';
-import {declaration, declared, meaningCompare, namesakesWarn} from './declare.js';
-import {durabilityCheck, durabilityMost, durabilityWait} from './durability.js';
-import {StintError} from './errors.js';
-import {eventsRead} from './events.js';
-import {isGroup} from './options.js';
-import {flightQueue} from './flight.js';
-import {Gatherer, resume} from './gather.js';
-import {graphRead} from './graph.js';
-import {fleetPages, Groups} from './groups.js';
-import {contextMake} from './hooks.cjs';
-import {jsonRead} from './json.js';
-import {limitsList, limitWords} from './limits.js';
-import {BATCH_TASKS_MAX} from './generated.js';
-import {memory} from './memory.js';
-import {AWAIT_YOUNG, GROUPS, namesCheck, QUEUE_AWAITED} from './names.cjs';
-import {deliver, parentsAreFar, parentsOrder} from './parents.js';
-import {partName} from './parts.js';
-import {regroup} from './regroup.js';
-import {dependentsFind, parentsRead, refOf, requeueAll} from './requeue.js';
-import {schedulesRead} from './schedules.js';
-import {keysLoad, sealReady} from './seal.js';
-import {filterRead, searchPages} from './search.js';
-import {settingsChange} from './settings.js';
-import {completedRead, hasEnded, isThere, partIds, partRun, releaseOf, stateRead,
-        statusFull, statusMake} from './status.js';
-import {signalEncode} from './step_value.js';
-import {schedulesSync} from './sync.js';
-import {cronStart, taskMake, taskSeal, taskTrace} from './task.js';
-import {timeWrite} from './time.js';
-import {stepsRead} from './timeline.js';
-import {traceQueue} from './trace.js';
-import {STATS_REPLY as AT} from './verbs.js';
-import {Watches} from './watch.js';
-import {whyRead} from './why.js';
+const {abortable} = require('./abort.js');
+const {act, changeIsDone, priorityWord} = require('./act.js');
+const {ACTIONS} = require('./actions.js');
+const {checksAdd} = require('./arguments.js');
+const {backlogRead} = require('./backlog.js');
+const {Batch} = require('./batches.js');
+const {breakersRead} = require('./breaker.js');
+const {Caller, replyMs} = require('./caller.js');
+const {auditRecord, optionsNow} = require('./audit.js');
+const {commandSend} = require('./command.js');
+const {Connection} = require('./connection.js');
+const {cycleCheck} = require('./cycle.js');
+const {declaration, declared, meaningCompare, namesakesWarn} = require('./declare.js');
+const {durabilityCheck, durabilityMost, durabilityWait} = require('./durability.js');
+const {StintError} = require('./errors.js');
+const {eventsRead} = require('./events.js');
+const {isGroup} = require('./options.js');
+const {flightQueue} = require('./flight.js');
+const {Gatherer, resume} = require('./gather.js');
+const {graphRead} = require('./graph.js');
+const {fleetPages, Groups} = require('./groups.js');
+const {contextMake} = require('./hooks.js');
+const {jsonRead} = require('./json.js');
+const {limitsList, limitWords} = require('./limits.js');
+const {BATCH_TASKS_MAX} = require('./generated.js');
+const {memory} = require('./memory.js');
+const {AWAIT_YOUNG, GROUPS, namesCheck, QUEUE_AWAITED} = require('./names.js');
+const {deliver, parentsAreFar, parentsOrder} = require('./parents.js');
+const {partName} = require('./parts.js');
+const {regroup} = require('./regroup.js');
+const {dependentsFind, parentsRead, refOf, requeueAll} = require('./requeue.js');
+const {schedulesRead} = require('./schedules.js');
+const {keysLoad, sealReady} = require('./seal.js');
+const {filterRead, searchPages} = require('./search.js');
+const {settingsChange} = require('./settings.js');
+const {completedRead, hasEnded, isThere, partIds, partRun, releaseOf, stateRead, statusFull,
+       statusMake} = require('./status.js');
+const {signalEncode} = require('./step_value.js');
+const {schedulesSync} = require('./sync.js');
+const {cronStart, taskMake, taskSeal, taskTrace} = require('./task.js');
+const {timeWrite} = require('./time.js');
+const {stepsRead} = require('./timeline.js');
+const {traceQueue} = require('./trace.js');
+const {STATS_REPLY: AT} = require('./verbs.js');
+const {Watches} = require('./watch.js');
+const {whyRead} = require('./why.js');
 
+const IS_LAZY = Symbol('a client leaves its errors to its calls');
 const LIST_STEP = 200; // tasks a call
 // The counts of a group, in the order of the reply of stats.lua.
 const WORKER_COUNTS = ['reconnects', 'leases_lost', 'outbox', 'calls',
@@ -116,19 +118,31 @@ function nowhere() {
                                      'embedded url` prints that of the embedded Redis)');
 }
 
-export class Client {
-    #connection;
-    #caller;
+class Client {
     #gatherer = new Gatherer();
-    #groups;
-    #watches;
+    #given;
+    #options;
+    /** @type {{connection: Connection, caller: Caller, groups: Groups, watches: Watches}} */
+    #opened;
 
     // given: a connected client of redis or ioredis, or a URL; by default
     // $STINT_URL, which a worker sets for its runs. namespace: the start of all
     // keys; by default that of the URL, or "stint". timeout: seconds for a call
     // with its repetitions. unref: the program may end without close().
-    constructor(given = process.env.STINT_URL || undefined,
-                options = {}) {
+    constructor(given = undefined, options = {}) {
+        this.#given = given;
+        this.#options = options;
+        try {
+            this.#open();
+        } catch (err) {
+            if (!new.target[IS_LAZY])
+                throw err;
+        }
+    }
+
+    #open() {
+        const given = this.#given === undefined ? process.env.STINT_URL || undefined : this.#given;
+        const options = this.#options;
         namesCheck(options, ['namespace', 'timeout', 'unref']);
         const asked = options.namespace ?? undefined, timeout = options.timeout ?? 10;
         if (given === undefined && !memory.active)
@@ -136,18 +150,30 @@ export class Client {
         if (asked !== undefined)
             namespaceCheck(asked);
         keysLoad(); // a wrong file is told now, not at the first task
-        this.#connection = new Connection(given, options.unref);
-        const namespace = asked ?? this.#connection.namespace ?? 'stint';
+        const connection = new Connection(given, options.unref);
+        const namespace = asked ?? connection.namespace ?? 'stint';
         namespaceCheck(namespace);
-        this.#caller = new Caller(this.#connection, namespace, timeout * 1000);
-        this.#groups = new Groups(this.#caller);
-        this.#watches = new Watches(this.#caller);
+        const caller = new Caller(connection, namespace, timeout * 1000);
+        return this.#opened =
+            {connection, caller, groups: new Groups(caller), watches: new Watches(caller)};
+    }
+
+    get #caller() {
+        return (this.#opened ?? this.#open()).caller;
+    }
+
+    get #groups() {
+        return (this.#opened ?? this.#open()).groups;
+    }
+
+    get #watches() {
+        return (this.#opened ?? this.#open()).watches;
     }
 
     // Closes the connection, unless it was passed in.
-    close() {
-        this.#watches.close();
-        return this.#connection.close();
+    async close() {
+        this.#opened?.watches.close();
+        await this.#opened?.connection.close();
     }
 
     [GROUPS]() {
@@ -890,3 +916,10 @@ export class Client {
 }
 
 checksAdd(Client);
+
+// The class as require('stint') has it: if a client cannot be opened, each call tries again and
+// fails with the reason. Modules rely on that when they make a client before .env is loaded.
+const LazyClient = new Proxy(Client, {
+    get: (target, key, self) => key === IS_LAZY || Reflect.get(target, key, self)});
+
+module.exports = {Client, LazyClient};

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Sends a command to workers, as client/lib/fleet/fleet.c does.
-import {StintError} from './errors.js';
-import {BATCH_TASKS_MAX} from './generated.js';
+'use strict';
+const {StintError} = require('./errors.js');
+const {BATCH_TASKS_MAX} = require('./generated.js');
 
 const VERBS = ['disable', 'resume', 'terminate', 'kill'];
 
@@ -9,7 +10,7 @@ const VERBS = ['disable', 'resume', 'terminate', 'kill'];
  * @param {import('./caller.js').Caller} caller
  * @param {Record<string, any>[]} workers
  * @param {string} verb */
-export async function commandSend(caller, workers, verb, options) {
+async function commandSend(caller, workers, verb, options) {
     const {worker, limit = 0, all, group} = options;
     if (!VERBS.includes(verb))
         throw new StintError('INVALID', `the command must be ${VERBS.join(', ')}`);
@@ -37,3 +38,5 @@ export async function commandSend(caller, workers, verb, options) {
         throw new StintError('NOTFOUND', 'there is no such live worker');
     return told.map(({name, host, pid, groups}) => ({name, host, pid, groups}));
 }
+
+module.exports = {commandSend};

@@ -2,14 +2,15 @@
 // Sends commands by node-redis or ioredis, over the program's connection or one
 // of our own. Both libraries write the commands of one turn at once, so calls
 // made together travel together.
-import net from 'node:net';
+'use strict';
+const net = require('node:net');
 
-import {StintError} from './errors.js';
-import {memory, NOWHERE} from './memory.js';
-import {copyOf, end, nodesOf, open} from './open.js';
-import {isDriverFault, reasonOf} from './reason.js';
-import {ReplyOrder} from './reply_order.js';
-import {urlRead} from './url.js';
+const {StintError} = require('./errors.js');
+const {memory, NOWHERE} = require('./memory.js');
+const {copyOf, end, nodesOf, open} = require('./open.js');
+const {isDriverFault, reasonOf} = require('./reason.js');
+const {ReplyOrder} = require('./reply_order.js');
+const {urlRead} = require('./url.js');
 
 const REPLY_ERRORS = ['ErrorReply', 'SimpleError', 'BlobError', 'ReplyError'];
 // A minifier renames those classes, so the first word of the text counts too.
@@ -19,7 +20,7 @@ const REPLY_WORDS = new RegExp('^(ERR|WRONGTYPE|WRONGPASS|NOAUTH|NOPERM|DENIED|N
     'TOOBIG|PARTS)( |$)');
 
 // Is it an error reply of Redis?
-export function isReplyError(err) {
+function isReplyError(err) {
     return REPLY_ERRORS.includes(err?.constructor?.name) ||
         REPLY_ERRORS.includes(err?.name) ||
         (err?.code === undefined && REPLY_WORDS.test(err?.message));
@@ -27,7 +28,7 @@ export function isReplyError(err) {
 
 // Returns the text of an error reply. Redis 6 puts words of its own before the
 // error of a command in a script.
-export function replyText(err) {
+function replyText(err) {
     return err.message.replace(
         /^ERR Error running script .*?: -?(?=(READONLY|OOM|MISCONF|NOREPLICAS) )/,
         '');
@@ -69,7 +70,7 @@ function firstWords(node) {
     });
 }
 
-export class Connection {
+class Connection {
     #conn = null;
     #isOwn = false;
     #hasEnded = false; // by close()
@@ -393,3 +394,5 @@ export class Connection {
             await end(this.#conn);
     }
 }
+
+module.exports = {Connection, isReplyError, replyText};

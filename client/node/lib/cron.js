@@ -6,9 +6,10 @@
 // that. Workers find the later matches.
 //
 // Local times are seconds since the epoch of what the clocks show.
-import {CRON_TEXT_LEN} from './generated.js';
-import {daysInMonth, timeRead} from './time.js';
-import {OFFSET_S_MAX, firstS, latestLocalS, spans} from './zone.js';
+'use strict';
+const {CRON_TEXT_LEN} = require('./generated.js');
+const {daysInMonth, timeRead} = require('./time.js');
+const {OFFSET_S_MAX, firstS, latestLocalS, spans} = require('./zone.js');
 
 const DAY_S = 86400;
 const TO_MS = 253402300800000; // the year 10000
@@ -33,7 +34,7 @@ const MACROS = {
 };
 
 // The text names the field and what is wrong with it.
-export class CronError extends Error {
+class CronError extends Error {
     name = 'CronError';
 }
 
@@ -123,7 +124,7 @@ function macroExpand(text, words) {
 }
 
 // Returns sets of numbers; minutes are those of a day, in order.
-export function cronParse(text) {
+function cronParse(text) {
     if (Buffer.byteLength(text) > CRON_TEXT_LEN)
         throw new CronError(`longer than ${CRON_TEXT_LEN} bytes`);
     const words = macroExpand(text, text.match(/[^ \t]+/g) ?? []);
@@ -193,7 +194,7 @@ function shownFind(c, zone, afterS) {
 }
 
 // The first run strictly after that instant, in ms, or null.
-export function cronNextMs(c, zone, afterMs) {
+function cronNextMs(c, zone, afterMs) {
     if (afterMs >= TO_MS)
         return null;
     const afterS = Math.floor(Math.max(afterMs, FROM_MS) / 1000);
@@ -206,3 +207,5 @@ export function cronNextMs(c, zone, afterMs) {
     }
     return nextS * 1000 < TO_MS ? nextS * 1000 : null;
 }
+
+module.exports = {CronError, cronNextMs, cronParse};

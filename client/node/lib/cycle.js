@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Refuses a member that would wait for its own batch, by whatever way, as
 // client/lib/queue/queue_cycle.c does. A node is GROUP/ID, or main/@NAME for a batch.
-import {Refused} from './errors.js';
-import {CYCLE_NODES_MAX} from './generated.js';
+'use strict';
+const {Refused} = require('./errors.js');
+const {CYCLE_NODES_MAX} = require('./generated.js');
 
 /** @typedef {{id: string, group: string, index: number, depends: string[],
  *     options: Record<string, any>}} Task */
@@ -31,7 +32,7 @@ function refuse(cycle) {
  * parents must be complete. Throws Refused.
  * @param {import('./caller.js').Caller} caller
  * @param {Task[]} tasks */
-export async function cycleCheck(caller, tasks) {
+async function cycleCheck(caller, tasks) {
     const batches = tasks.filter((task) => task.depends.length || task.options['after_batch'])
         .flatMap((task) => batchNodes(task.options['batch']));
     if (batches.length === 0)
@@ -76,3 +77,5 @@ export async function cycleCheck(caller, tasks) {
     for (const batch of new Set(batches))
         await visit(batch);
 }
+
+module.exports = {cycleCheck};

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Bounds the time of a call with its repetitions. Callers pass it on by hand: an
 // AsyncLocalStorage would slow down every promise of the application.
-import {setTimeout as sleep} from 'node:timers/promises';
+'use strict';
+const {setTimeout: sleep} = require('node:timers/promises');
 
-export class Deadline {
+class Deadline {
     #timeoutMs;
     #until = null; // null: the time has not started
 
@@ -43,3 +44,5 @@ export class Deadline {
         return true;
     }
 }
+
+module.exports = {Deadline};

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: MIT
 // Declared tasks: queue_task with the rule `declare` creates the task of an id,
 // or changes it if it differs.
-import {isDeepStrictEqual} from 'node:util';
+'use strict';
+const {isDeepStrictEqual} = require('node:util');
 
-import {Refused} from './errors.js';
-import {keysLoad, sealReady} from './seal.js';
-import {hasEnded, isThere, objectRead, stateRead} from './status.js';
-import {taskMake, valueDigest} from './task.js';
+const {Refused} = require('./errors.js');
+const {keysLoad, sealReady} = require('./seal.js');
+const {hasEnded, isThere, objectRead, stateRead} = require('./status.js');
+const {taskMake, valueDigest} = require('./task.js');
 
 const TIES = ['depends_on', 'batch', 'after_batch', 'unique', 'unique_for'];
 const MEANING_DIGITS = 20;
 
 // Throws Refused.
-export function declaration(id, fn, options, keys) {
+function declaration(id, fn, options, keys) {
     if (Array.isArray(options))
         throw new TypeError('pass the arguments of a schedule as {args: […]}');
     const task = taskMake({...options, function: fn, id: id ?? ''}, 0, keys);
@@ -36,7 +37,7 @@ function meaningOf(text) {
 
 /** Returns a digest of a task's JSON that no encryption key changes.
  * @param {string} text */
-export function meaningDigest(text) {
+function meaningDigest(text) {
     const {fn, options} = meaningOf(text);
     return valueDigest([fn, [options], {}], keysLoad()).slice(0, MEANING_DIGITS);
 }
@@ -51,7 +52,7 @@ function workOf({fn, options}) {
  * @param {import('./caller.js').Caller} caller
  * @param {import('./groups.js').Groups} groups
  * @param {{id: string, group: string, text: string, rules: string}} task */
-export async function meaningCompare(caller, groups, task) {
+async function meaningCompare(caller, groups, task) {
     await Promise.all([groups.refresh(task.group), sealReady()]);
     const [, record, text] = await caller.call(
         'task_status', groups.route(task.group, task.id), ['1', task.id]);
@@ -66,7 +67,7 @@ export async function meaningCompare(caller, groups, task) {
 }
 
 // Returns what became of a declaration that is queued. Warns if the schedule stays stopped.
-export function declared(task) {
+function declared(task) {
     if (task.duplicate === null)
         return 'created';
     if (task.duplicate.note === 'restarted')
@@ -80,7 +81,7 @@ export function declared(task) {
 /** Warns of each task of another group that has the id of one of these and will run. Two
  * owners may use one id on purpose.
  * @param {import('./groups.js').Groups} groups @param {{id: string, group: string}[]} tasks */
-export async function namesakesWarn(groups, tasks, areOwned = false) {
+async function namesakesWarn(groups, tasks, areOwned = false) {
     try {
         for (const group of tasks.length > 0 ? await groups.all() : []) {
             const ids = tasks.filter((task) => task.group !== group).map((task) => task.id);
@@ -95,3 +96,5 @@ export async function namesakesWarn(groups, tasks, areOwned = false) {
         // The declarations are done, and this is only a warning.
     }
 }
+
+module.exports = {declaration, declared, meaningCompare, meaningDigest, namesakesWarn};

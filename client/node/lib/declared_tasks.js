@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Finds the schedules that functions declare with task(name, {cronline: …}, handler).
-import {defaultClient} from './define.js';
-import {Refused} from './errors.js';
-import {registry} from './registry.cjs';
+'use strict';
+const {defaultClient} = require('./define.js');
+const {Refused} = require('./errors.js');
+const {registry} = require('./registry.js');
 
 /** Repeats the last synchronization of each owner.
  * @type {Map<string, () => Promise<unknown>>} */
 const synced = new Map();
 
-/** @param {import('./definition.cjs').Definition} definition */
+/** @param {import('./definition.js').Definition} definition */
 function isSchedule({name, defaults}) {
     const {cronline, period, repeats, retry_failed: retries, retry_delay: delay} = defaults;
     if (cronline)
@@ -23,7 +24,7 @@ function isSchedule({name, defaults}) {
 
 /** See index.d.cts.
  * @param {string} owner @param {Record<string, any>} options */
-export async function syncSchedules(owner, {more = [], ...options} = {}) {
+async function syncSchedules(owner, {more = [], ...options} = {}) {
     const found = [...registry.tasks.values()].filter(isSchedule).map(({name, defaults}) =>
         ({id: name.replaceAll('/', '.'), function: name, ...defaults}));
     const schedules = [...found, ...more], {release, dryRun} = options;
@@ -36,8 +37,10 @@ export async function syncSchedules(owner, {more = [], ...options} = {}) {
 }
 
 // Repeats this process's syncSchedules after Redis has lost its data.
-export async function syncAgain() {
+async function syncAgain() {
     for (const [owner, repeat] of synced)
         await repeat().catch((err) => process.emitWarning(
             `the schedules of ${owner} could not be declared again: ${err.message}`, 'StintWarning'));
 }
+
+module.exports = {syncAgain, syncSchedules};

@@ -1,26 +1,25 @@
 // SPDX-License-Identifier: MIT
 // Defines a task's function: workers can run it, and the program can queue it.
-import {Client} from './client.js';
-import {defaultClientOf} from './default_client.cjs';
-import {definitionRead} from './definition.cjs';
-import {Refused} from './errors.js';
-import {onStart as startHookAdd} from './hooks.cjs';
-import {callableMake} from './job.cjs';
-import {valuesRead} from './options.js';
-import {callerFile} from './origin.cjs';
-import {register} from './registry.cjs';
-import {serveWhenLoaded} from './serve.js';
-
-export {serveWhenLoaded};
+'use strict';
+const {Client} = require('./client.js');
+const {defaultClientOf} = require('./default_client.js');
+const {definitionRead} = require('./definition.js');
+const {Refused} = require('./errors.js');
+const {onStart: startHookAdd} = require('./hooks.js');
+const {callableMake} = require('./job.js');
+const {valuesRead} = require('./options.js');
+const {callerFile} = require('./origin.js');
+const {register} = require('./registry.js');
+const {serveWhenLoaded} = require('./serve.js');
 
 /** @returns {Client} */
-export function defaultClient() {
+function defaultClient() {
     return defaultClientOf(Client);
 }
 
 /** Throws Refused for wrong defaults.
- * @param {import('./definition.cjs').Definition} definition */
-export function defaultsCheck(definition) {
+ * @param {import('./definition.js').Definition} definition */
+function defaultsCheck(definition) {
     const {errors} = valuesRead(definition.defaults);
     if (Object.keys(errors).length > 0)
         throw new Refused('INVALID', errors);
@@ -28,7 +27,7 @@ export function defaultsCheck(definition) {
 
 /** See index.d.cts.
  * @param {string} name */
-export function task(name, second, third) {
+function task(name, second, third) {
     const definition = definitionRead(callerFile(task), name, second, third);
     defaultsCheck(definition);
     register(definition);
@@ -38,7 +37,9 @@ export function task(name, second, third) {
 
 /** A module may define all its tasks in the hook.
  * @param {Function} hook */
-export function onStart(hook) {
+function onStart(hook) {
     serveWhenLoaded();
     return startHookAdd(hook);
 }
+
+module.exports = {defaultClient, defaultsCheck, onStart, task};

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: MIT
 // The steps of a workflow that is called by direct(), without a worker. Steps and children
 // run here and now, once, and nothing is stored.
-import {failureMake} from './child_tasks.js';
-import {returned} from './children.js';
-import {failureFrame} from './failure.js';
-import {idMake} from './id.js';
-import {Journal, Trouble} from './journal.js';
-import {jsonRead} from './json.js';
-import {Steps} from './steps.js';
-import {storedText, Workflow} from './workflow.js';
+'use strict';
+const {failureMake} = require('./child_tasks.js');
+const {returned} = require('./children.js');
+const {failureFrame} = require('./failure.js');
+const {idMake} = require('./id.js');
+const {Journal, Trouble} = require('./journal.js');
+const {jsonRead} = require('./json.js');
+const {Steps} = require('./steps.js');
+const {storedText, Workflow} = require('./workflow.js');
 
 /** @param {string} name @param {string} what */
 function workerNeeded(name, what) {
@@ -42,7 +43,7 @@ class DirectWorkflow extends Workflow {
     }
 }
 
-export class DirectSteps extends Steps {
+class DirectSteps extends Steps {
     /** @param {any} run */
     constructor(run) {
         // Each call has other keys for its steps.
@@ -69,3 +70,5 @@ export class DirectSteps extends Steps {
         return returned(name, callee, outcomes, isMap);
     }
 }
+
+module.exports = {DirectSteps};

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Keeps promises about disks and replicas, as client/lib/queue/queue_check.c and
 // queue_confirm.c do. Refuses those that Redis's settings cannot keep.
-import {mayRetry} from './caller.js';
-import {Refused, StintError} from './errors.js';
-import {CALL_DEADLINE_MS} from './generated.js';
-import {memory} from './memory.js';
+'use strict';
+const {mayRetry} = require('./caller.js');
+const {Refused, StintError} = require('./errors.js');
+const {CALL_DEADLINE_MS} = require('./generated.js');
+const {memory} = require('./memory.js');
 
-export function durabilityMost(tasks) {
+function durabilityMost(tasks) {
     return {level: Math.max(1, ...tasks.map((t) => t.durability.level)),
             replicas: Math.max(0, ...tasks.map((t) => t.durability.replicas))};
 }
@@ -55,7 +56,7 @@ async function settingGet(caller, level, name) {
     return null;
 }
 
-export async function durabilityCheck(caller, {level, replicas}) {
+async function durabilityCheck(caller, {level, replicas}) {
     if ((level === 1 && replicas === 0) || memory.active)
         return;
     if (caller.connection.isCluster)
@@ -81,7 +82,7 @@ export async function durabilityCheck(caller, {level, replicas}) {
 // Waits until the replicas have the tasks. WAIT counts writes of its own
 // connection only, so a write goes before it: replicas that have it have all
 // earlier ones.
-export async function durabilityWait(caller, {replicas}, group) {
+async function durabilityWait(caller, {replicas}, group) {
     if (replicas === 0 || memory.active)
         return;
     const key = `${caller.base(group)}:written`;
@@ -100,3 +101,5 @@ export async function durabilityWait(caller, {replicas}, group) {
         throw new StintError('UNKNOWN', `queued, but only ${n} of ${
             replicas} replicas have confirmed it`);
 }
+
+module.exports = {durabilityCheck, durabilityMost, durabilityWait};

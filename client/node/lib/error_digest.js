@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The digest that tells whether two runs have failed with the same error, as
 // core/text/error_digest.c makes it.
-import {createHash} from 'node:crypto';
+'use strict';
+const {createHash} = require('node:crypto');
 
 const WORDS_MAX = 4095; // bytes of words that count
 // A URL, or else what may be a host or a mail address.
@@ -13,7 +14,7 @@ const HOST = new RegExp('.\\.(com|net|org|edu|gov|biz|info|app|dev|xyz|shop|stor
     '|(?!py|js|ts|rb|go|rs|sh|cc|so|md|db|id|gz)[a-z]{2})\\.*$');
 
 /** @param {string} error */
-export function errorDigest(error) {
+function errorDigest(error) {
     let words = '';
     for (const [token, url] of Buffer.from(error).toString('latin1').matchAll(TOKEN)) {
         if (url || token.includes('@') || HOST.test(token))
@@ -24,3 +25,5 @@ export function errorDigest(error) {
     }
     return createHash('sha1').update(words, 'latin1').digest('hex').slice(0, 12);
 }
+
+module.exports = {errorDigest};

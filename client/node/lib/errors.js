@@ -1,3 +1,129 @@
 // SPDX-License-Identifier: MIT
-export {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
-        TaskFailed} from './errors.cjs';
+// Errors of handlers and of the client.
+'use strict';
+
+// When to try again. Unlike a class, all copies of the package share this key.
+const ADVICE = Symbol.for('stint.retry');
+
+// Fails the run and sets when the next try starts: `after` so many seconds, or
+// at once. It adds no tries.
+class Retry extends Error {
+    name = 'Retry';
+
+    constructor(options = {}) {
+        const {after = 0, reason, cause} = options;
+        super(reason ?? (after > 0 ? `to be tried again in ${after} s`
+                                   : 'to be tried again'), {cause});
+        if (typeof after !== 'number' || !(after >= 0) ||
+            after === Infinity)
+            throw new RangeError('Retry: after must be a number of ' +
+                                 'seconds >= 0');
+        this.after = after;
+    }
+
+    get [ADVICE]() {
+        return this.after > 0 ? this.after : 'now';
+    }
+}
+
+// Fails the run without another try.
+class NoRetry extends Error {
+    name = 'NoRetry';
+
+    constructor(reason = 'not to be tried again', options) {
+        super(reason, options);
+    }
+
+    get [ADVICE]() {
+        return 'never';
+    }
+}
+
+// The reason of a run's signal: timeout, stopped, shutdown; others may come.
+class Cancelled extends Error {
+    name = 'Cancelled';
+
+    constructor(reason) {
+        super(`the run is cancelled: ${reason}`);
+        this.reason = reason;
+    }
+}
+
+// A call of the client failed. `code` is one word, such as INVALID, EXISTS,
+// NOTFOUND, STATE, UNREACHABLE, UNKNOWN or TIMEOUT.
+class StintError extends Error {
+    name = 'StintError';
+
+    constructor(code, text, options) {
+        super(text, options);
+        this.code = code;
+    }
+}
+
+// A task is wrong and was not queued. `errors` has a text for each wrong
+// option, `index` is the task's place in the list.
+class Refused extends StintError {
+    name = 'Refused';
+
+    constructor(code, errors, index = 0, id = null) {
+        const all = Object.entries(errors);
+        const first = all.length > 0 ? `${all[0][0]}: ${all[0][1]}` : code;
+        super(code, all.length > 1
+            ? `${all.length} options are wrong; ${first}` : first);
+        this.errors = errors;
+        this.index = index;
+        this.id = id;
+    }
+}
+
+// A task ended without completing. A run's output ends with its stack.
+class TaskFailed extends StintError {
+    name = 'TaskFailed';
+
+    constructor(task) {
+        const error = task.error || task.reason;
+        super('FAILED', `task ${task.id} (${task.function}) is ${task.status}${
+            error ? `: ${error}` : ''}`);
+        this.id = task.id;
+        this.status = task.status;
+        this.error = error;
+        this.traceback = task.output ?? '';
+    }
+}
+
+// A step of a workflow has thrown, timed out or crashed, and has no retry left.
+class StepFailed extends StintError {
+    name = 'StepFailed';
+
+    constructor(step, error, errorClass, options) {
+        super('FAILED', `step ${step} failed: ${error}`, options);
+        this.step = step;
+        this.error = error;
+        this.errorClass = errorClass ?? null;
+        this.errorClasses = options?.errorClasses ?? (errorClass ? [errorClass] : []);
+        this.status = options?.status ?? 'FAILED';
+    }
+}
+
+// A task of run.call or run.map has not completed.
+class ChildFailed extends StepFailed {
+    name = 'ChildFailed';
+
+    constructor(step, failures, results) {
+        super(step, ChildFailed.summary(failures, results.length), failures[0].error_class);
+        this.id = failures[0].id;
+        this.status = failures[0].status;
+        this.error = failures[0].error;
+        // They may be long, and stay out of a traceback.
+        Object.defineProperties(this, {failures: {value: failures}, results: {value: results}});
+    }
+
+    static summary(failures, n) {
+        const [{id, status, error}] = failures;
+        return `${n > 1 ? `${failures.length} of ${n} tasks did not complete; ` : ''}task ${
+            id} is ${status}: ${error}`;
+    }
+}
+
+module.exports = {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
+                  TaskFailed};

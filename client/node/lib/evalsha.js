@@ -2,11 +2,12 @@
 // Cuts the library of functions into scripts, for a Redis without functions.
 // Each script has the text that lua/link.awk gives it, so the package
 // and the C programs share what either has loaded.
-import {createHash} from 'node:crypto';
+'use strict';
+const {createHash} = require('node:crypto');
 
 const FUNCTION = 'redis.register_function{function_name=\'stint_';
 
-export class Scripts {
+class Scripts {
     #library;
     #sha1s = new Map();
 
@@ -40,3 +41,5 @@ export class Scripts {
         return this.#sha1s.get(verb);
     }
 }
+
+module.exports = {Scripts};

@@ -2,15 +2,16 @@
 // Reads events, with the cursors of client/lib/events/events.c. The streams of all parts
 // become one. A page ends at its horizon, the place up to which all were read, so
 // nothing can come later that belongs in between.
-import {setTimeout as sleep} from 'node:timers/promises';
+'use strict';
+const {setTimeout: sleep} = require('node:timers/promises');
 
-import {abortable} from './abort.js';
-import {mayRetry, replyMs} from './caller.js';
-import {StintError} from './errors.js';
-import {BATCH_TASKS_MAX} from './generated.js';
-import {groupOfPart} from './parts.js';
-import {hasEnded} from './status.js';
-import {timeWrite} from './time.js';
+const {abortable} = require('./abort.js');
+const {mayRetry, replyMs} = require('./caller.js');
+const {StintError} = require('./errors.js');
+const {BATCH_TASKS_MAX} = require('./generated.js');
+const {groupOfPart} = require('./parts.js');
+const {hasEnded} = require('./status.js');
+const {timeWrite} = require('./time.js');
 
 const PAGE = 1000;
 const CALLS_MAX = 10; // of one stream for one page
@@ -116,7 +117,7 @@ async function pageRead(caller, groups, place, options) {
 /** @param {import('./caller.js').Caller} caller
  * @param {import('./groups.js').Groups} groups
  * @param {Record<string, any>} options */
-export async function* eventsRead(caller, groups, options) {
+async function* eventsRead(caller, groups, options) {
     const {follow, signal} = options;
     const startMs = await abortable(signal, () => caller.nowMs());
     let place = placeRead(options.after ?? (follow ? startMs : 0));
@@ -138,3 +139,5 @@ export async function* eventsRead(caller, groups, options) {
             await abortable(signal, () => sleep(LOOK_MS));
     }
 }
+
+module.exports = {eventsRead};

@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: MIT
 // Makes the frame "failed" of what a handler threw.
-import {inspect, types} from 'node:util';
+'use strict';
+const {inspect, types} = require('node:util');
 
-import {ChildFailed, StepFailed} from './errors.js';
-import {OWN_FOLDER} from './files.cjs';
-import {textClean} from './frames.js';
-import {ERROR_BYTES_MAX, OUTPUT_BYTES_MAX} from './generated.js';
+const {ChildFailed, StepFailed} = require('./errors.js');
+const {OWN_FOLDER} = require('./files.js');
+const {textClean} = require('./frames.js');
+const {ERROR_BYTES_MAX, OUTPUT_BYTES_MAX} = require('./generated.js');
 
-const ADVICE = Symbol.for('stint.retry'); // see errors.cjs
+const ADVICE = Symbol.for('stint.retry'); // see errors.js
 
-export const CAUSES_MAX = 4; // behind the error itself
+const CAUSES_MAX = 4; // behind the error itself
 const ERRORS_MAX = 5; // of an AggregateError
 // The names of fields that may hold credentials. client/python/stint/_cause.py has the same.
-export const SECRET = new RegExp('(headers?|hdrs|cookies?|config|configuration|options|request|' +
+const SECRET = new RegExp('(headers?|hdrs|cookies?|config|configuration|options|request|' +
     '^_?req|auth|authorization|password|secret|token|api[-_]?key|credentials?)$', 'i');
 
 // Returns at most so many bytes of UTF-8, without a broken character.
-export function cut(text, bytes) {
+function cut(text, bytes) {
     const all = Buffer.from(textClean(text));
     if (all.length <= bytes)
         return all.toString();
@@ -26,7 +27,7 @@ export function cut(text, bytes) {
     return all.toString('utf8', 0, end);
 }
 
-export function isError(thrown) {
+function isError(thrown) {
     return thrown instanceof Error ||
         Object.prototype.toString.call(thrown) === '[object Error]';
 }
@@ -35,21 +36,21 @@ const finals = new WeakSet(), unruns = new WeakSet();
 
 /** Says that another try would end in the same error.
  * @template {Error} E @param {E} err @returns {E} */
-export function markFinal(err) {
+function markFinal(err) {
     finals.add(err);
     return err;
 }
 
 /** Says that an error is the worker's, so that the task goes back.
  * @param {Error} err */
-export function markUnrun(err) {
+function markUnrun(err) {
     unruns.add(err);
     return err;
 }
 
 /** Is the error marked, or none of those that the function wants to retry?
  * @param {any} thrown @param {Function[]} [retryOn] classes and predicates */
-export function isFinal(thrown, retryOn) {
+function isFinal(thrown, retryOn) {
     const fits = (one) => {
         try {
             return one === Error || one.prototype instanceof Error ? thrown instanceof one
@@ -101,7 +102,7 @@ function errorText(thrown) {
 
 // Returns the stack with the causes and the plain fields of the error, without the frames of
 // this package and of Node.js.
-export function traceback(thrown) {
+function traceback(thrown) {
     const text = inspect(shown(thrown), {depth: CAUSES_MAX + 1, maxArrayLength: 20,
                                          maxStringLength: 10000, customInspect: false});
     const isHidden = (line) => (OWN_FOLDER !== null && line.includes(OWN_FOLDER)) ||
@@ -111,7 +112,7 @@ export function traceback(thrown) {
 }
 
 // Returns the frame without its run.
-export function failureFrame(thrown) {
+function failureFrame(thrown) {
     const frame = {type: 'failed'};
     try {
         frame.error = cut(errorText(thrown), ERROR_BYTES_MAX);
@@ -132,3 +133,6 @@ export function failureFrame(thrown) {
     }
     return frame;
 }
+
+module.exports = {CAUSES_MAX, SECRET, cut, failureFrame, isError, isFinal, markFinal, markUnrun,
+                  traceback};

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Follows the parents of a task, or the children of a workflow, to the first cause of its
 // wait, as client/lib/look/first_cause.c does.
-import {groupOfPart} from './parts.js';
+'use strict';
+const {groupOfPart} = require('./parts.js');
 
 const LOOKS_MAX = 100;
 
@@ -15,7 +16,7 @@ const shown = (ref) => ref.replace(/^[^/]*/, groupOfPart);
  * @param {string} first PART/ID of the task
  * @returns {Promise<{path: string[], phrase: string, awaited?: string, fn?: string,
  *                    detail?: string}>} `fn` and `detail` are the values of the phrase */
-export async function firstCause(caller, first) {
+async function firstCause(caller, first) {
     let found = {path: [], phrase: '', fn: '', detail: '', weight: 0};
     const seen = new Set(), stack = [{ref: first, before: []}];
     while (stack.length > 0 && seen.size <= LOOKS_MAX) {
@@ -41,3 +42,5 @@ export async function firstCause(caller, first) {
     }
     return found;
 }
+
+module.exports = {firstCause};

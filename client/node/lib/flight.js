@@ -3,19 +3,20 @@
 // a window go out together; the next window waits for them. A batch whose reply
 // was lost is sent again, marked as repeated. A batch for a wrong number of
 // parts wrote nothing; its tasks go out anew.
-import {batchesJoin} from './batches.js';
-import {mayRetry} from './caller.js';
-import {Refused, StintError} from './errors.js';
-import {BATCH_BYTES_MAX, BATCH_NAMES_MAX, BATCH_PARENTS_MAX,
-        BATCH_TASKS_MAX, BATCH_TIED_MAX} from './generated.js';
-import {parentPlace, parentsAreFar} from './parents.js';
+'use strict';
+const {batchesJoin} = require('./batches.js');
+const {mayRetry} = require('./caller.js');
+const {Refused, StintError} = require('./errors.js');
+const {BATCH_BYTES_MAX, BATCH_NAMES_MAX, BATCH_PARENTS_MAX, BATCH_TASKS_MAX,
+       BATCH_TIED_MAX} = require('./generated.js');
+const {parentPlace, parentsAreFar} = require('./parents.js');
 
 const FLIGHT_MAX = 4; // full batches in flight
 const WINDOW_MAX = 8192; // tasks in flight to several groups or parts
 const TASK_BYTES = 1000; // of a task besides its text, at most
 const NEWS_MAX = 8; // changes of a group's parts before the client pauses
 
-export function bytesOf(task) {
+function bytesOf(task) {
     return task.bytes + TASK_BYTES +
         task.depends.reduce((sum, ref) => sum + ref.length + 12, 0);
 }
@@ -87,7 +88,7 @@ function rulesOf(groups, task) {
 /** Returns the arguments of the script queue_task.
  * @param {import('./groups.js').Groups} groups
  * @returns {string[]} */
-export function batchWords(groups, batch) {
+function batchWords(groups, batch) {
     const args = [`${batch.isAgain ? 1 : 0}${
         batch.parts > 1 ? ` ${batch.parts}` : ''}${batch.tickets}`];
     for (const task of batch.tasks)
@@ -188,7 +189,7 @@ async function reroute(groups, batch, refusal) {
 }
 
 // Sends all tasks, parents first. Calls onProgress(done, all). place: of order.js.
-export async function flightQueue(caller, groups, tasks, onProgress, place = undefined) {
+async function flightQueue(caller, groups, tasks, onProgress, place = undefined) {
     let done = 0;
     for (let from = 0, n; from < tasks.length; from += n) {
         n = windowSize(groups, tasks, from);
@@ -201,3 +202,5 @@ export async function flightQueue(caller, groups, tasks, onProgress, place = und
                           });
     }
 }
+
+module.exports = {batchWords, bytesOf, flightQueue};

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Reads and writes frames: a length of four bytes and a JSON object
 // (worker/PROTOCOL.md).
-import {HALVES, jsonRead} from './json.js';
-import {FRAME_BYTES_MAX} from './generated.js';
+'use strict';
+const {HALVES, jsonRead} = require('./json.js');
+const {FRAME_BYTES_MAX} = require('./generated.js');
 
 // Makes a frame of the text of a JSON object.
-export function frameBytes(json) {
+function frameBytes(json) {
     const length = Buffer.byteLength(json);
     if (length > FRAME_BYTES_MAX)
         throw new RangeError(`a frame of ${length} bytes`);
@@ -17,12 +18,12 @@ export function frameBytes(json) {
 
 // Replaces what JSON of the worker cannot hold: NUL and halves of surrogate
 // pairs.
-export function textClean(text) {
+function textClean(text) {
     return text.replace(HALVES, '\ufffd').replaceAll('\0', '\ufffd');
 }
 
 // The bytes are no frame. kind: length, json or type.
-export class FrameError extends Error {
+class FrameError extends Error {
     name = 'FrameError';
 
     constructor(kind, text) {
@@ -52,7 +53,7 @@ function frameRead(bytes, start, end) {
 }
 
 // Puts frames together from pieces.
-export class FrameReader {
+class FrameReader {
     #chunks = [];
     #length = 0;
     #needed = 4; // bytes, before it is worth joining the chunks
@@ -88,3 +89,5 @@ export class FrameReader {
                                          : Buffer.concat(this.#chunks);
     }
 }
+
+module.exports = {FrameError, FrameReader, frameBytes, textClean};

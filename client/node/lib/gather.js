@@ -2,14 +2,15 @@
 // Sends simple tasks that are queued at the same moment in one call. That call is tried
 // once. Unless it succeeds, each caller goes on by itself in flight.js, with its own
 // deadline, so that one task's fault never becomes another's.
-import {nextTick} from 'node:process';
-import {setImmediate} from 'node:timers';
+'use strict';
+const {nextTick} = require('node:process');
+const {setImmediate} = require('node:timers');
 
-import {mayRetry} from './caller.js';
-import {StintError} from './errors.js';
-import {batchWords, bytesOf} from './flight.js';
-import {BATCH_BYTES_MAX, BATCH_TASKS_MAX} from './generated.js';
-import {Order} from './order.js';
+const {mayRetry} = require('./caller.js');
+const {StintError} = require('./errors.js');
+const {batchWords, bytesOf} = require('./flight.js');
+const {BATCH_BYTES_MAX, BATCH_TASKS_MAX} = require('./generated.js');
+const {Order} = require('./order.js');
 
 /** @typedef {import('./groups.js').Groups} Groups */
 /** @typedef {object} Call
@@ -30,7 +31,7 @@ function afterWrites(callback) {
     setImmediate(setImmediate, callback);
 }
 
-export class Gatherer {
+class Gatherer {
     /** @type {Map<string, Call>} */
     #open = new Map(); // by part
     #nFlying = 0;
@@ -113,7 +114,7 @@ export class Gatherer {
 /** Prepares the flight of a task that the Gatherer has not queued. Throws if the
  * error is final.
  * @param {Groups} groups @param {any} why */
-export async function resume(groups, task, why) {
+async function resume(groups, task, why) {
     task.mayExist = true;
     task.watch = '';
     if (mayRetry(why) ? await groups.caller.deadline.pause(1) : ALONE.includes(why.code))
@@ -121,3 +122,5 @@ export async function resume(groups, task, why) {
     throw why instanceof StintError ? new StintError(why.code, why.message, {cause: why.cause})
                                     : why;
 }
+
+module.exports = {Gatherer, resume};

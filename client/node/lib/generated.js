@@ -1,41 +1,42 @@
 // SPDX-License-Identifier: MIT
 // Generated from schema/ by tools/generate. Do not edit.
-export const WORD_BYTES_MAX = 128;
-export const KEY_BYTES_MAX = 512;
-export const ARGS_BYTES_MAX = 1048432;
-export const JSON_DEPTH_MAX = 64;
-export const CRON_TEXT_LEN = 500;
-export const DEPENDS_MAX = 1000;
-export const TAGS_MAX = 16;
-export const TASK_LIMITS_MAX = 3;
-export const RESULT_BYTES_MAX = 262144;
-export const OUTPUT_BYTES_MAX = 65536;
-export const ERROR_BYTES_MAX = 1000;
-export const KEYRING_MAX = 8;
-export const SEAL_PLAIN_BYTES = 2048;
-export const SEAL_BYTES_MAX = 4194304;
-export const STATE_BYTES_MAX = 262144;
-export const SIGNAL_BYTES_MAX = 65536;
-export const CONTEXT_BYTES_MAX = 8192;
-export const FRAME_BYTES_MAX = 4194304;
-export const PARTS_MAX = 256;
-export const BATCH_TASKS_MAX = 250;
-export const BATCH_BYTES_MAX = 524288;
-export const BATCH_PARENTS_MAX = 500;
-export const BATCH_NAMES_MAX = 40;
-export const BATCH_TIED_MAX = 100;
-export const CYCLE_NODES_MAX = 10000;
-export const CALL_DEADLINE_MS = 5000;
-export const TEN_YEARS_S = 315576000;
-export const LONG_S = 10000000000;
-export const COUNT_MAX = 1000000000000000;
-export const JOURNAL_STEPS_MAX = 10000;
-export const STEP_NAME_BYTES_MAX = 100;
-export const STEP_VALUE_BYTES_MAX = 524288;
-export const STEP_CHILDREN_MAX = 250;
-export const JOURNAL_BYTES_MAX = 16777216;
-export const MAP_CHILDREN_MAX = 50000;
-export const SCRIPT_LIBRARY = 4;
+'use strict';
+const WORD_BYTES_MAX = 128;
+const KEY_BYTES_MAX = 512;
+const ARGS_BYTES_MAX = 1048432;
+const JSON_DEPTH_MAX = 64;
+const CRON_TEXT_LEN = 500;
+const DEPENDS_MAX = 1000;
+const TAGS_MAX = 16;
+const TASK_LIMITS_MAX = 3;
+const RESULT_BYTES_MAX = 262144;
+const OUTPUT_BYTES_MAX = 65536;
+const ERROR_BYTES_MAX = 1000;
+const KEYRING_MAX = 8;
+const SEAL_PLAIN_BYTES = 2048;
+const SEAL_BYTES_MAX = 4194304;
+const STATE_BYTES_MAX = 262144;
+const SIGNAL_BYTES_MAX = 65536;
+const CONTEXT_BYTES_MAX = 8192;
+const FRAME_BYTES_MAX = 4194304;
+const PARTS_MAX = 256;
+const BATCH_TASKS_MAX = 250;
+const BATCH_BYTES_MAX = 524288;
+const BATCH_PARENTS_MAX = 500;
+const BATCH_NAMES_MAX = 40;
+const BATCH_TIED_MAX = 100;
+const CYCLE_NODES_MAX = 10000;
+const CALL_DEADLINE_MS = 5000;
+const TEN_YEARS_S = 315576000;
+const LONG_S = 10000000000;
+const COUNT_MAX = 1000000000000000;
+const JOURNAL_STEPS_MAX = 10000;
+const STEP_NAME_BYTES_MAX = 100;
+const STEP_VALUE_BYTES_MAX = 524288;
+const STEP_CHILDREN_MAX = 250;
+const JOURNAL_BYTES_MAX = 16777216;
+const MAP_CHILDREN_MAX = 50000;
+const SCRIPT_LIBRARY = 4;
 
 /** An option of a task.
  * @typedef {object} Field
@@ -48,7 +49,7 @@ export const SCRIPT_LIBRARY = 4;
  * @property {string} rule Its key in a state record, or ''. */
 
 /** @type {Record<string, Field>} */
-export const FIELDS = {
+const FIELDS = {
     function: {kind: "FUNCTION", error: "must be 1 to 128 of A-Za-z0-9_.:/-", least: 0, most: 0, usual: null, choices: [], rule: ""},
     args: {kind: "ARRAY", error: "must be a JSON array", least: 0, most: 0, usual: null, choices: [], rule: ""},
     vars: {kind: "OBJECT", error: "must be a JSON object", least: 0, most: 0, usual: null, choices: [], rule: ""},
@@ -92,14 +93,24 @@ export const FIELDS = {
     detached: {kind: "FLAG", error: "must be true or false", least: 0, most: 0, usual: false, choices: [], rule: "detached"},
 };
 // The defaults that differ for a task with a cronline.
-export const CRONLINE_DEFAULTS = {"repeats": 0, "on_failure": "next"};
+const CRONLINE_DEFAULTS = {"repeats": 0, "on_failure": "next"};
 // Options that need one of some others, and the message if all are missing.
-export const NEEDS = [{"name": "timezone", "others": ["cronline"], "error": "has no meaning without a cronline"}, {"name": "on_dependency", "others": ["depends_on", "after_batch"], "error": "has no meaning without depends_on or after_batch"}];
+const NEEDS = [{"name": "timezone", "others": ["cronline"], "error": "has no meaning without a cronline"}, {"name": "on_dependency", "others": ["depends_on", "after_batch"], "error": "has no meaning without depends_on or after_batch"}];
 // The options that the stored JSON has after the arguments, in their order.
-export const STORED = ["task_name", "timeout", "depends_on", "cronline", "timezone", "tags", "limits", "traceparent", "durability", "sync_output", "caller", "after_batch", "batch"];
+const STORED = ["task_name", "timeout", "depends_on", "cronline", "timezone", "tags", "limits", "traceparent", "durability", "sync_output", "caller", "after_batch", "batch"];
 // Those of them that the script queue_task is told, and under which key.
-export const ANNOUNCED = [["cronline", "cron"], ["caller", "caller"], ["limits", "limit"], ["after_batch", "behind"], ["batch", "batch"]];
+const ANNOUNCED = [["cronline", "cron"], ["caller", "caller"], ["limits", "limit"], ["after_batch", "behind"], ["batch", "batch"]];
 // The options that a status shows after its own fields.
-export const SHOWN = ["timeout", "repeats", "period", "prevent_drift", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled", "result_ttl", "discard_results", "cronline", "timezone", "max_crashes", "depends_on", "on_dependency", "broadcast", "sync_output", "durability", "tags", "traceparent", "missed", "batch", "after_batch", "on_failure", "limits", "unique", "unique_for", "on_duplicate", "caller", "detached"];
+const SHOWN = ["timeout", "repeats", "period", "prevent_drift", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled", "result_ttl", "discard_results", "cronline", "timezone", "max_crashes", "depends_on", "on_dependency", "broadcast", "sync_output", "durability", "tags", "traceparent", "missed", "batch", "after_batch", "on_failure", "limits", "unique", "unique_for", "on_duplicate", "caller", "detached"];
 // The counts of a status, and their keys in a state record.
-export const COUNTS = [["times_run", "run"], ["times_failed", "failed"]];
+const COUNTS = [["times_run", "run"], ["times_failed", "failed"]];
+
+module.exports = {ANNOUNCED, ARGS_BYTES_MAX, BATCH_BYTES_MAX, BATCH_NAMES_MAX, BATCH_PARENTS_MAX,
+                  BATCH_TASKS_MAX, BATCH_TIED_MAX, CALL_DEADLINE_MS, CONTEXT_BYTES_MAX, COUNTS,
+                  COUNT_MAX, CRONLINE_DEFAULTS, CRON_TEXT_LEN, CYCLE_NODES_MAX, DEPENDS_MAX,
+                  ERROR_BYTES_MAX, FIELDS, FRAME_BYTES_MAX, JOURNAL_BYTES_MAX, JOURNAL_STEPS_MAX,
+                  JSON_DEPTH_MAX, KEYRING_MAX, KEY_BYTES_MAX, LONG_S, MAP_CHILDREN_MAX, NEEDS,
+                  OUTPUT_BYTES_MAX, PARTS_MAX, RESULT_BYTES_MAX, SCRIPT_LIBRARY, SEAL_BYTES_MAX,
+                  SEAL_PLAIN_BYTES, SHOWN, SIGNAL_BYTES_MAX, STATE_BYTES_MAX, STEP_CHILDREN_MAX,
+                  STEP_NAME_BYTES_MAX, STEP_VALUE_BYTES_MAX, STORED, TAGS_MAX, TASK_LIMITS_MAX,
+                  TEN_YEARS_S, WORD_BYTES_MAX};

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Finds all tasks that one is connected with, as client/lib/look/graph.c does.
-import {StintError} from './errors.js';
-import {firstCause} from './first_cause.js';
-import {groupOfPart} from './parts.js';
-import {isThere, stateRead} from './status.js';
+'use strict';
+const {StintError} = require('./errors.js');
+const {firstCause} = require('./first_cause.js');
+const {groupOfPart} = require('./parts.js');
+const {isThere, stateRead} = require('./status.js');
 
 // Returns the nodes with parents first. An id that was used again may close a ring.
 function parentsFirst(nodes) {
@@ -23,7 +24,7 @@ function parentsFirst(nodes) {
  * @param {import('./groups.js').Groups} groups
  * @param {string} first PART/ID
  * @param {number} limit */
-export async function graphRead(caller, groups, first, limit) {
+async function graphRead(caller, groups, first, limit) {
     const nodes = new Map(); // by GROUP/ID
     const meet = (named) => {
         const [part, id] = named.split('/'), ref = `${groupOfPart(part)}/${id}`;
@@ -58,3 +59,5 @@ export async function graphRead(caller, groups, first, limit) {
     }
     return {tasks: parentsFirst(nodes)};
 }
+
+module.exports = {graphRead};

@@ -2,17 +2,18 @@
 // Knows in which part of a group a task lives. A group is believed to have one
 // part until Redis says otherwise: queue_task refuses a wrong number, and a
 // client that does not find a task asks.
-import {StintError} from './errors.js';
-import {isGroup} from './options.js';
-import {BATCH_TASKS_MAX, PARTS_MAX} from './generated.js';
-import {memory} from './memory.js';
-import {partName, partOfId} from './parts.js';
+'use strict';
+const {StintError} = require('./errors.js');
+const {isGroup} = require('./options.js');
+const {BATCH_TASKS_MAX, PARTS_MAX} = require('./generated.js');
+const {memory} = require('./memory.js');
+const {partName, partOfId} = require('./parts.js');
 
 const REGISTER_AGAIN_MS = 10000;
 
 // Yields pages of all 'groups' or 'workers'; what changes meanwhile may come
 // twice.
-export async function* fleetPages(caller, what) {
+async function* fleetPages(caller, what) {
     for (let cursor = ''; ;) {
         const reply = await caller.call('fleet_list', null, [what, cursor]);
         yield reply;
@@ -24,7 +25,7 @@ export async function* fleetPages(caller, what) {
     }
 }
 
-export class Groups {
+class Groups {
     #caller;
     #servers; // each test has other groups than Redis
 
@@ -184,3 +185,5 @@ export class Groups {
         });
     }
 }
+
+module.exports = {Groups, fleetPages};

@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: MIT
 // A run in the hands of testing(). It gets the frame that a worker would send,
 // and its frames become commands of testing/lua/worker.lua.
-import {OUTPUT_BYTES_MAX} from './generated.js';
-import {idTime} from './id.js';
-import {answerFrame} from './invoke.js';
-import {jsonRead, jsonWrite} from './json.js';
-import {Run} from './run.js';
-import {keysLoad, seal} from './seal.js';
-import {objectRead, stateRead} from './status.js';
-import {timeWrite} from './time.js';
-import {stepRead} from './timeline.js';
+'use strict';
+const {OUTPUT_BYTES_MAX} = require('./generated.js');
+const {idTime} = require('./id.js');
+const {answerFrame} = require('./invoke.js');
+const {jsonRead, jsonWrite} = require('./json.js');
+const {Run} = require('./run.js');
+const {keysLoad, seal} = require('./seal.js');
+const {objectRead, stateRead} = require('./status.js');
+const {timeWrite} = require('./time.js');
+const {stepRead} = require('./timeline.js');
 
 const STATUSES = {done: 'COMPLETED', failed: 'FAILED', again: 'CONTINUED',
                   timeout: 'TIMEOUT', stopped: 'STOPPED'};
 
-export class Held {
+class Held {
     #call;
     #name;
     #output = '';
@@ -176,3 +177,5 @@ export class Held {
                    : state === undefined ? '' : this.#encode({state}));
     }
 }
+
+module.exports = {Held};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Makes the ids of tasks.
-import {randomFillSync} from 'node:crypto';
+'use strict';
+const {randomFillSync} = require('node:crypto');
 
 const DIGITS = Buffer.from('0123456789abcdefghjkmnpqrstvwxyz');
 const ORIGIN_MS = performance.timeOrigin;
@@ -17,7 +18,7 @@ function digitsWrite(bits, from, to) {
 
 /** Makes a UUIDv7, which sorts by time to the microsecond, in base 32.
  * @returns {string} */
-export function idMake() {
+function idMake() {
     if (nUsed === randoms.length) {
         randomFillSync(randoms);
         nUsed = 0;
@@ -36,7 +37,9 @@ const MADE_ID = new RegExp(`^0[${DIGITS}]{9}[ef][${DIGITS}]{2}[89abrstv][${DIGIT
 
 /** Returns the ms at which Stint has made the id, or 0 for other ids.
  * @param {string} id */
-export function idTime(id) {
+function idTime(id) {
     return MADE_ID.test(id)
         ? [...id.slice(0, 10)].reduce((ms, digit) => ms * 32 + DIGITS.indexOf(digit), 0) : 0;
 }
+
+module.exports = {idMake, idTime};

@@ -2,19 +2,20 @@
 // Calls the handler of a run within its span and the hooks, and makes the run's
 // last frame. Workers and testing() share this. While AsyncLocalStorage is in use each
 // promise costs about a microsecond, so the usual way makes few.
-import {AsyncLocalStorage} from 'node:async_hooks';
+'use strict';
+const {AsyncLocalStorage} = require('node:async_hooks');
 
-import {Cancelled} from './errors.js';
-import {failureFrame, isError, isFinal, markFinal} from './failure.js';
-import {hooksAround} from './hooks.cjs';
-import {handlerNote} from './outside.js';
-import {registry} from './registry.cjs';
-import {resultText} from './result.js';
-import {Run} from './run.js';
-import {argsRead, Mismatch, travelled, valueWrite} from './schema.cjs';
-import {isTracing, traceRun} from './trace.js';
+const {Cancelled} = require('./errors.js');
+const {failureFrame, isError, isFinal, markFinal} = require('./failure.js');
+const {hooksAround} = require('./hooks.js');
+const {handlerNote} = require('./outside.js');
+const {registry} = require('./registry.js');
+const {resultText} = require('./result.js');
+const {Run} = require('./run.js');
+const {argsRead, Mismatch, travelled, valueWrite} = require('./schema.js');
+const {isTracing, traceRun} = require('./trace.js');
 
-/** @typedef {import('./definition.cjs').Definition} Definition */
+/** @typedef {import('./definition.js').Definition} Definition */
 
 /** The run whose handler the calling code belongs to, if the run has hooks around it.
  * @type {AsyncLocalStorage<Run>} */
@@ -55,7 +56,7 @@ function resultFrame({result}, run, value) {
 
 /** Returns the text of the frame "failed", without its run.
  * @param {Run} run @param {unknown} thrown */
-export function failedFrame(run, thrown) {
+function failedFrame(run, thrown) {
     const frame = failureFrame(thrown);
     if (frame.retry === undefined && !(run.signal.reason instanceof Cancelled) &&
         isFinal(thrown, registry.tasks.get(run.function)?.retryOn))
@@ -65,7 +66,7 @@ export function failedFrame(run, thrown) {
 
 /** Returns the text of the frame for a result or an Error, without its run.
  * @param {Run} run @param {any} value */
-export function answerFrame(run, value) {
+function answerFrame(run, value) {
     try {
         if (typeof value?.then === 'function')
             throw new TypeError('the answer is a promise: await it');
@@ -136,7 +137,7 @@ function lackOf(run) {
 /** Calls the handler of a run that needs nothing around it, and returns its outcome.
  * For other runs it returns undefined, and invoke() has to do them.
  * @param {Run} run @returns {Promise<unknown> | undefined} */
-export function invokeBare(run) {
+function invokeBare(run) {
     const definition = registry.tasks.get(run.function);
     return definition === undefined || definition.collect || definition.result !== undefined ||
         run.runs.length > 0 || registry.hooks.around.length > 0 || isTracing()
@@ -145,7 +146,7 @@ export function invokeBare(run) {
 
 /** Returns the text of the last frame of such a run, without the run.
  * @param {Run} run @param {unknown} value that its handler has returned */
-export function bareFrame(run, value) {
+function bareFrame(run, value) {
     try {
         return Run.againFrame(run) ?? doneFrame(run, value);
     } catch (err) {
@@ -157,7 +158,7 @@ export function bareFrame(run, value) {
  * @param {Run} run
  * @param {(working: Promise<unknown>) => Promise<unknown>} watch may end the
  *     handler's work in another way */
-export async function invoke(run, watch = (working) => new Promise((resolve, reject) =>
+async function invoke(run, watch = (working) => new Promise((resolve, reject) =>
     Run.follow(run, working, resolve, reject))) {
     const lack = lackOf(run);
     if (lack !== undefined)
@@ -181,3 +182,5 @@ export async function invoke(run, watch = (working) => new Promise((resolve, rej
         return failedFrame(run, err);
     }
 }
+
+module.exports = {answerFrame, bareFrame, failedFrame, invoke, invokeBare};

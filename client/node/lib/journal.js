@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The stored steps of a workflow as one run sees them, and the frames that read and
 // change them (worker/PROTOCOL.md, Workflows).
-import {StintError} from './errors.js';
-import {markFinal} from './failure.js';
+'use strict';
+const {StintError} = require('./errors.js');
+const {markFinal} = require('./failure.js');
 
 /** A step as frames have it, with the members of its value.
  * @typedef {Record<string, any>} Step */
@@ -10,7 +11,7 @@ import {markFinal} from './failure.js';
 // A step cannot go on, for a reason that is not its function's. The run fails with `error`.
 // The workflow must not catch that: it would undo work because of something that a later
 // run does not see.
-export class Trouble {
+class Trouble {
     /** @param {unknown} error */
     constructor(error) {
         this.error = error;
@@ -18,12 +19,12 @@ export class Trouble {
 }
 
 // A step throws this if it must not begin, because the worker shuts down.
-export const LEAVES = Symbol('the run leaves');
+const LEAVES = Symbol('the run leaves');
 
 // A step throws this if it cannot end in this run.
-export const WAITS = Symbol('the step waits');
+const WAITS = Symbol('the step waits');
 
-export class Journal {
+class Journal {
     /** @type {Map<string, Step>} the steps that earlier runs have stored */
     steps = new Map();
     /** For each call of this run, the option `caller` of its children.
@@ -144,3 +145,5 @@ export class Journal {
         return step;
     }
 }
+
+module.exports = {Journal, LEAVES, Trouble, WAITS};

@@ -2,25 +2,26 @@
 // Reads and writes JSON with the bytes of the C library (tests/vectors):
 // compact, reals with as few digits as they need. Integers that a number cannot
 // hold are BigInts.
-import {randomUUID} from 'node:crypto';
+'use strict';
+const {randomUUID} = require('node:crypto');
 
-import {JSON_DEPTH_MAX} from './generated.js';
-import {anyLossOf, isCircular, lossOf} from './loss.cjs';
+const {JSON_DEPTH_MAX} = require('./generated.js');
+const {anyLossOf, isCircular, lossOf} = require('./loss.js');
 
 const INT64_MAX = 2n ** 63n - 1n;
 // Halves of surrogate pairs: UTF-8 has none.
-export const HALVES = /\p{Surrogate}/gu;
+const HALVES = /\p{Surrogate}/gu;
 
 // The value has no JSON that Stint takes. The text stands behind a name: "holds
 // NaN".
-export class JsonError extends Error {
+class JsonError extends Error {
     name = 'JsonError';
 }
 
 // ---- Writing ----------------------------------------------------------------
 
 // Writes a point or an exponent, so that a real stays one.
-export function realWrite(x) {
+function realWrite(x) {
     const [mantissa, exponent] = x.toExponential().split('e');
     if (x !== 0 && (exponent < -4 || exponent >= 16))
         return `${mantissa}e${Number(exponent)}`;
@@ -108,7 +109,7 @@ function lossRefuse(loss) {
  * Throws JsonError.
  * @param {unknown} v
  * @param {(loss: string) => void} onLoss is called for each object whose content JSON drops */
-export function jsonWrite(v, onLoss = lossRefuse) {
+function jsonWrite(v, onLoss = lossRefuse) {
     try {
         return valueWrite(v, '', 0, onLoss);
     } catch (err) { // in such an object, whatever was met first is not the cause
@@ -118,7 +119,7 @@ export function jsonWrite(v, onLoss = lossRefuse) {
 }
 
 // Writes what jsonRead returned, with the keys of objects in the order of their bytes.
-export function jsonSorted(v) {
+function jsonSorted(v) {
     if (Array.isArray(v))
         return `[${v.map(jsonSorted).join(',')}]`;
     if (v === null || typeof v !== 'object')
@@ -137,7 +138,7 @@ const MAY_BE_UNSAFE = /(?:^|[:,[\s-])(?:9\d{15}|\d{17})/;
 
 // Works like JSON.parse, but integers beyond 2^53 become BigInts. It marks them
 // as strings with a random prefix first.
-export function jsonRead(text) {
+function jsonRead(text) {
     if (!MANY_DIGITS.test(text) || !MAY_BE_UNSAFE.test(text))
         return JSON.parse(text);
     const mark = randomUUID();
@@ -148,3 +149,5 @@ export function jsonRead(text) {
         typeof v === 'string' && v.startsWith(mark)
             ? BigInt(v.slice(mark.length)) : v);
 }
+
+module.exports = {HALVES, JsonError, jsonRead, jsonSorted, jsonWrite, realWrite};

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Generated from schema/ by tools/generate. Do not edit.
+'use strict';
 // The kinds of a QUEUED task.
-export const KINDS = ['due', 'later', 'waiting', 'paused', 'retrying', 'schedule', 'disabled'];
+const KINDS = ['due', 'later', 'waiting', 'paused', 'retrying', 'schedule', 'disabled'];
 
 /** @param {{rules: Record<string, any>, next: number}} st @param {number} nowMs */
-export function kindOf({rules, next}, nowMs) {
+function kindOf({rules, next}, nowMs) {
     if ((rules.disabled ?? 0) > 0)
         return 'disabled';
     if ((rules.cron ?? 0) > 0 || (rules.repeats ?? 1) !== 1)
@@ -19,3 +20,5 @@ export function kindOf({rules, next}, nowMs) {
         return 'later';
     return 'due';
 }
+
+module.exports = {KINDS, kindOf};

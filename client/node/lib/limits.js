@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Limits of a group, as set_limit.lua takes them and limits.lua returns them.
-import {StintError} from './errors.js';
+'use strict';
+const {StintError} = require('./errors.js');
 
 const VALUES = ['running', 'rate', 'per', 'burst', 'waiting'];
 
 /** @param {Record<string, number>} values */
-export function limitWords(values) {
+function limitWords(values) {
     const words = [];
     for (const [name, value] of Object.entries(values)) {
         const isTime = name === 'per';
@@ -36,7 +37,7 @@ function limitRow([limit, text, ...counts]) {
  * @param {string} group
  * @param {string} [limit]
  */
-export async function limitsList(caller, group, limit) {
+async function limitsList(caller, group, limit) {
     const rows = new Map(); // pages may overlap
     let cursor = '0';
     do {
@@ -48,3 +49,5 @@ export async function limitsList(caller, group, limit) {
     } while (cursor !== '0');
     return [...rows.keys()].sort().map((name) => rows.get(name));
 }
+
+module.exports = {limitWords, limitsList};

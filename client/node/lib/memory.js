@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: MIT
 // The server of testing(): the rules and testing/lua/, run by Lua 5.1 in
 // WebAssembly. While a test is active, all clients call it instead of Redis.
-import {createHash} from 'node:crypto';
+'use strict';
+const {createHash} = require('node:crypto');
 
-import {cronNextMs, cronParse} from './cron.js';
-import {StintError} from './errors.js';
-import {luaText} from './files.cjs';
-import {moduleOf} from './open.js';
+const {cronNextMs, cronParse} = require('./cron.js');
+const {StintError} = require('./errors.js');
+const {luaText, optionalPackage} = require('./files.js');
 
 /** @type {{active: import('./testing.js').Worker | null}} */
-export const memory = {active: null};
+const memory = {active: null};
 
 // The connection of a client that is for tests only.
-export const NOWHERE = {
+const NOWHERE = {
     sendCommand() {
         throw new StintError('STATE', 'this client works only within ' +
             'testing(): it was made there, or for the URL memory:');
@@ -34,8 +34,8 @@ function cronNext(json, afterMs) {
 /** @typedef {(...words: (string | number)[]) => any} Call */
 
 /** @returns {Promise<{call: Call, close: () => void}>} */
-export async function serverMake() {
-    const wasmoon = moduleOf('wasmoon-lua5.1');
+async function serverMake() {
+    const wasmoon = optionalPackage('wasmoon-lua5.1');
     if (wasmoon === null)
         throw new StintError('INVALID', 'testing() needs a package: ' +
                              'npm install --save-dev wasmoon-lua5.1');
@@ -64,3 +64,5 @@ export async function serverMake() {
             lua.global.close();
         }};
 }
+
+module.exports = {NOWHERE, memory, serverMake};

@@ -1,32 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Opens a URL of stint(1) with node-redis, or else with ioredis.
-import {setMaxListeners} from 'node:events';
-import {createRequire} from 'node:module';
-import path from 'node:path';
+'use strict';
+const {setMaxListeners} = require('node:events');
 
-import {StintError} from './errors.js';
-import {OWN_FOLDER, ownRedis} from './files.cjs';
-import {Primary} from './primary.js';
-import {reasonOf} from './reason.js';
-import {credentials} from './secrets.js';
-import {tlsOptions} from './tls.js';
-import {urlRead} from './url.js';
+const {StintError} = require('./errors.js');
+const {optionalPackage} = require('./files.js');
+const {Primary} = require('./primary.js');
+const {reasonOf} = require('./reason.js');
+const {credentials} = require('./secrets.js');
+const {tlsOptions} = require('./tls.js');
+const {urlRead} = require('./url.js');
 
 const NODES_KEPT = 16;
-
-// Returns a module that the program or this package can load, or null.
-export function moduleOf(name) {
-    const program = path.resolve(process.argv[1] ?? 'program');
-    for (const from of [program, OWN_FOLDER ?? program]) {
-        try {
-            return createRequire(from)(name);
-        } catch (err) {
-            if (err.code !== 'MODULE_NOT_FOUND')
-                throw err;
-        }
-    }
-    return null;
-}
 
 function userOf({user, password, own}) {
     return credentials(user, password, own.password_file);
@@ -168,21 +153,33 @@ const IOREDIS = {
     },
     ask: (conn, argv) => conn.call(...argv)};
 
+// Returns the driver that this package depends on, or null. Its name is written out, and stands
+// within `try`, so that a bundler takes it along if it is there.
+function ownRedis() {
+    try {
+        // @ts-ignore: a checkout has no node_modules.
+        return require('redis');
+    } catch (err) {
+        if (err.code !== 'MODULE_NOT_FOUND')
+            throw err;
+        return null;
+    }
+}
+
+// A package that is linked into node_modules, as from a checkout, has no driver of its own.
 function library() {
-    const redis = moduleOf('redis');
+    const redis = ownRedis() ?? optionalPackage('redis');
     if (redis !== null)
         return [REDIS, redis];
-    const ioredis = moduleOf('ioredis');
+    const ioredis = optionalPackage('ioredis');
     if (ioredis !== null)
         return [IOREDIS, ioredis.default ?? ioredis];
-    if (ownRedis() !== null) // in a bundle
-        return [REDIS, ownRedis()];
     throw new StintError('INVALID', 'neither redis nor ioredis is installed: ' +
                          'npm install redis');
 }
 
 // Closes a connection at once.
-export async function end(conn) {
+async function end(conn) {
     try {
         if (typeof conn.call === 'function') // ioredis
             conn.disconnect();
@@ -195,7 +192,7 @@ export async function end(conn) {
 
 // Returns a new connection like one that was passed in, in the form of open().
 /** @returns {any} */
-export function copyOf(given) {
+function copyOf(given) {
     if (typeof given.call === 'function') // ioredis connects by itself
         return {conn: given.duplicate()};
     const conn = abortable((signal) => given.duplicate(
@@ -205,7 +202,7 @@ export function copyOf(given) {
 
 /** Returns some of the nodes that a connection to a cluster knows.
  * @returns {{host: string, port: number}[]} */
-export function nodesOf(conn) {
+function nodesOf(conn) {
     const all = typeof conn.call === 'function' // ioredis
         ? conn.nodes('all').map((node) => node.options)
         : conn.masters?.map((node) => nodeAt(node.address)) ??
@@ -221,23 +218,25 @@ export function nodesOf(conn) {
 // - url: as urlRead returns it
 // nodes: more nodes of a cluster to try, as nodesOf returned them. turn: at which
 // node to begin.
-export function open(text, nodes = [], turn = 0) {
+function open(text, nodes = [], turn = 0) {
     const url = urlRead(text);
     url.nodes.push(...nodes.filter(({host, port}) =>
         !url.nodes.some((one) => one.host === host && one.port === port)));
-    const [how, module] = library();
+    const [how, driver] = library();
     const said = {url};
     if (url.kind === 'cluster')
-        return {...how.cluster(module, url, turn), ...said};
+        return {...how.cluster(driver, url, turn), ...said};
     const user = userOf(url);
     if (url.kind === 'redis' && !url.tls)
         said.node = url.nodes[0];
     if (url.kind !== 'sentinel')
-        return {conn: how.one(module, url, url.kind === 'unix'
+        return {conn: how.one(driver, url, url.kind === 'unix'
             ? {path: url.path} : url.nodes[0], user, url.db), ...said};
     const asker = sentinelUserOf(url);
     return {...said, primary: new Primary(url, {
         ask: how.ask, end, openAt: (node, isSentinel) =>
-            how.one(module, url, node, isSentinel ? asker : user,
+            how.one(driver, url, node, isSentinel ? asker : user,
                     isSentinel ? 0 : url.db)})};
 }
+
+module.exports = {copyOf, end, nodesOf, open};

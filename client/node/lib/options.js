@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Checks the options of a task. generated.js has their table; core/task does
 // the same in C (tests/vectors).
-import {CronError, cronParse} from './cron.js';
-import {DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX, TASK_LIMITS_MAX,
-        WORD_BYTES_MAX} from './generated.js';
-import {JsonError, jsonWrite} from './json.js';
-import {isKey, isLimit} from './key_text.js';
-import {idText, unknownName} from './names.cjs';
-import {dateRead, timeIsOut, timeRead, timeWrite} from './time.js';
-import {warnOnce} from './warn.js';
-import {firstS, zoneIsKnown} from './zone.js';
+'use strict';
+const {CronError, cronParse} = require('./cron.js');
+const {DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX, TASK_LIMITS_MAX,
+       WORD_BYTES_MAX} = require('./generated.js');
+const {JsonError, jsonWrite} = require('./json.js');
+const {isKey, isLimit} = require('./key_text.js');
+const {idText, unknownName} = require('./names.js');
+const {dateRead, timeIsOut, timeRead, timeWrite} = require('./time.js');
+const {warnOnce} = require('./warn.js');
+const {firstS, zoneIsKnown} = require('./zone.js');
 
 const TIME_RANGE = 'must be a time in the years 1970 to 9999';
 const TIME_DIGITS = 'as a number it means seconds since the epoch; ' +
@@ -22,7 +23,7 @@ const GROUP = '[A-Za-z0-9_.-]{1,128}';
 // Refuses a value with a better text than that of the table.
 class Wrong extends Error {}
 
-export function isGroup(v) {
+function isGroup(v) {
     return READERS.GROUP(v) !== undefined;
 }
 
@@ -101,7 +102,7 @@ function timeParse(v) {
     return (found.relative && found.ms >= 0 ? '+' : '') + found.ms;
 }
 
-export function isObject(v) {
+function isObject(v) {
     return v !== null && typeof v === 'object' && !Array.isArray(v);
 }
 
@@ -177,7 +178,7 @@ function compare(f, given, errors) {
 
 // Returns {f, errors}: the options in use, and a text for each that is wrong.
 // An option that is undefined is not given.
-export function optionsRead(given) {
+function optionsRead(given) {
     if (!isObject(given))
         return {f: {}, errors: {task: 'must be a JSON object'}};
     const {f, errors} = valuesRead(
@@ -189,7 +190,7 @@ export function optionsRead(given) {
 /** Adds one option to f, or what is wrong with it to errors.
  * @param {string} key @param {unknown} value
  * @param {Record<string, any>} f @param {object} errors */
-export function valueRead(key, value, f, errors) {
+function valueRead(key, value, f, errors) {
     const name = key === 'group' ? 'group_name' : key;
     if (value === undefined)
         return;
@@ -229,7 +230,7 @@ function timesLocalized(given) {
 }
 
 // The same as optionsRead for some of a task's options: it checks each by itself.
-export function valuesRead(given, errors = {}) {
+function valuesRead(given, errors = {}) {
     const f = {};
     for (const [key, value] of Object.entries(timesLocalized(given)))
         valueRead(key, value, f, errors);
@@ -237,3 +238,5 @@ export function valuesRead(given, errors = {}) {
         errors.group_name = 'differs from group: pass only group';
     return {f, errors};
 }
+
+module.exports = {isGroup, isObject, optionsRead, valueRead, valuesRead};

@@ -2,8 +2,9 @@
 // Keeps the order of the calls that queue tasks of a group. A call takes a place when it is made,
 // and prepares its tasks at once. It sends them when the calls before it have sent theirs. Nobody
 // waits for a reply, because a connection keeps the order of its commands.
+'use strict';
 
-export class Place {
+class Place {
     /** It, or a call before it, has more tasks than it can send at once. */
     isLong = false;
     /** @type {Promise<void> | undefined} settles when the calls before this one have left */
@@ -52,7 +53,7 @@ export class Place {
     }
 }
 
-export class Order {
+class Order {
     /** @type {Map<string, Place>} by group */
     #last = new Map();
 
@@ -65,3 +66,5 @@ export class Order {
         return place;
     }
 }
+
+module.exports = {Order, Place};

@@ -3,6 +3,7 @@
 // handler left unhandled. It does that when no tick or microtask is left. The outcome should
 // leave before the next callback of the event loop, which may block. If the process ends
 // before the outcome has left, the worker uses its draft (child.js).
+'use strict';
 
 const HOLD_MS = 10;
 // Runs ticks and microtasks, and reports rejections. Node.js has no public way to come
@@ -10,7 +11,7 @@ const HOLD_MS = 10;
 // next handler begins or the loop has turned.
 const drain = /** @type {any} */ (process)._tickCallback;
 
-export class Outcomes {
+class Outcomes {
     /** @type {(() => void)[]} */
     #held = [];
     #sinceMs = 0;
@@ -49,3 +50,5 @@ export class Outcomes {
             release();
     }
 }
+
+module.exports = {Outcomes};

@@ -2,12 +2,13 @@
 // Sends what a run prints to that run's output while other runs share the process.
 // It watches process.stdout and stderr, and what loggers such as pino write straight
 // to descriptors 1 and 2.
-import fs from 'node:fs';
-import {syncBuiltinESMExports} from 'node:module';
-import {StringDecoder} from 'node:string_decoder';
+'use strict';
+const fs = require('node:fs');
+const {syncBuiltinESMExports} = require('node:module');
+const {StringDecoder} = require('node:string_decoder');
 
-import {current} from './current.cjs';
-import {Roster} from './roster.js';
+const {current} = require('./current.js');
+const {Roster} = require('./roster.js');
 
 /** @typedef {import('./run.js').Run} Run */
 /** @typedef {{run: Run, isCopy: boolean, decoders: StringDecoder[]}} Tap */
@@ -99,7 +100,7 @@ function descriptorsWatch() {
 }
 
 // Begins to watch. Output without a tap goes its usual way.
-export function outputWatch() {
+function outputWatch() {
     if (isWatching)
         return;
     isWatching = true;
@@ -109,18 +110,18 @@ export function outputWatch() {
 }
 
 /** @param {Run} run @param {boolean} isCopy the output also goes its usual way */
-export function outputTap(run, isCopy) {
+function outputTap(run, isCopy) {
     taps.set(run, {run, isCopy, decoders: []});
 }
 
 /** @param {Run} run */
-export function outputUntap(run) {
+function outputUntap(run) {
     taps.delete(run);
 }
 
 /** Waits until the stream has written all that it was given.
  * @param {import('node:stream').Writable} stream @returns {Promise<void>} */
-export function flushed(stream) {
+function flushed(stream) {
     return new Promise((resolve) => {
         if (stream.destroyed || stream.writableLength === 0)
             resolve();
@@ -129,6 +130,8 @@ export function flushed(stream) {
     });
 }
 
-export function outputFlushed() {
+function outputFlushed() {
     return Promise.all([flushed(process.stdout), flushed(process.stderr)]);
 }
+
+module.exports = {flushed, outputFlushed, outputTap, outputUntap, outputWatch};

@@ -5,24 +5,25 @@
 //
 // A branch may begin before the first step, so a run is watched from its start. That ends for
 // a function when one of its runs has had no step, unless another has had one.
-import {AsyncLocalStorage, createHook} from 'node:async_hooks';
-import {Socket} from 'node:net';
+'use strict';
+const {AsyncLocalStorage, createHook} = require('node:async_hooks');
+const {Socket} = require('node:net');
 
-import {isOwnSocket} from './shared_callbacks.js';
-import {current} from './current.cjs';
+const {isOwnSocket} = require('./shared_callbacks.js');
+const {current} = require('./current.js');
 
 /** @typedef {import('./run.js').Run} Run */
 /** @typedef {() => boolean} Probe tells whether one thing is still under way */
 
-export const PATIENCE_MS = 5000; // what takes longer may be a service
-export const LOOK_MS = 5; // between two calls of isOutside
+const PATIENCE_MS = 5000; // what takes longer may be a service
+const LOOK_MS = 5; // between two calls of isOutside
 const LAST_MS = 1000; // of the run's timeout, which no patience uses up
 const QUIET_LOOKS = 10; // a socket has answered if it is silent for so many
 const PROBES_MAX = 1000; // of a run; then the oldest goes
 
 /** The step that the calling code belongs to.
  * @type {AsyncLocalStorage<{flow: import('./workflow.js').Workflow, name: string}>} */
-export const inside = new AsyncLocalStorage();
+const inside = new AsyncLocalStorage();
 
 /** @type {Map<string, boolean>} for each function that has run, whether it has steps */
 const hasSteps = new Map();
@@ -92,14 +93,14 @@ function watch(run) {
 
 /** Is told that the handler of a run begins.
  * @param {Run} run */
-export function handlerNote(run) {
+function handlerNote(run) {
     if (hasSteps.get(run.function) !== false || run.task.workflow?.steps > 0)
         watch(run);
 }
 
 /** Is told that a run begins its first step.
  * @param {Run} run */
-export function workflowNote(run) {
+function workflowNote(run) {
     hasSteps.set(run.function, true);
     if (!watched.has(run))
         watch(run);
@@ -107,14 +108,14 @@ export function workflowNote(run) {
 
 /** Is told that the timeout of a run begins anew.
  * @param {Run} run */
-export function restartNote(run) {
+function restartNote(run) {
     if (watched.has(run))
         watched.get(run).sinceMs = performance.now();
 }
 
 /** Is told that a run is over.
  * @param {Run} run */
-export function endNote(run) {
+function endNote(run) {
     if (watched.size === 0 || !watched.delete(run))
         return;
     if (!hasSteps.has(run.function))
@@ -125,7 +126,7 @@ export function endNote(run) {
 
 /** Tells whether something that the run has started outside its steps is under way.
  * @param {Run} run */
-export function isOutside(run) {
+function isOutside(run) {
     const probes = watched.get(run)?.probes ?? new Map();
     for (const [thing, probe] of probes)
         if (!probe())
@@ -135,13 +136,16 @@ export function isOutside(run) {
 
 /** Tells whether the timeout of a watched run allows more patience.
  * @param {Run} run */
-export function hasTime(run) {
+function hasTime(run) {
     return performance.now() - watched.get(run).sinceMs < run.timeout * 1000 - LAST_MS;
 }
 
 /** A branch may be reading a file or importing a module. Node.js does not tell whose request
  * that is. */
-export function isFileBusy() {
+function isFileBusy() {
     return /** @type {any} */ (process).getActiveResourcesInfo?.()
         .some((kind) => /^(FSReq|CloseReq)/.test(kind));
 }
+
+module.exports = {LOOK_MS, PATIENCE_MS, endNote, handlerNote, hasTime, inside, isFileBusy,
+                  isOutside, restartNote, workflowNote};

@@ -2,14 +2,15 @@
 // Watches the waits of a workflow's run that overlap a wait for a signal. A race of them cannot be
 // told from a Promise.all, and its loser stays open. Every replay sees the same overlaps, so the
 // output of the last run has the warnings, too.
-import {markFinal} from './failure.js';
-import {Trouble} from './journal.js';
-import {memory} from './memory.js';
-import {warnOnce} from './warn.js';
+'use strict';
+const {markFinal} = require('./failure.js');
+const {Trouble} = require('./journal.js');
+const {memory} = require('./memory.js');
+const {warnOnce} = require('./warn.js');
 
 const ADVICE = 'Instead of a race, give run.waitFor a timeout, or use run.waitAny.';
 
-export class Overlaps {
+class Overlaps {
     #run;
     /** @type {Set<string>} the sleeps, calls and waits for signals that have not ended */
     #open = new Set();
@@ -68,3 +69,5 @@ export class Overlaps {
         }
     }
 }
+
+module.exports = {Overlaps};

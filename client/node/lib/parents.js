@@ -4,9 +4,10 @@
 // The script queue_task finds parents in its own call and part of the group.
 // The client does the rest: a list may need many calls, and no script sees the
 // keys of another group.
-import {Refused} from './errors.js';
-import {BATCH_TASKS_MAX} from './generated.js';
-import {dependOn} from './task.js';
+'use strict';
+const {Refused} = require('./errors.js');
+const {BATCH_TASKS_MAX} = require('./generated.js');
+const {dependOn} = require('./task.js');
 
 const DELIVER_MAX = 1000; // rounds; the reaper does the rest
 
@@ -106,7 +107,7 @@ function generationsSet(tasks, parents) {
 }
 
 // Returns parents before children, otherwise as given. Throws Refused.
-export async function parentsOrder(groups, tasks) {
+async function parentsOrder(groups, tasks) {
     const children = tasks.filter((task) => task.depends.length > 0);
     if (children.length === 0)
         return tasks;
@@ -117,13 +118,13 @@ export async function parentsOrder(groups, tasks) {
 }
 
 // PART/ID of a parent named GROUP/ID.
-export function parentPlace(groups, ref) {
+function parentPlace(groups, ref) {
     const [group, id] = refSplit(ref);
     return `${groups.route(group, id)}/${id}`;
 }
 
 // Has it parents in another part or group?
-export function parentsAreFar(groups, task) {
+function parentsAreFar(groups, task) {
     const own = `${groups.route(task.group, task.id)}/`;
     return task.depends.length > BATCH_TASKS_MAX || task.depends.some((ref) =>
         !parentPlace(groups, ref).startsWith(own));
@@ -132,7 +133,7 @@ export function parentsAreFar(groups, task) {
 // Carries the messages of a part to other parts, and if `isBoth` their answers.
 // Stops at an interruption: Redis may be back with older data, and must get no
 // receipt for a message that it has forgotten.
-export async function deliver(caller, part, isBoth = true) {
+async function deliver(caller, part, isBoth = true) {
     const losses = caller.connection.losses;
     let told = [];
     for (let round = 0; round < DELIVER_MAX; round++) {
@@ -151,3 +152,5 @@ export async function deliver(caller, part, isBoth = true) {
         told = messages;
     }
 }
+
+module.exports = {deliver, parentPlace, parentsAreFar, parentsOrder};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tells in which part of a group a task lives (docs/keys.md, Groups in parts).
-import {uniqueStored} from './key_text.js';
+'use strict';
+const {uniqueStored} = require('./key_text.js');
 
 // CRC-16/XMODEM, as Redis Cluster has it. Ids are short and ASCII.
 function crc16(text) {
@@ -15,7 +16,7 @@ function crc16(text) {
 }
 
 // The parts of a broadcast, ID@1 and so on, live where ID lives.
-export function partSlot(id) {
+function partSlot(id) {
     return crc16(id.split('@', 1)[0]) % 16384;
 }
 
@@ -25,7 +26,7 @@ const PATTERNS = [0x0158, 0x0aad, 0x27b3, 0x11c4, 0x31fb, 0x22aa, 0x0881, 0x27b7
                   0x1104, 0x22c0, 0x0048, 0x088d, 0x23f3, 0x022e];
 
 // Changes the end of a new id so that it has the slot of a unique key.
-export function idJoin(id, key) {
+function idJoin(id, key) {
     const head = id.slice(0, -4);
     const differ = partSlot(`${head}0000`) ^ partSlot(uniqueStored(key));
     const bits = PATTERNS.reduce((sum, pattern, i) =>
@@ -34,15 +35,17 @@ export function idJoin(id, key) {
         '01234567pqrstuvw'[bits >> shift & 15]).join('');
 }
 
-export function partOfId(id, parts) {
+function partOfId(id, parts) {
     return parts > 1 ? partSlot(id) % parts : 0;
 }
 
-export function partName(group, part) {
+function partName(group, part) {
     return part === 0 ? group : `${group}~${part}`;
 }
 
 // Returns the group of a part.
-export function groupOfPart(name) {
+function groupOfPart(name) {
     return name.split('~', 1)[0];
 }
+
+module.exports = {groupOfPart, idJoin, partName, partOfId, partSlot};

@@ -3,14 +3,15 @@
 // from it. A primary that hung does not know that another has replaced it, and
 // what it acknowledges is lost. So the client asks a sentinel after a reply, at
 // most once a second, and again after a failed call.
-import {setTimeout as sleep} from 'node:timers/promises';
+'use strict';
+const {setTimeout: sleep} = require('node:timers/promises');
 
-import {StintError} from './errors.js';
-import {reasonOf} from './reason.js';
+const {StintError} = require('./errors.js');
+const {reasonOf} = require('./reason.js');
 
 const ASK_MS = 1000; // for each of them, too: there are others
 
-export class Primary {
+class Primary {
     #url;
     #nodes;  // the sentinels, in the order in which they are asked
     #openAt; // (node, isSentinel) => conn
@@ -115,3 +116,5 @@ export class Primary {
         this.conn = null;
     }
 }
+
+module.exports = {Primary};

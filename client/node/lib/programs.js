@@ -4,9 +4,10 @@
 // a program for the life of that process. So there only those programs get the mark that
 // end with one call: those of exec() and execFile(), and those with an AbortSignal. Of
 // the others, a cancel ends those whose end somebody waits for.
-import {ChildProcess} from 'node:child_process';
+'use strict';
+const {ChildProcess} = require('node:child_process');
 
-import {current} from './current.cjs';
+const {current} = require('./current.js');
 
 const MARK = 'STINT_RUN=';
 let isMarking = false;
@@ -33,7 +34,7 @@ function isAwaited(program) {
 /** Sends SIGTERM to the programs without the mark that a run waits for, and SIGKILL
  * after `ms`.
  * @param {object} run @param {number} ms */
-export function programsEnd(run, ms) {
+function programsEnd(run, ms) {
     const awaited = [...unmarked.get(run) ?? []].filter(isAwaited);
     endings.set(run, Promise.all(awaited.map((program) => new Promise((resolve) => {
         const timer = setTimeout(() => program.kill('SIGKILL') || resolve(undefined), ms);
@@ -44,12 +45,12 @@ export function programsEnd(run, ms) {
 
 /** Waits for the programs that programsEnd has signalled.
  * @param {object} run */
-export function programsGone(run) {
+function programsGone(run) {
     return endings.get(run);
 }
 
 /** @param {boolean} isGuest */
-export function programsMark(isGuest) {
+function programsMark(isGuest) {
     if (isMarking)
         return;
     isMarking = true;
@@ -69,3 +70,5 @@ export function programsMark(isGuest) {
                 MARK + run.runId]});
     };
 }
+
+module.exports = {programsEnd, programsGone, programsMark};

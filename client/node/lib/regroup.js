@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Changes over how many parts an empty group is spread. The steps must stay those
 // of client/lib/groups/regroup.c, which explains them: either may take over from the other.
-import {StintError} from './errors.js';
-import {idMake} from './id.js';
-import {PARTS_MAX, WORD_BYTES_MAX} from './generated.js';
-import {isGroup} from './options.js';
-import {deliver} from './parents.js';
-import {partName} from './parts.js';
-import {settingsSpread} from './settings.js';
+'use strict';
+const {StintError} = require('./errors.js');
+const {idMake} = require('./id.js');
+const {PARTS_MAX, WORD_BYTES_MAX} = require('./generated.js');
+const {isGroup} = require('./options.js');
+const {deliver} = require('./parents.js');
+const {partName} = require('./parts.js');
+const {settingsSpread} = require('./settings.js');
 
 const FLEET_PARTS_MAX = 4000;
 const NAME_MAX = WORD_BYTES_MAX - '~255'.length;
@@ -122,7 +123,7 @@ class Regroup {
  * @param {import('./groups.js').Groups} groups
  * @param {string} group
  * @param {number} parts */
-export async function regroup(caller, groups, group, parts) {
+async function regroup(caller, groups, group, parts) {
     if (!Number.isInteger(parts) || parts < 1 || parts > PARTS_MAX)
         throw new StintError('INVALID', `parts must be from 1 to ${PARTS_MAX}`);
     if (!isGroup(group) || (parts > 1 && group.length > NAME_MAX))
@@ -142,3 +143,5 @@ export async function regroup(caller, groups, group, parts) {
         await settingsSpread(caller, groups, group);
     }
 }
+
+module.exports = {regroup};

@@ -3,6 +3,7 @@
 //
 // Code that stands before a stored step has run before. So while a run replays, its last progress
 // and state are held back. They are dropped if a stored step follows, and sent if something new does.
+'use strict';
 
 /** @typedef {import('./journal.js').Step} Step */
 
@@ -17,7 +18,7 @@ function lastOf(steps) {
     return last;
 }
 
-export class Replay {
+class Replay {
     goesOn = true;
     /** @type {Map<string, () => void>} what sends a frame, by its type */
     #held = new Map();
@@ -51,3 +52,5 @@ export class Replay {
         this.#held.clear();
     }
 }
+
+module.exports = {Replay};

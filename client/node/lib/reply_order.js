@@ -3,8 +3,9 @@
 // commands to a socket that it has just lost, and wait for their replies on the next one.
 // From then on, each command gets the reply to a later one. So after a loss, no reply
 // counts until a probe has got its own reply.
-import {randomBytes} from 'node:crypto';
-import {errorMonitor} from 'node:events';
+'use strict';
+const {randomBytes} = require('node:crypto');
+const {errorMonitor} = require('node:events');
 
 // Clusters and clients of sentinels report the loss of a node with the last three.
 const LOSSES = [errorMonitor, 'reconnecting', 'close', 'node-error', 'node-reconnecting',
@@ -17,7 +18,7 @@ const PROBE_MS = 2000; // a probe with shifted replies may get none
 /** @type {WeakMap<object, ReplyOrder>} */
 const orders = new WeakMap();
 
-export class ReplyOrder {
+class ReplyOrder {
     /** The probes since the last loss, or null if there was no loss.
      * @type {Map<string, Promise<Verdict>> | null} */
     #probes = null;
@@ -73,3 +74,5 @@ export class ReplyOrder {
         return answer instanceof Error && answer.message.includes(number) ? 'right' : 'shifted';
     }
 }
+
+module.exports = {ReplyOrder};

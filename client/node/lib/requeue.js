@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Requeues parents before their children, as client/lib/change/requeue.c does.
-import {StintError} from './errors.js';
-import {deliver, parentPlace} from './parents.js';
-import {groupOfPart} from './parts.js';
-import {stateRead} from './status.js';
+'use strict';
+const {StintError} = require('./errors.js');
+const {deliver, parentPlace} = require('./parents.js');
+const {groupOfPart} = require('./parts.js');
+const {stateRead} = require('./status.js');
 
 const DEPENDENTS_MAX = 10000;
 const FLIGHT = 100; // calls at once
@@ -11,7 +12,7 @@ const FLIGHT = 100; // calls at once
 /** Sorts tasks as they were queued: a limit may promise that order.
  * @param {{id: string, st: any}} a
  * @param {{id: string, st: any}} b */
-export function byQueueing(a, b) {
+function byQueueing(a, b) {
     const [x, y] = [a.st, b.st].map(({rules, next, fence}) =>
         [rules.begin ?? next, rules.turn ?? 0, Number(fence) || Number.MAX_VALUE]);
     return x[0] - y[0] || x[1] - y[1] || x[2] - y[2] || (a.id < b.id ? -1 : 1);
@@ -19,14 +20,14 @@ export function byQueueing(a, b) {
 
 /** Returns PART/ID of a task.
  * @param {{part: string, id: string}} row */
-export const refOf = ({part, id}) => `${part}/${id}`;
+const refOf = ({part, id}) => `${part}/${id}`;
 
 const NO_PARENTS = {parents: [], stop: '0'};
 
 /** Returns PART/ID of the parents of a task, and when the task ended. With that time,
  * requeue_task notices if the id is another task's by then.
  * @returns {Promise<{parents: string[], stop: string}>} */
-export async function parentsRead(caller, groups, part, id) {
+async function parentsRead(caller, groups, part, id) {
     const [, record, text] = await caller.call('task_status', part, ['1', id]);
     if (!record.includes(' parents='))
         return NO_PARENTS;
@@ -41,7 +42,7 @@ export async function parentsRead(caller, groups, part, id) {
  * queued. One that keeps no outcome counts if it failed without a run.
  * @param {string[]} refs
  * @returns {Promise<{part: string, id: string, st: any}[]>} */
-export async function dependentsFind(caller, refs) {
+async function dependentsFind(caller, refs) {
     const found = new Set(refs), given = found.size, rows = [];
     for (const ref of found) {
         const [part, id] = ref.split('/');
@@ -71,7 +72,7 @@ export async function dependentsFind(caller, refs) {
  * @param {string[]} dependents
  * @param {Set<string>} orphans those that are known to have no parents: they go out
  *     many at once */
-export async function requeueAll(caller, groups, refs, args, dependents = [],
+async function requeueAll(caller, groups, refs, args, dependents = [],
     orphans = new Set()) {
     const left = new Set([...refs, ...dependents]), strict = new Set(dependents);
     const refusals = new Map(), held = [];
@@ -124,3 +125,5 @@ export async function requeueAll(caller, groups, refs, args, dependents = [],
         await ruleSend(part, id, 'requeued release');
     return [...refusals.values()];
 }
+
+module.exports = {byQueueing, dependentsFind, parentsRead, refOf, requeueAll};

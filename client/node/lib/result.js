@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Writes what a handler or a step has returned.
-import {isError, markFinal} from './failure.js';
-import {RESULT_BYTES_MAX} from './generated.js';
-import {jsonWrite} from './json.js';
-import {isCircular} from './loss.cjs';
+'use strict';
+const {isError, markFinal} = require('./failure.js');
+const {RESULT_BYTES_MAX} = require('./generated.js');
+const {jsonWrite} = require('./json.js');
+const {isCircular} = require('./loss.js');
 
 /** Returns the JSON, or undefined. What JSON drops is only worth a warning: the work is done, and
  * many functions return a value by accident. Errors are final: another try would repeat the work.
  * @param {unknown} value @param {(loss: string) => void} warn gets what follows "it" */
-export function resultText(value, warn) {
+function resultText(value, warn) {
     let text, loss;
     if (isError(value))
         loss = `is an error (${value}). To fail the run, throw it`;
@@ -29,3 +30,5 @@ export function resultText(value, warn) {
         warn(loss);
     return text;
 }
+
+module.exports = {resultText};

@@ -2,11 +2,12 @@
 // A map whose entries come and go by the thousand. Each table that a Map has outgrown
 // keeps its entries, and points to the next table. Once one of them has grown old, all
 // later entries live until a full collection. So a roster takes a new Map now and then.
+'use strict';
 
 const DELETES = 256; // at least, until then
 
 /** @template K, V */
-export class Roster {
+class Roster {
     /** @type {Map<K, V>} */
     #map = new Map();
     #nDeletes = 0;
@@ -39,3 +40,5 @@ export class Roster {
         return [...this.#map.values()];
     }
 }
+
+module.exports = {Roster};

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: MIT
 // The run that a handler gets.
-import {Cancelled} from './errors.js';
-import {markFinal, markUnrun} from './failure.js';
-import {textClean} from './frames.js';
-import {Journal} from './journal.js';
-import {endNote, restartNote, workflowNote} from './outside.js';
-import {Replay} from './replay.js';
-import {stateFrame} from './step_value.js';
-import {Steps} from './steps.js';
-import {Workflow} from './workflow.js';
+'use strict';
+const {Cancelled} = require('./errors.js');
+const {markFinal, markUnrun} = require('./failure.js');
+const {textClean} = require('./frames.js');
+const {Journal} = require('./journal.js');
+const {endNote, restartNote, workflowNote} = require('./outside.js');
+const {Replay} = require('./replay.js');
+const {stateFrame} = require('./step_value.js');
+const {Steps} = require('./steps.js');
+const {Workflow} = require('./workflow.js');
 
 const PROGRESS_MS = 100; // people do not read faster
 const TEXT_CHARS = 256 * 1024; // of a frame: all escaped, 1.5 MiB
@@ -26,7 +27,7 @@ function stateText(frame, state) {
 // send(run, frame) sends a frame about a run, or its text; answer(run, value) its
 // end. Nothing is sent once the run is over. clientGet returns the client for the children
 // of a workflow, unless that is the default one.
-export class Run {
+class Run {
     #send;
     #answer;
     /** @type {AbortController | undefined} it is dear, and few handlers ask for it */
@@ -351,3 +352,5 @@ export class Run {
         Run.saved(run, Infinity, false);
     }
 }
+
+module.exports = {Run};

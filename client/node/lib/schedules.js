@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Lists schedules. Redis decides which of them are in trouble.
-import {hasEnded, outcomeRead, stateRead, statusMake} from './status.js';
+'use strict';
+const {hasEnded, outcomeRead, stateRead, statusMake} = require('./status.js');
 
 const TROUBLES = ['failing', 'late', 'overdue', null];
 const ROW_LEN = 9;
@@ -29,7 +30,7 @@ function rankOf(one) {
 
 /** See Client.schedules in index.d.cts.
  * @param {import('./groups.js').Groups} groups @param {Record<string, any>} options */
-export async function schedulesRead(groups, options) {
+async function schedulesRead(groups, options) {
     const found = new Map(); // a schedule that runs between two pages comes twice
     for (const group of await groups.wanted(options.group))
         for (const part of groups.partsNamed(group)) {
@@ -48,3 +49,5 @@ export async function schedulesRead(groups, options) {
     return [...found.keys()].sort().map((key) => found.get(key))
         .sort((a, b) => rankOf(a) - rankOf(b));
 }
+
+module.exports = {schedulesRead};

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Compresses and encrypts with the keys of STINT_KEY_FILE: docs/keys.md,
 // Encryption. core/task/seal.c does the same in C (tests/vectors).
-import {createCipheriv, createDecipheriv, createHmac} from 'node:crypto';
+'use strict';
+const {createCipheriv, createDecipheriv, createHmac} = require('node:crypto');
 
-import {StintError} from './errors.js';
-import {KEYRING_MAX} from './generated.js';
-import {jsonRead} from './json.js';
-import {fileRead} from './secrets.js';
-import {compress, decompress, zstdLoad} from './zstd.js';
+const {StintError} = require('./errors.js');
+const {KEYRING_MAX} = require('./generated.js');
+const {jsonRead} = require('./json.js');
+const {fileRead} = require('./secrets.js');
+const {compress, decompress, zstdLoad} = require('./zstd.js');
 
 /** The key `id` encrypts, all decrypt.
  * @typedef {{id: string, secrets: Map<string, Buffer>, unique: Buffer}} Keys */
@@ -22,7 +23,7 @@ function mac(secret, head, rest = '') {
 
 /** Reads STINT_KEY_FILE as it is now; null: it is not set. Throws StintError.
  * @returns {Keys | null} */
-export function keysLoad() {
+function keysLoad() {
     const file = process.env.STINT_KEY_FILE;
     if (!file)
         return null;
@@ -44,14 +45,14 @@ export function keysLoad() {
 }
 
 /** Wait for this before `seal` and `unseal`. */
-export function sealReady() {
+function sealReady() {
     return process.env.STINT_KEY_FILE ? zstdLoad() : undefined;
 }
 
 /** Returns the member "sealed" for the JSON of an object.
  * @param {Keys} keys @param {string} context @param {string} taskId
  * @param {string} json */
-export function seal(keys, context, taskId, json) {
+function seal(keys, context, taskId, json) {
     const secret = keys.secrets.get(keys.id), body = compress(Buffer.from(json));
     const salt = mac(secret, `salt ${context} ${taskId} `, body).subarray(0, 16);
     const aes = createCipheriv('aes-256-gcm', mac(secret, 'key ', salt), NONCE);
@@ -62,7 +63,7 @@ export function seal(keys, context, taskId, json) {
 
 /** Returns a digest that only holders of the keys can compute.
  * @param {Keys} keys @param {string} text */
-export function sealDigest(keys, text) {
+function sealDigest(keys, text) {
     return mac(keys.unique, text).toString('hex', 0, 20);
 }
 
@@ -80,7 +81,7 @@ function boxOpen(secret, box, context) {
 /** Returns the members in `sealed`, or {locked: why they cannot be read}. Throws
  * StintError if the key file or a package is missing.
  * @param {string} sealed @param {string} context */
-export function unseal(sealed, context) {
+function unseal(sealed, context) {
     const id = /^([1-9]\d{0,8})\./.exec(sealed)?.[1];
     if (id === undefined)
         return DAMAGED;
@@ -96,3 +97,5 @@ export function unseal(sealed, context) {
         return DAMAGED;
     }
 }
+
+module.exports = {keysLoad, seal, sealDigest, sealReady, unseal};

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Finds tasks by a filter, as client/lib/look/search.c does. Redis leaves out what
 // certainly does not fit; this file decides about the rest.
-import {errorDigest} from './error_digest.js';
-import {StintError} from './errors.js';
-import {isLimit, LIMIT_RULE, limitStored} from './key_text.js';
-import {KINDS} from './kinds.js';
-import {valuesRead} from './options.js';
-import {sealReady} from './seal.js';
-import {replyMs} from './caller.js';
-import {isThere, outcomeRead, stateRead, STATUSES, statusMake} from './status.js';
+'use strict';
+const {errorDigest} = require('./error_digest.js');
+const {StintError} = require('./errors.js');
+const {isLimit, LIMIT_RULE, limitStored} = require('./key_text.js');
+const {KINDS} = require('./kinds.js');
+const {valuesRead} = require('./options.js');
+const {sealReady} = require('./seal.js');
+const {replyMs} = require('./caller.js');
+const {isThere, outcomeRead, stateRead, STATUSES, statusMake} = require('./status.js');
 
 const STEP = 150; // tasks that Redis looks at in a call: about 1 ms
 const TEXT_BYTES_MAX = 200;
@@ -66,7 +67,7 @@ function digestRead({error_digest: digest, kind}, states) {
 /** Checks a filter, and returns it with its times in ms.
  * @param {import('./caller.js').Caller} caller
  * @param {Record<string, any>} given */
-export async function filterRead(caller, given) {
+async function filterRead(caller, given) {
     const states = given.status ? given.status.split(',') : STATUSES;
     const filter = {states, group: given.group, scheduled: given.scheduled,
                     ...digestRead(given, states), ...waitsRead(given, states),
@@ -157,7 +158,7 @@ async function exactRows(caller, groups, names, id) {
  * @param {import('./caller.js').Caller} caller
  * @param {import('./groups.js').Groups} groups
  * @param {Record<string, any>} f */
-export async function* searchPages(caller, groups, f) {
+async function* searchPages(caller, groups, f) {
     await sealReady();
     const names = (await groups.wanted(f.group)).sort();
     const exact = f.id ? await exactRows(caller, groups, names, f.id) : [];
@@ -225,3 +226,5 @@ async function* newestFirst(parts, read) {
     }
     yield out;
 }
+
+module.exports = {filterRead, searchPages};

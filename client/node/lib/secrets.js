@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Reads the files that a URL names, such as passwords.
-import {readFileSync} from 'node:fs';
+'use strict';
+const {readFileSync} = require('node:fs');
 
-import {StintError} from './errors.js';
+const {StintError} = require('./errors.js');
 
-export const PASSWORD_BYTES_MAX = 8191;
+const PASSWORD_BYTES_MAX = 8191;
 
 // Reads a text, as core/text/text_file.c does. Some editors save a byte-order
 // mark, or UTF-16.
-export function fileRead(file, what, code = 'NOAUTH') {
+function fileRead(file, what, code = 'NOAUTH') {
     let bytes;
     try {
         bytes = readFileSync(file);
@@ -33,7 +34,7 @@ function passwordRead(file) {
 
 // Returns {username, password} without empty ones. Each look at the password
 // reads its file; while that fails, the last one counts.
-export function credentials(user, password, file) {
+function credentials(user, password, file) {
     const named = user ? {username: user} : {};
     if (!file)
         return password ? {...named, password} : named;
@@ -47,3 +48,5 @@ export function credentials(user, password, file) {
             return last;
         }});
 }
+
+module.exports = {PASSWORD_BYTES_MAX, credentials, fileRead};

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Generated from schema/ by tools/generate. Do not edit.
+'use strict';
 // The sentences of why. schema/reasons.toml explains their placeholders.
-export const SENTENCES = {
+const SENTENCES = {
     "disabled": "It is disabled until somebody enables it.",
     "waits_for_parents": "It waits for {parents:parents}.",
     "waits_for_more_parents": "It waits for {parents:parents} … and {more} more.",
@@ -107,3 +108,5 @@ export const SENTENCES = {
     "parent_unknown_batch": "batch {batch} (?)",
     "unknown_reason": "A newer version of Stint can explain the reason {name}.",
 };
+
+module.exports = {SENTENCES};

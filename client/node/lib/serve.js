@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Serves the tasks of a process that a worker has started, and ends that process.
-import {createRequire} from 'node:module';
-import net from 'node:net';
-import {pathToFileURL} from 'node:url';
+'use strict';
+const {createRequire} = require('node:module');
+const net = require('node:net');
+const {pathToFileURL} = require('node:url');
 
-import {Child, GRACE_S} from './child.js';
-import {traceback} from './failure.js';
-import {hooksStart, hooksStop} from './hooks.cjs';
-import {outputFlushed} from './output.js';
-import {registry} from './registry.cjs';
-import {handledWatch, uncaughtJudge} from './uncaught.js';
+const {Child, GRACE_S} = require('./child.js');
+const {traceback} = require('./failure.js');
+const {hooksStart, hooksStop} = require('./hooks.js');
+const {outputFlushed} = require('./output.js');
+const {registry} = require('./registry.js');
+const {handledWatch, uncaughtJudge} = require('./uncaught.js');
 
 const FLUSH_MS = 2000; // should nobody read the pipes any more
 
@@ -69,27 +70,30 @@ function serveAs(how) {
         throw new Error('serve: only a worker can start this program. Put it into ' +
                         'the worker\'s configuration: ' +
             '{"tasks": {"NAME": {"child": ["node", "FILE"]}}}');
-    if (registry.tasks.size === 0 && registry.hooks.onStart.length === 0)
-        throw new Error('serve: there is no task to serve');
     for (const name of ['FD', 'OPTIONS', 'SERVE']) // programs of ours are no children
         delete process.env[`STINT_CHILD_${name}`];
     registry.served = how;
-    const socket = new net.Socket({fd: Number(fd), readable: true, writable: true});
-    hooksStart().then(() => childStart(socket, Number(fd), JSON.parse(options))).catch((err) => {
-        process.stderr.write(`stint: onStart: ${traceback(err)}\n`);
-        return exit(1);
+    setImmediate(() => { // the module may define tasks and hooks below its call of serve()
+        if (registry.tasks.size === 0 && registry.hooks.onStart.length === 0)
+            throw new Error('serve: there is no task to serve');
+        const socket = new net.Socket({fd: Number(fd), readable: true, writable: true});
+        const start = () => childStart(socket, Number(fd), JSON.parse(options));
+        hooksStart().then(start).catch((err) => {
+            process.stderr.write(`stint: onStart: ${traceback(err)}\n`);
+            return exit(1);
+        });
     });
 }
 
 // Runs tasks until the worker has no more, then ends the process.
-export function serve() {
+function serve() {
     if (registry.served !== 'unasked')
         serveAs('asked');
 }
 
 // If the worker asks for that, serves once the main module has run to its end,
 // awaits included. Importing it again only waits for that.
-export function serveWhenLoaded() {
+function serveWhenLoaded() {
     if (process.env.STINT_CHILD_SERVE !== '1')
         return;
     delete process.env.STINT_CHILD_SERVE;
@@ -101,3 +105,5 @@ export function serveWhenLoaded() {
             serveAs('unasked');
     });
 }
+
+module.exports = {serve, serveWhenLoaded};

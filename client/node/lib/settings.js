@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Changes the settings of a group, as client/lib/groups/settings.c does: in part 0 first.
 // Who copies them looks at part 0 again afterwards, so the last change wins in all.
+'use strict';
 
 const SPREAD_TRIES = 20; // of others' changes in a row
 
@@ -9,7 +10,7 @@ const SPREAD_TRIES = 20; // of others' changes in a row
  * @param {string} group
  * @param {import('./verbs.js').Verb} verb
  * @param {string[]} args */
-export async function settingsChange(caller, groups, group, verb, args = []) {
+async function settingsChange(caller, groups, group, verb, args = []) {
     if (typeof group !== 'string')
         throw new TypeError('pass the name of a group');
     await groups.wanted(group);
@@ -20,7 +21,7 @@ export async function settingsChange(caller, groups, group, verb, args = []) {
 
 /** Copies those of part 0 to the others.
  * @param {string} group */
-export async function settingsSpread(caller, groups, group) {
+async function settingsSpread(caller, groups, group) {
     for (let i = 0, given; i < SPREAD_TRIES; i++) {
         const reply = await caller.call('set_parts', group, ['settings', '-', '1', '1', '']);
         if (!groups.learn(group, Number(reply[2]), true) && reply[8] === given)
@@ -30,3 +31,5 @@ export async function settingsSpread(caller, groups, group) {
             caller.call('set_parts', part, ['take', '-', '1', '1', given])));
     }
 }
+
+module.exports = {settingsChange, settingsSpread};

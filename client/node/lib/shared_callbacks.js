@@ -2,13 +2,14 @@
 // Tells whether the calling code comes from a callback that may serve any run: one of a
 // connection, of a worker thread or of an interval. Node.js gives such a callback the context
 // of the run that has opened the connection or started the interval, which may mislead.
-import {AsyncLocalStorage} from 'node:async_hooks';
-import {syncBuiltinESMExports} from 'node:module';
-import {Socket} from 'node:net';
-import timers from 'node:timers';
-import {Worker} from 'node:worker_threads';
+'use strict';
+const {AsyncLocalStorage} = require('node:async_hooks');
+const {syncBuiltinESMExports} = require('node:module');
+const {Socket} = require('node:net');
+const timers = require('node:timers');
+const {Worker} = require('node:worker_threads');
 
-import {current} from './current.cjs';
+const {current} = require('./current.js');
 
 const INTERVAL = {};
 /** @type {AsyncLocalStorage<object | undefined>} has the connection, or INTERVAL */
@@ -54,7 +55,7 @@ function intervalsWrap(owner) {
 
 /** Begins to watch all intervals of runs, and all connections but the one to the worker.
  * @param {object} ownSocket */
-export function sharedWatch(ownSocket) {
+function sharedWatch(ownSocket) {
     ownSockets.add(ownSocket);
     isWatching = true;
     if (isWrapped)
@@ -66,27 +67,29 @@ export function sharedWatch(ownSocket) {
     syncBuiltinESMExports();
 }
 
-export function sharedUnwatch() {
+function sharedUnwatch() {
     isWatching = false;
     calling.disable();
 }
 
 /** Is it the connection to the worker?
  * @param {object} socket */
-export function isOwnSocket(socket) {
+function isOwnSocket(socket) {
     return ownSockets.has(socket);
 }
 
 // Is called when a run begins.
-export function sharedUseForget() {
+function sharedUseForget() {
     usedLately = undefined;
 }
 
 /** Returns undefined unless the calling code comes from such a callback. Otherwise it tells
  * whether the connection was used since the last run began, and whether any run has used it.
  * @returns {{isUsedLately: boolean, isUsedByRun: boolean} | undefined} */
-export function sharedCaller() {
+function sharedCaller() {
     const source = calling.getStore();
     return source && {isUsedLately: usedLately?.has(source) === true,
                       isUsedByRun: usedByRuns.has(source)};
 }
+
+module.exports = {isOwnSocket, sharedCaller, sharedUnwatch, sharedUseForget, sharedWatch};

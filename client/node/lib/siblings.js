@@ -2,9 +2,10 @@
 // Promise.all rejects as soon as one of its promises does, and the others go on. This file
 // notes these siblings, so that a failed run can wait for them and its retry does not overlap
 // them. A workflow looks after the branches outside its steps itself.
-import {current} from './current.cjs';
-import {inside} from './outside.js';
-import {Run} from './run.js';
+'use strict';
+const {current} = require('./current.js');
+const {inside} = require('./outside.js');
+const {Run} = require('./run.js');
 
 /** @type {WeakMap<Run, Promise<unknown>>} resolves when the run's siblings have settled */
 const siblings = new WeakMap();
@@ -26,7 +27,7 @@ function* watched(run, values) {
     }
 }
 
-export function siblingsWatch() {
+function siblingsWatch() {
     if (isWrapped)
         return;
     isWrapped = true;
@@ -38,8 +39,10 @@ export function siblingsWatch() {
 
 /** Returns a promise for the end of the run's siblings, or undefined if it has none.
  * @param {Run} run @returns {Promise<unknown> | undefined} */
-export function siblingsEnd(run) {
+function siblingsEnd(run) {
     const settled = siblings.get(run);
     siblings.delete(run);
     return settled?.then(() => siblingsEnd(run));
 }
+
+module.exports = {siblingsEnd, siblingsWatch};

@@ -2,33 +2,34 @@
 // Makes what `stint task-status --json` prints out of the records in Redis
 // (docs/keys.md). Redis keeps records short and a script may take 5 ms, so each
 // client writes them out: client/lib/look/status.c is the same in C.
-import {COUNTS, FIELDS, SHOWN} from './generated.js';
-import {idTime} from './id.js';
-import {jsonRead} from './json.js';
-import {uniqueShown} from './key_text.js';
-import {kindOf} from './kinds.js';
-import {groupOfPart} from './parts.js';
-import {unseal} from './seal.js';
-import {span, timeWrite} from './time.js';
+'use strict';
+const {COUNTS, FIELDS, SHOWN} = require('./generated.js');
+const {idTime} = require('./id.js');
+const {jsonRead} = require('./json.js');
+const {uniqueShown} = require('./key_text.js');
+const {kindOf} = require('./kinds.js');
+const {groupOfPart} = require('./parts.js');
+const {unseal} = require('./seal.js');
+const {span, timeWrite} = require('./time.js');
 
-export const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
-export const STATUSES = ['QUEUED', 'ASSIGNED', 'RUNNING', ...ENDED];
+const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
+const STATUSES = ['QUEUED', 'ASSIGNED', 'RUNNING', ...ENDED];
 const EVIDENCE = ['error_class', 'exit_status', 'signal', 'max_rss_kb', 'stderr',
                   'worker_end'];
-export const AWAITS_SIGNAL = 2; // as in lua/features/steps.lua
+const AWAITS_SIGNAL = 2; // as in lua/features/steps.lua
 const CAST_MAX = 1000; // parts of a broadcast, as in lua/base/bounds.lua
 
-export function hasEnded(status) {
+function hasEnded(status) {
     return ENDED.includes(status);
 }
 
 // Is there such a task? "-" is an id that is kept after it.
-export function isThere(text) {
+function isThere(text) {
     return text !== '' && text !== '-';
 }
 
 // Decodes a state record. A task that nobody has touched has none, but `due`.
-export function stateRead(text, due = '') {
+function stateRead(text, due = '') {
     const [status, fence, token, worker, next, start, stop, ...rules] =
         (text || `QUEUED 0 - - ${due || 0} 0 0`).replaceAll(' more=', '').split(' ');
     return {status, fence, token, worker, next: Number(next),
@@ -41,7 +42,7 @@ export function stateRead(text, due = '') {
 }
 
 // Reads and decrypts JSON. The member `locked` says why it could not.
-export function objectRead(text, context = '') {
+function objectRead(text, context = '') {
     let o;
     try {
         o = Object(jsonRead(text));
@@ -61,7 +62,7 @@ function stringOr(v, other) {
 
 // ---- Runs -------------------------------------------------------------------
 
-export function outcomeRead(text) {
+function outcomeRead(text) {
     const o = objectRead(text);
     const evidence = EVIDENCE.filter((key) => o[key] !== undefined);
     return {result: o.result ?? null, output: stringOr(o.output, null),
@@ -72,7 +73,7 @@ export function outcomeRead(text) {
 }
 
 // The name of a worker that has a release ends with +RELEASE.
-export const releaseOf = (worker) => /\+(.+)$/.exec(worker)?.[1] ?? null;
+const releaseOf = (worker) => /\+(.+)$/.exec(worker)?.[1] ?? null;
 
 function runMake(id, {fence, status, worker, start}, stop, outcome) {
     return {run_id: `${id}@${fence}`, status,
@@ -107,7 +108,7 @@ function runsRead(id, st, parts, lines) {
 }
 
 // The tasks of a running broadcast, one a worker.
-export function partIds(id, st) {
+function partIds(id, st) {
     const n = st.rules.cast && st.status === 'RUNNING' ? st.rules.parts ?? 0
                                                        : 0;
     return n > CAST_MAX ? []
@@ -115,7 +116,7 @@ export function partIds(id, st) {
 }
 
 // The run of such a task, or null if it has ended.
-export function partRun(id, record, payload) {
+function partRun(id, record, payload) {
     const st = stateRead(record);
     return record === '' ? null
         : runMake(id, st, 0, st.rules.live ? payload : '');
@@ -143,7 +144,7 @@ function queuedReason({rules, next}, fn, nowMs) {
                                             : 'waiting for a worker';
 }
 
-export function reasonOf(st, fn, error, nowMs) {
+function reasonOf(st, fn, error, nowMs) {
     const {stopping, cast, parts, open} = st.rules;
     switch (st.status) {
     case 'QUEUED':
@@ -183,7 +184,7 @@ function optionOf(name, rules, task) {
 
 // What a list shows of a task. part: the group or a part of it; text: what was
 // queued.
-export function statusMake(id, part, st, text, error, nowMs) {
+function statusMake(id, part, st, text, error, nowMs) {
     const blank = text.indexOf(' ');
     const fn = text.slice(0, Math.max(blank, 0));
     const task = blank > 0 ? objectRead(text.slice(blank + 1), fn) : {};
@@ -213,13 +214,13 @@ export function statusMake(id, part, st, text, error, nowMs) {
 /** Returns the status and the result of a task, out of a wake-up. Returns undefined unless
  * it is COMPLETED with a result that is not encrypted.
  * @param {string} record @param {string} payload */
-export function completedRead(record, payload) {
+function completedRead(record, payload) {
     return record.startsWith('COMPLETED ') && !payload.includes('"sealed"')
         ? {status: 'COMPLETED', result: objectRead(payload).result ?? null} : undefined;
 }
 
 // All of it, out of the elements of task_status's reply.
-export function statusFull(id, part, st, reply, parts, options, nowMs) {
+function statusFull(id, part, st, reply, parts, options, nowMs) {
     const [, text, , payload, lines, state, unread] = reply;
     const runs = runsRead(id, st, parts, lines);
     const isCast = st.status === 'RUNNING' && Boolean(st.rules.cast);
@@ -257,3 +258,7 @@ export function statusFull(id, part, st, reply, parts, options, nowMs) {
         status.runs = runs;
     return status;
 }
+
+module.exports = {AWAITS_SIGNAL, ENDED, STATUSES, completedRead, hasEnded, isThere, objectRead,
+                  outcomeRead, partIds, partRun, reasonOf, releaseOf, stateRead, statusFull,
+                  statusMake};

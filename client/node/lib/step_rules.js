@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Reads the timeout and the retries that a step has of its own.
-import {valueRead} from './options.js';
+'use strict';
+const {valueRead} = require('./options.js');
 
 const RETRY_OPTIONS = ['retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay'];
 
-export const RULE_OPTIONS = ['timeout', 'retry_on', ...RETRY_OPTIONS];
+const RULE_OPTIONS = ['timeout', 'retry_on', ...RETRY_OPTIONS];
 
 /** @typedef {object} Rules
  * @property {string} detail follows in the detail of a failure
@@ -13,7 +14,7 @@ export const RULE_OPTIONS = ['timeout', 'retry_on', ...RETRY_OPTIONS];
  * @property {Function[]} [retryOn] */
 
 /** @type {Rules} */
-export const NO_RULES = {detail: ''};
+const NO_RULES = {detail: ''};
 
 /** @param {unknown} seconds */
 function msOf(seconds) {
@@ -21,7 +22,7 @@ function msOf(seconds) {
 }
 
 /** @param {string} name of the step @param {Record<string, any>} options @returns {Rules} */
-export function rulesRead(name, options) {
+function rulesRead(name, options) {
     /** @type {Record<string, any>} */
     const own = {}, errors = {};
     for (const key of ['timeout', ...RETRY_OPTIONS])
@@ -36,3 +37,5 @@ export function rulesRead(name, options) {
     return {detail: retryOn !== undefined || detail !== ' retry=,,,' ? detail : '',
             timeoutMs: msOf(own.timeout), retries: own.retry_failed, retryOn};
 }
+
+module.exports = {NO_RULES, RULE_OPTIONS, rulesRead};

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 // The state of a task and the data of a signal, as core/task/step_value.c has
 // them.
-import {StintError} from './errors.js';
-import {SIGNAL_BYTES_MAX, STATE_BYTES_MAX} from './generated.js';
-import {jsonWrite} from './json.js';
-import {keysLoad, seal, sealReady} from './seal.js';
-import {warnOnce} from './warn.js';
+'use strict';
+const {StintError} = require('./errors.js');
+const {SIGNAL_BYTES_MAX, STATE_BYTES_MAX} = require('./generated.js');
+const {jsonWrite} = require('./json.js');
+const {keysLoad, seal, sealReady} = require('./seal.js');
+const {warnOnce} = require('./warn.js');
 
 /** @param {string} name @param {unknown} value @param {number} most */
 function textOf(name, value, most) {
@@ -24,17 +25,19 @@ function textOf(name, value, most) {
 
 /** Returns the text of a frame with a state. Throws StintError.
  * @param {object} frame @param {unknown} state */
-export function stateFrame(frame, state) {
+function stateFrame(frame, state) {
     return `${JSON.stringify(frame).slice(0, -1)},"state":${
         textOf('the state', state, STATE_BYTES_MAX)}}`;
 }
 
 /** Returns the text for Redis. To a run, null means that no signal came.
  * @param {string} id @param {unknown} data */
-export async function signalEncode(id, data) {
+async function signalEncode(id, data) {
     const text = `{"signal":${
         textOf('the signal\'s data', data ?? true, SIGNAL_BYTES_MAX)}}`;
     await sealReady();
     const keys = keysLoad();
     return keys ? `{"sealed":"${seal(keys, '', id, text)}"}` : text;
 }
+
+module.exports = {signalEncode, stateFrame};

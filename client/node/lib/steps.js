@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Checks the arguments of run.step, run.sleep, run.waitFor, run.waitAny, run.call and run.map,
 // and hands each step to the run's Workflow.
-import {calleeRead, Children} from './children.js';
-import {Client} from './client.js';
-import {defaultClientOf} from './default_client.cjs';
-import {markFinal} from './failure.js';
-import {MAP_CHILDREN_MAX, TEN_YEARS_S} from './generated.js';
-import {namesCheck} from './names.cjs';
-import {schemaCheck} from './schema.cjs';
-import {NO_RULES, RULE_OPTIONS, rulesRead} from './step_rules.js';
+'use strict';
+const {calleeRead, Children} = require('./children.js');
+const {Client} = require('./client.js');
+const {defaultClientOf} = require('./default_client.js');
+const {markFinal} = require('./failure.js');
+const {MAP_CHILDREN_MAX, TEN_YEARS_S} = require('./generated.js');
+const {namesCheck} = require('./names.js');
+const {schemaCheck} = require('./schema.js');
+const {NO_RULES, RULE_OPTIONS, rulesRead} = require('./step_rules.js');
 
 /** Returns +MS. A span that is over already counts as none.
  * @param {unknown} seconds @param {string} what */
@@ -43,7 +44,7 @@ function checked(begin) {
     }
 }
 
-export class Steps {
+class Steps {
     /** @param {import('./workflow.js').Workflow} flow
      * @param {() => Client} clientGet */
     constructor(flow, clientGet = () => defaultClientOf(Client)) {
@@ -52,7 +53,7 @@ export class Steps {
     }
 
     /** @param {string} name @param {(step: {key: string}) => unknown} fn
-     * @param {{result?: import('./schema.cjs').Schema}} [options] */
+     * @param {{result?: import('./schema.js').Schema}} [options] */
     step(name, fn, options) {
         return checked(() => {
             if (typeof fn !== 'function')
@@ -129,3 +130,5 @@ export class Steps {
         return checked(() => this.#children(name, task, [...items].map((one) => [one]), true));
     }
 }
+
+module.exports = {Steps};

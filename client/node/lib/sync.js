@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Makes the schedules of an owner match a list. The rules are in Redis, and
 // lua/verbs/fleet/fleet_owner.lua lists the steps that this module takes.
-import {createHash} from 'node:crypto';
+'use strict';
+const {createHash} = require('node:crypto');
 
-import {auditRecord, optionsNow} from './audit.js';
-import {declaration, declared, meaningCompare, meaningDigest, namesakesWarn} from './declare.js';
-import {Refused, StintError} from './errors.js';
-import {deliver} from './parents.js';
-import {keysLoad, sealReady} from './seal.js';
-import {cronStart, taskSeal} from './task.js';
+const {auditRecord, optionsNow} = require('./audit.js');
+const {declaration, declared, meaningCompare, meaningDigest,
+       namesakesWarn} = require('./declare.js');
+const {Refused, StintError} = require('./errors.js');
+const {deliver} = require('./parents.js');
+const {keysLoad, sealReady} = require('./seal.js');
+const {cronStart, taskSeal} = require('./task.js');
 
 /** @typedef {import('./groups.js').Groups} Groups */
 /** @typedef {ReturnType<typeof declaration>} Task */
@@ -213,7 +215,7 @@ async function declarationTry(groups, task, keys) {
  * @param {Groups} groups @param {string} owner
  * @param {Iterable<Record<string, any>>} schedules @param {Record<string, any>} options
  * @param {(groups: Groups, task: Task, keys: any) => Promise<unknown>} queue */
-export async function schedulesSync(groups, owner, schedules, options, queue) {
+async function schedulesSync(groups, owner, schedules, options, queue) {
     if (typeof owner !== 'string')
         throw new TypeError('syncSchedules: the name of an owner is wanted');
     const {release = process.env.STINT_RELEASE ?? '', rollback, allow_empty: allowEmpty,
@@ -238,3 +240,5 @@ export async function schedulesSync(groups, owner, schedules, options, queue) {
             refused.slice(0, 5).join('; ')}`);
     return {superseded: false, changes: sync.changes};
 }
+
+module.exports = {schedulesSync};

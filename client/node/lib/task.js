@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: MIT
 // Makes the arguments of the script queue_task out of a task's options, with
 // the same bytes as core/task/task.c.
-import {createHash} from 'node:crypto';
+'use strict';
+const {createHash} = require('node:crypto');
 
-import {cronNextMs, cronParse} from './cron.js';
-import {Refused} from './errors.js';
-import {ANNOUNCED, ARGS_BYTES_MAX, CONTEXT_BYTES_MAX, CRONLINE_DEFAULTS, FIELDS,
-        STORED} from './generated.js';
-import {idMake} from './id.js';
-import {jsonRead, jsonSorted, jsonWrite, realWrite} from './json.js';
-import {limitStored, uniqueStored} from './key_text.js';
-import {UNIQUE_ARGS} from './names.cjs';
-import {optionsRead, valueRead, valuesRead} from './options.js';
-import {idJoin} from './parts.js';
-import {seal, sealDigest} from './seal.js';
+const {cronNextMs, cronParse} = require('./cron.js');
+const {Refused} = require('./errors.js');
+const {ANNOUNCED, ARGS_BYTES_MAX, CONTEXT_BYTES_MAX, CRONLINE_DEFAULTS, FIELDS,
+       STORED} = require('./generated.js');
+const {idMake} = require('./id.js');
+const {jsonRead, jsonSorted, jsonWrite, realWrite} = require('./json.js');
+const {limitStored, uniqueStored} = require('./key_text.js');
+const {UNIQUE_ARGS} = require('./names.js');
+const {optionsRead, valueRead, valuesRead} = require('./options.js');
+const {idJoin} = require('./parts.js');
+const {seal, sealDigest} = require('./seal.js');
 
 const FORMS_KEPT = 256;
 const OWN = ['args', 'vars']; // they differ from task to task
@@ -42,7 +43,7 @@ const forms = new Map();
 
 /** Returns the SHA-1 of a value as canonical JSON; with keys, a digest of that.
  * @param {unknown} value @param {import('./seal.js').Keys | null} keys */
-export function valueDigest(value, keys) {
+function valueDigest(value, keys) {
     const sha1 = createHash('sha1').update(jsonSorted(value)).digest('hex');
     return keys ? sealDigest(keys, sha1) : sha1;
 }
@@ -185,7 +186,7 @@ function contextAdd(context, f, errors) {
 
 // Makes a task as the script takes it out of its options. Throws Refused.
 // With keys, taskSeal must follow. contextOf(options) returns its context.
-export function taskMake(options, index = 0, keys = null, contextOf = null) {
+function taskMake(options, index = 0, keys = null, contextOf = null) {
     const {f, errors, form} = formRead(options);
     if (contextOf !== null && Object.keys(errors).length === 0)
         contextAdd(contextOf(options), f, errors);
@@ -217,7 +218,7 @@ export function taskMake(options, index = 0, keys = null, contextOf = null) {
 }
 
 // Gives the task a traceparent, unless it has one or no room.
-export function taskTrace(task, traceparent) {
+function taskTrace(task, traceparent) {
     const f = task.options;
     if (f.traceparent || task.bytes + 2 * traceparent.length > ARGS_BYTES_MAX)
         return;
@@ -227,7 +228,7 @@ export function taskTrace(task, traceparent) {
 }
 
 // Encrypts args, vars and context, and returns the task. Throws Refused.
-export function taskSeal(task, keys) {
+function taskSeal(task, keys) {
     const f = task.options;
     f.sealed = seal(keys, f.function, task.id, `{${argumentsWrite(f).slice(1)}}`);
     task.rules = `${task.rules} seal=${keys.id}`.trimStart();
@@ -241,7 +242,7 @@ export function taskSeal(task, keys) {
 
 // Takes the parents as GROUP/ID, in their order. A worker looks for an id alone
 // in the task's own group, so the text keeps the other groups.
-export function dependOn(task, refs) {
+function dependOn(task, refs) {
     const named = task.options.depends_on.map((name, i) =>
         name.includes('/') || refs[i].startsWith(`${task.group}/`) ? name
             : refs[i]);
@@ -252,7 +253,7 @@ export function dependOn(task, refs) {
 
 // Sets start to the cronline's first match at or after start_time, which stays
 // as the rule `begin`.
-export function cronStart(task, nowMs) {
+function cronStart(task, nowMs) {
     const start = Number(task.start) + (/^[+-]/.test(task.start) ? nowMs : 0);
     const first = cronNextMs(cronParse(task.cronline), task.timezone, start - 1);
     if (first === null)
@@ -264,3 +265,5 @@ export function cronStart(task, nowMs) {
                                            nowMs - 1) ?? first}`;
     task.start = String(first);
 }
+
+module.exports = {cronStart, dependOn, taskMake, taskSeal, taskTrace, valueDigest};

@@ -1,24 +1,25 @@
 // SPDX-License-Identifier: MIT
 // Runs tasks inside an application's test (docs/guides/testing.md). It uses no timers,
 // so the test may fake them.
-import {AsyncLocalStorage, AsyncResource} from 'node:async_hooks';
+'use strict';
+const {AsyncLocalStorage, AsyncResource} = require('node:async_hooks');
 
-import {Client} from './client.js';
-import {current} from './current.cjs';
-import {setDefaultClient} from './default_client.cjs';
-import {StintError} from './errors.js';
-import {traceback} from './failure.js';
-import {Held} from './held.js';
-import {hooksStart, hooksStop} from './hooks.cjs';
-import {invoke} from './invoke.js';
-import {jsonRead} from './json.js';
-import {memory, serverMake} from './memory.js';
-import {namesCheck} from './names.cjs';
-import {inside} from './outside.js';
-import {registry} from './registry.cjs';
-import {Run} from './run.js';
-import {keysLoad, sealReady} from './seal.js';
-import {timeRead} from './time.js';
+const {Client} = require('./client.js');
+const {current} = require('./current.js');
+const {setDefaultClient} = require('./default_client.js');
+const {StintError} = require('./errors.js');
+const {traceback} = require('./failure.js');
+const {Held} = require('./held.js');
+const {hooksStart, hooksStop} = require('./hooks.js');
+const {invoke} = require('./invoke.js');
+const {jsonRead} = require('./json.js');
+const {memory, serverMake} = require('./memory.js');
+const {namesCheck} = require('./names.js');
+const {inside} = require('./outside.js');
+const {registry} = require('./registry.js');
+const {Run} = require('./run.js');
+const {keysLoad, sealReady} = require('./seal.js');
+const {timeRead} = require('./time.js');
 
 const RUNS_MAX = 20000; // at one instant, as in <stint/testing.h>
 // A wait without a timeout gives up after so many moves of the clock, and before
@@ -58,7 +59,7 @@ function stopHooksPutOff() {
     process.once('beforeExit', call);
 }
 
-export class Worker {
+class Worker {
     #call;
     #isEager;
     #held = new Set();
@@ -218,7 +219,7 @@ function msOf(to, nowMs) {
 
 /** See index.d.cts.
  * @param {{now?: Date | string, eager?: boolean}} options */
-export async function testing(options = {}) {
+async function testing(options = {}) {
     namesCheck(options, ['now', 'eager']);
     const startMs = msOf(options.now ?? '2000-01-01T00:00:00Z', 0);
     const server = await serverMake();
@@ -256,3 +257,5 @@ export async function testing(options = {}) {
             inside.getStore()?.flow.run.signal.throwIfAborted();
         }};
 }
+
+module.exports = {Worker, testing};

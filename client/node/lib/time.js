@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Reads and writes times, by the rules of core/text/time_text.c.
+'use strict';
 
 const TIME_MS_MAX = 253402300799999; // 9999-12-31T23:59:59.999Z
 const UNITS = {'': 1000, s: 1000, ms: 1, m: 60000, h: 3600000, d: 86400000,
@@ -20,7 +21,7 @@ function scale(whole, fraction, unitMs) {
     return ms <= BigInt(TIME_MS_MAX) ? Number(ms) : null;
 }
 
-export function daysInMonth(year, month) {
+function daysInMonth(year, month) {
     const leap = (year % 4 === 0 && year % 100 !== 0) || year % 400 === 0;
     return [31, leap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31][
         month - 1];
@@ -29,7 +30,7 @@ export function daysInMonth(year, month) {
 /** Reads a date in RFC 3339, or as spreadsheets save it. One without an offset is read as
  * if it were in UTC. Returns ms, or null.
  * @param {string} text @param {boolean} hasOffset */
-export function dateRead(text, hasOffset) {
+function dateRead(text, hasOffset) {
     const m = DATE.exec(text)?.groups;
     if (m === undefined || (m.offset !== undefined) !== hasOffset)
         return null;
@@ -48,12 +49,12 @@ export function dateRead(text, hasOffset) {
 }
 
 // Is the text a time before 1970 or after 9999?
-export function timeIsOut(text) {
+function timeIsOut(text) {
     return /^(\d{5,}-|(0\d|1[0-8])\d\d-|19[0-6]\d-|\d{13,}(\.|$))/.test(text);
 }
 
 // Returns {ms, relative}, or null. relative: to Redis's clock.
-export function timeRead(text) {
+function timeRead(text) {
     if (text === 'now')
         return {ms: 0, relative: true};
     let m = RELATIVE.exec(text);
@@ -69,14 +70,16 @@ export function timeRead(text) {
 }
 
 // Writes RFC 3339 in UTC with milliseconds.
-export function timeWrite(ms) {
+function timeWrite(ms) {
     return new Date(ms).toISOString();
 }
 
 /** @param {number} ms */
-export function span(ms) {
+function span(ms) {
     const whole = (unit) => Math.floor(Math.max(0, ms) / unit);
     const [s, m, h, d] = [1000, 60000, 3600000, 86400000].map(whole);
     return s < 120 ? `${s}.${whole(100) % 10} s` : m < 120 ? `${m} min ${s % 60} s`
         : h < 48 ? `${h} h ${m % 60} min` : `${d} d ${h % 24} h`;
 }
+
+module.exports = {dateRead, daysInMonth, span, timeIsOut, timeRead, timeWrite};

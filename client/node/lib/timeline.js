@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Reads the steps of a workflow, as `stint task-status --json` prints them.
-import {sealReady} from './seal.js';
-import {objectRead} from './status.js';
-import {timeWrite} from './time.js';
+'use strict';
+const {sealReady} = require('./seal.js');
+const {objectRead} = require('./status.js');
+const {timeWrite} = require('./time.js');
 
 /** Reads the three texts that the reply of a verb has for a step.
  * @param {string[]} texts */
-export function stepRead([head, text, children]) {
+function stepRead([head, text, children]) {
     const [index, kind, status, attempts, start, stop, until, ...name] = head.split(' ');
     const {signal, ...value} = objectRead(text);
     return {...signal !== undefined && {result: signal}, ...value, name: name.join(' '), kind,
@@ -28,7 +29,7 @@ function stepShown({name, kind, status, attempts, start, stop, until, result, er
 
 /** The children of each part go to the step that it belongs to.
  * @param {import('./caller.js').Caller} caller @param {string} part @param {string} id */
-export async function stepsRead(caller, part, id) {
+async function stepsRead(caller, part, id) {
     await sealReady();
     const steps = new Map();
     for (let from = '0'; from;) {
@@ -44,3 +45,5 @@ export async function stepsRead(caller, part, id) {
     }
     return [...steps.values()];
 }
+
+module.exports = {stepRead, stepsRead};

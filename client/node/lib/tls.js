@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Makes the options of TLS that a URL asks for.
-import {readdirSync, statSync} from 'node:fs';
-import net from 'node:net';
-import path from 'node:path';
-import tls from 'node:tls';
+'use strict';
+const {readdirSync, statSync} = require('node:fs');
+const net = require('node:net');
+const path = require('node:path');
+const tls = require('node:tls');
 
-import {fileRead} from './secrets.js';
+const {fileRead} = require('./secrets.js');
 
 // Node.js calls checkServerIdentity only for a certificate whose chain is
 // valid, and node-redis does not show its socket before it sends the password.
@@ -60,7 +61,7 @@ function checks(own) {
 // Reads the files that the URL names. Returns a function that gives the options
 // of tls.connect for a host, or undefined without TLS.
 /** @returns {(host?: string) => tls.ConnectionOptions | undefined} */
-export function tlsOptions(url) {
+function tlsOptions(url) {
     if (!url.tls)
         return () => undefined;
     const {own} = url, to = checks(own);
@@ -86,3 +87,5 @@ export function tlsOptions(url) {
             ...to, servername: first};
     };
 }
+
+module.exports = {tlsOptions};

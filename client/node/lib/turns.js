@@ -2,9 +2,10 @@
 // Hands the outcomes of steps to the branches of a workflow one by one, in the order in which
 // the steps have ended. Each branch acts before the next outcome comes, so a race of steps has
 // the same winner in a replay.
+'use strict';
 const {nextTick} = process; // before a test fakes it
 
-export class Turns {
+class Turns {
     /** @type {{stop: number, index: number, give: () => void}[]} the next one is the last */
     #waiting = [];
     #n = 0;
@@ -38,3 +39,5 @@ export class Turns {
         }));
     }
 }
+
+module.exports = {Turns};

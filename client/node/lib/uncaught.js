@@ -3,9 +3,10 @@
 // context it comes, unless it comes from a callback that may serve any run. A run that has its
 // process to itself also answers for its intervals, and for the connections used during it.
 // An error that no run explains disturbs the process.
-import {uncaughtLog} from './child.js';
-import {current} from './current.cjs';
-import {sharedCaller} from './shared_callbacks.js';
+'use strict';
+const {uncaughtLog} = require('./child.js');
+const {current} = require('./current.js');
+const {sharedCaller} = require('./shared_callbacks.js');
 
 /** @typedef {import('./child.js').Child} Child */
 
@@ -24,7 +25,7 @@ function ownerFind(children) {
  * caller must still be in the context of the error.
  * @param {Child[]} children all of this process
  * @param {unknown} err @param {boolean} isRejection */
-export function uncaughtJudge(children, err, isRejection) {
+function uncaughtJudge(children, err, isRejection) {
     const run = ownerFind(children), isShared = sharedCaller() !== undefined;
     const isBlamed = children.some((child) => child.blame(run, err, isRejection && !isShared));
     children.forEach((child) => child.errorNote(err, run !== undefined));
@@ -39,7 +40,7 @@ export function uncaughtJudge(children, err, isRejection) {
 /** A listener for unhandledRejection, such as Sentry's, keeps a rejection from failing a run.
  * But the rejection may have cut off a callback that runs wait for.
  * @param {Iterable<Child>} children all of this process, now and later */
-export function handledWatch(children) {
+function handledWatch(children) {
     process.emit = new Proxy(process.emit, {apply(emit, self, args) {
         const isHandled = Reflect.apply(emit, self, args);
         if (isHandled && args[0] === 'unhandledRejection')
@@ -48,3 +49,5 @@ export function handledWatch(children) {
         return isHandled;
     }});
 }
+
+module.exports = {handledWatch, uncaughtJudge};

@@ -2,10 +2,11 @@
 // Reads the URLs of stint(1), as core/redis/url/conf.c does
 // (tests/vectors/urls.json). No message repeats the URL: it may hold a
 // password.
-import {StintError} from './errors.js';
-import {isGroup} from './options.js';
-import {PASSWORD_BYTES_MAX} from './secrets.js';
-import {warnOnce} from './warn.js';
+'use strict';
+const {StintError} = require('./errors.js');
+const {isGroup} = require('./options.js');
+const {PASSWORD_BYTES_MAX} = require('./secrets.js');
+const {warnOnce} = require('./warn.js');
 
 const SCHEMES = ['redis', 'rediss', 'unix', 'redis+cluster', 'rediss+cluster',
                  'redis+sentinel', 'rediss+sentinel'];
@@ -251,7 +252,7 @@ function restRead(scheme, rest) {
 }
 
 // kind: redis, unix, cluster or sentinel. own: the parameters.
-export function urlRead(url) {
+function urlRead(url) {
     const [scheme, rest] = split(url.replace(/^valkey/, 'redis'), '://');
     if (rest === undefined || !SCHEMES.includes(scheme))
         refuse('the URL of Redis must start with redis://, rediss://, ' +
@@ -265,3 +266,5 @@ export function urlRead(url) {
         throw err;
     }
 }
+
+module.exports = {urlRead};

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Generated from schema/ by tools/generate. Do not edit.
+'use strict';
 /** The verbs: the functions that Stint has in Redis.
  * @typedef {'add' | 'show' | 'counts' | 'queue_task' | 'assign' | 'offer' |
  *     'close_offer' | 'start' | 'progress' | 'save_state' | 'load_state' | 'report' |
@@ -21,7 +22,7 @@
  *     'repair_batch' | 'quarantine'} Verb */
 
 // The positions in the reply of stats.
-export const STATS_REPLY = {
+const STATS_REPLY = {
     QUEUED: 1,
     PARKED: 2,
     DISABLED: 3,
@@ -48,3 +49,5 @@ export const STATS_REPLY = {
     DUE_HELD: 24,
     IDLE: 25,
 };
+
+module.exports = {STATS_REPLY};

@@ -4,13 +4,14 @@
 // share a listener: one more connection, and one inbox. A wake-up is a hint,
 // and the caller looks at its tasks after each. If Redis cannot wake us, the
 // sleep is a short pause.
-import {randomBytes} from 'node:crypto';
-import {setTimeout as sleep} from 'node:timers/promises';
+'use strict';
+const {randomBytes} = require('node:crypto');
+const {setTimeout: sleep} = require('node:timers/promises');
 
-import {abortable} from './abort.js';
-import {StintError} from './errors.js';
-import {CALL_DEADLINE_MS} from './generated.js';
-import {memory} from './memory.js';
+const {abortable} = require('./abort.js');
+const {StintError} = require('./errors.js');
+const {CALL_DEADLINE_MS} = require('./generated.js');
+const {memory} = require('./memory.js');
 
 const IDS_MAX = 100; // as in watch.lua
 const RENEW_MS = 20000; // the longest sleep
@@ -103,7 +104,7 @@ class Listener {
     }
 }
 
-export class Watches {
+class Watches {
     #caller;
     #listeners = new Map(); // by part
     #isOff = false;
@@ -167,3 +168,5 @@ export class Watches {
         this.#listeners.forEach((listener) => listener.close());
     }
 }
+
+module.exports = {Watches};

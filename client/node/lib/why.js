@@ -2,13 +2,14 @@
 // Says why a task does not run. The script why chooses the reasons. This module tells
 // it about the workers, looks up what it cannot see in its own group, and joins the
 // sentences of schema/reasons.toml.
-import {StintError} from './errors.js';
-import {firstCause} from './first_cause.js';
-import {memory} from './memory.js';
-import {groupOfPart} from './parts.js';
-import {SENTENCES} from './sentences.js';
-import {hasEnded, stateRead} from './status.js';
-import {span, timeWrite} from './time.js';
+'use strict';
+const {StintError} = require('./errors.js');
+const {firstCause} = require('./first_cause.js');
+const {memory} = require('./memory.js');
+const {groupOfPart} = require('./parts.js');
+const {SENTENCES} = require('./sentences.js');
+const {hasEnded, stateRead} = require('./status.js');
+const {span, timeWrite} = require('./time.js');
 
 /** @typedef {import('./caller.js').Caller} Caller */
 
@@ -122,7 +123,7 @@ function outcomeText(reason) {
  * @param {Caller} caller
  * @param {string} part
  * @param {string} id */
-export async function whyRead(client, caller, part, id) {
+async function whyRead(client, caller, part, id) {
     const ask = (facts) => caller.call('why', part, [id, 'reasons', ...facts]).catch((err) => {
         throw err.code === 'NOTFOUND' ? new StintError('NOTFOUND', `there is no task ${id}`) : err;
     });
@@ -147,3 +148,5 @@ export async function whyRead(client, caller, part, id) {
     return {id, status, reason: sentences.join(' '), ahead: ahead ? Number(ahead) : null,
             about_s: ended ? Math.round(ahead * 600 / ended) / 10 : null};
 }
+
+module.exports = {whyRead};

@@ -5,23 +5,24 @@
 //
 // When the run ends at a step, the promise of that step never settles. So no `catch` and no
 // `finally` of the handler sees a pause.
-import {createHash} from 'node:crypto';
+'use strict';
+const {createHash} = require('node:crypto');
 
-import {causeBuilt, causeStored} from './cause.js';
-import {StepFailed, StintError} from './errors.js';
-import {failureFrame, isFinal, markFinal, markUnrun} from './failure.js';
-import {ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX} from './generated.js';
-import {LEAVES, Trouble, WAITS} from './journal.js';
-import {HALVES, jsonRead, jsonWrite} from './json.js';
-import {isCircular} from './loss.cjs';
-import {hasTime, inside, isFileBusy, isOutside, LOOK_MS, PATIENCE_MS} from './outside.js';
-import {Overlaps} from './overlaps.js';
-import {registry} from './registry.cjs';
-import {resultText} from './result.js';
-import {argsWrite, valueRead, valueWrite} from './schema.cjs';
-import {Turns} from './turns.js';
+const {causeBuilt, causeStored} = require('./cause.js');
+const {StepFailed, StintError} = require('./errors.js');
+const {failureFrame, isFinal, markFinal, markUnrun} = require('./failure.js');
+const {ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX} = require('./generated.js');
+const {LEAVES, Trouble, WAITS} = require('./journal.js');
+const {HALVES, jsonRead, jsonWrite} = require('./json.js');
+const {isCircular} = require('./loss.js');
+const {hasTime, inside, isFileBusy, isOutside, LOOK_MS, PATIENCE_MS} = require('./outside.js');
+const {Overlaps} = require('./overlaps.js');
+const {registry} = require('./registry.js');
+const {resultText} = require('./result.js');
+const {argsWrite, valueRead, valueWrite} = require('./schema.js');
+const {Turns} = require('./turns.js');
 
-/** @typedef {import('./schema.cjs').Schema} Schema */
+/** @typedef {import('./schema.js').Schema} Schema */
 /** @typedef {{error?: unknown, value?: unknown, again?: string}} Outcome of a handler, or the
  *     frame with which its run ends at a step */
 /** @typedef {import('./step_rules.js').Rules} Rules */
@@ -36,7 +37,7 @@ const LEFT = '{"type":"again","workflow":true,"left":true}';
 
 /** tests/vectors/step_keys.json has examples.
  * @param {Record<string, any>} task @param {string} name */
-export function stepKey(task, name) {
+function stepKey(task, name) {
     const scheduled = task.workflow?.unscheduled ? '' : task.scheduled_time ?? '';
     return createHash('sha256').update(
         `${task.group_name ?? 'main'}/${task.id} ${task.queued_time ?? ''} ${
@@ -46,7 +47,7 @@ export function stepKey(task, name) {
 
 /** Returns a stored value as the handler gets it.
  * @param {Schema | undefined} schema @param {string} name @param {unknown} json */
-export function decoded(schema, name, json) {
+function decoded(schema, name, json) {
     return schema === undefined ? json
         : valueRead(schema, `the stored value of step ${name}`, json).catch((err) => {
             throw new Trouble(markFinal(new TypeError(err.message)));
@@ -56,7 +57,7 @@ export function decoded(schema, name, json) {
 /** Returns the JSON of a step's value, by the rules for the result of a task. But the workflow
  * would go on without the content of a Map or a Set, so these are refused.
  * @param {Schema | undefined} schema @param {unknown} value @param {(loss: string) => void} warn */
-export async function storedText(schema, value, warn) {
+async function storedText(schema, value, warn) {
     const json = schema === undefined ? value : await valueWrite(schema, 'it', value).catch((err) => {
         throw markFinal(new TypeError(`the result ${
             err.name === 'Mismatch' ? 'does not fit its schema: ' : ''}${err.message}`));
@@ -114,7 +115,7 @@ class StepPromise extends Promise {
     }
 }
 
-export class Workflow {
+class Workflow {
     /** @type {Map<string, number>} */
     #counts = new Map();
     #nBusy = 0; // steps under way
@@ -498,3 +499,5 @@ export class Workflow {
                                 : null;
     }
 }
+
+module.exports = {Workflow, decoded, stepKey, storedText};

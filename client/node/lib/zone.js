@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Offsets of time zones, by the database of Node.js. Instants are seconds since
 // the epoch, local times what clocks show, in the same unit.
-import {existsSync, statSync} from 'node:fs';
-import path from 'node:path';
+'use strict';
+const {existsSync, statSync} = require('node:fs');
+const path = require('node:path');
 
 const HOUR_S = 3600;
 const STEP_S = HOUR_S / 2; // no zone has changed twice in so short a time
-export const OFFSET_S_MAX = 16 * HOUR_S; // Manila had 15:56
+const OFFSET_S_MAX = 16 * HOUR_S; // Manila had 15:56
 const JUMP_S_MAX = 26 * HOUR_S; // a day was doubled at the date line
 const formats = new Map();
 
@@ -21,7 +22,7 @@ function formatOf(name) {
 
 // Will workers find a zone of that name? Their files are checked if this host
 // has them.
-export function zoneIsKnown(name) {
+function zoneIsKnown(name) {
     if (!/^[A-Za-z0-9_+-][A-Za-z0-9_+/-]{0,63}$/.test(name))
         return false;
     if (name === 'UTC' || name === 'Etc/UTC')
@@ -54,7 +55,7 @@ function offsetAt(name, atS) {
 }
 
 // Returns the offsets between two instants: [{fromS, offsetS}…].
-export function spans(name, fromS, toS) {
+function spans(name, fromS, toS) {
     const found = [{fromS, offsetS: offsetAt(name, fromS)}];
     for (let at = fromS; at < toS; at += STEP_S) {
         const before = found.at(-1).offsetS;
@@ -75,7 +76,7 @@ export function spans(name, fromS, toS) {
 }
 
 // Returns the latest local time that clocks have shown up to that instant.
-export function latestLocalS(name, atS) {
+function latestLocalS(name, atS) {
     const all = spans(name, atS - JUMP_S_MAX, atS);
     return Math.max(...all.map(({offsetS}, i) =>
         (i + 1 < all.length ? all[i + 1].fromS - 1 : atS) + offsetS));
@@ -83,7 +84,7 @@ export function latestLocalS(name, atS) {
 
 // Returns the first instant at which clocks show that local time or a later
 // one.
-export function firstS(name, localS) {
+function firstS(name, localS) {
     const all = spans(name, localS - OFFSET_S_MAX, localS + OFFSET_S_MAX);
     for (let i = 0; ; i++) {
         const at = Math.max(localS - all[i].offsetS, all[i].fromS);
@@ -91,3 +92,5 @@ export function firstS(name, localS) {
             return at;
     }
 }
+
+module.exports = {OFFSET_S_MAX, firstS, latestLocalS, spans, zoneIsKnown};

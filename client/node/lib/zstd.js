@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // zstd: that of Node.js (since 22.15), or else that of an optional package.
-import zlib from 'node:zlib';
+'use strict';
+const zlib = require('node:zlib');
 
-import {StintError} from './errors.js';
-import {SEAL_BYTES_MAX, SEAL_PLAIN_BYTES} from './generated.js';
-import {moduleOf} from './open.js';
+const {StintError} = require('./errors.js');
+const {optionalPackage} = require('./files.js');
+const {SEAL_BYTES_MAX, SEAL_PLAIN_BYTES} = require('./generated.js');
 
 const PACKAGE = '@bokuweb/zstd-wasm';
 const MAGIC = 0xfd2fb528;
@@ -24,20 +25,20 @@ async function load() {
                 frame, {maxOutputLength: SEAL_BYTES_MAX})};
         return;
     }
-    const wasm = moduleOf(PACKAGE);
+    const wasm = optionalPackage(PACKAGE);
     await wasm?.init();
     codec = wasm;
 }
 
 /** Wait for this before the functions below. */
-export function zstdLoad() {
+function zstdLoad() {
     return loading ??= load();
 }
 
 /** Returns the frame if the data are large and it is smaller; else the data,
  * also without zstd: all can read that, too.
  * @param {Buffer} data */
-export function compress(data) {
+function compress(data) {
     const frame = codec && data.length > SEAL_PLAIN_BYTES
         ? codec.compress(data) : data;
     return frame.length < data.length ? Buffer.from(frame) : data;
@@ -55,7 +56,7 @@ function contentSize(frame) {
 
 /** Throws StintError without zstd, other errors for a wrong frame.
  * @param {Buffer} frame */
-export function decompress(frame) {
+function decompress(frame) {
     const size = contentSize(frame);
     if (size === 0 || size > SEAL_BYTES_MAX)
         throw new RangeError('the compressed data are invalid or too large');
@@ -64,3 +65,5 @@ export function decompress(frame) {
                              `22.15, or a package: npm install ${PACKAGE}`);
     return Buffer.from(codec.decompress(frame));
 }
+
+module.exports = {compress, decompress, zstdLoad};

@@ -8,7 +8,7 @@ import path from 'node:path';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {Client, Refused, StintError} from '../index.js';
+import {Client, Refused, StintError} from '../index.mjs';
 import {Caller} from '../lib/caller.js';
 import {Watches} from '../lib/watch.js';
 import {Proxy, Server, libraries} from './server.mjs';

@@ -5,8 +5,7 @@ import {once} from 'node:events';
 import {writeFileSync} from 'node:fs';
 import test from 'node:test';
 
-import required from '../index.cjs';
-import {Client} from '../index.js';
+import required from '../index.js';
 import {commandSend} from '../lib/command.js';
 import {Server} from './server.mjs';
 
@@ -35,11 +34,6 @@ const reached = async (id, status) => {
         if (event.status === status)
             return;
 };
-
-test('require has all methods', () => {
-    const names = (c) => Object.getOwnPropertyNames(c.prototype).sort();
-    assert.deepEqual(names(required.Client), names(Client));
-});
 
 test('groups, workers and why', async () => {
     await server.stint('group', 'wide', '--parts', '2');

@@ -7,7 +7,7 @@ import net from 'node:net';
 import test from 'node:test';
 import {fileURLToPath} from 'node:url';
 
-import {Client, onQueue, setDefaultClient, task} from '../index.js';
+import {Client, onQueue, setDefaultClient, task} from '../index.mjs';
 import {Caller} from '../lib/caller.js';
 import {flightQueue} from '../lib/flight.js';
 import {Gatherer} from '../lib/gather.js';

@@ -7,13 +7,13 @@ import test from 'node:test';
 import {fileURLToPath} from 'node:url';
 import zlib from 'node:zlib';
 
-import {moduleOf} from '../lib/open.js';
+import {optionalPackage} from '../lib/files.js';
 import {keysLoad, sealReady, unseal} from '../lib/seal.js';
 import {taskMake, taskSeal} from '../lib/task.js';
 
 const folder = fileURLToPath(new URL('../../../tests/vectors/', import.meta.url));
 const all = JSON.parse(readFileSync(`${folder}seal.json`, 'utf8'));
-const hasZstd = Boolean(zlib.zstdCompressSync ?? moduleOf('@bokuweb/zstd-wasm'));
+const hasZstd = Boolean(zlib.zstdCompressSync ?? optionalPackage('@bokuweb/zstd-wasm'));
 process.env.STINT_KEY_FILE = `${folder}seal.keys`;
 await sealReady();
 

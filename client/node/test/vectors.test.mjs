@@ -5,7 +5,7 @@ import {readFileSync} from 'node:fs';
 import test from 'node:test';
 
 import {CronError, cronNextMs, cronParse} from '../lib/cron.js';
-import {Refused} from '../index.js';
+import {Refused} from '../index.mjs';
 import {errorDigest} from '../lib/error_digest.js';
 import {FrameReader} from '../lib/frames.js';
 import {jsonRead} from '../lib/json.js';

@@ -7,15 +7,15 @@ import path from 'node:path';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {Client, startWorker, task} from '../index.js';
-import {GROUPS} from '../lib/names.cjs';
+import {Client, startWorker, task} from '../index.mjs';
+import {GROUPS} from '../lib/names.js';
 import {deliver} from '../lib/parents.js';
 import {libraries, Server, STINT} from './server.mjs';
 
 const TASKS = `
 import {appendFileSync, readFileSync} from 'node:fs';
 import {setTimeout as sleep} from 'node:timers/promises';
-import {task} from '${new URL('../index.js', import.meta.url)}';
+import {task} from '${new URL('../index.mjs', import.meta.url)}';
 
 function note(file, what) {
     appendFileSync(file, what + ' ');

@@ -11,9 +11,9 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 
-import required from '../index.cjs';
+import required from '../index.js';
 import {around, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError, task,
-        testing} from '../index.js';
+        testing} from '../index.mjs';
 import {invoke} from '../lib/invoke.js';
 import {Journal, Trouble} from '../lib/journal.js';
 import {Run} from '../lib/run.js';
@@ -351,7 +351,7 @@ scenario('a workflow ends without a wait that it has left', async () => {
 scenario('the pause waits for a branch that reads a file or imports a module', async () => {
     await queue((run) => Promise.all([run.waitFor('w'), (async () => {
         await readFile(new URL(import.meta.url));
-        await import('../lib/id.js?again');
+        await import('./driver.mjs?again');
         await run.step('ask', () => note('ask'));
     })()]));
     await t.run();

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // The names of options. `group_name` is another name of `group`.
 'use strict';
-const {StintError} = require('./errors.cjs');
+const {StintError} = require('./errors.js');
 
 // An option of this package: the arguments that make a task's unique key.
 const UNIQUE_ARGS = Symbol('unique arguments');
-// Methods of Client that only job.cjs calls.
+// Methods of Client that only job.js calls.
 const QUEUE_AWAITED = Symbol('queue a task that will be awaited');
 const AWAIT_YOUNG = Symbol('await a young task');
 // A method of Client for workflows, and what they need of a function that task() returned.

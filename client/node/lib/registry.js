@@ -2,11 +2,11 @@
 // Keeps the tasks and hooks of the process. All copies of the package share them,
 // so that a worker also serves the tasks of a library with a copy of its own.
 'use strict';
-const {StintError} = require('./errors.cjs');
-const {namesCheck} = require('./names.cjs');
-const {moduleName} = require('./origin.cjs');
+const {StintError} = require('./errors.js');
+const {namesCheck} = require('./names.js');
+const {moduleName} = require('./origin.js');
 
-/** @typedef {import('./definition.cjs').Definition} Definition */
+/** @typedef {import('./definition.js').Definition} Definition */
 
 const registry = globalThis[Symbol.for('stint.registry.1')] ??= {
     /** @type {Map<string, Definition>} */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Adds the hooks of the process, and calls them. index.d.cts says what each does.
 'use strict';
-const {registry} = require('./registry.cjs');
+const {registry} = require('./registry.js');
 
 /** Returns a function that removes the hook.
  * @param {string} kind @param {Function} hook */

@@ -2,9 +2,9 @@
 // Reads the arguments of task(), and sorts its options into those of the function,
 // those of the worker, and the defaults of its tasks.
 'use strict';
-const {groupOf, inSnakeCase} = require('./names.cjs');
-const {nameMake} = require('./registry.cjs');
-const {schemaCheck} = require('./schema.cjs');
+const {groupOf, inSnakeCase} = require('./names.js');
+const {nameMake} = require('./registry.js');
+const {schemaCheck} = require('./schema.js');
 
 /** @typedef {object} Definition
  * @property {string} name
@@ -13,8 +13,8 @@ const {schemaCheck} = require('./schema.cjs');
  * @property {Function} source what the user wrote, if the handler wraps that
  * @property {boolean} collect
  * @property {boolean} concurrent its runs may overlap others
- * @property {import('./schema.cjs').Schema[]} [schemas] one for each argument
- * @property {import('./schema.cjs').Schema} [result]
+ * @property {import('./schema.js').Schema[]} [schemas] one for each argument
+ * @property {import('./schema.js').Schema} [result]
  * @property {Function[]} [retryOn]
  * @property {Record<string, unknown>} settings keys of worker.json; the worker checks them
  * @property {Record<string, any>} defaults */

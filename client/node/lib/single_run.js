@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Lets delay() queue one run of a function whose options declare a schedule.
 'use strict';
-const {GROUPS} = require('./names.cjs');
+const {GROUPS} = require('./names.js');
 
-/** @typedef {import('./definition.cjs').Definition} Definition */
+/** @typedef {import('./definition.js').Definition} Definition */
 
 // The options that belong to a function's schedule, and not to its other tasks.
 const OF_THE_SCHEDULE = ['id', 'cronline', 'timezone', 'missed', 'repeats', 'prevent_drift',

@@ -6,7 +6,7 @@
 'use strict';
 const {isDeepStrictEqual, types} = require('node:util');
 
-const {lossOf} = require('./loss.cjs');
+const {lossOf} = require('./loss.js');
 
 /** @typedef {{message: string, path?: readonly any[]}} Issue */
 /** @typedef {{'~standard': {validate(value: unknown): any}}} Schema */

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
 // stint/nestjs: methods of providers as tasks. nestjs.d.cts says what each export does.
 'use strict';
-const {defaultClient, onStart, onStop, startWorker} = require('./index.cjs');
-const {definitionRead} = require('./lib/definition.cjs');
-const {callableMake} = require('./lib/job.cjs');
-const {callerFile} = require('./lib/origin.cjs');
-const {register} = require('./lib/registry.cjs');
+const {defaultClient, onStart, onStop, startWorker} = require('./index.js');
+const {defaultsCheck} = require('./lib/define.js');
+const {definitionRead} = require('./lib/definition.js');
+const {callableMake} = require('./lib/job.js');
+const {callerFile} = require('./lib/origin.js');
+const {register} = require('./lib/registry.js');
 
-/** @typedef {import('./lib/definition.cjs').Definition} Definition */
+/** @typedef {import('./lib/definition.js').Definition} Definition */
 
 const DEFINITIONS = Symbol.for('stint.nestjs.1'); // on a prototype: method -> Definition
 
@@ -52,10 +53,20 @@ function instanceFinder(core, module, wrapper) {
     };
 }
 
+// Jest cannot import, and not every Node.js can require a Nest that is an ES module.
+function nestCore() {
+    try {
+        // @ts-ignore: the application has this package, and Stint does not
+        return require('@nestjs/core');
+    } catch {
+        // @ts-ignore: the same
+        return import('@nestjs/core');
+    }
+}
+
 /** @param {any} app */
 async function registerTasks(app) {
-    // @ts-ignore: the application has this package, and Stint does not
-    const core = await import('@nestjs/core');
+    const core = await nestCore();
     await app.init();
     for (const module of app.get(core.ModulesContainer).values()) {
         for (const wrapper of [...module.providers.values(), ...module.controllers.values()]) {
@@ -63,7 +74,7 @@ async function registerTasks(app) {
             const provider = wrapper.metatype && !wrapper.inject ? wrapper.metatype
                 : Object.getPrototypeOf(wrapper.instance ?? {});
             for (const [method, definition] of definitionsOf(provider)) {
-                (await import('./lib/define.js')).defaultsCheck(definition);
+                defaultsCheck(definition);
                 const find = instanceFinder(core, module, wrapper);
                 register({...definition, handler: async (run, ...args) =>
                     (await find(run))[method](run, ...args)});

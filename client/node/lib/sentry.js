@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Reports failed runs to Sentry, by the hooks. The application passes its own SDK.
 'use strict';
-const {hookAdd} = require('./hooks.cjs');
+const {hookAdd} = require('./hooks.js');
 
 const TRACE = 'stint.sentry'; // in a task's context; Python uses the same
 const BAGGAGE_CHARS = 2048; // the context has little room

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The client that delay() uses. It is CommonJS, so that import and require
-// share it.
+// The client that delay() uses.
 'use strict';
 const {spawnSync} = require('node:child_process');
 const {existsSync} = require('node:fs');
 const path = require('node:path');
 
-const {StintError} = require('./errors.cjs');
-const {ownProgram} = require('./program.cjs');
+const {StintError} = require('./errors.js');
+const {ownProgram} = require('./program.js');
 
 let current = null;
 

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MIT
-// What task() returns, and the job that its delay() returns. It is CommonJS,
-// since require('stint').task() must return before the ES modules are loaded.
+// What task() returns, and the job that its delay() returns.
 'use strict';
 const {setImmediate} = require('node:timers/promises');
 
-const {currentRun} = require('./current.cjs');
-const {optionsJoin} = require('./definition.cjs');
-const {Refused, StintError, TaskFailed} = require('./errors.cjs');
-const {AWAIT_YOUNG, CALLEE, idText, namesCheck, QUEUE_AWAITED, UNIQUE_ARGS} = require('./names.cjs');
-const {argsRead, argsShorten, argsWrite, Mismatch, valueRead} = require('./schema.cjs');
-const {copiesSchedule, singleRun} = require('./single_run.cjs');
+const {currentRun} = require('./current.js');
+const {optionsJoin} = require('./definition.js');
+const {DirectSteps} = require('./direct_steps.js');
+const {Refused, StintError, TaskFailed} = require('./errors.js');
+const {AWAIT_YOUNG, CALLEE, idText, namesCheck, QUEUE_AWAITED, UNIQUE_ARGS} = require('./names.js');
+const {argsRead, argsShorten, argsWrite, Mismatch, valueRead} = require('./schema.js');
+const {copiesSchedule, singleRun} = require('./single_run.js');
 
-/** @typedef {import('./definition.cjs').Definition} Definition */
+/** @typedef {import('./definition.js').Definition} Definition */
 
 const YOUNG_MS = 10; // a task that was queued so recently has hardly ended
 
@@ -101,11 +101,10 @@ class Job {
 // The run of a call without a worker.
 function directRun(name, args, {group = 'main', vars = {}}) {
     let steps;
-    const stepsGet = () => steps ??= import('./direct_steps.js').then(
-        ({DirectSteps}) => new DirectSteps(run));
+    const stepsGet = () => steps ??= new DirectSteps(run);
     const run = {
         ...Object.fromEntries(['step', 'sleep', 'waitFor', 'waitAny', 'call', 'map', 'startOver']
-            .map((method) => [method, async (...given) => (await stepsGet())[method](...given)])),
+            .map((method) => [method, async (...given) => stepsGet()[method](...given)])),
         id: '', runId: '', fence: 0, attempt: 1, isLastAttempt: true,
         function: name, groupName: group,
         args, vars, context: {}, parents: {}, runs: [], timeout: Infinity, deadline: Infinity,

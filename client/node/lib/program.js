@@ -5,7 +5,7 @@ const {existsSync} = require('node:fs');
 const {machine} = require('node:os');
 const path = require('node:path');
 
-const {OWN_FOLDER} = require('./files.cjs');
+const {OWN_FOLDER} = require('./files.js');
 
 /** @returns {string} such as linux-x64 */
 function platformName() {
