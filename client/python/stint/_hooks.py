@@ -11,6 +11,7 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from ._registry import Origin, registry
+from ._signature import signature_of
 
 if TYPE_CHECKING:
     from ._run import Run
@@ -46,8 +47,7 @@ class Hooks:
         """A module that is loaded twice adds its hooks once."""
         try:
             with contextlib.suppress(ValueError):  # a builtin may not tell
-                inspect.signature(fn, follow_wrapped=False).bind(
-                    *self._parameters)
+                signature_of(fn, follow_wrapped=False).bind(*self._parameters)
         except TypeError:
             raise TypeError("this hook must be a function of (%s), not %r"
                             % (", ".join(self._parameters), fn)) from None

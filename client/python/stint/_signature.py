@@ -6,8 +6,8 @@ from __future__ import annotations
 import functools
 import inspect
 import os
+import sys
 import types
-import typing
 from collections.abc import Callable, Mapping, Sequence
 from inspect import Parameter
 from typing import Any
@@ -15,7 +15,7 @@ from typing import Any
 from . import _json
 from ._errors import Refused
 from ._json import Unfit
-from ._values import Codec
+from ._values import Codec, hints_of
 
 Arguments = tuple[list[Any], dict[str, Any]]
 _Convert = Callable[[Parameter, Any], Any]
@@ -44,14 +44,12 @@ def _uses_types() -> bool:
 
 
 def _codec(annotation: Any, names: dict[str, Any]) -> Codec:
-    """An annotation that cannot be read counts as none. It may name what only
-    a type checker imports."""
+    """An annotation that cannot be read counts as none."""
     if annotation is Parameter.empty or not _uses_types():
         return Codec()
     try:
         holder = types.SimpleNamespace(__annotations__={"it": annotation})
-        return Codec(typing.get_type_hints(
-            holder, names, include_extras=True)["it"])
+        return Codec(hints_of(holder, names)["it"])
     except Exception:
         return Codec()
 
@@ -65,19 +63,40 @@ def _are_json(*values: Any) -> bool:
     return True
 
 
+def signature_of(fn: Callable[..., Any],
+                 follow_wrapped: bool) -> inspect.Signature:
+    """Leaves an annotation unresolved if it cannot be evaluated. By default,
+    Python 3.14 would raise an error for the whole signature."""
+    if sys.version_info >= (3, 14):
+        from annotationlib import Format
+        return inspect.signature(fn, follow_wrapped=follow_wrapped,
+                                 annotation_format=Format.FORWARDREF)
+    return inspect.signature(fn, follow_wrapped=follow_wrapped)
+
+
 def _read(fn: Callable[..., Any] | None) -> tuple[inspect.Signature, bool]:
     """Returns the signature, and whether it is sure. A decorator that takes any
     arguments may pass others to the function below it."""
     try:
         if fn is not None:
-            outer = inspect.signature(fn, follow_wrapped=False)
+            outer = signature_of(fn, follow_wrapped=False)
             if hasattr(fn, "__wrapped__") and any(
                     p.kind in _MANY for p in outer.parameters.values()):
-                return inspect.signature(fn), False
+                return signature_of(fn, follow_wrapped=True), False
             return outer, True
-    except (ValueError, NameError):  # NameError: annotations of Python 3.14
+    except ValueError:  # a builtin may not tell
         pass
     return inspect.signature(lambda *args, **vars: None), False
+
+
+def _names_of(fn: Any) -> dict[str, Any]:
+    """Returns the globals of the module that has written the annotations."""
+    fn = inspect.unwrap(fn)
+    if isinstance(fn, functools.partial):
+        return _names_of(fn.func)
+    names: dict[str, Any] = getattr(fn, "__globals__", None) or getattr(
+        sys.modules.get(getattr(fn, "__module__", "")), "__dict__", {})
+    return names
 
 
 class Signature:
@@ -86,7 +105,7 @@ class Signature:
         self._own, self._is_sure = _read(fn)
         self._refuses = self._is_sure and _uses_types()
         self._name = getattr(fn, "__name__", "")
-        names = getattr(fn and inspect.unwrap(fn), "__globals__", {})
+        names = _names_of(fn)
         self._codecs = {name: _codec(p.annotation, names)
                         for name, p in self._own.parameters.items()}
         self.result = _codec(self._own.return_annotation, names)

@@ -13,10 +13,11 @@ import dataclasses
 import datetime
 import importlib
 import json
+import re
 import sys
 import types
 import typing
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import cached_property
 from typing import Any
 
@@ -33,6 +34,32 @@ _DICTS = (dict, abc.Mapping, abc.MutableMapping)
 _MANY = (list, set, frozenset)
 _CONFIG = {"ser_json_bytes": "base64", "val_json_bytes": "base64"}
 
+_UNKNOWN_NAME = re.compile(r"name '(\w+)' is not defined")
+
+
+def _resolve(read: Callable[[dict[str, Any]], Any]) -> Any:
+    """Returns read(names), which evaluates annotations. `names` has Any for
+    each name that does not exist, as if only type checkers import it."""
+    names: dict[str, Any] = {}
+    while True:
+        try:
+            return read(names)
+        except NameError as why:
+            unknown = _UNKNOWN_NAME.match(str(why))
+            if unknown is None or unknown[1] in names:
+                raise
+            names[unknown[1]] = Any
+
+
+def hints_of(holder: Any, module: dict[str, Any] | None = None) -> Any:
+    """Returns the evaluated annotations of an object, without raising an error
+    for names that do not exist."""
+    if isinstance(holder, type) and sys.version_info >= (3, 14):
+        from annotationlib import Format
+        return typing.get_type_hints(holder, format=Format.FORWARDREF)
+    return _resolve(lambda names: typing.get_type_hints(
+        holder, module, names or None, include_extras=module is not None))
+
 
 def _is_plain(kind: Any, outer: tuple[Any, ...] = ()) -> bool:
     """Does JSON hold all values of the annotation by itself?"""
@@ -46,12 +73,12 @@ def _is_plain(kind: Any, outer: tuple[Any, ...] = ()) -> bool:
     elif hasattr(kind, "__supertype__"):  # NewType
         args = (kind.__supertype__,)
     elif hasattr(kind, "__total__"):  # TypedDict
-        args = tuple(typing.get_type_hints(kind).values())
+        args = tuple(hints_of(kind).values())
     elif origin in _DICTS:
         if args and args[0] not in (str, Any):
             return False
     elif origin not in _LISTS:
-        return isinstance(kind, typing.TypeVar)
+        return isinstance(kind, (typing.TypeVar, typing.ForwardRef))
     return all(_is_plain(one, (*outer, kind)) for one in args)
 
 
@@ -188,9 +215,11 @@ class Codec:
         if pydantic is None:
             return None
         try:  # in a list, since a class by itself takes no config
-            return pydantic.TypeAdapter(
+            adapter = pydantic.TypeAdapter(
                 types.GenericAlias(list, self._kind), config=_CONFIG)
-        except pydantic.PydanticUserError:
+            _resolve(lambda names: adapter.rebuild(_types_namespace=names))
+            return adapter
+        except (TypeError, NameError, pydantic.PydanticUserError):
             return None
 
     @cached_property
