@@ -25,7 +25,8 @@ endfunction()
 
 set(of_celery test_celery_parts test_celery_tasks test_celery_workers
   test_celery_servers)
-set(of_testing test_step_rules test_testing test_workflow_recipes test_workflows)
+set(of_testing test_annotations test_step_rules test_testing test_workflow_recipes
+  test_workflows)
 # system/test_python_apps runs test_values and test_sentry with the built wheel.
 stint_find_tests(names ../client/python/tests/test_*.py
   ${of_celery} ${of_testing} test_django test_gevent test_trace test_values test_sentry)
@@ -36,7 +37,8 @@ foreach(name IN LISTS of_testing)
   python_test(${name} WITH python-testing)
 endforeach()
 foreach(age old new)
-  python_test(redis-py-${age} WITH redis-py-${age} PYTHON ${python} MODULES test_client)
+  python_test(redis-py-${age} WITH redis-py-${age} PYTHON ${python}
+    MODULES test_client test_waiting)
 endforeach()
 # test_trace gives every task a span, so test_gather needs a process without it.
 python_test(extras WITH python-extras PYTHON ${python}

@@ -12,13 +12,12 @@ from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
 from typing import Any
 
 from ._aio_lane import Lane
+from ._inbox import INBOXES_MAX
 from ._quick import is_frequent, pack
-from ._script import Failed
 from ._tls import tls_context, tls_files_check, tls_names
 from ._url import Url, password_read
 
 CALLS_MAX = 32  # commands under way; more wait for their turn
-SLEEPERS_MAX = 200  # connections that block; more waiters poll
 
 Address = tuple[str, int]
 Commands = Sequence[Sequence[Any]]
@@ -72,7 +71,7 @@ def _pool(url: Url, address: Address) -> Any:
                 raise
 
     return connection.ConnectionPool(
-        connection_class=Own, max_connections=CALLS_MAX + SLEEPERS_MAX,
+        connection_class=Own, max_connections=CALLS_MAX + INBOXES_MAX,
         db=0 if who else url.db, username=own.get(who + "user") or None,
         password=own.get(who + "password") or None, socket_timeout=None,
         **options)
@@ -115,7 +114,6 @@ class Pools:
         self._pools: dict[Address, Any] = {}
         self._lanes: dict[Address, Lane] = {}
         self._calls = asyncio.Semaphore(CALLS_MAX)
-        self._sleepers = asyncio.Semaphore(SLEEPERS_MAX)
         self.life = self._life()
 
     async def _life(self) -> AsyncGenerator[None, None]:
@@ -170,13 +168,11 @@ class Pools:
     async def send(self, address: Address, commands: Commands,
                    seconds: float) -> list[Any]:
         pool = self._pool_of(address)
-        blocks = commands[0][0] == "BZPOPMIN"
-        if blocks and self._sleepers.locked():
-            raise Failed("BUSY", "too many connections are waiting in "
-                                 "blocking calls")
 
         async def in_turn() -> list[Any]:
-            async with self._sleepers if blocks else self._calls:
+            if commands[0][0] == "BZPOPMIN":  # it must not hold up the calls
+                return await _exchange(pool, commands)
+            async with self._calls:
                 return await _exchange(pool, commands)
 
         # Not wait_for: before Python 3.12 it can swallow a cancellation.

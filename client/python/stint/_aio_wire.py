@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import binascii
-from collections.abc import Awaitable, Callable, Sequence
+import os
+from collections.abc import Awaitable, Callable, Hashable, Sequence
 from typing import Any
 
 from . import _fiber, _order
 from ._aio_pools import Address, Commands, Pools
-from ._deadline import REPLY_S, Deadline
+from ._deadline import REPLY_S, Bell, Deadline
 from ._open import KEY_AT, SENTINEL_S
 from ._script import Failed, text_of
 from ._url import Url
@@ -28,6 +29,25 @@ class FiberDeadline(Deadline):
 
     def sleep(self, seconds: float) -> None:
         self.wait(asyncio.sleep(seconds))
+
+    def bell(self) -> Bell:
+        return _FiberBell(self)
+
+    def scope(self) -> Hashable:
+        return os.getpid(), _order.loop()
+
+
+class _FiberBell:
+    def __init__(self, deadline: FiberDeadline) -> None:
+        self._deadline, self._loop = deadline, _order.loop()
+        self._rung: asyncio.Future[None] = self._loop.create_future()
+
+    def set(self) -> None:
+        if not self._loop.is_closed():  # a fiber may be a thread
+            self._loop.call_soon_threadsafe(self._rung.set_result, None)
+
+    def wait(self, seconds: float) -> None:
+        self._deadline.wait(asyncio.wait([self._rung], timeout=seconds))
 
 
 class Wire:

@@ -84,7 +84,9 @@ class Call(Generic[P, R]):
     def _job(self, client: Client, id: str,
              watch: Watch | None = None) -> Job[R]:
         job: Job[R] = Job(id, group=self._group, client=client)
-        job._origin = Origin(self.name, time.monotonic(), self._habit, watch)
+        is_new = self._options.keys().isdisjoint(("id", "unique", "unique_for"))
+        job._origin = Origin(self.name, time.monotonic(), self._habit, is_new,
+                             watch)
         return job
 
     def delay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:

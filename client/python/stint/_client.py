@@ -627,7 +627,7 @@ class Client:
         if is_watched:
             part = self._link.route(t.group, t.id)
             told = watch.sleep(part, [t.id], until, is_known=True)
-            if told:
+            if told and traced.get("id") is None:
                 reply: Reply = ["0", told[0], text_of(t.text), "",
                                 told[1], []]
                 return _status.status_full(t.id, part, reply, [], True, False)

@@ -2,16 +2,27 @@
 """Bounds the time of a call, with its repetitions and connections."""
 from __future__ import annotations
 
+import os
 import socket
+import sys
 import threading
 import time
+from collections.abc import Hashable
 from contextlib import AbstractContextManager, nullcontext
-from typing import Any
+from typing import Any, Protocol
 
 from ._generated import CALL_DEADLINE_MS
 
 REPLY_S = CALL_DEADLINE_MS / 1000
 _INNER = nullcontext()
+
+
+class Bell(Protocol):
+    """As much of a threading.Event as a sleeper needs."""
+
+    def set(self) -> None: ...
+
+    def wait(self, seconds: float, /) -> object: ...
 
 
 class Deadline(threading.local):
@@ -49,6 +60,19 @@ class Deadline(threading.local):
     def sleep(self, seconds: float) -> None:
         """All sleeps of the client go through here, for stint.aio."""
         time.sleep(seconds)
+
+    def bell(self) -> Bell:
+        """Returns a sleep that others of the same scope can end."""
+        return threading.Event()
+
+    def scope(self) -> Hashable:
+        """Returns the same value to all callers that can wake each other."""
+        monkey = sys.modules.get("gevent.monkey")
+        if monkey and monkey.is_module_patched("socket") and \
+                not monkey.is_module_patched("threading"):
+            # A bell would block all greenlets.
+            return os.getpid(), id(sys.modules["gevent"].getcurrent())
+        return os.getpid()
 
     def pause(self, tries: int) -> bool:
         """Sleeps after so many tries. Returns False if the time is up."""

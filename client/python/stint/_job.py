@@ -44,6 +44,7 @@ class Origin(NamedTuple):
     function: str
     at: float  # by time.monotonic()
     habit: Habit
+    is_new: bool  # no earlier task has had its id
     watch: Watch | None  # that Redis has noted with the task
 
 
@@ -76,7 +77,8 @@ class Job(Generic[R]):
             return None
         told = watch.sleep(link.route(self.group, self.id), [self.id], until,
                            is_known=noted is not None)
-        return completed_read(origin.function, *told) if told else None
+        return (completed_read(origin.function, *told)
+                if told and origin.is_new else None)
 
     def _get(self, client: Client, timeout: float | None) -> R:
         run = _run._running()

@@ -6,8 +6,9 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable
 from typing import TYPE_CHECKING, Any
+from weakref import WeakValueDictionary
 
 from . import _memory
 from ._deadline import Deadline
@@ -21,6 +22,7 @@ from ._verbs import Verb
 
 if TYPE_CHECKING:
     from ._gather import Gatherer
+    from ._inbox import Inboxes
     from ._order import Places, Repeated
 
 REGISTER_AGAIN_S = 10.0
@@ -49,6 +51,8 @@ class Link:
         self.pool = getattr(self.redis, "connection_pool", None)
         self.is_cluster = isinstance(self.redis, Cluster)
         self.may_watch = True  # until Redis refuses it
+        self.inboxes: WeakValueDictionary[Hashable, Inboxes] = (
+            WeakValueDictionary())  # by Deadline.scope()
         self.repeats = opened.repeats
         self.gatherer: Gatherer | None = None  # of stint.aio
         self.places: Places = {}  # of stint.aio

@@ -118,6 +118,13 @@ def _call_of(link: Link) -> Call | None:
     return call if call is not None and call.link is link else None
 
 
+def loop() -> asyncio.AbstractEventLoop:
+    """Returns the event loop of this fiber."""
+    call = _call.get()
+    assert call is not None
+    return call.loop
+
+
 async def run(link: Link, fn: Callable[[], T], place: Place | None = None,
               number: int | None = None) -> T:
     """Returns fn(), which runs in a fiber and may queue tasks. A call that has

@@ -4,10 +4,10 @@ wake-up is a hint, and the caller looks at its tasks after each. So nothing here
 fails: if Redis cannot wake us, the sleep is a short pause."""
 from __future__ import annotations
 
-import secrets
 import time
 
 from . import _memory
+from ._inbox import Inboxes, Sleeper
 from ._link import Link
 from ._script import Failed, text_of
 
@@ -28,13 +28,23 @@ def _block_s(link: Link) -> float:
 
 
 class Watch:
+    """For one call that waits. All watches that exist at the same time share
+    their inboxes. A later one gets new inboxes, without old wake-ups."""
+
     def __init__(self, link: Link) -> None:
-        self.name = "%020d" % secrets.randbits(64)
         self._link = link
         self._nap = link.deadline.sleep
         self._block_s = _block_s(link)
         self._pause_s = 0.005
         self._n_ended = 0  # times in a row that it came too late to sleep
+        self._join()
+
+    def _join(self) -> None:
+        shared, self._scope = self._link.inboxes, self._link.deadline.scope()
+        self._inboxes = (shared.get(self._scope)
+                         or shared.setdefault(self._scope, Inboxes()))
+        self._n_missed = self._inboxes.n_missed
+        self.name = self._inboxes.name
 
     def may_block(self) -> bool:
         return self._link.may_watch and self._block_s > 0 and not _memory.active
@@ -45,36 +55,53 @@ class Watch:
         self._n_ended = 0 if reply[1] == "OK" else self._n_ended + 1
         return self._n_ended == 0
 
-    def _pop(self, part: str, ids: list[str], until: float) -> list[str]:
-        caller = self._link.caller
+    def _read(self, sleeper: Sleeper) -> None:
+        """Waits for one wake-up, and passes it on."""
+        caller, part = self._link.caller, sleeper.part
         key = "%s:inbox:%s" % (caller.key(part), self.name)
-        while time.monotonic() < until:
-            seconds = max(0.002, min(until - time.monotonic(), self._block_s))
+        seconds = max(0.002, min(sleeper.seconds_left(), self._block_s))
+        try:
             caller.deadline.block_s = seconds
-            try:
-                reply = caller.command("BZPOPMIN", key, "%.3f" % seconds)
-            finally:
-                caller.deadline.block_s = 0
-            if not reply:
-                continue
-            id, *told = str(text_of(reply[1])).split("\n", 2)
-            if float(reply[2]) == 1:  # others still sleep
-                self._call(part, [id])
-            if id in ids:
-                return told
-        return []
+            reply = caller.command("BZPOPMIN", key, "%.3f" % seconds)
+            caller.deadline.block_s = 0
+            if reply:
+                id, *told = str(text_of(reply[1])).split("\n", 2)
+                self._inboxes.wake(part, id, told)
+                if float(reply[2]) == 1:  # other processes still sleep
+                    self._call(part, [id])
+        except BaseException:
+            caller.deadline.block_s = 0
+            self._inboxes.cut_off(part)
+            raise
+
+    def _block(self, sleeper: Sleeper, is_known: bool) -> bool:
+        """Returns False if the caller has to pause instead."""
+        if self._scope != self._link.deadline.scope():  # as after a fork
+            self._join()
+            is_known = False
+        inboxes = self._inboxes
+        try:
+            if not inboxes.enter(sleeper):
+                return False
+            # Another reader may have taken the wake-up before this sleep began.
+            is_known = is_known and inboxes.n_missed == self._n_missed
+            if not (is_known or self._call(sleeper.part, list(sleeper.ids))):
+                return self._n_ended <= 2  # a damaged task seems so for ever
+            while inboxes.await_turn(sleeper, self._link.deadline.bell):
+                self._read(sleeper)
+            return sleeper.told is not None or not sleeper.is_cut_off
+        finally:
+            inboxes.leave(sleeper)
 
     def sleep(self, part: str, ids: list[str], until: float,
               is_known: bool = False) -> list[str]:
-        """Returns [record, outcome] if the wake-up has them. is_known:
-        queue_task has noted the watch."""
-        until = min(until, time.monotonic() + RENEW_S)
+        """Returns [record, outcome] if the wake-up has them. Believe them only
+        if the id is new: the inbox may hold the wake-up of an earlier task with
+        that id. is_known: queue_task has noted the watch."""
+        sleeper = Sleeper(part, ids, min(until, time.monotonic() + RENEW_S))
         try:
-            if self.may_block():
-                if is_known or self._call(part, ids):
-                    return self._pop(part, ids, until)
-                if self._n_ended <= 2:  # a damaged task seems so for ever
-                    return []
+            if self.may_block() and self._block(sleeper, is_known):
+                return sleeper.told or []
         except Failed as why:
             if why.code == "NOAUTH":
                 self._link.may_watch = False
