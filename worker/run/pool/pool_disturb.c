@@ -49,8 +49,7 @@ void place_spoil(struct place *p, const char *why, const struct pool_run *by)
 static void watch_at(struct place *p, int64_t due_ms)
 {
     p->watch_ms = due_ms;
-    if (p->state == PLACE_BUSY && due_ms < p->due_ms)
-        place_set_due(p, due_ms);
+    place_look_at(p, due_ms);
 }
 
 void stall_watch(struct place *p, int64_t now_ms)

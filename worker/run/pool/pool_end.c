@@ -33,8 +33,7 @@ void pool_run_set_due(struct pool_run *e, struct place *p, int64_t due_ms)
 {
     e->due_ms = due_ms;
     e->is_late = 0;
-    if (p->state == PLACE_BUSY && due_ms < p->due_ms)
-        place_set_due(p, due_ms);
+    place_look_at(p, due_ms);
 }
 
 /* ---- Its programs -------------------------------------------------------- */
@@ -144,10 +143,13 @@ static enum leftover leftover_find(struct pool_run *e, const json_t *frame)
     return left;
 }
 
+/* Reports a run whose answer was kept, or has it wait for what is left. */
 static void answer_wait(struct pool_run *e, enum leftover left)
 {
     e->lingers = 0;
-    if (left == LEFT_ALIVE)
+    if (left == LEFT_NOTHING)
+        place_hear_kept(e->place, e);
+    else if (left == LEFT_ALIVE)
         run_linger(e, "something of a run goes on");
     else
         pool_run_set_due(e, e->place, clock_mono_ms() + LOOK_MS);
@@ -167,6 +169,9 @@ int place_keeps_answer(struct pool_run *e, const json_t *frame,
 
 void place_settle(struct pool_run *e)
 {
+    if (e == NULL || !e->lingers || e->answer == NULL ||
+        e->place->state != PLACE_BUSY)
+        return;
     if (e->ending != RUN_COMPLETED ? cancelled_look(e) == LEFT_NOTHING
                                    : programs_signal(e, 0).n_own == 0)
         place_hear_kept(e->place, e);
@@ -239,21 +244,6 @@ void place_cancel_late(struct place *p, int64_t now_ms)
             place_cancel(e, RUN_TIMEOUT, now_ms);
 }
 
-static void run_due(struct pool_run *e, int64_t now_ms)
-{
-    if (e->answer == NULL && e->ending == RUN_COMPLETED) {
-        run_time_out(e, now_ms);
-    } else if (e->answer == NULL) {
-        run_overdue(e, now_ms);
-    } else {
-        enum leftover left = cancelled_look(e);
-        if (left == LEFT_NOTHING)
-            place_hear_kept(e->place, e);
-        else
-            answer_wait(e, left);
-    }
-}
-
 /* Runs that join meanwhile go to the front of the list. */
 void place_runs_due(struct place *p, int64_t now_ms)
 {
@@ -261,14 +251,16 @@ void place_runs_due(struct place *p, int64_t now_ms)
     stall_look(p, now_ms);
     for (e = p->run; e != NULL && p->state == PLACE_BUSY; e = next) {
         next = e->next;
-        if (e->due_ms <= now_ms)
-            run_due(e, now_ms);
+        if (e->due_ms > now_ms)
+            continue;
+        if (e->answer != NULL)
+            answer_wait(e, cancelled_look(e));
+        else if (e->ending == RUN_COMPLETED)
+            run_time_out(e, now_ms);
+        else
+            run_overdue(e, now_ms);
     }
-    if (p->state != PLACE_BUSY)
-        return;
-    int64_t due_ms = p->watch_ms;
+    place_look_at(p, p->watch_ms);
     for (e = p->run; e != NULL; e = e->next)
-        if (e->due_ms < due_ms)
-            due_ms = e->due_ms;
-    place_set_due(p, due_ms);
+        place_look_at(p, e->due_ms);
 }

@@ -53,6 +53,12 @@ void place_set_due(struct place *p, int64_t due_ms)
     pools_look_at(p->pool->pools, due_ms);
 }
 
+void place_look_at(struct place *p, int64_t due_ms)
+{
+    if (p->state == PLACE_BUSY && due_ms < p->due_ms)
+        place_set_due(p, due_ms);
+}
+
 void pools_wake(const struct pools *ps)
 {
     if (ps->o.on_child != NULL)
@@ -131,7 +137,7 @@ static void place_let_go(struct place *p, struct pool_run *e)
     p->pool->n_held--;
 }
 
-/* For max_tasks of the run's function. */
+/* Retires the process when it has had the max_tasks of the run's function. */
 static void place_count(struct place *p, const struct run *run)
 {
     if (run->settings.max_tasks == 0)
@@ -183,7 +189,7 @@ void pool_feed(struct pool *pool)
         while (p == NULL && next != NULL && next->run->is_alone)
             next = next->next;
         if (p != NULL) {
-            queue_remove(pool, e);
+            queue_remove(e);
             place_take(p, e);
         }
     }
@@ -264,7 +270,7 @@ void place_retire(struct place *p, const char *why)
         place_dismiss(p);
 }
 
-/* max_rss_bytes: of the function that it has just run; 0: none. */
+/* max_rss_bytes is the limit of the function that it has just run, or 0. */
 static void place_retire_if_spent(struct place *p, int64_t max_rss_bytes)
 {
     const struct child_pool *how = p->pool->how;
@@ -343,7 +349,7 @@ void place_lose_runs(struct place *p)
         p->resident.also = NULL;
         e->place = NULL;
         e->is_concurrent = 0;
-        queue_put_back(p->pool, e);
+        queue_insert(e, NULL);
     }
     place_disturb(p, "the process has ended", NULL);
     for (e = p->run; e != NULL; e = p->run) {
@@ -363,10 +369,9 @@ void place_on_gone(struct resident *r)
     enum place_state state = p->state;
     int had_run = p->run != NULL || p->n_runs > 0;
     char text[300];
-    json_decref(p->functions);
-    json_decref(p->concurrent);
+    abilities_forget(&p->hello);
     json_decref(p->counts);
-    p->functions = p->concurrent = p->counts = NULL;
+    p->counts = NULL;
     if (p == p->pool->template)
         template_forget_ask(p->pool);
     pools_wake(p->pool->pools);
@@ -478,10 +483,10 @@ void place_on_caught_up(struct resident *r)
     pool_feed(((struct place *)r)->pool);
 }
 
-/* The frames that name a run. */
+/* These frames name a run. */
 static const struct heard {
     const char *type;
-    int is_answer; /* it ends that run */
+    int is_answer; /* It ends that run. */
     int is_step;
     pool_run_hear_fn *hear;
 } heards[] = {
@@ -568,6 +573,14 @@ static struct pool_run *place_find(const struct place *p, const char *name,
     return e;
 }
 
+/* Returns the run that a frame names, or NULL. */
+static struct pool_run *place_find_named(const struct place *p,
+                                         const json_t *frame)
+{
+    const char *name = json_string_value(json_object_get(frame, "run"));
+    return name != NULL ? place_find(p, name, strlen(name)) : NULL;
+}
+
 static void draft_keep(struct pool_run *e, const char *json, size_t len)
 {
     if (e->ending != RUN_COMPLETED || !e->is_concurrent)
@@ -618,8 +631,7 @@ static void place_hear(struct place *p, const struct heard *h,
 {
     const char *name = json_string_value(json_object_get(frame, "run"));
     struct collection *call = p->run != NULL ? p->run->run->collection : NULL;
-    struct pool_run *e =
-        name != NULL ? place_find(p, name, strlen(name)) : NULL;
+    struct pool_run *e = place_find_named(p, frame);
     struct member *m =
         e == NULL && call != NULL ? collection_find(call, name) : NULL;
     if (m != NULL)
@@ -659,7 +671,7 @@ static void place_hear(struct place *p, const struct heard *h,
         place_hear_answer(p, e, h, frame, json);
 }
 
-/* Then its words may quote what is encrypted. */
+/* A process with such a run may quote what is encrypted. */
 static int place_has_secret(const struct place *p)
 {
     const struct pool_run *e = p->run;
@@ -671,21 +683,11 @@ static int place_has_secret(const struct place *p)
 static void place_on_retire(struct place *p, const json_t *frame)
 {
     const char *why = json_string_value(json_object_get(frame, "reason"));
-    const char *name = json_string_value(json_object_get(frame, "run"));
     place_retire(p, why != NULL && !place_has_secret(p) ? why
                                                         : "it asks for that");
     if (json_is_true(json_object_get(frame, "broken")))
         place_spoil(p, "something that runs share has broken",
-                    name != NULL ? place_find(p, name, strlen(name)) : NULL);
-}
-
-static void place_on_settled(struct place *p, const json_t *frame)
-{
-    const char *name = json_string_value(json_object_get(frame, "run"));
-    struct pool_run *e =
-        name != NULL ? place_find(p, name, strlen(name)) : NULL;
-    if (e != NULL && e->lingers && e->answer != NULL && p->state == PLACE_BUSY)
-        place_settle(e);
+                    place_find_named(p, frame));
 }
 
 void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
@@ -700,7 +702,7 @@ void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
     } else if (strcmp(type, "pong") == 0) {
         stall_on_pong(p, clock_mono_ms());
     } else if (strcmp(type, "settled") == 0) {
-        place_on_settled(p, frame);
+        place_settle(place_find_named(p, frame));
     } else if (strcmp(type, "retire") == 0) {
         place_on_retire(p, frame);
     } else if (strcmp(type, "forked") == 0 && p == p->pool->template) {

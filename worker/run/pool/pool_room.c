@@ -10,6 +10,7 @@
  * to be slow, it gives back those that wait. */
 #include <jansson.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "pools.h"
 #include "time/clock.h"
@@ -40,30 +41,20 @@ int64_t pool_pause_tick(struct pool *pool, int64_t now_ms)
 
 /* ---- Room ---------------------------------------------------------------- */
 
-static int least(int a, int b)
-{
-    return a < b ? a : b;
-}
-
-static int runs_of_a_process(const struct pool *pool)
-{
-    return pool->how->concurrency > 1 ? pool->how->concurrency : 1;
-}
-
 /* Overlapping runs could keep all processes busy for ever. So one run that needs
  * a process to itself may wait for them: the queue lets none pass it. */
 static void room_count(struct pool *pool)
 {
     const struct census c = sharing_census(pool);
-    int each = runs_of_a_process(pool);
+    int each = MAX(pool->how->concurrency, 1);
     int64_t now_ms = clock_mono_ms(), quiet_ms = now_ms - pool->answered_ms;
     int n_free = c.n_idle + c.n_unused;
     int n_in_line =
         pool->n_waiting - (c.n_alone > 0 ? pool->n_waiting_alone : 0);
-    int waiting = n_in_line > c.n_coming ? n_in_line - c.n_coming : 0;
-    int n_vacant = least(c.n_vacant, c.n_idle);
+    int waiting = MAX(n_in_line - c.n_coming, 0);
+    int n_vacant = MIN(c.n_vacant, c.n_idle);
     if (c.n_vacant > c.n_idle + c.n_coming)
-        n_vacant += least(c.n_vacant - c.n_idle - c.n_coming, c.n_unused);
+        n_vacant += MIN(c.n_vacant - c.n_idle - c.n_coming, c.n_unused);
     pool->room.n_live = c.n_idle + c.n_busy;
     pool->room.is_brisk = quiet_ms <= (c.n_idle > 0 ? RESTED_MS : BRISK_MS);
     pool->room.alone = n_free - waiting;
@@ -78,14 +69,14 @@ static void room_count(struct pool *pool)
         pool->room.shared = -waiting;
 }
 
-/* Why the function cannot run, whatever processes there are; NULL: it can. */
+/* Returns why no process can run the function, or NULL if one can. */
 static const char *lack_find(const struct pool *pool,
                              const struct room_query *q)
 {
     if (pool->hello.functions != NULL &&
         json_object_get(pool->hello.functions, q->function) == NULL)
         return "the child does not know it";
-    if (pool->hello.has_come && q->collects && !pool->hello.collects)
+    if (q->collects && pool->hello.collects == 0)
         return CANNOT_COLLECT;
     return pause_why(&pool->pause, q->function);
 }
@@ -142,13 +133,13 @@ int64_t pool_surplus_tick(struct pool *pool, int64_t now_ms)
         return pool_surplus_due_ms(pool);
     const struct census c = sharing_census(pool);
     int n_kept = 1 + (c.n_alone > 0 ? pool->n_waiting_alone : 0) +
-                 (c.n_coming + c.n_unused) * runs_of_a_process(pool);
+                 (c.n_coming + c.n_unused) * MAX(pool->how->concurrency, 1);
     for (struct pool_run *e = pool->last, *prev;
          e != NULL && pool->n_waiting > n_kept; e = prev) {
         prev = e->prev;
         if (!e->run->may_go_back)
             continue;
-        queue_remove(pool, e);
+        queue_remove(e);
         snprintf(e->error, sizeof(e->error), "slower runs have all processes");
         e->is_unrun = 1;
         pool_run_is_over(e, RUN_FAILED);

@@ -58,40 +58,21 @@ static void queue_note(const struct pool_run *e, int is_waiting)
         e->run->collection->is_waiting = is_waiting;
 }
 
-void queue_add(struct pool *pool, struct pool_run *e)
+void queue_insert(struct pool_run *e, struct pool_run *prev)
 {
+    struct pool_run **link = prev != NULL ? &prev->next : &e->pool->first;
     queue_note(e, 1);
-    e->prev = pool->last;
-    if (pool->last != NULL)
-        pool->last->next = e;
-    else
-        pool->first = e;
-    pool->last = e;
+    e->prev = prev;
+    e->next = *link;
+    *link = e;
+    *(e->next != NULL ? &e->next->prev : &e->pool->last) = e;
 }
 
-void queue_put_back(struct pool *pool, struct pool_run *e)
-{
-    queue_note(e, 1);
-    e->prev = NULL;
-    e->next = pool->first;
-    if (pool->first != NULL)
-        pool->first->prev = e;
-    else
-        pool->last = e;
-    pool->first = e;
-}
-
-void queue_remove(struct pool *pool, struct pool_run *e)
+void queue_remove(struct pool_run *e)
 {
     queue_note(e, 0);
-    if (e->prev != NULL)
-        e->prev->next = e->next;
-    else
-        pool->first = e->next;
-    if (e->next != NULL)
-        e->next->prev = e->prev;
-    else
-        pool->last = e->prev;
+    *(e->prev != NULL ? &e->prev->next : &e->pool->first) = e->next;
+    *(e->next != NULL ? &e->next->prev : &e->pool->last) = e->prev;
     e->prev = e->next = NULL;
 }
 
@@ -107,7 +88,7 @@ void pool_run_is_over(struct pool_run *e, enum run_outcome outcome)
 
 /* ---- Frames to its process ----------------------------------------------- */
 
-/* A frame "run" up to its task. */
+/* Writes a frame "run" up to its task. */
 static int head_write(struct buf *frame, const char *name,
                       const struct run *run, int64_t later_ms)
 {
@@ -119,8 +100,8 @@ static int head_write(struct buf *frame, const char *name,
                       run->deadline_wall_ms + later_ms);
 }
 
-/* The task of a call, and "runs". Leaves out those that were stopped while the
- * call waited for its process. */
+/* Writes the task of a call, and its "runs". It leaves out those that were
+ * stopped while the call waited for its process. */
 static int members_write(struct buf *frame, const struct collection *c)
 {
     const char *comma = "";
@@ -150,16 +131,14 @@ static int run_write(const struct pool_run *e, struct buf *frame)
         return -1;
     int rc = run->collection != NULL ? members_write(frame, run->collection)
                                      : buf_add(frame, run->json, run->json_len);
-    const char *end = run->collection != NULL ? "}"
-                      : e->is_concurrent
-                          ? ",\"steps\":true,\"workflows\":true,\"drafts\":"
-                            "true,\"concurrent\":true}"
-                          : ",\"steps\":true,\"workflows\":true}";
     if (rc == 0 && run->collection == NULL)
-        rc = buf_add_str(frame, ",\"step_clock\":true");
+        rc = buf_add_str(
+            frame, ",\"step_clock\":true,\"steps\":true,\"workflows\":true");
+    if (rc == 0 && e->is_concurrent)
+        rc = buf_add_str(frame, ",\"drafts\":true,\"concurrent\":true");
     if (rc == 0 && run->must_leave)
         rc = buf_add_str(frame, ",\"leave\":true");
-    return rc < 0 || buf_add_str(frame, end) < 0 ? -1 : frame_end(frame);
+    return rc < 0 || buf_add_str(frame, "}") < 0 ? -1 : frame_end(frame);
 }
 
 static void cancel_send(struct pool_run *e, const char *name,
@@ -184,32 +163,23 @@ static void member_on_cancel(struct member *m)
         cancel_send(e, m->name, m->run, m->end.outcome);
 }
 
-/* Its timeout counts from now on. May come twice, see run_is_untouched. */
-static void pool_run_count_from(struct pool_run *e, int64_t now_ms)
-{
-    e->run->late_ms += now_ms - e->came_ms;
-    e->run->deadline_wall_ms += now_ms - e->came_ms;
-    e->came_ms = now_ms;
-}
-
 int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms)
 {
     struct buf *frame = &e->pool->pools->frame;
-    if (place->functions != NULL &&
-        json_object_get(place->functions, e->run->function) == NULL) {
+    if (place->hello.functions != NULL &&
+        json_object_get(place->hello.functions, e->run->function) == NULL)
         snprintf(e->error, sizeof(e->error), "the child does not know %s",
                  e->run->function);
-        e->is_unrun = 1;
-        return -1;
-    }
-    if (e->run->collection != NULL && !place->collects) {
+    else if (e->run->collection != NULL && !place->hello.collects)
         snprintf(e->error, sizeof(e->error), CANNOT_COLLECT);
-        e->is_unrun = 1;
+    e->is_unrun = e->error[0] != '\0';
+    if (e->is_unrun)
         return -1;
-    }
     if (e->run->collection != NULL)
         e->run->collection->on_cancel = member_on_cancel;
-    pool_run_count_from(e, now_ms);
+    e->run->late_ms += now_ms - e->came_ms; /* The timeout counts from now. */
+    e->run->deadline_wall_ms += now_ms - e->came_ms;
+    e->came_ms = now_ms;
     if (run_write(e, frame) < 0) {
         snprintf(e->error, sizeof(e->error),
                  "the task, with the results of "
@@ -328,8 +298,10 @@ void pool_run_on_save(struct pool_run *e, const struct json_t *frame,
         o->on_save(e->run, state, len, o->arg);
 }
 
-void pool_run_saved(struct pool_run *e, int64_t n)
+void pools_saved(struct executor *executor, struct run *run, int64_t n)
 {
+    struct pool_run *e = run->slot;
+    (void)executor;
     struct buf *frame = &e->pool->pools->frame;
     check(frame_write(frame, json_pack("{s:s, s:s, s:I}", "type", "saved",
                                        "run", e->name, "n", (json_int_t)n)) ==
@@ -337,7 +309,7 @@ void pool_run_saved(struct pool_run *e, int64_t n)
     resident_send(&e->place->resident, frame);
 }
 
-/* NULL: it has no output. */
+/* Returns NULL if the run has no output. */
 static struct capture *output_get(struct pool_run *e, struct resident *r)
 {
     if (e->is_concurrent)
@@ -345,8 +317,13 @@ static struct capture *output_get(struct pool_run *e, struct resident *r)
     return r != NULL && r->has_capture ? &r->capture : NULL;
 }
 
-int pool_run_news(struct pool_run *e, struct run_news *news)
+int pools_news(struct executor *executor, struct run *run,
+               struct run_news *news)
 {
+    struct pool_run *e = run->slot;
+    (void)executor;
+    if (e == NULL)
+        return 0;
     struct resident *r = e->place != NULL ? &e->place->resident : NULL;
     news->waits = e->waits;
     return run_progress_news(&e->progress, output_get(e, r), news);
@@ -361,7 +338,7 @@ static void pool_run_free(struct pool_run *e)
     ps->spare = e;
 }
 
-/* Calls on_done. r has its output; NULL: there is none. */
+/* Calls on_done. The process r has the run's output, and may be NULL. */
 static void pool_run_deliver(struct pool_run *e, struct resident *r,
                              struct run_result *result)
 {
@@ -454,26 +431,18 @@ void pool_run_on_failed(struct pool_run *e, const struct json_t *frame,
     buf_close(&tail);
 }
 
-/* How its process ended. */
-static void loss_describe(struct resident *r,
-                          char text[static ERROR_BYTES_MAX + 1])
-{
-    struct run_result result = {0};
-    if (r->fault[0] != '\0')
-        snprintf(text, ERROR_BYTES_MAX + 1, "%s", r->fault);
-    else if (r->status == -1)
-        snprintf(text, ERROR_BYTES_MAX + 1, REAP_UNKNOWN);
-    else if (r->status == 0)
-        snprintf(text, ERROR_BYTES_MAX + 1, "exit status 0, without an answer");
-    else
-        capture_judge(resident_capture(r), r->status, &result, text);
-}
-
+/* Makes the end of its process the run's error. */
 static void loss_note(struct pool_run *e, struct resident *r,
                       const char *prefix)
 {
-    char text[ERROR_BYTES_MAX + 1];
-    loss_describe(r, text);
+    struct run_result result = {0};
+    char judged[ERROR_BYTES_MAX + 1];
+    const char *text = r->fault[0] != '\0' ? r->fault
+                       : r->status == -1   ? REAP_UNKNOWN
+                       : r->status == 0    ? "exit status 0, without an answer"
+                                           : judged;
+    if (text == judged)
+        capture_judge(resident_capture(r), r->status, &result, judged);
     size_t len = utf8_cut(text, strlen(text), ERROR_BYTES_MAX - strlen(prefix));
     snprintf(e->error, sizeof(e->error), "%s%.*s", prefix, (int)len, text);
 }

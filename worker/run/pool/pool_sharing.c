@@ -27,7 +27,7 @@ static int can_share(const struct pool_run *e, const json_t *concurrent)
 
 int sharing_is_concurrent(const struct place *p, const struct pool_run *e)
 {
-    return can_share(e, p->concurrent);
+    return can_share(e, p->hello.concurrent);
 }
 
 /* Returns how many more runs may join those of a busy process. */

@@ -42,7 +42,7 @@ void place_start(struct place *p)
     }
 }
 
-/* 0: there is none. */
+/* Returns how long a start may take, or 0 if there is no limit. */
 static int64_t timeout_of(const struct pool *pool)
 {
     return pool->how->start_timeout_ms > 0 ? pool->how->start_timeout_ms
@@ -100,8 +100,8 @@ void place_starting_due(struct place *p, int64_t now_ms)
     starting_set_due(p, now_ms + SLOW_AGAIN_MS);
 }
 
-/* Keeps how its process started for children_executor_news. error NULL: it has
- * said hello. */
+/* Keeps how its process started, for children_executor_news. The error is NULL
+ * if it has said hello. */
 static void place_report(struct place *p, const char *error, json_t *settings,
                          json_t *url)
 {
@@ -116,7 +116,7 @@ static void place_report(struct place *p, const char *error, json_t *settings,
     json_decref(ps->news.functions);
     json_decref(ps->news.settings);
     json_decref(ps->news.url);
-    ps->news.functions = json_incref(p->functions);
+    ps->news.functions = json_incref(p->hello.functions);
     ps->news.settings = json_incref(settings);
     ps->news.url = json_incref(url);
     ps->news.is_new = 1;
@@ -124,7 +124,7 @@ static void place_report(struct place *p, const char *error, json_t *settings,
 
 /* ---- Hello --------------------------------------------------------------- */
 
-/* An object with the strings of a list as its keys; NULL: it is no list. */
+/* Returns an object whose keys are the strings of a list, or NULL for no list. */
 static json_t *names_read(const json_t *list)
 {
     json_t *names = json_is_array(list) ? json_object() : NULL, *v;
@@ -135,23 +135,24 @@ static json_t *names_read(const json_t *list)
     return names;
 }
 
-static void abilities_read(struct place *p, const json_t *frame)
+void abilities_forget(struct abilities *a)
 {
-    struct pool *pool = p->pool;
-    const json_t *concurrent = json_object_get(frame, "concurrent");
-    p->collects = json_is_true(json_object_get(frame, "collect"));
-    p->functions = names_read(json_object_get(frame, "functions"));
-    p->concurrent =
-        json_is_true(concurrent) ? json_true() : names_read(concurrent);
-    json_decref(pool->hello.functions);
-    json_decref(pool->hello.concurrent);
-    pool->hello.has_come = 1;
-    pool->hello.collects = p->collects;
-    pool->hello.functions = json_incref(p->functions);
-    pool->hello.concurrent = json_incref(p->concurrent);
+    json_decref(a->functions);
+    json_decref(a->concurrent);
+    *a = (struct abilities){.collects = -1};
 }
 
-/* What is wrong with a hello; NULL: nothing. */
+static void abilities_read(struct abilities *a, const json_t *frame)
+{
+    const json_t *concurrent = json_object_get(frame, "concurrent");
+    abilities_forget(a);
+    a->collects = json_is_true(json_object_get(frame, "collect"));
+    a->functions = names_read(json_object_get(frame, "functions"));
+    a->concurrent =
+        json_is_true(concurrent) ? json_true() : names_read(concurrent);
+}
+
+/* Returns what is wrong with a hello, or NULL. */
 static const char *hello_fault(const struct place *p, const json_t *frame)
 {
     if (json_number_value(json_object_get(frame, "protocol")) != 1)
@@ -166,7 +167,7 @@ static const char *hello_fault(const struct place *p, const json_t *frame)
     return NULL;
 }
 
-/* From the text: in a parsed frame all numbers are reals. */
+/* Reads them from the text, because all numbers of a parsed frame are reals. */
 static json_t *settings_read(const char *json)
 {
     size_t len;
@@ -197,7 +198,8 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
         template_on_hello(pool, frame);
         return;
     }
-    abilities_read(p, frame);
+    abilities_read(&p->hello, frame);
+    abilities_read(&pool->hello, frame);
     p->n_pings = p->pinged_ms = 0;
     p->is_stalled = p->was_stalled = 0;
     json_t *settings = settings_read(json);
@@ -307,7 +309,7 @@ void place_fail_start(struct place *p)
     cause_add(r, pool->fault, sizeof(pool->fault));
     place_back_off(p, pool->fault);
     for (struct pool_run *e = pool->first; e != NULL; e = pool->first) {
-        queue_remove(pool, e);
+        queue_remove(e);
         pool_run_give_back(e, r);
     }
     resident_ignore(r);

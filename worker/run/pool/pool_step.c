@@ -22,13 +22,16 @@ void pool_run_on_step(struct pool_run *e, const struct json_t *frame,
         resident_break(&e->place->resident, why.text);
     } else {
         char *answer = step_error_write(&why);
-        pool_run_stepped(e, ask.n, answer);
+        pools_stepped(NULL, e->run, ask.n, answer);
         free(answer);
     }
 }
 
-void pool_run_stepped(struct pool_run *e, int64_t n, const char *answer)
+void pools_stepped(struct executor *executor, struct run *run, int64_t n,
+                   const char *answer)
 {
+    struct pool_run *e = run->slot;
+    (void)executor;
     struct buf *frame = &e->pool->pools->frame;
     check(frame_begin(frame) == 0 &&
           buf_printf(frame,

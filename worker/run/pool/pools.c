@@ -41,21 +41,17 @@ static int64_t pools_tick(struct executor *e, int64_t now_mono_ms)
     int64_t next_ms = INT64_MAX;
     if (now_mono_ms < ps->next_ms)
         return ps->next_ms;
-    for (int i = 0; i < ps->n_pools; i++)
-        for (int k = 0; k < ps->pools[i].n_all; k++) {
-            struct place *p = &ps->pools[i].places[k];
-            if (p->due_ms <= now_mono_ms)
-                place_due(p, now_mono_ms);
-        }
+    for (struct place *p = ps->places; p < ps->places_end; p++)
+        if (p->due_ms <= now_mono_ms)
+            place_due(p, now_mono_ms);
     for (struct pool *pool = ps->pools; pool < ps->pools + ps->n_pools;
          pool++) {
         next_ms = sooner(next_ms, sharing_tick(pool, now_mono_ms));
         next_ms = sooner(next_ms, pool_pause_tick(pool, now_mono_ms));
         next_ms = sooner(next_ms, pool_surplus_tick(pool, now_mono_ms));
     }
-    for (int i = 0; i < ps->n_pools; i++)
-        for (int k = 0; k < ps->pools[i].n_all; k++)
-            next_ms = sooner(next_ms, ps->pools[i].places[k].due_ms);
+    for (struct place *p = ps->places; p < ps->places_end; p++)
+        next_ms = sooner(next_ms, p->due_ms);
     ps->next_ms = next_ms;
     pools_set_timer(ps, now_mono_ms);
     return next_ms;
@@ -99,7 +95,7 @@ static void pools_start(struct executor *e, struct run *run)
     struct pools *ps = (struct pools *)e;
     struct pool *pool = pool_find(ps, run->how);
     struct pool_run *r = pool_run_new(pool, run, clock_mono_ms());
-    queue_add(pool, r);
+    queue_insert(r, pool->last);
     pool_feed(pool);
     if (run->is_alone && r->place == NULL && r->error[0] == '\0') {
         pool_run_say_wait(r, "turn", "It waits for a process to itself.");
@@ -120,7 +116,7 @@ static void pools_stop(struct executor *e, struct run *run, int at_once)
     if (p == NULL) {
         if (r->ending != RUN_COMPLETED || r->error[0] != '\0')
             return; /* it is over already */
-        queue_remove(r->pool, r);
+        queue_remove(r);
         pool_run_is_over(r, RUN_STOPPED);
         return;
     }
@@ -132,40 +128,16 @@ static void pools_stop(struct executor *e, struct run *run, int at_once)
         place_cancel(r, RUN_STOPPED, clock_mono_ms());
 }
 
-static int pools_news(struct executor *e, struct run *run,
-                      struct run_news *news)
-{
-    (void)e;
-    return run->slot != NULL ? pool_run_news(run->slot, news) : 0;
-}
-
-static void pools_saved(struct executor *e, struct run *run, int64_t n)
-{
-    (void)e;
-    pool_run_saved(run->slot, n);
-}
-
-static void pools_stepped(struct executor *e, struct run *run, int64_t n,
-                          const char *answer)
-{
-    (void)e;
-    pool_run_stepped(run->slot, n, answer);
-}
-
 static void pools_free(struct pools *ps)
 {
+    for (struct place *p = ps->places; p < ps->places_end; p++) {
+        resident_ignore(&p->resident);
+        abilities_forget(&p->hello);
+        json_decref(p->counts);
+    }
     for (int i = 0; i < ps->n_pools; i++) {
-        struct pool *pool = &ps->pools[i];
-        for (int k = 0; k < pool->n_all; k++) {
-            resident_ignore(&pool->places[k].resident);
-            json_decref(pool->places[k].functions);
-            json_decref(pool->places[k].concurrent);
-            json_decref(pool->places[k].counts);
-        }
-        json_decref(pool->hello.functions);
-        json_decref(pool->hello.concurrent);
-        pause_end(&pool->pause);
-        free(pool->places);
+        abilities_forget(&ps->pools[i].hello);
+        pause_end(&ps->pools[i].pause);
     }
     while (ps->spare != NULL) {
         struct pool_run *e = ps->spare;
@@ -181,54 +153,48 @@ static void pools_free(struct pools *ps)
     json_decref(ps->news.functions);
     json_decref(ps->news.settings);
     json_decref(ps->news.url);
+    free(ps->places);
     free(ps->pools);
     free(ps);
 }
 
-/* Closes processes that have ended; must: all. 1: all are gone. */
+/* Closes the processes that have ended, or all if it must. Returns 1 if all are
+ * gone. */
 static int places_close(struct pools *ps, int must)
 {
     int gone = 1;
-    for (int i = 0; i < ps->n_pools; i++)
-        for (int k = 0; k < ps->pools[i].n_all; k++)
-            gone &= resident_close(&ps->pools[i].places[k].resident, must);
+    for (struct place *p = ps->places; p < ps->places_end; p++)
+        gone &= resident_close(&p->resident, must);
     return gone;
 }
 
-static void places_dismiss(struct pools *ps)
+static void place_end(struct place *p)
 {
-    for (int i = 0; i < ps->n_pools; i++)
-        for (int k = 0; k < ps->pools[i].n_all; k++) {
-            struct place *p = &ps->pools[i].places[k];
-            if (p == ps->pools[i].template)
-                template_forget_ask(&ps->pools[i]);
-            if (p->state == PLACE_IDLE || p->state == PLACE_TEMPLATE ||
-                resident_is_attached(&p->resident))
-                place_tell(p, "exit", 0);
-            else if (p->run != NULL || p->state == PLACE_STARTING)
-                resident_kill(&p->resident);
-        }
+    if (p == p->pool->template)
+        template_forget_ask(p->pool);
+    if (p->state == PLACE_IDLE || p->state == PLACE_TEMPLATE ||
+        resident_is_attached(&p->resident))
+        place_tell(p, "exit", 0);
+    else if (p->run != NULL || p->state == PLACE_STARTING)
+        resident_kill(&p->resident);
 }
 
 /* Ends runs that the worker has not ended. */
 static void runs_end(struct pools *ps)
 {
     over_deliver(ps);
-    for (int i = 0; i < ps->n_pools; i++) {
-        struct pool *pool = &ps->pools[i];
-        for (int k = 0; k < pool->n_all; k++) {
-            for (struct pool_run *e = pool->places[k].run; e; e = e->next)
-                e->ending = RUN_STOPPED;
-            pool->places[k].state = PLACE_EMPTY;
-            place_lose_runs(&pool->places[k]);
-        }
-        while (pool->first != NULL) {
-            struct pool_run *e = pool->first;
-            queue_remove(pool, e);
+    for (struct place *p = ps->places; p < ps->places_end; p++) {
+        for (struct pool_run *e = p->run; e != NULL; e = e->next)
+            e->ending = RUN_STOPPED;
+        p->state = PLACE_EMPTY;
+        place_lose_runs(p);
+    }
+    for (int i = 0; i < ps->n_pools; i++)
+        for (struct pool_run *e; (e = ps->pools[i].first) != NULL;) {
+            queue_remove(e);
             e->ending = RUN_STOPPED;
             pool_run_end(e, RUN_STOPPED);
         }
-    }
 }
 
 static void pools_close(struct executor *e)
@@ -236,7 +202,8 @@ static void pools_close(struct executor *e)
     struct pools *ps = (struct pools *)e;
     const struct timespec pause = {0, 1000000};
     int64_t end_ms = clock_mono_ms() + CLOSE_MS;
-    places_dismiss(ps);
+    for (struct place *p = ps->places; p < ps->places_end; p++)
+        place_end(p);
     while (!places_close(ps, clock_mono_ms() >= end_ms))
         nanosleep(&pause, NULL);
     runs_end(ps);
@@ -247,9 +214,8 @@ void children_executor_retire(struct executor *e)
 {
     struct pools *ps = (struct pools *)e;
     ps->is_retiring = 1;
-    for (int i = 0; i < ps->n_pools; i++)
-        for (int k = 0; k < ps->pools[i].n_all; k++)
-            place_vacate(&ps->pools[i].places[k]);
+    for (struct place *p = ps->places; p < ps->places_end; p++)
+        place_vacate(p);
 }
 
 void children_executor_ready(struct executor *e)
@@ -304,49 +270,52 @@ int children_executor_is_gone(const struct executor *e)
 {
     const struct pools *ps = (const struct pools *)e;
     int gone = ps->over == NULL;
-    for (int i = 0; i < ps->n_pools; i++) {
-        const struct pool *pool = &ps->pools[i];
-        gone &= pool->first == NULL;
-        for (int k = 0; k < pool->n_all; k++)
-            gone &= pool->places[k].state == PLACE_EMPTY;
-    }
+    for (struct place *p = ps->places; p < ps->places_end; p++)
+        gone &= p->state == PLACE_EMPTY && p->pool->first == NULL;
     return gone;
 }
 
 /* ---- The start ----------------------------------------------------------- */
 
-static int pool_init(struct pools *ps, struct pool *pool,
-                     const struct child_pool *how, struct stint_err *err)
+static int most_processes(const struct pools *ps, const struct child_pool *how)
 {
-    int n = how->processes > 0 ? how->processes : ps->o.n_threads;
+    return how->processes > 0 ? how->processes : ps->o.n_threads;
+}
+
+/* Adds a pool, and gives it the next places. */
+static void pool_add(struct pools *ps, const struct child_pool *how)
+{
+    struct pool *pool = &ps->pools[ps->n_pools++];
+    int n = most_processes(ps, how);
     enum echo_mode mode =
         how->log_output != ECHO_UNSET ? how->log_output : ps->o.log_output;
-    pool->pools = ps;
-    pool->how = how;
-    pool->places = calloc((size_t)n + 1, sizeof(*pool->places));
-    if (pool->places == NULL)
-        return err_set(err, STINT_NOMEM, "out of memory");
-    pool->n_places = n;
+    *pool = (struct pool){.pools = ps,
+                          .how = how,
+                          .places = ps->places_end,
+                          .n_places = n,
+                          .hello.collects = -1};
     pool->n_kept = pool->n_reached =
         how->n_kept > 0 && how->n_kept < n ? how->n_kept : n;
-    pool->n_all = n + how->preloads;
     pool->template = how->preloads ? &pool->places[n] : NULL;
-    for (int i = 0; i < pool->n_all; i++) {
-        struct place *p = &pool->places[i];
+    for (int i = 0; i < n + how->preloads; i++) {
+        struct place *p = ps->places_end++;
         p->pool = pool;
         p->due_ms = INT64_MAX;
         p->resident.home = &ps->home;
         p->resident.how = how;
         p->resident.is_echoed = mode >= ECHO_ON;
     }
-    return 0;
 }
 
 static int pools_init(struct pools *ps, struct stint_err *err)
 {
     const struct executor_options *o = &ps->o;
     struct resident_home *home = &ps->home;
-    int n_functions = 0;
+    int n_functions = 0, n_places = 1;
+    for (int i = 0; i < o->n_pools; i++) {
+        n_functions += child_pool_is_of_functions(o->pools[i]);
+        n_places += most_processes(ps, o->pools[i]) + o->pools[i]->preloads;
+    }
     *home = (struct resident_home){.base = o->base,
                                    .children = o->children,
                                    .log = o->log,
@@ -362,13 +331,12 @@ static int pools_init(struct pools *ps, struct stint_err *err)
     snprintf(home->worker, sizeof(home->worker), "%s", o->worker);
     ps->timer = evtimer_new(o->base, pools_on_timer, ps);
     ps->pools = calloc((size_t)o->n_pools + 1, sizeof(*ps->pools));
-    if (home->env == NULL || ps->timer == NULL || ps->pools == NULL)
+    ps->places = ps->places_end = calloc((size_t)n_places, sizeof(*ps->places));
+    if (home->env == NULL || ps->timer == NULL || ps->pools == NULL ||
+        ps->places == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
-    for (int i = 0; i < o->n_pools; i++, ps->n_pools++) {
-        n_functions += child_pool_is_of_functions(o->pools[i]);
-        if (pool_init(ps, &ps->pools[i], o->pools[i], err) < 0)
-            return -1;
-    }
+    for (int i = 0; i < o->n_pools; i++)
+        pool_add(ps, o->pools[i]);
     return n_functions == 0 ? 0
                             : nursery_start(&ps->nursery, o->worker, home->env,
                                             o->find, o->find_arg, err);

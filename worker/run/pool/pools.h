@@ -23,10 +23,9 @@
 #include "run/executor.h"
 #include "run/run_progress.h"
 
-#define NEWS_BYTES                                                             \
-    4000             /* are kept of the stderr of a child that did not start */
-#define EXIT_MS 5000 /* from "exit", or the end of its socket, to SIGKILL */
-#define TURN_MS 5000 /* that a run which must be alone waits for a process */
+#define NEWS_BYTES 4000 /* of the stderr of a child that did not start */
+#define EXIT_MS    5000 /* from "exit", or the end of its socket, to SIGKILL */
+#define TURN_MS    5000 /* that a run which must be alone waits for a process */
 
 #define CANNOT_COLLECT                                                         \
     "the child cannot take many tasks in one call: upgrade it, or remove "     \
@@ -84,6 +83,13 @@ enum place_state {
     PLACE_LEAVING   /* A process that has not exited is killed then. */
 };
 
+/* What a hello has said. The keys of the objects name functions. */
+struct abilities {
+    struct json_t *functions;  /* NULL means that it knows any. */
+    struct json_t *concurrent; /* These can share. It may be true, or NULL. */
+    int collects; /* It takes many tasks in one call; -1 before any hello. */
+};
+
 struct place {
     struct resident resident; /* its process; this must be the first member */
     struct pool *pool;
@@ -102,11 +108,7 @@ struct place {
     int64_t retired_ms;      /* when it was retired */
     int is_retired;          /* It gets no more runs. */
     int was_told;            /* It was sent "exit". */
-
-    /* What its hello has said. The keys of the objects name functions. */
-    struct json_t *functions;  /* NULL means that it knows any. */
-    struct json_t *concurrent; /* These can share. It may be true, or NULL. */
-    int collects;              /* It takes many tasks in one call. */
+    struct abilities hello;
 
     /* At most one ping is without its pong at a time. */
     int64_t n_pings;
@@ -126,8 +128,7 @@ struct pool {
     int n_places;           /* the most processes that it may have */
     int n_kept;             /* how many it keeps even without work */
     int n_reached;          /* Places from this index on were never used. */
-    int n_all;              /* n_places, and one more if it has a template */
-    struct place *template; /* the last place, or NULL */
+    struct place *template; /* a place after these, or NULL */
     struct place *forking;  /* the place for which the template forks now */
     int must_not_fork;      /* The template has had open connections. */
     struct place *idle;     /* a list that begins with the last one used */
@@ -145,12 +146,8 @@ struct pool {
     int n_warned;     /* the most failures in a row that the log has shown */
     char fault[TROUBLE_CAP]; /* why the last start has failed, or "" */
 
-    struct { /* what the last hello has said, as in struct place */
-        int has_come;
-        struct json_t *functions, *concurrent;
-        int collects;
-    } hello;
-    struct { /* the answers to the room_query with this `look` */
+    struct abilities hello; /* of the process that has started last */
+    struct {                /* the answers to the room_query with this `look` */
         int64_t look;
         int alone, shared, n_live, is_brisk, is_stalled;
     } room;
@@ -178,6 +175,7 @@ struct pools {
     struct nursery nursery;
     struct pool *pools;
     int n_pools;
+    struct place *places, *places_end; /* those of all pools */
     struct event *timer;    /* It fires at next_ms, or at once for `over`. */
     int64_t next_ms;        /* Nothing is due before this time. */
     int is_retiring;        /* Idle processes exit, and none is started. */
@@ -210,6 +208,8 @@ int pool_is_needed(const struct pool *pool);
 /* Gives waiting runs to processes, and starts processes for the rest. */
 void pool_feed(struct pool *pool);
 void place_set_due(struct place *p, int64_t due_ms);
+/* Has a busy place looked at by then. */
+void place_look_at(struct place *p, int64_t due_ms);
 /* Is it empty, with no start to come? */
 int place_is_unused(const struct place *p);
 /* Does what is due. */
@@ -247,6 +247,7 @@ void place_start(struct place *p);
 /* Its process runs, and has to say hello. */
 void place_await_hello(struct place *p);
 void place_starting_due(struct place *p, int64_t now_ms);
+void abilities_forget(struct abilities *a);
 void place_on_hello(struct place *p, const struct json_t *frame,
                     const char *json);
 /* It got no process, or that ended before hello: waiting runs go back. */
@@ -278,7 +279,7 @@ void place_cut(struct pool_run *e, int64_t now_ms);
 int place_keeps_answer(struct pool_run *e, const struct json_t *frame,
                        const char *json);
 /* What a lingering run had left in its process has ended. Reports the run,
- * unless programs of it go on. */
+ * unless programs of it go on. Other runs, and NULL, are ignored. */
 void place_settle(struct pool_run *e);
 /* Ends the process if all its runs linger. */
 void place_review(struct place *p);
@@ -337,10 +338,9 @@ int stall_is_lasting(const struct pool_run *e, int64_t now_ms);
 
 /* ---- pool_run.c ---------------------------------------------------------- */
 
-/* These change the queue of a pool. queue_put_back makes the run its first. */
-void queue_add(struct pool *pool, struct pool_run *e);
-void queue_put_back(struct pool *pool, struct pool_run *e);
-void queue_remove(struct pool *pool, struct pool_run *e);
+/* Puts a run into its pool's queue behind prev, or first if that is NULL. */
+void queue_insert(struct pool_run *e, struct pool_run *prev);
+void queue_remove(struct pool_run *e);
 
 /* Functions that call on_done free the run. */
 
@@ -363,8 +363,6 @@ pool_run_hear_fn pool_run_on_done, pool_run_on_failed, pool_run_on_again;
 /* Takes any frame about one task of a call. */
 void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
                         const struct json_t *frame, const char *json);
-/* Tells its process that Redis has its n-th state. */
-void pool_run_saved(struct pool_run *e, int64_t n);
 /* Reports a run that goes on in an attached process, and keeps it. */
 void pool_run_give_up(struct pool_run *e);
 /* Such a run has ended after all. Calls on_return, and frees it. */
@@ -378,15 +376,18 @@ void pool_run_give_back(struct pool_run *e, struct resident *r);
 void pool_run_is_over(struct pool_run *e, enum run_outcome outcome);
 /* Does the same, but calls on_done at once. */
 void pool_run_end(struct pool_run *e, enum run_outcome outcome);
-int pool_run_news(struct pool_run *e, struct run_news *news);
+/* These two are for executor_ops. */
+int pools_news(struct executor *executor, struct run *run,
+               struct run_news *news);
+void pools_saved(struct executor *executor, struct run *run, int64_t n);
 
 /* ---- pool_step.c --------------------------------------------------------- */
 
 /* For the frame "step". It reads only the text. */
 pool_run_hear_fn pool_run_on_step;
-/* Sends the frame "stepped"; see executor_ops. */
-void pool_run_stepped(struct pool_run *e, int64_t n, const char *answer);
-/* These two are for executor_ops. */
+/* These three are for executor_ops. */
+void pools_stepped(struct executor *executor, struct run *run, int64_t n,
+                   const char *answer);
 void pools_set_due(struct executor *executor, struct run *run, int64_t due_ms);
 void pools_leave(struct executor *executor, struct run *run);
 
