@@ -6,6 +6,7 @@ STINT_SEEDS says how many mixes to draw, and STINT_SEED which is the first."""
 import os
 import pathlib
 import random
+import re
 import shutil
 import subprocess
 import time
@@ -147,14 +148,14 @@ task('hangs', () => block(999));
 
 
 def processes_of(pid):
-    """Counts the live Python and Node.js processes below a worker."""
+    """Returns the live Python and Node.js processes below a worker."""
     try:
         children = pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text()
         name = os.readlink(f"/proc/{pid}/exe").rsplit("/", 1)[1]
     except OSError:
-        return 0
-    return name.startswith(("python", "node")) + sum(
-        map(processes_of, children.split()))
+        return set()
+    own = {pid} if name.startswith(("python", "node")) else set()
+    return own.union(*map(processes_of, children.split()))
 
 
 class Mixes(test_serve.Tools):
@@ -170,7 +171,10 @@ class Mixes(test_serve.Tools):
         most, end = 0, time.monotonic() + 300
         while worker.poll() is None:
             self.assertLess(time.monotonic(), end, self.log())
-            most = max(most, processes_of(worker.pid))
+            live = processes_of(worker.pid)
+            # A process that is being replaced may have its successor already.
+            retired = re.findall(r"event=retire .*?pid=(\d+)", self.log())
+            most = max(most, len(live - set(retired)))
             time.sleep(0.05)
         return most
 
@@ -192,9 +196,8 @@ class Mixes(test_serve.Tools):
                         (status, status != "COMPLETED"), one + self.log())
                     self.assertLessEqual(len(task["runs"]), 2, task)
                 self.assertIn(f" processes={len(CORES)} ", self.log())
-                # A retired process may have a successor already.
-                self.assertLessEqual(most, len(CORES) + names.count("exclusive")
-                                     + self.log().count("event=retire"))
+                self.assertLessEqual(most, len(CORES) + names.count("exclusive"),
+                                     self.log())
                 self.assertGreaterEqual(most, len(CORES))
 
     def test_a_run_that_knows_that_it_is_the_last_stays_so(self):
