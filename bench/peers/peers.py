@@ -22,6 +22,8 @@ UVLOOP = {"uvloop": "0.24.0"}
 NODE_REDIS = {"redis": "5.12.5"}
 PYTHON_PACKAGE = os.path.join(HERE, "..", "..", "client", "python")
 LONE = ("pickup", "result")
+# Like the peers, it has all its processes before the turn begins.
+PRELOAD = "--preload --concurrency 64 --processes 64"
 
 
 @dataclass
@@ -170,8 +172,8 @@ def own_table(build: str) -> list[Peer]:
             **python("stint-preload", "stint_turn.py"), title="Stint",
             remark="with `--preload`", role="variant", left=queued,
             counts=Counts(), more_rows=("waiting",),
-            workers={"work": python_worker("--preload --concurrency 64")},
-            settings="--preload --concurrency 64"),
+            workers={"work": python_worker(PRELOAD)},
+            settings=PRELOAD),
         Peer(**python("bare-python", "bare_turn.py"), **bare,
              counts=Counts(singly=6000, together=40000)),
         on_node(
