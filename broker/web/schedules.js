@@ -7,6 +7,7 @@ import {duration, time} from './format.js';
 import {ENDED, badge, button, field, fieldErrors, groupLink, taskLink, text, waits, when}
     from './parts.js';
 import {Table} from './table.js';
+import {lastLine} from './traceback.js';
 import {zone as shownZone} from './zone.js';
 
 const ROWS = 500;       /* shown before the reader asks for more */
@@ -57,8 +58,6 @@ function nextTen(task, signal) {
         }
     }}}, h('summary', null, 'Next ten'), place);
 }
-
-const lastLine = (error) => error.trimEnd().split('\n').pop();
 
 function state(one) {
     const note = MOVES[one.move] ?? (one.trouble === 'late' && one.reason);

@@ -6,12 +6,13 @@ import {text} from './parts.js';
 
 const LINE_MAX = 300;
 
-/* The last line. JavaScript and Java print frames below the exception, so there
- * it is the line above the frames. */
+/* The last line that names an exception, or else the last of all. JavaScript and
+ * Java print frames below the exception, so there it is the line above the frames. */
 export function lastLine(error) {
     const lines = String(error ?? '').split('\n').filter((line) => line.trim());
     const frames = lines.findIndex((line) => /^\s+at \S/.test(line));
-    return (lines[frames - 1] ?? lines.at(-1) ?? '').trim();
+    return (lines[frames - 1] ?? lines.findLast((line) => /(Error|Exception): /.test(line))
+        ?? lines.at(-1) ?? '').trim();
 }
 
 /* Moves the traceback of a task or run from its output to its error. A program's

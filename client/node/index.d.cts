@@ -1258,7 +1258,7 @@ export class StepFailed extends StintError {
     readonly error: string;
     /** The name of the class of that error, or null. */
     readonly errorClass: string | null;
-    /** The names of that class and of its bases. Use these instead of `cause instanceof`. */
+    /** The names of that class and of its bases. */
     readonly errorClasses: string[];
     /** TIMEOUT if its last try has timed out, and otherwise FAILED. */
     readonly status: Ending | 'REFUSED';

@@ -16,9 +16,19 @@ static const char *line_find(const char *text, const char **end)
     return at;
 }
 
-char *last_line(char *to, size_t cap, const char *text)
+/* Returns where the last name of an exception in the text stands, or NULL. */
+static const char *exception_find(const char *text)
 {
-    const char *end, *at = line_find(text != NULL ? text : "", &end);
+    const char *found = NULL;
+    for (const char *at = text; (at = strchr(at, 'E')) != NULL; at++)
+        if (strncmp(at, "Error: ", 7) == 0 ||
+            strncmp(at, "Exception: ", 11) == 0)
+            found = at;
+    return found;
+}
+
+static char *line_copy(char *to, size_t cap, const char *at, const char *end)
+{
     size_t len = 0;
     while (at < end) {
         size_t valid = utf8_len(at), n = valid > 0 ? valid : 1;
@@ -32,6 +42,20 @@ char *last_line(char *to, size_t cap, const char *text)
     return to;
 }
 
+char *last_line(char *to, size_t cap, const char *text)
+{
+    text = text != NULL ? text : "";
+    const char *end, *at = exception_find(text);
+    if (at == NULL) {
+        at = line_find(text, &end);
+        return line_copy(to, cap, at, end);
+    }
+    end = at + strcspn(at, "\r\n");
+    while (at > text && at[-1] != '\n')
+        at--;
+    return line_copy(to, cap, at, end);
+}
+
 void last_line_keep(char *cut, size_t max, const char *whole)
 {
     static const char gap[] = "...\n";
@@ -41,5 +65,5 @@ void last_line_keep(char *cut, size_t max, const char *whole)
     size_t len = utf8_cut(cut, strlen(cut), max / 2);
     memcpy(cut + len, gap, sizeof gap);
     len += sizeof gap - 1;
-    last_line(cut + len, max + 1 - len, at);
+    line_copy(cut + len, max + 1 - len, at, end);
 }

@@ -5,8 +5,10 @@
 
 #include <stddef.h>
 
-/* Copies the last line that is not blank, as valid UTF-8 and cut to fit `cap`
- * bytes. `text` may be NULL. Returns `to`. */
+/* Copies the last line that names an exception, such as "KeyError: 7", or else the
+ * last that is not blank. The message of an exception often ends with a link or
+ * with advice. The copy is valid UTF-8, and cut to fit `cap` bytes. `text` may be
+ * NULL. Returns `to`. */
 char *last_line(char *to, size_t cap, const char *text);
 /* `cut` holds the beginning of `whole`, and has room for `max` bytes and a NUL.
  * Makes room for the last line of `whole`, if the cut has lost it. */

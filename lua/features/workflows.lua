@@ -9,7 +9,8 @@
 -- Fields of a record:
 --   waits_at     the index of the step that waits. If several do, a wait for a signal counts
 --                first, then the sleep that ends first, and then a call
---   has_branches several steps wait. None of them may hold up the branch of another
+--   has_branches several steps wait. None of them may hold up the branch of another. If one waits
+--                for a signal, every signal with a name wakes the workflow
 --   listens      the workflow has called tasks, but it stands at a sleep or a wait for a signal. So
 --                it does not depend on those tasks, and the end of any of them wakes it
 --   has_paused   only during the report of a pause. It is not stored
@@ -127,6 +128,15 @@ end
 function workflows.wakable_step(base, id, r, now)
     local step = r.awaits == steps.SIGNAL and journal.at(base, id, r, r.waits_at)
     return step and (step.deadline == 0 or now <= step.deadline) and step
+end
+
+-- Called for a signal with a name. A wait of the current run may just have missed it. The pause
+-- looks only at the signals for r.waits_at, so with several waits it has to be due at once.
+function workflows.note_signal(w, id, r, now)
+    local step = r.has_branches and r.status == 'RUNNING' and journal.at(w.base, id, r, r.waits_at)
+    if step and step.kind == 'signal' then
+        r.wait_until = num(math.min(now, tonumber(r.wait_until or now)))
+    end
 end
 
 -- Ends the sleep or the wait for a signal at which a QUEUED workflow stands.

@@ -67,10 +67,10 @@ function moves.forget_output(w, id, r)
 end
 
 -- The last progress of a workflow stays between its runs, because a replay does not report it again.
--- With r.run_waits, the progress is only the worker's note on that wait.
+-- With r.run_waits, the progress is only the worker's note on that wait, unless one was kept.
 local function keep_or_forget_output(w, id, r)
-    if r.step_count and not r.run_waits then
-        r.has_live_output, r.keeps_progress = nil, '1'
+    if r.step_count and (r.keeps_progress or not r.run_waits) then
+        r.has_live_output, r.keeps_progress, r.run_waits = nil, '1', nil
     else
         moves.forget_output(w, id, r)
     end

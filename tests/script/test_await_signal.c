@@ -49,6 +49,22 @@ TEST(test_a_signal_between_the_step_and_the_pause_is_not_missed)
     TAKES("a");
 }
 
+TEST(test_each_of_several_waits_wakes_it)
+{
+    flow_start("");
+    STEP_OK("await_signal", "a", "", "");
+    STEP_OK("await_signal", "b", "", "");
+    SENDS("KEPT", "b", "before_the_pause");
+    PAUSES();
+    TAKES("a");
+    STEP_OK("await_signal", "a", "", "");
+    STEP_OK("await_signal", "c", "", "");
+    PAUSES();
+    TAKES("");
+    SENDS("WOKEN", "c", "after_the_pause");
+    TAKES("a");
+}
+
 TEST(test_a_similar_name_does_not_wake_it)
 {
     flow_start("");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* progress: the output so far of what runs; nothing of it outlives the run. */
-#include "rules.h"
+#include "flow.h"
 
 TEST(test_from_every_state)
 {
@@ -97,6 +97,28 @@ TEST(test_replaced_by_the_result)
            "{\"result\":1}");
     REDIS("{\"result\":1}", "HGET {stint:main}:run a");
     assert_string_equal(rules_field("a", "live"), "");
+}
+
+TEST(test_only_a_new_progress_replaces_that_which_a_workflow_has_kept)
+{
+#define TOLD(n) "\"progress\":{\"percent\":" #n ",\"text\":\"\"}}"
+    flow_start("");
+    DONE("a");
+    EXPECT("OK", "progress", "w1", "a", rules_ticket("a"), "{" TOLD(1));
+    PAUSES();
+    TAKES("a");
+    EXPECT("OK", "progress", "w1", "a",
+           rules_text("%s turn", rules_ticket("a")),
+           "{\"output\":\"\"," TOLD(null));
+    EXPECT("OK", "release", "w1", "a", rules_ticket("a"));
+    REDIS("{" TOLD(1), "HGET {stint:main}:run a");
+    TAKES("a");
+    EXPECT("OK", "progress", "w1", "a", rules_ticket("a"),
+           "{\"output\":\"x\"}");
+    REDIS("{\"output\":\"x\"," TOLD(1), "HGET {stint:main}:run a");
+    EXPECT("OK", "progress", "w1", "a", rules_ticket("a"),
+           "{\"output\":\"y\"," TOLD(2));
+    REDIS("{\"output\":\"y\"," TOLD(2), "HGET {stint:main}:run a");
 }
 
 RULES_MAIN()

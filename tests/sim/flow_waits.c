@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* A model of when a workflow goes on. Several of its steps may wait at once:
  * - It is due when its first sleep or wait for a signal ends, whatever its
- *   children do. Only its first wait for a signal can wake it.
+ *   children do. A signal wakes it if a step waits for one.
  * - If one call waits and nothing else, it goes on when all of its children have
  *   ended, and no sooner. Otherwise the end of any child makes it due.
  * - Nothing wakes it before a new start_time.
@@ -123,6 +123,9 @@ int flow_waits_signalled(struct sim_task *t, int64_t now_ms)
 {
     struct flow_waits *w = &t->steps.journal.waits;
     int64_t until_ms = w->is_wakable ? step_at(t)->until_ms : -1;
+    if (w->has_branches && t->rec.status[0] == 'R' && step_at(t) != NULL &&
+        is_kind(step_at(t), "signal") && now_ms < w->due_ms)
+        w->due_ms = now_ms;
     if (until_ms != 0 && until_ms < now_ms)
         return 0;
     w->is_wakable = 0;

@@ -9,6 +9,10 @@ TEST(test_found)
     assert_string_equal(last_line(to, sizeof to, NULL), "");
     assert_string_equal(last_line(to, sizeof to, "a\r\nb\r\n \n"), "b");
     assert_string_equal(last_line(to, sizeof to, "a\nxüü"), "xü");
+    char wide[32];
+    assert_string_equal(last_line(wide, sizeof wide,
+                                  "OSError: a\nHTTPError: 404\r\nSee a link"),
+                        "HTTPError: 404");
     assert_string_equal(last_line(to, sizeof to, "x\xff"), "x?");
 }
 

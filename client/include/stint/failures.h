@@ -29,7 +29,8 @@ struct stint_failure {
     const char *error_digest;
     /* The task that has failed last. */
     const char *group_name, *id;
-    /* The last line of its error, up to 300 bytes. */
+    /* The line of its error that names the exception, or else the last one. It has
+     * up to 300 bytes. */
     const char *error;
     /* 1 if the error cannot be decrypted, and is "". */
     int locked;

@@ -35,7 +35,7 @@ struct stint_trouble {
     const char *summary;
     /* What is wrong, and what to do. Commands stand between backticks. */
     const char *text, *remedy;
-    /* The last line of a task's error that belongs to it, or NULL. */
+    /* The main line of a task's error that belongs to it, or NULL. */
     const char *error;
     /* The longest wait in seconds, the share of failed runs, or 0. */
     double value;

@@ -39,6 +39,16 @@ function plain(v, depth = DEPTH_MAX) {
         .map(([name, one]) => [name, plain(one, depth - 1)]));
 }
 
+/** Returns the names of a class and of its bases.
+ * @param {any} prototype */
+function classesOf(prototype) {
+    const names = [];
+    for (let at = prototype; Object.getPrototypeOf(at) !== null && names.length < CLASSES_MAX;
+         at = Object.getPrototypeOf(at))
+        names.push(cut(String(at.constructor?.name), TEXT_BYTES_MAX));
+    return names;
+}
+
 // Writes an error and its causes, which share the room.
 class Writer {
     #room = FIELDS_BYTES_MAX;
@@ -80,12 +90,9 @@ class Writer {
     cause(thrown, nCauses) {
         if (!isError(thrown))
             return this.#fields(['value'], (name) => this.#field({value: thrown}, name));
-        const classes = [];
-        for (let at = Object.getPrototypeOf(thrown); Object.getPrototypeOf(at) !== null &&
-             classes.length < CLASSES_MAX; at = Object.getPrototypeOf(at))
-            classes.push(cut(String(at.constructor?.name), TEXT_BYTES_MAX));
         const names = Object.getOwnPropertyNames(thrown).filter((one) => !NO_FIELDS.includes(one));
-        return {classes, name: cut(String(thrown.name), TEXT_BYTES_MAX),
+        return {classes: classesOf(Object.getPrototypeOf(thrown)),
+                name: cut(String(thrown.name), TEXT_BYTES_MAX),
                 message: cut(String(thrown.message), TEXT_BYTES_MAX),
                 fields: this.#fields(names, (name) => this.#field(thrown, name)),
                 ...nCauses > 0 && thrown.cause !== undefined &&
@@ -113,7 +120,24 @@ function valueOf(data) {
     return Object.fromEntries(Object.entries(data).map(([name, one]) => [name, valueOf(one)]));
 }
 
-/** JavaScript cannot find a class by its name, so the error has the nearest built-in class.
+/** @type {WeakMap<object, string[]>} the names of the classes of each copy's original */
+const originals = new WeakMap();
+
+/** JavaScript cannot find a class by its name. But `instanceof` brings the class along, and asks
+ * this function, which every class of errors inherits from Error. A copy gets that class if its
+ * original had one with the same name and bases.
+ * @this {Function} @param {any} v */
+function hasInstance(v) {
+    const isInstance = Function.prototype[Symbol.hasInstance].call(this, v);
+    const names = isInstance ? undefined : originals.get(v);
+    if (names === undefined || !classesOf(this.prototype).reverse().every(
+        (name, i) => name === names.at(-1 - i)))
+        return isInstance;
+    Reflect.setPrototypeOf(v, this.prototype);
+    return true;
+}
+
+/** Until `instanceof` has asked, the error has the nearest built-in class.
  * @param {any} stored a Cause @returns {unknown} */
 function causeBuilt({classes, name, message, fields, value, cause}) {
     if (classes === undefined)
@@ -124,6 +148,9 @@ function causeBuilt({classes, name, message, fields, value, cause}) {
     Object.defineProperties(err, {name: own(name, false), stack: own(`${name}: ${message}`, false)});
     for (const [key, v] of Object.entries(fields))
         Object.defineProperty(err, key, own(valueOf(v), true));
+    originals.set(err, classes);
+    if (!Object.hasOwn(Error, Symbol.hasInstance))
+        Reflect.defineProperty(Error, Symbol.hasInstance, own(hasInstance, false));
     return err;
 }
 

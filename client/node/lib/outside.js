@@ -19,6 +19,7 @@ const PATIENCE_MS = 5000; // what takes longer may be a service
 const LOOK_MS = 5; // between two calls of isOutside
 const LAST_MS = 1000; // of the run's timeout, which no patience uses up
 const QUIET_LOOKS = 10; // a socket has answered if it is silent for so many
+const SHORT_MS = 500; // the pause waits for such a timer, and does not keep it
 const PROBES_MAX = 1000; // of a run; then the oldest goes
 
 /** The step that the calling code belongs to.
@@ -28,26 +29,31 @@ const inside = new AsyncLocalStorage();
 /** @type {Map<string, boolean>} for each function that has run, whether it has steps */
 const hasSteps = new Map();
 /** The watched runs, since when their timeouts count, and what they have started.
- * @type {Map<Run, {sinceMs: number, probes: Map<object, Probe>}>} */
+ * `timers` are those since the handler last got the outcome of a step.
+ * @type {Map<Run, {sinceMs: number, probes: Map<object, Probe>, timers?: any[]}>} */
 const watched = new Map();
 /** @type {WeakMap<object, Probe>} for each socket, its last request */
 const requests = new WeakMap();
 let isWrapped = false;
 
+/** @param {any} timer */
+const isSet = (timer) => !timer._destroyed && timer.hasRef() && !timer._repeat;
+
 /** @type {Record<string, (resource: any) => boolean>} */
 const IS_UNDER_WAY = {
-    Timeout: (timer) => !timer._destroyed && timer.hasRef() && !timer._repeat &&
-        timer._idleTimeout < PATIENCE_MS,
+    Timeout: (timer) => isSet(timer) && timer._idleTimeout < PATIENCE_MS,
     Immediate: (immediate) => !immediate._destroyed && immediate.hasRef(),
     PROCESSWRAP: (program) => program.hasRef() === true};
 
 /** Notes a thing, if the calling code belongs to a watched run and to none of its steps.
- * @param {object} thing @param {Probe} probe */
+ * @param {any} thing @param {Probe} probe */
 function note(thing, probe) {
     const run = current.storage.getStore(), probes = watched.get(run)?.probes;
     if (probes === undefined || inside.getStore()?.flow.run === run)
         return;
     probes.set(thing, probe);
+    if (thing._idleTimeout > SHORT_MS && timersOf(run).length < PROBES_MAX)
+        timersOf(run).push(thing);
     if (probes.size > PROBES_MAX)
         probes.delete(probes.keys().next().value);
 }
@@ -124,14 +130,41 @@ function endNote(run) {
         hook.disable();
 }
 
-/** Tells whether something that the run has started outside its steps is under way.
+/** Returns the list of the timers that the handler starts until it gets the next outcome.
+ * @param {Run} run @returns {any[]} */
+function timersOf(run) {
+    return watched.has(run) ? watched.get(run).timers ??= [] : [];
+}
+
+/** Is told that the handler gets the outcome of a step.
  * @param {Run} run */
-function isOutside(run) {
+function outcomeNote(run) {
+    if (watched.get(run)?.timers !== undefined)
+        watched.get(run).timers = undefined;
+}
+
+/** Returns the shortest of these timers that is still set.
+ * @param {any[]} timers */
+function timerFirst(timers) {
+    return timers.filter(isSet).sort((a, b) => a._idleTimeout - b._idleTimeout)[0];
+}
+
+/** Node.js has no public way to fire a timer early.
+ * @param {any} timer */
+function timerFire(timer) {
+    const {_onTimeout: fn, _timerArgs: args = []} = timer;
+    timer.close();
+    fn.apply(timer, args);
+}
+
+/** Tells whether something that the run has started outside its steps is under way.
+ * @param {Run} run @param {object} [kept] a timer that does not count */
+function isOutside(run, kept) {
     const probes = watched.get(run)?.probes ?? new Map();
     for (const [thing, probe] of probes)
         if (!probe())
             probes.delete(thing);
-    return probes.size > 0;
+    return probes.size > Number(probes.has(kept));
 }
 
 /** Tells whether the timeout of a watched run allows more patience.
@@ -148,4 +181,5 @@ function isFileBusy() {
 }
 
 module.exports = {LOOK_MS, PATIENCE_MS, endNote, handlerNote, hasTime, inside, isFileBusy,
-                  isOutside, restartNote, workflowNote};
+                  isOutside, outcomeNote, restartNote, timerFire, timerFirst, timersOf,
+                  workflowNote};

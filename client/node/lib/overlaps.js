@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Watches the waits of a workflow's run that overlap a wait for a signal. A race of them cannot be
-// told from a Promise.all, and its loser stays open. Every replay sees the same overlaps, so the
+// told from a Promise.all, so its loser stays open. Every replay sees the same overlaps, so the
 // output of the last run has the warnings, too.
 'use strict';
-const {markFinal} = require('./failure.js');
-const {Trouble} = require('./journal.js');
 const {memory} = require('./memory.js');
 const {warnOnce} = require('./warn.js');
 
 const ADVICE = 'Instead of a race, give run.waitFor a timeout, or use run.waitAny.';
+const TIMER = 'timer of '; // begins the name of a sleep that stands for a timer
 
 class Overlaps {
     #run;
@@ -16,6 +15,8 @@ class Overlaps {
     #open = new Set();
     /** @type {Map<string, string | null>} those for signals, each with a wait that has outrun it */
     #signals = new Map();
+    /** @type {Set<string>} the losers whose signal a later wait wants. It asks first. */
+    yielding = new Set();
     #hasWarned = false;
 
     /** @param {import('./run.js').Run} run */
@@ -34,24 +35,19 @@ class Overlaps {
     /** @param {string} kind @param {string} name */
     begin(kind, name) {
         const [other] = kind === 'signal' ? this.#open : this.#signals.keys();
-        if (other !== undefined && !this.#hasWarned) {
+        if (other !== undefined && !this.#hasWarned && !name.startsWith(TIMER)) {
             this.#hasWarned = true;
             this.#warn(`the steps ${other} and ${name} wait at the same time. A wait that loses a ` +
-                `race stays open: it takes a later signal, and holds up other waits. ${ADVICE}`);
+                `race stays open, and may take a later signal. ${ADVICE}`);
         }
         this.#open.add(name);
-        if (kind === 'signal')
-            this.#signals.set(name, null);
-    }
-
-    /** Refuses a new wait whose signal would go to the loser of a race.
-     * @param {string} name */
-    check(name) {
+        if (kind !== 'signal')
+            return;
         for (const [loser, winner] of this.#signals) {
-            if (winner !== null && loser !== name && loser.split('#')[0] === name.split('#')[0])
-                throw new Trouble(markFinal(new Error(`step ${loser} still waits although step ${
-                    winner} has ended, and would take the signal of step ${name}. ${ADVICE}`)));
+            if (winner !== null && loser.split('#')[0] === name.split('#')[0])
+                this.yielding.add(loser);
         }
+        this.#signals.set(name, null);
     }
 
     /** Is told that the handler gets the outcome of a wait.
@@ -70,4 +66,4 @@ class Overlaps {
     }
 }
 
-module.exports = {Overlaps};
+module.exports = {Overlaps, TIMER};

@@ -29,6 +29,12 @@ class Turns {
             this.#giveSoon();
     }
 
+    /** Waits until all stored outcomes have had their turns.
+     * @returns {Promise<void>} */
+    next() {
+        return new Promise((give) => this.take(undefined, give));
+    }
+
     // A tick that a microtask has asked for comes when no microtask is left.
     #giveSoon() {
         Promise.resolve().then(() => nextTick(() => {

@@ -15,8 +15,9 @@ const {ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX} = require('./generated.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {HALVES, jsonRead, jsonWrite} = require('./json.js');
 const {isCircular} = require('./loss.js');
-const {hasTime, inside, isFileBusy, isOutside, LOOK_MS, PATIENCE_MS} = require('./outside.js');
-const {Overlaps} = require('./overlaps.js');
+const {hasTime, inside, isFileBusy, isOutside, LOOK_MS, outcomeNote, PATIENCE_MS, timerFire,
+       timerFirst, timersOf} = require('./outside.js');
+const {Overlaps, TIMER} = require('./overlaps.js');
 const {registry} = require('./registry.js');
 const {resultText} = require('./result.js');
 const {argsWrite, valueRead, valueWrite} = require('./schema.js');
@@ -89,6 +90,11 @@ async function startOverFrame(run, given) {
     return `{"type":"again","workflow":true,"start_over":${text}}`;
 }
 
+/** @param {string} wait */
+function timerName(wait) {
+    return TIMER + Buffer.from(wait.replace('#', ' ')).subarray(-80).toString();
+}
+
 /** @param {string} name @param {import('./journal.js').Step} step a FAILED one */
 function failureOf(name, {error, error_class: errorClass, timeout, cause}) {
     return new StepFailed(name, error, errorClass, {
@@ -124,6 +130,10 @@ class Workflow {
     /** @type {string | undefined} the first step that waits */
     #wait;
     #overlaps;
+    /** @type {Map<string, any[]>} the timers that each open call or wait for a signal began with */
+    #timers = new Map();
+    /** @type {object | undefined} the timer for which a sleep stands */
+    #kept;
     /** @type {Set<string>} each run.step whose turn has not come */
     #working = new Set();
     /** @type {{name: string, give: () => void}[]} the failures that wait for those, in order */
@@ -225,8 +235,11 @@ class Workflow {
                 this.#outcomeNote(name);
                 if (this.#stop === undefined) {
                     this.replay?.stepNote(name, this.journal.steps);
-                    if (how !== undefined && kind !== 'step')
+                    outcomeNote(this.run);
+                    if (how !== undefined && kind !== 'step') {
                         this.#overlaps.end(kind, name, what);
+                        this.#timers.delete(name);
+                    }
                     how?.(what);
                 }
                 this.#endSoon();
@@ -243,6 +256,8 @@ class Workflow {
                 this.#working.add(name);
             else
                 this.#overlaps.begin(kind, name);
+            if (kind === 'signal' || kind === 'call')
+                this.#timers.set(name, timersOf(this.run));
             this.journal.seen.set(name, this.#seen);
             this.#nBusy++;
             this.#do(kind, name, work).then((value) => leave(resolve, value), (err) => {
@@ -286,8 +301,9 @@ class Workflow {
         if (stored !== undefined && stored.kind !== kind)
             throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
                 METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
-        if (stored === undefined && kind === 'signal')
-            this.#overlaps.check(name);
+        // A timer that has fired does so again, before its wait can end.
+        if (this.#timers.has(name) && this.journal.steps.get(timerName(name))?.status === 'COMPLETED')
+            this.#timerKeep(name);
         if (stored === undefined || stored.status === 'RETRYING')
             this.replay?.stepNote(name, this.journal.steps);
         return kind === 'call' ? inside.run({flow: this, name}, work, name) : work(name);
@@ -355,20 +371,38 @@ class Workflow {
         clearTimeout(this.#lookTimer);
         if (this.#nBusy > 0 || this.#isOver)
             return;
-        if (this.#mayGoOn(nLooks)) // The timer must not count as the handler's.
+        if ((this.#stop ?? this.#outcome) !== undefined || this.run.isCancelled)
+            return this.#endNow();
+        const [wait, timers] = [...this.#timers].reverse().find(([, all]) => timerFirst(all)) ?? [];
+        // The look must not count as something that the handler has started.
+        if (this.#mayGoOn(nLooks, timers ? timerFirst(timers) : this.#kept))
             this.#lookTimer = inside.run({flow: this, name: this.#wait}, setTimeout,
                                          () => this.#endIfIdle(nLooks + 1), LOOK_MS);
+        else if (wait !== undefined)
+            inside.run(undefined, () => this.#timerKeep(wait));
         else
             this.#endNow();
     }
 
+    /** A timer would end with the run, so a sleep stands for it. This fires the timer when that
+     * sleep has ended.
+     * @param {string} wait */
+    #timerKeep(wait) {
+        const timers = this.#timers.get(wait);
+        for (const [name, some] of this.#timers) // Waits that began together have one sleep.
+            if (some === timers)
+                this.#timers.delete(name);
+        this.#kept = timerFirst(timers);
+        this.begin('sleep', timerName(wait), (name) =>
+            this.wait(name, 'sleep', `+${Math.round(this.#kept?._idleTimeout ?? 0)}`))
+            .then(() => timerFirst(timers) && timerFire(timerFirst(timers)));
+    }
+
     /** Tells whether the pause has to wait for a branch that may be outside a step.
-     * @param {number} nLooks */
-    #mayGoOn(nLooks) {
+     * @param {number} nLooks @param {object} [kept] a timer that goes on as a sleep */
+    #mayGoOn(nLooks, kept) {
         const {run} = this;
-        if ((this.#stop ?? this.#outcome) !== undefined || run.isCancelled)
-            return false;
-        if (!isOutside(run))
+        if (!isOutside(run, hasTime(run) ? kept : undefined))
             return nLooks < FILE_LOOKS && isFileBusy();
         if (nLooks * LOOK_MS < PATIENCE_MS && hasTime(run))
             return true;
@@ -396,7 +430,8 @@ class Workflow {
     #straysNote() {
         if (this.journal.steps.size < STRAYS_MIN || this.#stop !== undefined)
             return;
-        const stored = [...this.journal.steps.values()].filter(({kind}) => kind in METHODS);
+        const stored = [...this.journal.steps.values()]
+            .filter(({kind, name}) => kind in METHODS && !name.startsWith(TIMER));
         const strays = stored.filter(({name}) => {
             const [given, count = 1] = name.split('#');
             return (this.#counts.get(given) ?? 0) < Number(count);
@@ -416,7 +451,7 @@ class Workflow {
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});
         const outcome = this.#stop ?? this.#withFailures(this.#outcome);
-        this.#warnsIfLate = outcome === undefined;
+        this.#warnsIfLate = outcome === undefined && this.#kept === undefined;
         if (outcome !== undefined && this.#wait !== undefined && 'value' in outcome)
             this.run.log(`stint: ${this.run.function} has returned while step ${
                 this.#wait} waits, and ends without it. Is an await missing?\n`);
@@ -477,8 +512,13 @@ class Workflow {
     /** @param {string} name @param {string} op @param {string} detail */
     async #waited(name, op, detail) {
         let step = this.journal.steps.get(name);
-        if (step?.status !== 'COMPLETED')
+        if (step?.status !== 'COMPLETED') {
+            if (this.journal.steps.size > 0) // The stored outcomes tell which waits have lost.
+                await this.#turns.next();
+            if (this.#overlaps.yielding.has(name))
+                await this.#turns.next();
             step = await this.journal.ask(op, name, detail);
+        }
         if (step.status !== 'COMPLETED')
             throw WAITS;
         return step;

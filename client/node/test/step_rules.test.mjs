@@ -180,9 +180,52 @@ scenario('a race warns, and reports the signal that its loser takes', async () =
     assert.match((await job.status({output: true})).output, /go has taken a signal after step t/);
 });
 
-scenario('a wait whose signal the loser of a race would take is refused', async () => {
-    const job = await queue((run) => race(run).then(() => run.waitFor('go', {timeout: 20})));
-    assert.match((await failureOf(job)).error, /would take the signal of step go#2/);
+scenario('a later wait gets the signal before the losers of races', async () => {
+    const again = (run) => race(run).then(() => race(run)).then(() => run.waitFor('go', {timeout: 20}));
+    assert.equal(await resultOf(again), null);
+    const job = await queue(again);
+    await t.advance(5);
+    await t.client.signalTask(job.id, 7, {name: 'go'});
+    assert.equal(await job.result(), 7);
+});
+
+scenario('the loser of a race holds up no other wait', async () => {
+    const job = await queue((run) => race(run).then(() => run.waitFor('manager')));
+    await t.advance(5);
+    await t.client.signalTask(job.id, 7, {name: 'manager'});
+    assert.equal(await job.result(), 7);
+});
+
+scenario('a timer bounds a wait', async () => {
+    const timers = [];
+    const late = () => new Promise((resolve) => timers.push(setTimeout(resolve, 1e6, 'late')));
+    for (const [seconds, outcome] of [[900, 7], [1100, 'late']]) {
+        done.length = 0;
+        const job = await queue(async (run) => {
+            timers.push(setTimeout(note, 1e5, 'of an earlier stretch'));
+            await run.step('a', () => 1);
+            note(await Promise.race([run.waitFor('x'), late()]));
+            await run.sleep('more', 500);
+        });
+        await t.advance(seconds);
+        await t.client.signalTask(job.id, 7, {name: 'x'});
+        await job.result().finally(() => timers.forEach(clearTimeout));
+        assert.deepEqual(new Set(done), new Set([outcome]));
+    }
+});
+
+scenario('the copy of an error is an instance of its classes', async () => {
+    const Namesake = class Declined extends RangeError {};
+    await resultOf(async (run) => {
+        class Local extends Declined { // Each run has another, as if it were in another process.
+            last() { return this.card.last; }
+        }
+        const {cause} = await run.step('pay', () => { throw new Local(); }).catch((err) => err);
+        note([PaymentError, Local, Declined, Namesake, NoRetry].map((one) => cause instanceof one));
+        note(cause.last());
+        await run.sleep('s', 1);
+    });
+    assert.deepEqual(done, Array(2).fill([[true, true, true, false, false], [4, 2]]).flat());
 });
 
 scenario('progress and state stay, and never go back', async () => {

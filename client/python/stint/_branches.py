@@ -3,8 +3,9 @@
 
 A task is *outside* if it awaits anything but a step, another task of the run,
 or a lock, an event or a queue. It will go on by itself, and may begin a step.
-So the pause waits for it. The main task may also await a queue or the like that
-the pause never reaches. Then it is cancelled."""
+So the pause waits for it, unless the workflow keeps its timer as a sleep. The
+main task may also await a queue or the like that the pause never reaches. Then
+it is cancelled."""
 from __future__ import annotations
 
 import asyncio
@@ -18,6 +19,7 @@ from ._run import Run
 
 PATIENCE_S = 5.0  # a task that is outside for longer may be a service
 POLL_S = 0.02
+_SHORT_S = 0.5  # the pause waits for such an asyncio.sleep to end
 _LAST_S = 1.0  # of the run's timeout, which no patience uses up
 
 # Where a task waits for other tasks: whole modules, and single functions.
@@ -77,6 +79,8 @@ class Branches:
         self.waiting: set[object] = set()
         #: The tasks that steps have started. They are no branches.
         self.of_steps: weakref.WeakSet[object] = weakref.WeakSet()
+        #: The timer that the pause does not wait for.
+        self.kept: Any = None
         self._n_steps = -1  # that had begun when the patience began
         self._patient_until = self._next_look = 0.0
         self._is_watching = False
@@ -98,24 +102,33 @@ class Branches:
                 if isinstance(one, asyncio.Task) and not one.done()
                 and one not in self.of_steps}
 
-    def has_timeout(self) -> bool:
-        """Is a task within asyncio's `timeout`, `wait_for` or `wait`, and is
-        the timer of that set? asyncio has no public names for its timers."""
-        tasks = self._tasks(self._main())
-        waiters = [one for one in map(_waiter, tasks) if one is not None]
-        for timer in getattr(asyncio.get_running_loop(), "_scheduled", ()):
+    def timer(self, seconds: float = 0) -> Any:
+        """Returns the timer of the run's tasks whose time left is nearest to
+        `seconds`, or None. It belongs to asyncio's `timeout`, `wait_for`,
+        `wait` or `sleep`, which have no public names for their timers."""
+        loop, tasks = asyncio.get_running_loop(), self._tasks(self._main())
+        waiters, now = set(map(_waiter, tasks)), loop.time()
+
+        def is_ours(timer: Any) -> bool:
             name = getattr(timer._callback, "__qualname__", "")
-            if (name == "_release_waiter" and timer._args[0] in waiters
-                    or name == "Timeout._on_timeout" and getattr(
-                        timer._callback.__self__, "_task", None) in tasks):
-                return True
-        return False
+            if name == "Timeout._on_timeout":
+                return getattr(timer._callback.__self__, "_task", None) in tasks
+            return (name == "_release_waiter"
+                    or name == "_set_result_unless_cancelled"
+                    and timer.when() > now + _SHORT_S
+                    ) and timer._args[0] in waiters
+
+        return min(filter(is_ours, getattr(loop, "_scheduled", ())),
+                   key=lambda one: abs(one.when() - now - seconds),
+                   default=None)
 
     def _outside(self, main: asyncio.Task[Any] | None
                  ) -> asyncio.Task[Any] | None:
         tasks = self._tasks(main)
+        slept = getattr(self.kept, "_args", None) or ()
         return next((one for one in tasks - self.waiting
-                     if _is_outside(one, tasks)), None)
+                     if _is_outside(one, tasks) and _waiter(one) not in slept),
+                    None)
 
     def may_go_on(self, n_steps: int) -> bool:
         """Tells if the pause has to wait. So many steps have begun so far."""

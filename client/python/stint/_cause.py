@@ -4,6 +4,7 @@ The first run and every replay get the built one, so that they cannot differ."""
 from __future__ import annotations
 
 import contextlib
+import json
 import re
 import sys
 from collections.abc import Callable
@@ -102,7 +103,8 @@ class _Writer:
         return data
 
     def _field(self, value: Any) -> Any:
-        """Of an object, it keeps the public fields that are plain data."""
+        """Of an object, it keeps the public fields that are plain data, and
+        `text`, which is the body of a response."""
         with contextlib.suppress(_json.Unfit):
             return self._fitted(value)
         fields = {}
@@ -111,6 +113,8 @@ class _Writer:
                 if not name.startswith("_") and not _SECRET.search(name):
                     with contextlib.suppress(_json.Unfit):
                         fields.update(self._fitted({name: one}))
+            with contextlib.suppress(Exception):
+                fields.update(self._fitted({"text": value.text}))
         if not fields:
             raise _json.Unfit
         return {_TAG: ["object", fields]}
@@ -160,6 +164,9 @@ class Fields(SimpleNamespace):
 
     def __getattr__(self, name: str) -> NoReturn:
         _refuse(name)
+
+    def json(self) -> Any:
+        return json.loads(self.text)
 
 
 def _value(data: Any) -> Any:

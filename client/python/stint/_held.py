@@ -22,13 +22,14 @@ _STATUSES = {"done": "COMPLETED", "failed": "FAILED", "again": "CONTINUED",
 
 
 def _step_read(head: str, text: str, children: str) -> dict[str, Any]:
-    index, kind, status, attempts, start, stop, _, name = head.split(" ", 7)
+    index, kind, status, attempts, start, stop, until, name = head.split(" ", 7)
     value = _object(text)
     if "signal" in value:
         value["result"] = value.pop("signal")
     return {**value, "name": name, "index": int(index), "kind": kind,
             "status": status, "attempts": int(attempts), "start": int(start),
-            "stop": int(stop), "children": children.split()}
+            "stop": int(stop), "until": int(until),
+            "children": children.split()}
 
 
 class Held:

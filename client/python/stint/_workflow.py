@@ -22,12 +22,13 @@ from typing import Any
 from . import _cause, _hooks, _json, _outcome
 from ._branches import POLL_S, Branches
 from ._errors import Error, StepFailed
-from ._generated import ARGS_BYTES_MAX, RESULT_BYTES_MAX, STEP_NAME_BYTES_MAX
+from ._generated import (ARGS_BYTES_MAX, RESULT_BYTES_MAX, STEP_NAME_BYTES_MAX,
+                         TEN_YEARS_S)
 from ._job import Job
 from ._journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Manner, Step,
                        Trouble, deliver, finish)
 from ._json import Unfit
-from ._overlaps import ADVICE, Overlaps, warn
+from ._overlaps import ADVICE, TIMER, Overlaps, warn
 from ._pause import Pause, Paused
 from ._registry import handlers
 from ._replay import Replay
@@ -73,6 +74,10 @@ def decoded(codec: Codec, name: str, data: Any) -> Any:
                                 % (name, why))) from None
 
 
+def _timer_name(wait: str) -> str:
+    return TIMER + wait.replace("#", " ").encode()[-80:].decode(errors="ignore")
+
+
 def _may_be_cancelled() -> bool:
     """Has somebody cancelled the current task? Python 3.10 does not tell."""
     cancelling = getattr(asyncio.current_task(), "cancelling", None)
@@ -98,8 +103,8 @@ class Workflow:
         # The failures that wait for those, in order, each with its watchers.
         self._held: dict[str, list[Box]] = {}
         self._pause: Pause | None = None
-        self._wait: str | None = None  # the first step that waits
         self._overlaps = Overlaps(run)
+        self._timed: set[str] = set()  # the waits that have had their timer
         self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
         self._turns: dict[asyncio.AbstractEventLoop, Turns] = {}
         self._seen = 0  # see Journal.seen
@@ -183,8 +188,8 @@ class Workflow:
                     self._overlaps.begin(kind, name)
                 if not self._is_fresh:
                     await self._prepare(manner, kind, name)
-                if kind == "signal" and name not in self.journal.steps:
-                    self._overlaps.check(name)
+                    if kind != "step" and manner.is_async:
+                        await self._replay_timer(name)
                 if self.replay.goes_on:
                     work = partial(self._replayed, work)
                 value = await (self._in_turn(name, work) if manner.is_async
@@ -203,7 +208,7 @@ class Workflow:
                 self._overlaps.forget(name)
                 raise
             except Waits:
-                self._wait = self._wait or name
+                pass
             except Leaves:
                 self._stop(name, ending={"left": True})
             except Trouble as why:
@@ -226,9 +231,10 @@ class Workflow:
         if self._has_returned and manner.is_async:
             raise asyncio.CancelledError  # nobody awaits this branch
         if manner.is_async:
-            if self._pause is None and self._branches.has_timeout():
+            if self._pause is None and self._branches.timer() not in (
+                    None, self._branches.kept):
                 warn(self.run,
-                     "step %s pauses inside a timeout of asyncio, which ends "
+                     "step %s pauses beside a timer of asyncio, which ends "
                      "with the run and so never fires. Instead, %s"
                      % (name, ADVICE))
             self._branches.note_pause()
@@ -284,6 +290,8 @@ class Workflow:
             return await work(AWAITING, name)
         if self.journal.steps:  # a branch that has lost a race may be cancelled
             await turns.take(None)
+            if name in self._overlaps.yielding:
+                await turns.take(None)
             self.journal.check()
         try:
             value = await work(AWAITING, name)
@@ -318,12 +326,43 @@ class Workflow:
                     await asyncio.sleep(0)
                 if not self.is_idle():
                     continue
-                if (self._pause or self._has_ended or self.run.is_cancelled()
-                        or not branches.may_go_on(sum(self._counts.values()))):
+                if self._pause or self._has_ended or self.run.is_cancelled():
                     return None
-                await asyncio.sleep(POLL_S)
+                wait = self._overlaps.newest()
+                if wait in self._timed:
+                    wait = None
+                elif wait is not None:
+                    branches.kept = branches.timer()
+                if branches.may_go_on(sum(self._counts.values())):
+                    await asyncio.sleep(POLL_S)
+                elif wait is not None and branches.kept is not None:
+                    await self._keep_timer(wait, branches.kept.when()
+                                           - asyncio.get_running_loop().time())
+                else:
+                    return None
         finally:
             branches.waiting.discard(task)
+
+    async def _keep_timer(self, wait: str, seconds: float) -> None:
+        """A timer would end with the run, so a sleep stands for it. This fires
+        the timer when that sleep has ended."""
+        self._timed.add(wait)
+        await self.begin("sleep", _timer_name(wait), partial(
+            self.wait, op="sleep",
+            detail="+%d" % (min(max(seconds, 0), TEN_YEARS_S) * 1000)), True)
+        if timer := self._branches.timer(seconds):
+            timer._run()
+            timer.cancel()
+        for _ in range(SETTLE_TURNS):  # it may cancel the caller
+            await asyncio.sleep(0)
+
+    async def _replay_timer(self, wait: str) -> None:
+        """A timer that has fired does so again, before its wait can end."""
+        stored = self.journal.steps.get(_timer_name(wait))
+        if (stored and self._pause is None and stored["kind"] == "sleep"
+                and stored["status"] == "COMPLETED"):
+            await self._keep_timer(
+                wait, (stored["until"] - stored["start"]) / 1000)
 
     def _too_old(self) -> Trouble:
         return Trouble(_outcome.unrun(RuntimeError(
@@ -436,7 +475,8 @@ class Workflow:
                 self._pause.error or self._pause.ending):
             return
         names = [(name, *name.partition("#")) for name, step in steps.items()
-                 if step.get("kind", "part") != "part"]
+                 if step.get("kind", "part") != "part"
+                 and not name.startswith(TIMER)]
         strays = [name for name, given, _, count in names
                   if self._counts.get(given, 0) < int(count or 1)]
         if len(strays) >= _STRAYS_MIN and (
@@ -475,9 +515,10 @@ class Workflow:
                          "Again once more. Again keeps the steps, so they do "
                          "not run again. To poll, loop with run.sleep, or use "
                          "run.start_over." % self.run.function)
-        if self._wait is not None and raised is None:
+        if self._overlaps.open and raised is None:
             self.run.log("stint: %s has returned while step %s waits, and ends "
-                         "without it." % (self.run.function, self._wait))
+                         "without it." % (self.run.function,
+                                          next(iter(self._overlaps.open))))
         if forgotten and raised is None:
             raise _outcome.final(RuntimeError(
                 "step %s has not run: in an async def, await it"

@@ -158,6 +158,15 @@ class Replays(Case):
             self.assertIn("404: gone", traceback.format_exception(
                 type(cause), cause, None)[-1])
 
+    def test_the_cause_keeps_the_body_of_a_response(self):
+        class Response:
+            text = property(lambda _: '{"code": 7}')
+
+        error = OSError("declined")
+        error.response = Response()
+        self.assertEqual([cause.response.json() for cause in self.causes(
+            mock.Mock(side_effect=error))], [{"code": 7}] * 2)
+
     def test_a_class_that_cannot_be_found_gives_way_to_its_base(self):
         class Local(KeyError):
             pass
@@ -283,29 +292,73 @@ class Races(Case):
         self.assertIn("step go has taken a signal after step t",
                       job.status()["output"])
 
-    def test_a_wait_whose_signal_the_loser_would_take_is_refused(self):
+    def test_a_later_wait_gets_the_signal_before_the_losers_of_races(self):
         async def again(run):
             await self.race(run)
-            await run.wait_for("go", 20)
+            await self.race(run)
+            return await run.wait_for("go", 20)
 
-        self.assertIn("would take the signal of step go#2",
-                      self.failure(self.queue(again)).error)
+        self.assertIsNone(self.queue(again).get())
+        job = self.queue(again)
+        self.t.advance(5)
+        self.client.signal_task(job.id, 7, name="go")
+        self.assertEqual(job.get(), 7)
 
-    def test_a_timeout_of_asyncio_around_a_wait_warns(self):
+    def test_the_loser_of_a_race_holds_up_no_other_wait(self):
+        async def escalates(run):
+            await self.race(run)
+            return await run.wait_for("manager")
+
+        job = self.queue(escalates)
+        self.t.advance(5)
+        self.client.signal_task(job.id, 7, name="manager")
+        self.assertEqual(job.get(), 7)
+
+    def test_a_timer_of_asyncio_bounds_a_wait(self):
         async def bounded(run):
-            await asyncio.wait_for(run.wait_for("x"), 1000)
+            return await asyncio.wait_for(run.wait_for("x"), 1000)
 
         async def within(run):
             async with asyncio.timeout(1000):
-                await run.wait_for("x")
+                return await run.wait_for("x")
 
-        for fn in [bounded, within][:1 + hasattr(asyncio, "timeout")]:
-            job = self.queue(fn)
-            self.t.run()
-            self.assertIn("never fires", self.output(job))
-        self.assertEqual(["run.wait_any" in str(one.message)
-                          for one in self.shown
-                          if one.category is RuntimeWarning], [True])
+        async def races(run):
+            wait = asyncio.ensure_future(run.wait_for("x"))
+            timer = asyncio.ensure_future(asyncio.sleep(1000))
+            await asyncio.wait([wait, timer],
+                               return_when=asyncio.FIRST_COMPLETED)
+            timer.cancel()
+            if wait.cancel():
+                raise asyncio.TimeoutError
+            return wait.result()
+
+        async def goes_on(run):
+            try:
+                note(await fn(run))
+            except asyncio.TimeoutError:
+                note("late")
+            await run.sleep("more", 500)
+
+        for fn in [bounded, races, within][:2 + hasattr(asyncio, "timeout")]:
+            for seconds, outcome in (900, 7), (1100, "late"):
+                done.clear()
+                job = self.queue(goes_on)
+                self.t.advance(seconds)
+                self.client.signal_task(job.id, 7, name="x")
+                job.get()
+                self.assertEqual(set(done), {outcome}, fn)
+                self.assertEqual(job.status().get("unread_signals"),
+                                 ["x"] if outcome == "late" else None)
+        self.assertEqual([one for one in self.shown
+                          if "never fires" in str(one.message)], [])
+
+    def test_a_timer_of_asyncio_around_a_sleep_warns(self):
+        async def bounded(run):
+            await asyncio.wait_for(run.sleep("s", 2000), 1000)
+
+        job = self.queue(bounded)
+        job.get()
+        self.assertIn("never fires", self.output(job))
 
 
 class Signals(Case):

@@ -40,9 +40,9 @@ local KEYS_KEPT, DIGITS = 200, 16
 
 -- Returns true if the task has room for the signal. Signals for which nobody waits must not keep
 -- out the one that the task needs, now or at its next wait.
-local function has_room(base, id, r, name, wakes)
+local function has_room(base, id, r, name, is_awaited)
     local kept = steps.unheard(r) + (r.named_kept or 0)
-    return wakes or kept < steps.SIGNALS_MAX
+    return is_awaited or kept < steps.SIGNALS_MAX
         or name and kept < 2 * steps.SIGNALS_MAX and not signals.has(base, id, r, {name = name})
 end
 
@@ -93,9 +93,10 @@ return function(KEYS, ARGV)
         return refusal
     end
     local step = workflows.wakable_step(base, id, r, now)
-    local wakes = name and step and signals.names_for(step)[name]
+    local is_awaited = name and step and signals.names_for(step)[name]
         or not name and r.awaits == steps.SIGNAL and not r.waits_at
-    if not has_room(base, id, r, name, wakes) then
+    local wakes = is_awaited or name and step and r.has_branches
+    if not has_room(base, id, r, name, is_awaited) then
         return redis.error_reply('STATE it keeps ' .. num(steps.SIGNALS_MAX) .. ' signals already')
     end
 
@@ -104,6 +105,7 @@ return function(KEYS, ARGV)
     put(w, 'HSET', hash, 'keys', sub(entry .. seen, 1, KEYS_KEPT * #entry))
     if name then
         signals.keep(w, id, r, name, data, now)
+        workflows.note_signal(w, id, r, now)
         r.awaits = wakes and steps.TIME or r.awaits
     else
         add_unnamed(w, id, r, data, wakes)

@@ -27,6 +27,20 @@ local watch = require 'features.watch'
 
 local WAITS = {turn = true, timeout = true, failure = true, cancel = true}
 
+local PROGRESS = '"progress":{"percent":' -- It is the last member of what a worker sends.
+
+-- Returns what to store for a workflow that has kept the progress of an earlier run. Only a new
+-- progress of its own replaces that, and not the worker's note on a wait.
+local function with_kept(base, id, output, waits)
+    local old = redis.call('HGET', base .. keys.RUN, id) or ''
+    local at = string.find(old, PROGRESS, 1, true)
+    if at and not waits and string.find(output, '^{"output":')
+        and not string.find(output, PROGRESS, 1, true) then
+        return string.format('%s,%s', string.sub(output, 1, -2), string.sub(old, at))
+    end
+    return waits and old ~= '' and old or output
+end
+
 return function(KEYS, ARGV)
     local base, worker = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV)
@@ -49,7 +63,8 @@ return function(KEYS, ARGV)
                 r.has_live_output, r.run_waits = '1', waits
                 moves.save(w, id, r)
             end
-            put(w, 'HSET', base .. keys.RUN, id, output)
+            put(w, 'HSET', base .. keys.RUN, id,
+                r.keeps_progress and with_kept(base, id, output, waits) or output)
         end
         reply[#reply + 1] = verdict
     end
