@@ -15,6 +15,7 @@ from ._registry import handlers
 from ._run import Run
 from ._seal import keys_load
 from ._status import State, _object
+from ._steps import steps_of
 from ._text import id_time, time_write
 
 _STATUSES = {"done": "COMPLETED", "failed": "FAILED", "again": "CONTINUED",
@@ -71,7 +72,7 @@ class Held:
                         **({"workflows": True, "step_clock": True} if steps
                            else {}),
                         "timeout": task["timeout"],
-                        "deadline": self._deadline_ms}, self._hear)
+                        "deadline": self._deadline_ms}, self._hear, steps_of)
         self.run.time_left = self._time_left  # type: ignore[method-assign]
         vars(self.run)["_restart_clock"] = lambda *_: None  # _tick does that
 

@@ -21,7 +21,6 @@ from ._step_value import state_copy
 if TYPE_CHECKING:
     from ._client import Client
     from ._step_types import AwaitedSteps, Child, ChildOfOne, Item, P, T
-    from ._steps import Steps
     from ._workflow import Workflow
 
 
@@ -77,12 +76,6 @@ class Again(BaseException):
 NO_STEPS = "steps need a newer worker, or a function without collect"
 
 
-@functools.cache  # an import statement is slow
-def _workflow_classes() -> tuple[type[Workflow], type[Steps]]:
-    from . import _steps, _workflow  # they import this module
-    return _workflow.Workflow, _steps.Steps
-
-
 class Run:
     """One execution of a task. `current_run()` returns it."""
 
@@ -94,7 +87,9 @@ class Run:
     _client: Callable[[], Client] | None = None
 
     def __init__(self, frame: dict[str, Any],
-                 send: Callable[[Run, dict[str, Any]], None]) -> None:
+                 send: Callable[[Run, dict[str, Any]], None],
+                 steps_of: Callable[[Run, bool | None], Any] | None = None
+                 ) -> None:
         #: The whole task, as a program gets it on its standard input.
         self.task: dict[str, Any] = frame["task"]
         #: The id of this run.
@@ -149,6 +144,7 @@ class Run:
             self._timeout_s = frame["timeout"]
             self._until = time.monotonic() + self._timeout_s
         self._send = send
+        self._steps_of = steps_of  # makes what does the methods of workflows
         self._overlaps = False  # with other work of its process
         self._is_guest = False  # its process is an application's
         self._awaited: list[Any] = []  # programs that its cancel kills
@@ -157,7 +153,7 @@ class Run:
         self._error: BaseException | None = None  # that it was answered with
         self._started: set[weakref.ref[Any]] = set()  # see _leftovers.py
         #: With `collect`, the runs of all tasks in this call.
-        self.runs = [Run(one, send) for one in frame.get("runs", ())]
+        self.runs = [Run(one, send, steps_of) for one in frame.get("runs", ())]
 
     @functools.cached_property
     def parents(self) -> dict[str, Any]:
@@ -256,11 +252,10 @@ class Run:
 
     # ---- Workflows ----------------------------------------------------------
 
-    def _steps_make(self, is_async: bool | None) -> Steps:
-        if not self._has_steps:
+    def _steps_make(self, is_async: bool | None) -> Any:
+        if not self._has_steps or self._steps_of is None:
             raise RuntimeError(NO_STEPS)
-        workflow, steps = _workflow_classes()
-        return steps(vars(self).setdefault("_flow", workflow(self)), is_async)
+        return self._steps_of(self, is_async)
 
     @functools.cached_property
     def _steps(self) -> Any:
@@ -270,7 +265,8 @@ class Run:
     def aio(self) -> AwaitedSteps:
         """Has `step`, `sleep`, `wait_for`, `wait_any`, `call` and `map` with
         the types that they have in an `async def`, for type checkers."""
-        return self._steps_make(True)
+        steps: AwaitedSteps = self._steps_make(True)
+        return steps
 
     @property
     def step_key(self) -> str:

@@ -48,6 +48,7 @@ from ._outcome import Frame
 from ._outlet import Outlet
 from ._registry import Handler, handlers, registry
 from ._run import Run
+from ._steps import steps_of
 from ._threads import Threads
 
 NAG_S = 0.1     # repeats the signal: one just before a system call is missed
@@ -331,7 +332,7 @@ class Session:
             self._send(pong)
 
     def _on_run(self, o: Frame) -> None:
-        run = Run(o, self._send_of_run)
+        run = Run(o, self._send_of_run, steps_of)
         if run.function not in handlers:
             self._unrun(run, "there is no function %s here" % run.function)
             return

@@ -110,3 +110,8 @@ class Steps:
     def map(self, name: str, task: Any, items: Iterable[Any]) -> Any:
         return self._children(name, task, [((item,), {}) for item in items],
                               True)
+
+
+def steps_of(run: Run, is_async: bool | None) -> Steps:
+    """Returns the steps of a run that a worker has sent."""
+    return Steps(vars(run).setdefault("_flow", Workflow(run)), is_async)
