@@ -9,7 +9,7 @@
 # The linker reads lines and does not parse Lua. lua/README.md shows the forms
 # that it knows. It is written in awk, so that pip and npm need nothing else.
 #
-# core/redis/script_text.c, _evalsha.py and evalsha.js cut the same scripts out
+# core/redis/script_text.c, _connection/evalsha.py and evalsha.js cut the same scripts out
 # of the library. They rely on the lines that begin with "sources[" and
 # "redis.register_function", and on the list of modules in each function.
 

@@ -66,8 +66,9 @@ class NewOption(unittest.TestCase):
                 'core/task/option_table.c': '.rule = "madeup"',
                 'core/task/task_fields.h': 'int64_t made_up;',
                 'client/cli/commands/task_options_help.h': '--made-up N',
-                'client/python/stint/_generated.py': "rule='madeup'",
-                'client/python/stint/_options.py': 'made_up: int | None',
+                'client/python/stint/_base/generated.py': "rule='madeup'",
+                'client/python/stint/_queueing/option_types.py':
+                    'made_up: int | None',
                 'client/node/lib/generated.js': 'rule: "madeup"',
                 'client/node/index.d.cts': 'made_up?: number;',
                 'broker/api/openapi.json': '"made_up"',

@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import stint
 import stint.aio
-from stint._url import Url
+from stint._connection.url import Url
 
 PATIENCE_S = float(os.environ["PATIENCE_S"])
 loop = asyncio.new_event_loop()

@@ -8,7 +8,7 @@ import sys
 import time
 
 import stint
-from stint._url import Url
+from stint._connection.url import Url
 
 logging.disable()  # redis-py 4 logs each MOVED
 name, group, stop, out = sys.argv[1:]

@@ -19,10 +19,10 @@ This page has every public class and function of the package `stint`.
 `**options` stands for the [options of a task](options.md).
 '''
 # What users need although `stint` does not export it: heading, module, name.
-FURTHER = [('Settings of @task', '_settings', 'Settings'),
+FURTHER = [('Settings of @task', '_tasks/settings', 'Settings'),
            ('stint.aio.Client', 'aio', 'Client'),
            ('stint.sentry.StintIntegration', 'sentry', 'StintIntegration'),
-           ('stint.django.Backend', '_django_backend', 'Backend'),
+           ('stint.django.Backend', '_integrations/django_backend', 'Backend'),
            ('stint.celery.Transport', 'celery/_transport', 'Transport'),
            ('stint.celery.Worker', 'celery/_embedded', 'Worker')]
 # Classes whose members have a page of their own, or are not for users.
@@ -109,10 +109,10 @@ def section(source: Source, heading: str, module: str, name: str) -> list[str]:
 
 def write(source: Source) -> str:
     exported = [
-        (f'stint.{alias.name}', node.module, alias.name)
+        (f'stint.{alias.name}', node.module.replace('.', '/'), alias.name)
         for node in ast.parse(source.text(f'{PACKAGE}/__init__.py')).body
         if isinstance(node, ast.ImportFrom) and node.module
-        for alias in node.names] + FURTHER
+        for alias in node.names if alias.asname is None] + FURTHER
     index = prose.links(heading for heading, _, _ in exported)
     blocks = [block for row in exported for block in section(source, *row)]
     return '\n'.join(filter(None, [INTRODUCTION, index, *blocks]))

@@ -22,7 +22,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from ._verbs import Verb
+from .._connection.verbs import Verb
 
 
 class Action(NamedTuple):

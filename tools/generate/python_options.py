@@ -20,7 +20,7 @@ class Field(NamedTuple):
     rule: str | None = None  # its key in a state record
 '''
 OPTIONS = '''\
-"""The options of a task, for type checkers and editors. _task.py checks their
+"""The options of a task, for type checkers and editors. options.py checks their
 values."""
 from __future__ import annotations
 

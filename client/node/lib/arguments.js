@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Checks the arguments of the methods of Client by schema/calls.toml, and gives each value one
-// form. client/python/stint/_arguments.py does the same.
+// form. client/python/stint/_client/arguments.py does the same.
 'use strict';
 const {ALIASES, CALLS, FILTER} = require('./calls.js');
 const {StintError} = require('./errors.js');

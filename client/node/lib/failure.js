@@ -12,7 +12,7 @@ const ADVICE = Symbol.for('stint.retry'); // see errors.js
 
 const CAUSES_MAX = 4; // behind the error itself
 const ERRORS_MAX = 5; // of an AggregateError
-// The names of fields that may hold credentials. client/python/stint/_cause.py has the same.
+// The names of fields that may hold credentials. client/python/stint/_base/stored_error.py has the same.
 const SECRET = new RegExp('(headers?|hdrs|cookies?|config|configuration|options|request|' +
     '^_?req|auth|authorization|password|secret|token|api[-_]?key|credentials?)$', 'i');
 

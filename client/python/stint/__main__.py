@@ -2,9 +2,9 @@
 """python3 -m stint [--django] MODULE... runs tasks for a worker."""
 import sys
 
-from . import _modules
-from ._child import flush_lines, run, tell
-from ._run import tag_log_records
+from ._runs.run import tag_log_records
+from ._worker import import_tasks
+from ._worker.process import flush_lines, run, tell
 
 USAGE = """\
 usage: python3 -m stint MODULE...
@@ -17,9 +17,9 @@ Runs the modules' @task functions for the worker that starts it:
 
 def _load(modules: list[str], with_django: bool) -> None:
     if not with_django:
-        _modules.load(modules)
+        import_tasks.load(modules)
         return
-    from ._django_start import load  # it imports Django
+    from ._integrations.django_start import load  # it imports Django
     load(modules)
 
 

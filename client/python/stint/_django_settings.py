@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Finds and reads Django's settings. As a program, it prints the Redis and the
 groups of the setting TASKS for `stint worker --django`, which reads them in
-client/cli/commands/worker_application.c."""
+client/cli/commands/worker_application.c. Released workers start it by its
+name, so it cannot move into _integrations/."""
 from __future__ import annotations
 
 import contextlib

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Django's Task with Stint's options, and the forms that its values have in
-Stint."""
+Stint. Pickles name this module, so it cannot move into _integrations/."""
 from __future__ import annotations
 
 import dataclasses
@@ -11,7 +11,7 @@ from datetime import timedelta
 from typing import Any
 
 from . import Options, Refused, task
-from ._django_api import BaseTask, InvalidTask, normalize_json
+from ._integrations.django_api import BaseTask, InvalidTask, normalize_json
 
 QUEUE = re.compile(r"[A-Za-z0-9_.-]{1,128}")
 # Tags say what Stint's status has no field for.

@@ -2,25 +2,15 @@
 """The client for asyncio: the calls of stint.Client, on redis.asyncio."""
 from __future__ import annotations
 
-import asyncio
 import functools
-import importlib
-import time
-import weakref
 from collections.abc import (AsyncIterator, Callable, Coroutine, Iterator,
                              Mapping, Sequence)
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from . import _memory, _open, _order, _trace
-from ._aio_wire import ClusterWire, FiberDeadline, SentinelWire, Wire
-from ._client import Client as _Sync
-from ._client import Duplicate, _ids_told, _task_options
-from ._errors import Error
-from ._flight import resume_simple
-from ._gather import Gatherer
-from ._hooks import context_of
-from ._seal import keys_load
-from ._task import Task
+from ._client.aio_calls import _twins, call, queue
+from ._client.client import Client as _Sync, Duplicate, _task_options
+from ._connection import open as _open
+from ._connection.aio_wire import FiberDeadline, Wire
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -28,68 +18,6 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 __all__ = ["Client"]
-_WIRES = {"sentinel": SentinelWire, "cluster": ClusterWire}
-_twins: weakref.WeakKeyDictionary[_Sync, _Sync] = weakref.WeakKeyDictionary()
-
-
-def _twin(client: _Sync) -> _Sync | None:
-    """Returns a client for fibers with the same URL; None if it has no URL."""
-    link, twin = client._link, _twins.get(client)
-    if twin is None and link.url is not None:
-        try:
-            importlib.import_module("redis.asyncio")
-        except ImportError:
-            raise Error("asyncio needs redis-py 4.2", "SYSTEM") from None
-        deadline = FiberDeadline(link.deadline.timeout_s)
-        wire = _WIRES.get(link.url.kind, Wire)(link.url, deadline)
-        twin = _twins[client] = _Sync(_open.Opened(
-            wire, True, False, link.caller.namespace, link.url.shown, link.url,
-            deadline))
-        twin._link.caller.library = link.caller.library
-        twin._link.is_cluster = link.is_cluster
-    return twin
-
-
-def _for_fibers(client: _Sync) -> _Sync | None:
-    """Returns None if calls need a thread."""
-    twin = client if isinstance(client._link.redis, Wire) else _twin(client)
-    return None if _memory.active else twin  # a test runs tasks within the call
-
-
-async def call(client: _Sync, fn: Callable[[_Sync], T]) -> T:
-    """Calls fn with a client like this one, while the loop goes on. A blocking
-    connection that a user passed in needs a thread."""
-    twin = _for_fibers(client)
-    if twin is None:
-        return await asyncio.to_thread(fn, client)
-    return await _order.run(twin._link, lambda: fn(twin))
-
-
-async def queue(client: _Sync, options: Mapping[str, Any],
-                duplicate: Duplicate | None = None) -> str:
-    """Queues one task. A simple one goes with others of the same moment."""
-    twin = _for_fibers(client)
-    if twin is None:
-        return await call(client, lambda c: c.queue_tasks(
-            [options], duplicate=duplicate)[0])
-    link, why, start = twin._link, None, time.monotonic()
-    number = _order.next_number()
-    with _trace.sending([options]) as (traced,):
-        t = Task(traced, 0, keys_load(), context_of(traced))
-        if t.is_simple:
-            gatherer = link.gatherer = link.gatherer or Gatherer(link)
-            why = await gatherer.send(t)
-            if why is None:
-                return t.id
-
-        def alone() -> None:
-            with link.deadline.call(time.monotonic() - start):
-                if why is not None:
-                    resume_simple(link, t, why)
-                twin._queue_any([t], None)
-
-        await _order.run(link, alone, number=number)
-    return _ids_told([t], duplicate)[0]
 
 
 def _awaited(method: Callable[Concatenate[_Sync, P], T]

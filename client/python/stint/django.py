@@ -15,10 +15,12 @@ from django import VERSION, conf
 from django.apps import AppConfig
 from django.db import connections, reset_queries
 
-from . import _hooks, _memory, _preload
+from ._connection import testing_switch
 from ._django_settings import backends_of_stint
-from ._registry import handlers, registry
-from ._run import Run, tag_log_records
+from ._functions.registry import handlers, registry
+from ._runs import hooks
+from ._runs.run import Run, tag_log_records
+from ._worker import preload
 
 
 class StintConfig(AppConfig):  # type: ignore[misc]
@@ -32,7 +34,7 @@ def __getattr__(name: str) -> Any:
     """Loads the backend at its first use, because Django 5 has no tasks."""
     if name != "Backend":
         raise AttributeError("module %r has no attribute %r" % (__name__, name))
-    from ._django_backend import Backend
+    from ._integrations.django_backend import Backend
     return Backend
 
 
@@ -134,7 +136,7 @@ _of_the_test: list[Any] = []
 
 
 def _note_test() -> None:
-    _of_the_test[:] = connections.all() if _memory.active else []
+    _of_the_test[:] = connections.all() if testing_switch.active else []
 
 
 def _adopt(lent: list[Any]) -> None:
@@ -156,18 +158,19 @@ async def _around_async_in_test() -> AsyncIterator[None]:
 
 def _around(run: Run) -> Any:
     is_async = handlers[run.function].is_async
-    if _memory.active:
+    if testing_switch.active:
         return _around_async_in_test() if is_async else contextlib.nullcontext()
     _guard_pools()
     return _around_async() if is_async else _around_def(run)
 
 
 if VERSION >= (6,) and conf.settings.configured and backends_of_stint():
-    importlib.import_module("stint._django_api")  # that registers the checks
+    # That registers the checks.
+    importlib.import_module("stint._integrations.django_api")
 tag_log_records()  # LOGGING may name the fields before a task is imported
-_hooks.starts.add(_note_test, first=True)
-_hooks.arounds.add(_around, first=True)
-_hooks.transaction_checks.append(_is_in_transaction)
-_preload.before_forks += [_close_all, _close_pools]
+hooks.starts.add(_note_test, first=True)
+hooks.arounds.add(_around, first=True)
+hooks.transaction_checks.append(_is_in_transaction)
+preload.before_forks += [_close_all, _close_pools]
 if registry.names is None:
     registry.rename("module")

@@ -3,7 +3,7 @@
 import importlib
 from collections.abc import Iterator
 
-from ._testing import Testing, testing
+from ._testing.testing import Testing, testing
 
 
 def _fixture() -> Iterator[Testing]:

@@ -10,8 +10,8 @@ from typing import Any
 import sentry_sdk
 from sentry_sdk.integrations import Integration
 
-from . import _hooks
-from ._run import Again, Cancelled, Run
+from ._runs import hooks
+from ._runs.run import Again, Cancelled, Run
 
 __all__ = ["StintIntegration"]
 
@@ -27,9 +27,9 @@ class StintIntegration(Integration):  # type: ignore[misc]
 
     @staticmethod
     def setup_once() -> None:
-        _hooks.arounds.add(_around, first=True)  # it sees other hooks fail
-        _hooks.queueings.add(_on_queue)
-        _hooks.stops.add(_flush, first=True)
+        hooks.arounds.add(_around, first=True)  # it sees other hooks fail
+        hooks.queueings.add(_on_queue)
+        hooks.stops.add(_flush, first=True)
 
 
 def _is_on() -> bool:

@@ -12,7 +12,7 @@ from unittest import mock
 
 import stint
 from stint import task
-from stint._generated import FIELDS
+from stint._base.generated import FIELDS
 from test_client import PROGRAM, Server
 
 
@@ -69,16 +69,16 @@ class Plain(unittest.TestCase):
                          {"function", "args", "vars", "group"})
 
     @mock.patch.dict(os.environ, STINT_URL="")
-    @mock.patch("stint._default.Client")
-    @mock.patch("stint._default._embedded_url", return_value="unix:///embedded")
+    @mock.patch("stint._client.default_client.Client")
+    @mock.patch("stint._client.default_client._embedded_url", return_value="unix:///embedded")
     def test_an_empty_url_is_warned_of(self, _, client):
         with self.assertLogs("stint") as said:
-            stint._default._own.__wrapped__()
+            stint._client.default_client._own.__wrapped__()
         self.assertIn("STINT_URL is empty", said.output[0])
         client.assert_called_once_with("unix:///embedded")
 
     def test_the_embedded_redis_is_found_outside_of_runs(self):
-        url = stint._default._embedded_url
+        url = stint._client.default_client._embedded_url
         with mock.patch.dict(os.environ, STINT_HOME="/no such"):
             self.assertIsNone(url())
             with mock.patch("os.path.exists", return_value=True):

@@ -14,7 +14,7 @@ import celery
 from celery.exceptions import ImproperlyConfigured
 from celery.schedules import crontab, schedule
 
-from stint._url import Url
+from stint._connection.url import Url
 from stint.celery import _beat, _names, _unheeded
 from stint.celery._node import connect, shares_of
 from stint.celery._url import url_of

@@ -12,7 +12,7 @@ import textwrap
 import time
 import unittest
 
-from stint._frames import BrokenFrame, Frames, frame
+from stint._worker.frames import BrokenFrame, Frames, frame
 from test_vectors import load
 
 # A shell starts a background job with SIGINT ignored. Children would
@@ -359,12 +359,12 @@ class Running(ChildCase):
         got = self.d.ask("chained")
         self.assertIn("KeyError: 'k'", got["traceback"])
         self.assertIn("in deeper", got["traceback"])
-        self.assertNotIn("_child.py", got["traceback"])
+        self.assertNotIn("_worker/process.py", got["traceback"])
         self.assert_failed(got, "RuntimeError: outer")
         got = self.d.ask("async_fails")
         self.assertNotIn("asyncio", got["traceback"].replace(
             "await asyncio.sleep", ""))
-        self.assertNotIn("_child.py", got["traceback"])
+        self.assertNotIn("_worker/process.py", got["traceback"])
         self.assert_failed(got, "ValueError: async")
         self.assert_failed(self.d.ask("odd_error"),
                            "Odd: (its text cannot be made)")
@@ -499,7 +499,7 @@ class Cancelling(ChildCase):
     def test_a_sleep_ends(self):
         got = self.cancel("sleeps")
         self.assertIn("in sleeps", got["traceback"])
-        self.assertNotIn("_child.py", got["traceback"])
+        self.assertNotIn("_worker/process.py", got["traceback"])
         self.assert_failed(got, "Cancelled: timeout")
         self.assert_alive()
 

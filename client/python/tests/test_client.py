@@ -16,8 +16,8 @@ from unittest import mock
 import redis
 import stint
 from redis_server import PROGRAM, Server, reserve_port, until
-from stint._generated import FIELDS
-from stint._text import part_name, part_of_id
+from stint._base.generated import FIELDS
+from stint._base.ids import part_name, part_of_id
 
 os.environ["STINT_HEARTBEAT"] = "20"  # No lease ends on a busy machine.
 

@@ -199,7 +199,7 @@ class Transactions(unittest.TestCase):
 
 class InTheTransactionOfATest(TestCase):
     def test_only_the_workflows_own_transaction_counts(self):
-        (is_open,) = stint._hooks.transaction_checks
+        (is_open,) = stint._runs.hooks.transaction_checks
         self.assertFalse(is_open())
         with transaction.atomic():
             self.assertTrue(is_open())

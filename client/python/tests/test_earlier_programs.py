@@ -2,8 +2,10 @@
 """Programs that worked with an earlier release, and have to go on working."""
 import asyncio
 import os
+import pickle
 import subprocess
 import sys
+import unittest
 import urllib.parse
 
 import stint
@@ -15,6 +17,22 @@ from test_client import WithServer
 @task
 def note(value, loud=False):
     pass
+
+
+class Names(unittest.TestCase):
+    def test_exceptions_keep_the_names_that_redis_and_pickles_hold(self):
+        with self.assertRaises(stint.Refused) as caught:
+            note.delay()
+        kinds = {**vars(stint), "WrongCall": type(caught.exception)}
+        for module, names in {
+                "_errors": "Error Refused NotFound StateError Unreachable "
+                           "WaitTimeout TaskFailed StepFailed ChildFailed",
+                "_run": "Again Cancelled NoRetry Retry",
+                "_signature": "WrongCall"}.items():
+            for name in names.split():
+                stored = ("cstint.%s\n%s\n" % (module, name)).encode()
+                self.assertIs(pickle.loads(stored + b"."), kinds[name])
+                self.assertIn(stored, pickle.dumps(kinds[name], 0))
 
 
 class Order(WithServer):

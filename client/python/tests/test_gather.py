@@ -14,8 +14,12 @@ from unittest import mock
 from zoneinfo import ZoneInfo
 
 import stint
-from stint import _aio_lane, _aio_pools, _job, _quick, _task, _text, task
-from stint._quick import pack
+from stint import task
+from stint._base import ids as _ids
+from stint._client import aio_calls, job as _job
+from stint._connection import aio_lane, aio_pools, driver
+from stint._connection.driver import pack
+from stint._queueing import record
 from test_calling import worker_start
 from test_client import WithServer
 
@@ -54,7 +58,7 @@ class Case(WithServer):
             return pack(["new=1" if word == "retry=3 level=13" else word
                          for word in command])
 
-        for module in _quick, _aio_pools:
+        for module in driver, aio_pools:
             patch = mock.patch.object(module, "pack", spy)
             patch.start()
             self.addCleanup(patch.stop)
@@ -88,7 +92,7 @@ class Alone(Case):
                         if "args" in v and "task" in v):
             options.pop("id", None)
             try:
-                if not _task.Task(options).is_simple:
+                if not record.Task(options).is_simple:
                     continue
             except stint.Refused:
                 continue
@@ -98,7 +102,7 @@ class Alone(Case):
                     lambda o: self.client.queue_tasks([o]),
                     lambda o: asyncio.run(stint.aio.queue(self.client, o))):
                 self.sent()
-                with mock.patch.object(_text, "id_make", lambda: "same"):
+                with mock.patch.object(_ids, "id_make", lambda: "same"):
                     try:
                         queue(options)
                         self.client.delete_task("same")
@@ -110,7 +114,7 @@ class Alone(Case):
 
     def test_options_are_checked_once(self):
         echo.delay(0)
-        with mock.patch.object(_task, "options_read", None):
+        with mock.patch.object(record, "options_read", None):
             echo.delay(1)
         self.assertEqual(self.queued(), [0, 1])
 
@@ -237,7 +241,7 @@ class Together(Case):
         self.assertEqual(self.queued(), [0, 1, 7])
 
     def test_a_lost_reply(self):
-        real, lost = _aio_pools.Pools.send_in_order, []
+        real, lost = aio_pools.Pools.send_in_order, []
 
         async def lossy(pools, address, command, *more):
             reply = await real(pools, address, command, *more)
@@ -246,14 +250,14 @@ class Together(Case):
                 raise ConnectionResetError
             return reply
 
-        with mock.patch.object(_aio_pools.Pools, "send_in_order", lossy):
+        with mock.patch.object(aio_pools.Pools, "send_in_order", lossy):
             jobs = self.together(*map(echo.adelay, range(5)))
         self.assertEqual([job.status()["args"][0] for job in jobs],
                          self.queued())
         self.assertEqual((lost, self.queued()), ([5], list(range(5))))
 
     def test_a_cancelled_caller_does_not_disturb_the_others(self):
-        real = _aio_pools.Pools.send_in_order
+        real = aio_pools.Pools.send_in_order
 
         async def main():
             calls = [asyncio.ensure_future(echo.adelay(n)) for n in range(4)]
@@ -262,7 +266,7 @@ class Together(Case):
                 calls[1].cancel()  # too late to hold its task back
                 return await real(*what)
 
-            with mock.patch.object(_aio_pools.Pools, "send_in_order",
+            with mock.patch.object(aio_pools.Pools, "send_in_order",
                                    cancelling):
                 await asyncio.sleep(0)
                 calls[0].cancel()  # it has begun the call
@@ -295,8 +299,8 @@ class Together(Case):
             await asyncio.Event().wait()
 
         self.together(echo.adelay(0))
-        stint.aio._twin(self.client)._link.deadline.timeout_s = 0.1
-        with mock.patch.object(_aio_lane.Lane, "_read", silent):
+        aio_calls._twin(self.client)._link.deadline.timeout_s = 0.1
+        with mock.patch.object(aio_lane.Lane, "_read", silent):
             got = self.together(echo.adelay(1), echo.adelay(2))
         self.assertEqual([one.code for one in got], ["UNKNOWN"] * 2)
         self.assertIn(self.server.socket, str(got[1]))

@@ -271,7 +271,7 @@ class Inside(Case):
             [sys.executable, "-W", "error", "-c", textwrap.dedent('''
                 import asyncio, functools, os, stint, tasks, threading, time
                 stint.set_default_client(stint.Client(
-                    stint._default._embedded_url(), namespace=%r))
+                    stint._client.default_client._embedded_url(), namespace=%r))
                 Worker = functools.partial(stint.Worker, namespace=%r,
                                            program=%r)
                 def until(name):

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from test_child import Driver
 
-from stint._outlet import Outlet
+from stint._worker.frames import Outlet
 
 TASKS = '''
 import asyncio, contextlib, contextvars, functools, logging, os, subprocess

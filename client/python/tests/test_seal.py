@@ -5,8 +5,9 @@ import os
 import unittest
 from unittest import mock
 
-from stint import Error, Refused, _seal
-from stint._task import Task
+from stint import Error, Refused
+from stint._queueing import encryption as _seal
+from stint._queueing.record import Task
 from test_vectors import VECTORS, load
 
 

@@ -165,7 +165,8 @@ class Applications(unittest.TestCase):
                 act.delay().get()
             with self.assertRaisesRegex(stint.WaitTimeout, "knows nobody"):
                 t.client.queue_and_wait("nobody")
-            with mock.patch.multiple("stint._testing", JUMPS_MAX=9, RUNS_MAX=9):
+            with mock.patch.multiple("stint._testing.testing", JUMPS_MAX=9,
+                                     RUNS_MAX=9):
                 self.assertRaises(stint.WaitTimeout,
                                   echo.options(repeats=0).delay(1).get)
                 with self.assertRaisesRegex(stint.Error, "at one instant"):

@@ -85,7 +85,7 @@ def echo_of(kind):
         got.append(value)
         return value
     echo.__annotations__ = {"value": kind, "return": kind}
-    return task(name="echo%d" % len(stint._registry.handlers))(echo)
+    return task(name="echo%d" % len(stint._functions.registry.handlers))(echo)
 
 
 @task

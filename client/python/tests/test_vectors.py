@@ -5,12 +5,13 @@ import os
 import unittest
 from unittest import mock
 
-from stint import _cron, _text
-from stint._error_digest import error_digest
-from stint._errors import Error, Refused
-from stint._task import Task
-from stint._url import Url
-from stint._workflow import step_key
+from stint._base import ids as _ids, time as _time
+from stint._queueing import cron as _cron
+from stint._control.error_digest import error_digest
+from stint._base.errors import Error, Refused
+from stint._queueing.record import Task
+from stint._connection.url import Url
+from stint._workflows.workflow import step_key
 
 VECTORS = os.path.join(
     os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "tests",
@@ -60,15 +61,15 @@ class Vectors(unittest.TestCase):
     def test_ids_say_their_part(self):
         for v in load("parts.json"):
             with self.subTest(id=v["id"], parts=v["parts"]):
-                part = _text.part_of_id(v["id"], v["parts"])
-                self.assertEqual(_text.part_slot(v["id"]), v["slot"])
+                part = _ids.part_of_id(v["id"], v["parts"])
+                self.assertEqual(_ids.part_slot(v["id"]), v["slot"])
                 self.assertEqual(part, v["part"])
-                self.assertEqual(_text.part_name(v["group"], part), v["name"])
+                self.assertEqual(_ids.part_name(v["group"], part), v["name"])
 
     def test_unique_tasks_are_in_the_part_of_their_key(self):
         for v in load("unique_ids.json"):
             with self.subTest(v["key"]):
-                self.assertEqual(_text.id_join(v["id"], v["key"]), v["made"])
+                self.assertEqual(_ids.id_join(v["id"], v["key"]), v["made"])
 
     def test_errors_have_their_digests(self):
         for v in load("error_digests.json"):
@@ -83,11 +84,11 @@ class Vectors(unittest.TestCase):
         for v in load("times.json"):
             with self.subTest(v.get("text", v.get("written"))):
                 if "written" in v:
-                    self.assertEqual(_text.time_write(v["ms"]), v["written"])
+                    self.assertEqual(_time.time_write(v["ms"]), v["written"])
                 elif "error" in v:
-                    self.assertIsNone(_text.time_read(v["text"]))
+                    self.assertIsNone(_time.time_read(v["text"]))
                 else:
-                    self.assertEqual(_text.time_read(v["text"]),
+                    self.assertEqual(_time.time_read(v["text"]),
                                      (v["ms"], v["relative"]))
 
     def test_cronlines_have_their_next_times(self):
@@ -100,10 +101,10 @@ class Vectors(unittest.TestCase):
                     continue
                 cron = _cron.Cron(v["expression"])
                 zone = _cron.zone_open(v["timezone"])
-                at, got = _text.time_read(v["from"])[0], []
+                at, got = _time.time_read(v["from"])[0], []
                 for _ in v["next"]:
                     at = cron.next_ms(zone, at)
-                    got.append(_text.time_write(at))
+                    got.append(_time.time_write(at))
                 self.assertEqual(got, v["next"])
 
     def test_urls(self):
@@ -128,7 +129,7 @@ class Vectors(unittest.TestCase):
                     self.assertEqual(getattr(url, name), v.get(name, ""), name)
 
     def test_ids_sort_by_time_and_differ(self):
-        ids = [_text.id_make() for _ in range(1000)]
+        ids = [_ids.id_make() for _ in range(1000)]
         self.assertEqual(len(set(ids)), 1000)
         self.assertLessEqual(ids[0][:9], ids[-1][:9])
 

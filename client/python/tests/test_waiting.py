@@ -12,7 +12,7 @@ from redis_server import PATIENCE_S, Server, reserve_port, until
 
 import stint
 import stint.aio
-from stint._watch import Watch
+from stint._control.wait import Watch
 
 MANY = 120  # more than the pool of redis-py 8 has connections
 

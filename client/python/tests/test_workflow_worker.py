@@ -13,7 +13,7 @@ from unittest import mock
 
 import stint
 import workflow_tasks
-from stint._parents import deliver
+from stint._queueing.parents import deliver
 from test_child import Driver
 from test_client import PROGRAM, WithServer
 

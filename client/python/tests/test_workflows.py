@@ -259,8 +259,8 @@ class Steps(Case):
                                     retry_failed=5))
         self.assertEqual((e.error, self.passed()),
                          ("step s failed: hopeless", 7))
-        with mock.patch.object(stint._registry.handlers["flow"], "retry_on",
-                               (KeyError,)):
+        with mock.patch.object(stint._functions.registry.handlers["flow"],
+                               "retry_on", (KeyError,)):
             self.failure(self.queue(lambda run: run.step("s", fail),
                                     retry_failed=5))
         self.assertEqual(done, [0, 0, "boom"])
@@ -410,7 +410,7 @@ class Steps(Case):
                 note("again" if isinstance(e, stint.Again) else type(e))
                 raise
 
-        with stint._hooks.arounds.suspended():
+        with stint._runs.hooks.arounds.suspended():
             stint.around(hook)
             self.failure(self.queue(lambda run: [
                 run.sleep("s", 1), run.step("a", fail)], retry_failed=1))
@@ -469,7 +469,7 @@ class Catching(Case):
                 self.assertIs(sys.gettrace(), tracer)
 
     def test_a_hook_that_swallows_the_pause_does_not_complete_the_task(self):
-        with stint._hooks.arounds.suspended():
+        with stint._runs.hooks.arounds.suspended():
             stint.around(lambda run: contextlib.suppress(BaseException))
             job = self.queue(lambda run: run.sleep("s", 5) or "slept")
             self.assertEqual((job.get(), self.passed()), ("slept", 5))
@@ -644,7 +644,7 @@ class AtOnce(Case):
             return [await line.get(), await writing]
 
         for is_bare in False, True:
-            with mock.patch("stint._branches.PATIENCE_S",
+            with mock.patch("stint._workflows.branches.PATIENCE_S",
                             0.05 if is_bare else 1000):
                 job = self.queue(reads, is_bare)
                 self.assertEqual(job.get(), [2, None])
@@ -653,7 +653,7 @@ class AtOnce(Case):
         job = self.queue(lambda run: asyncio.run(reads(run, False)))
         self.assertEqual(job.get(), [2, None])
 
-    @mock.patch("stint._branches.PATIENCE_S", 1000)
+    @mock.patch("stint._workflows.branches.PATIENCE_S", 1000)
     def test_a_pause_waits_for_a_clean_up_but_not_for_a_service_of_a_step(self):
         async def connect():
             services.append(asyncio.ensure_future(asyncio.sleep(1000)))
@@ -670,7 +670,8 @@ class AtOnce(Case):
         self.queue(tidy).get()
         self.assertEqual(done, [True, False])
 
-    @mock.patch("stint._branches.Branches.may_go_on", lambda *_: False)
+    @mock.patch("stint._workflows.branches.Branches.may_go_on",
+                lambda *_: False)
     def test_a_branch_that_goes_on_after_the_pause_is_warned_of(self):
         async def late(run):
             asyncio.ensure_future(run.wait_for("w", 5))
@@ -926,7 +927,7 @@ class Children(Case):
         self.assertEqual(job.get(), "anew")
 
     def test_a_requeue_finds_children_whose_ids_are_not_stored(self):
-        ask = stint._journal.Journal.ask
+        ask = stint._workflows.journal.Journal.ask
 
         async def stops(journal, manner, op, *args, **named):
             if op == "part" and note("part") and done == ["part"]:
@@ -934,21 +935,21 @@ class Children(Case):
                 journal.check()
             return await ask(journal, manner, op, *args, **named)
 
-        with mock.patch.object(stint._journal.Journal, "ask", stops):
+        with mock.patch.object(stint._workflows.journal.Journal, "ask", stops):
             job = self.queue(lambda run: run.map("m", double, [1, 2]))
             self.assertEqual(self.failure(job).status, "STOPPED")
             self.client.requeue_task(job.id)
             self.assertEqual(job.get(), [2, 4])
 
     def test_children_are_queued_once_if_a_run_ends_halfway(self):
-        ask, failures = stint._journal.Journal.ask, [OSError("lost")]
+        ask, failures = stint._workflows.journal.Journal.ask, [OSError("lost")]
 
         async def loses(journal, manner, op, *args, **named):
             if op == "part" and failures:
                 raise failures.pop()
             return await ask(journal, manner, op, *args, **named)
 
-        with mock.patch.object(stint._journal.Journal, "ask", loses):
+        with mock.patch.object(stint._workflows.journal.Journal, "ask", loses):
             job = self.queue(lambda run: run.map(
                 "m", double.options(result_ttl=0), [1, 2]), retry_failed=1,
                 retry_delay=86400)
@@ -1072,7 +1073,7 @@ class Children(Case):
         self.assertEqual(self.client.batch("b")["completed"], 3)
 
     def test_get_inside_a_task_warns_once(self):
-        stint._job._warn_of_waiting.cache_clear()
+        stint._client.job._warn_of_waiting.cache_clear()
         with self.assertLogs("stint") as logs:
             self.queue(lambda run: [double.delay(i).get() for i in (1, 2)]
                        ).get()

@@ -28,7 +28,8 @@ from celery import _state, platforms, signals
 from celery.app import trace
 from celery.utils.nodenames import default_nodename, gethostname
 
-from .. import Unreachable, _preload, on_start, on_stop, run
+from .. import Unreachable, on_start, on_stop, run
+from .._worker import preload
 from ._listening import Listener
 from ._node import Node
 from ._outages import close_databases
@@ -169,7 +170,7 @@ def serve(app: Any, name: str | None, level: str,
         _listen(node, listener, parent, terminating)
     try:
         _add_hooks(node)
-        _preload.always_forks = True
+        preload.always_forks = True
         run(on_terminating=lambda: os.write(terminating[1], b"."))
     finally:
         if os.getpid() == parent:

@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: MIT
+"""Errors, JSON, times, ids and generated tables."""

@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: MIT
+"""The ids of tasks, and the names of functions, groups and parts.
+
+The key of a limit and a unique key may be any text. Rules and records hold them
+in a form without blanks, which docs/keys.md describes."""
+from __future__ import annotations
+
+import binascii
+import os
+import re
+import sys
+import time
+from typing import Any
+from urllib.parse import quote, unquote
+
+from .generated import KEY_BYTES_MAX
+
+LIMIT_RULE = ("NAME or NAME/KEY, with a NAME of A-Za-z0-9_.- and any KEY of up "
+              "to %d bytes" % KEY_BYTES_MAX)
+_MARK = "\x7f"  # begins an encoded unique key
+_NAME = re.compile(r"[A-Za-z0-9_.-]{1,128}")
+_PLAIN = re.compile(r"[!-~]{1,128}")
+_TEXT = re.compile("[^\\x00\\ud800-\\udfff]+")
+
+
+def is_key(v: object) -> bool:
+    return (isinstance(v, str) and bool(_TEXT.fullmatch(v))
+            and len(v.encode()) <= KEY_BYTES_MAX)
+
+
+def is_limit(v: object) -> bool:
+    name, slash, key = v.partition("/") if isinstance(v, str) else ("", "", "")
+    return bool(_NAME.fullmatch(name)) and (not slash or is_key(key))
+
+
+def _encoded(key: str) -> str:
+    return quote(key, safe=":@").replace("~", "%7E")
+
+
+def limit_stored(limit: str) -> str:
+    name, slash, key = limit.partition("/")
+    return name + slash + _encoded(key)
+
+
+def unique_stored(key: str) -> str:
+    return key if _PLAIN.fullmatch(key) else _MARK + _encoded(key)
+
+
+def unique_shown(stored: str) -> str:
+    return unquote(stored[1:]) if stored.startswith(_MARK) else stored
+
+
+_DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
+_PAIRS = [first + second for first in _DIGITS for second in _DIGITS]
+_MADE_ID = re.compile("0[%s]{9}[ef][%s]{2}[89abrstv][%s]{12}"
+                      % ((_DIGITS,) * 3))
+_DIGIT_OF_BYTE = _DIGITS.encode() * 8
+
+
+def id_make() -> str:
+    """Makes a UUIDv7, which sorts by time to the microsecond, in base 32."""
+    ms, ns = divmod(time.time_ns(), 1000000)
+    chance = os.urandom(13)
+    # The version 7, the fraction of the ms, the variant 2, and 62 random bits.
+    n = 7 << 16 | ns // 1000 * 4096 // 1000 << 4 | 2 << 2 | chance[12] & 3
+    return "".join((
+        _PAIRS[ms >> 40], _PAIRS[ms >> 30 & 1023], _PAIRS[ms >> 20 & 1023],
+        _PAIRS[ms >> 10 & 1023], _PAIRS[ms & 1023], _PAIRS[n >> 10],
+        _PAIRS[n & 1023], chance[:12].translate(_DIGIT_OF_BYTE).decode()))
+
+
+def id_time(id: str) -> int | None:
+    """Returns the ms at which `id_make` has made the id, or None for other
+    ids."""
+    if not _MADE_ID.fullmatch(id):
+        return None
+    return sum(_DIGITS.index(digit) << 5 * i
+               for i, digit in enumerate(reversed(id[:10])))
+
+
+def part_slot(id: str) -> int:
+    """Returns the slot of an id, as Redis Cluster has it. The parts of a
+    broadcast, ID@1 and so on, live where it lives."""
+    return binascii.crc_hqx(id.partition("@")[0].encode(), 0) % 16384
+
+
+# Each bit of a slot, and the bits in the last four characters of an id that
+# change it alone: CRC-16 is linear. core/redis/part.c has the same.
+_PATTERNS = (0x0158, 0x0AAD, 0x27B3, 0x11C4, 0x31FB, 0x22AA, 0x0881,
+             0x27B7, 0x1104, 0x22C0, 0x0048, 0x088D, 0x23F3, 0x022E)
+
+
+def id_text(v: Any) -> Any:
+    """Returns the text of an id that is an integer or a UUID. Any other value
+    stays as it is."""
+    uuid = sys.modules.get("uuid")  # importing it is slow
+    if isinstance(v, int) and not isinstance(v, bool) and v.bit_length() < 400:
+        return "%d" % v
+    return str(v) if uuid and isinstance(v, uuid.UUID) else v
+
+
+def id_join(id: str, key: str) -> str:
+    """Changes the end of a new id so that it has the slot of a unique key."""
+    stored = unique_stored(key)
+    differ, bits = part_slot(id[:-4] + "0000") ^ part_slot(stored), 0
+    for i, pattern in enumerate(_PATTERNS):
+        bits ^= pattern if differ >> i & 1 else 0
+    return id[:-4] + "".join("01234567pqrstuvw"[bits >> shift & 15]
+                             for shift in (12, 8, 4, 0))
+
+
+def part_of_id(id: str, n: int) -> int:
+    """Tells in which of n parts a task lives."""
+    return part_slot(id) % n if n > 1 else 0
+
+
+def release_of(worker: str) -> str | None:
+    """The name of a worker that has a release ends with +RELEASE."""
+    return worker.partition("+")[2] or None
+
+
+def part_name(group: str, part: int) -> str:
+    return group if part == 0 else "%s~%d" % (group[:124], part)
+
+
+FUNCTION = re.compile(r"[A-Za-z0-9_.:/-]{1,128}")
+GROUP = re.compile(r"[A-Za-z0-9_.-]{1,128}")

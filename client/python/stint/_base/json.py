@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: MIT
+"""Writes JSON with the bytes of the C library (tests/vectors): compact, UTF-8,
+integers of 64 bits, reals with as few digits as they need."""
+from __future__ import annotations
+
+import json
+import math
+import re
+from collections.abc import Callable
+from json.encoder import encode_basestring
+from typing import Any
+
+from .generated import JSON_DEPTH_MAX
+
+# Python writes e+16, e-05 and \u001f; the C library e16, e-5 and \u001F.
+_DIFFERENT = ("e+", "e-", "\\u")
+_TOKEN = re.compile(r'("(?:[^"\\]|\\.)*")|e[+-][0-9]+')
+_encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
+_SCALARS: dict[type, Callable[[Any], str]] = {str: encode_basestring, int: repr}
+_SHORT = 8  # items of a list
+_ESCAPE = re.compile(r"\\(?:u(....)|.)")
+
+
+class Unfit(ValueError):
+    """The value has no JSON that Stint takes. The text says why, to stand
+    behind a name: "holds a set"."""
+
+
+def _check(v: Any, room: int) -> None:
+    if isinstance(v, str):
+        if "\0" in v:
+            raise Unfit("holds text with a NUL")
+        if not v.isascii() and re.search("[\ud800-\udfff]", v):
+            raise Unfit("holds text that is not Unicode")
+    elif isinstance(v, int):
+        if not -2**63 <= v < 2**63:
+            raise Unfit("holds an integer of more than 64 bits")
+    elif isinstance(v, float):
+        if not math.isfinite(v):
+            raise Unfit("holds a number that is not finite")
+    elif isinstance(v, (list, tuple, dict)):
+        if room == 0:
+            raise Unfit("must not be nested deeper than %d" % JSON_DEPTH_MAX)
+        for child in v:
+            if type(child) is str and child.isascii() and "\0" not in child:
+                continue  # the usual case, without a call
+            if isinstance(v, dict) and not isinstance(child, str):
+                raise Unfit("holds a key that is not a string: "
+                            "%.40r" % (child,))
+            _check(child, room - 1)
+        if isinstance(v, dict):
+            for child in v.values():
+                _check(child, room - 1)
+    elif v is not None:
+        raise Unfit("holds a %s, which JSON cannot "
+                    "represent" % type(v).__name__)
+
+
+def check(v: Any) -> None:
+    """Raises Unfit as `dumps` would."""
+    _check(v, JSON_DEPTH_MAX)
+
+
+def _token(m: re.Match[str]) -> str:
+    if m[1] is None:
+        return "e%d" % int(m[0][1:])
+    return _ESCAPE.sub(lambda m: "\\u" + m[1].upper() if m[1] else m[0], m[0])
+
+
+def sort(v: Any) -> Any:
+    """The same with the keys of all objects in the order of their bytes."""
+    if isinstance(v, dict):
+        return {key: sort(v[key]) for key in sorted(v)}
+    if isinstance(v, (list, tuple)):
+        return [sort(child) for child in v]
+    return v
+
+
+def _write(v: Any) -> str:
+    """For each call, json builds an encoder, which takes longer than most
+    arguments and results do."""
+    kind = type(v)
+    if kind in _SCALARS:
+        return _SCALARS[kind](v)
+    if kind is list and len(v) <= _SHORT:
+        texts = []
+        for one in v:
+            if type(one) not in _SCALARS:
+                break
+            texts.append(_SCALARS[type(one)](one))
+        else:
+            return "[%s]" % ",".join(texts)
+    return _encode(v)
+
+
+def dumps(v: Any, depth: int = JSON_DEPTH_MAX) -> str:
+    """Returns the JSON. depth: of arrays and objects within each other. Raises
+    Unfit."""
+    _check(v, depth)
+    text = _write(v)
+    for part in _DIFFERENT:
+        if part in text:
+            return _TOKEN.sub(_token, text)
+    return text

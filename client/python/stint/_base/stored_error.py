@@ -1,0 +1,219 @@
+# SPDX-License-Identifier: MIT
+"""Stores the exception of a step as JSON, and builds an exception from that.
+The first run and every replay get the built one, so that they cannot differ."""
+from __future__ import annotations
+
+import contextlib
+import json
+import re
+import sys
+from collections.abc import Callable
+from datetime import date, datetime, timedelta
+from decimal import Decimal
+from enum import Enum
+from functools import partial
+from pathlib import Path
+from types import ModuleType, SimpleNamespace
+from typing import Any, NoReturn
+from uuid import UUID
+
+from . import json as _json
+
+VALUES_BYTES_MAX = 16384  # the arguments and fields of all causes together
+MESSAGE_CHARS_MAX = 4096
+_CAUSES_MAX = 4  # behind the exception itself
+_DEPTH_MAX = 8
+_TAG = "$stint"  # the only key of an object that stands for another type
+# Exceptions of Python itself keep these outside their __dict__.
+_SLOTS = ((OSError, ("errno", "strerror", "filename")),)
+# The names of fields that may hold credentials. client/node/lib/failure.js has
+# the same.
+_SECRET = re.compile(
+    "(headers?|hdrs|cookies?|config|configuration|options|request|^_?req|auth|"
+    "authorization|password|secret|token|api[-_]?key|credentials?)$", re.I)
+# For each type that JSON lacks, how to write it and how to read it.
+_TYPES: dict[type, tuple[Callable[[Any], Any], Callable[[Any], Any]]] = {
+    bytes: (lambda v: v.hex(), bytes.fromhex),
+    Decimal: (str, Decimal),
+    UUID: (str, UUID),
+    Path: (str, Path),
+    datetime: (datetime.isoformat, datetime.fromisoformat),
+    date: (date.isoformat, date.fromisoformat),
+    timedelta: (timedelta.total_seconds, lambda s: timedelta(seconds=s))}
+
+
+def _text(e: BaseException) -> str | None:
+    try:
+        text = str(e)[:MESSAGE_CHARS_MAX].replace("\0", "\ufffd")
+    except Exception:
+        return None
+    return text.encode("utf-8", "replace").decode()
+
+
+def _path(kind: type) -> str:
+    return "%s.%s" % (kind.__module__, kind.__qualname__)
+
+
+def _plain(value: Any, depth: int = _DEPTH_MAX) -> Any:
+    """Returns plain data as JSON can keep it. Raises Unfit."""
+    if depth == 0:
+        raise _json.Unfit
+    if isinstance(value, Enum):
+        return {_TAG: ["enum", _path(type(value)),
+                       _plain(value.value, depth - 1)]}
+    for kind, (write, _) in _TYPES.items():
+        if isinstance(value, kind):
+            return {_TAG: [kind.__name__, write(value)]}
+    if isinstance(value, (list, tuple)):
+        return [_plain(one, depth - 1) for one in value]
+    if isinstance(value, dict) and _TAG not in value:
+        return {key: _plain(one, depth - 1) for key, one in value.items()
+                if not _SECRET.search(str(key))}
+    if value is None or isinstance(value, (str, int, float)):
+        return value
+    raise _json.Unfit
+
+
+def _attributes(owner: object) -> dict[str, Any]:
+    found = {name: getattr(owner, name) for kind, names in _SLOTS
+             if isinstance(owner, kind) for name in names
+             if getattr(owner, name) is not None}
+    found.update((name, getattr(owner, name)) for kind in type(owner).__mro__
+                 for name in vars(kind).get("__slots__", ())
+                 if hasattr(owner, name))
+    found.update(getattr(owner, "__dict__", {}))
+    return {name: value for name, value in found.items()
+            if isinstance(name, str) and name.isidentifier()
+            and not name.startswith(("__", "_stint_"))}
+
+
+class _Writer:
+    """Writes an exception and its causes, which share the room."""
+
+    def __init__(self) -> None:
+        self._room = VALUES_BYTES_MAX
+
+    def _fitted(self, value: Any) -> Any:
+        """Raises Unfit for what is no plain data, or finds no room."""
+        data = _plain(value)
+        size = len(_json.dumps(data).encode("utf-8"))
+        if size > self._room:
+            raise _json.Unfit
+        self._room -= size
+        return data
+
+    def _field(self, value: Any) -> Any:
+        """Of an object, it keeps the public fields that are plain data, and
+        `text`, which is the body of a response."""
+        with contextlib.suppress(_json.Unfit):
+            return self._fitted(value)
+        fields = {}
+        if not callable(value) and not isinstance(value, ModuleType):
+            for name, one in _attributes(value).items():
+                if not name.startswith("_") and not _SECRET.search(name):
+                    with contextlib.suppress(_json.Unfit):
+                        fields.update(self._fitted({name: one}))
+            with contextlib.suppress(Exception):
+                fields.update(self._fitted({"text": value.text}))
+        if not fields:
+            raise _json.Unfit
+        return {_TAG: ["object", fields]}
+
+    def exception(self, e: Exception, n_causes: int) -> dict[str, Any]:
+        found: dict[str, Any] = {
+            "classes": [_path(kind) for kind in type(e).__mro__
+                        if issubclass(kind, Exception)],
+            "message": _text(e) or "", "fields": {}, "dropped": [], "args": []}
+        for name, value in _attributes(e).items():
+            with contextlib.suppress(Exception):  # also of a strange object
+                found["dropped"].append(self._fitted(name))
+                if not _SECRET.search(name):
+                    found["fields"][name] = self._field(value)
+                    found["dropped"].pop()
+        with contextlib.suppress(_json.Unfit):
+            found["args"] = self._fitted(e.args)
+        if n_causes and isinstance(e.__cause__, Exception):
+            found["cause"] = self.exception(e.__cause__, n_causes - 1)
+        return found
+
+
+def stored(e: Exception) -> dict[str, Any]:
+    return _Writer().exception(e, _CAUSES_MAX)
+
+
+def _class_of(path: str, base: type) -> Any:
+    """It imports nothing, because the name comes from Redis."""
+    words = path.split(".")
+    for n in range(len(words) - 1, 0, -1):
+        found: Any = sys.modules.get(".".join(words[:n]))
+        for word in words[n:]:
+            found = getattr(found, "__dict__", {}).get(word)
+        if isinstance(found, type) and issubclass(found, base):
+            return found
+    return None
+
+
+def _refuse(name: str, _: object = None) -> NoReturn:
+    raise AttributeError(
+        "the stored copy of a step's error lacks the field %s. Catch the error "
+        "inside the step, and return or raise what the workflow needs" % name)
+
+
+class Fields(SimpleNamespace):
+    """Stands for an object that was a field of an exception."""
+
+    def __getattr__(self, name: str) -> NoReturn:
+        _refuse(name)
+
+    def json(self) -> Any:
+        return json.loads(self.text)
+
+
+def _value(data: Any) -> Any:
+    if isinstance(data, list):
+        return [_value(one) for one in data]
+    if not isinstance(data, dict):
+        return data
+    if _TAG not in data:
+        return {key: _value(one) for key, one in data.items()}
+    tag, value = data[_TAG][0], _value(data[_TAG][-1])
+    if tag == "object":
+        return Fields(**value)
+    if tag == "enum":
+        with contextlib.suppress(TypeError, ValueError):  # its class is gone
+            return _class_of(data[_TAG][1], Enum)(value)
+    return next((read(value) for kind, (_, read) in _TYPES.items()
+                 if kind.__name__ == tag), value)
+
+
+def _instance(kind: type[Exception], cause: dict[str, Any]) -> Exception:
+    """It does not call __init__, whose arguments are unknown."""
+    e = kind.__new__(kind)
+    object.__setattr__(e, "args", tuple(
+        _value(cause["args"]) or cause["message"] and [cause["message"]]))
+    # Some classes look into their __dict__. Properties hide these entries.
+    vars(e).update(dict.fromkeys(cause["dropped"]))
+    for name, value in cause["fields"].items():
+        with contextlib.suppress(AttributeError, TypeError):
+            object.__setattr__(e, name, _value(value))
+    if "cause" in cause:
+        object.__setattr__(e, "__cause__", built(cause["cause"]))
+    return e
+
+
+def built(cause: dict[str, Any]) -> Exception:
+    """Returns an exception of the first stored class that this process can make
+    one of."""
+    for kind in filter(None, (_class_of(path, Exception)
+                              for path in cause["classes"])):
+        with contextlib.suppress(Exception):
+            e = _instance(kind, cause)
+            if not cause["dropped"] and _text(e) == cause["message"]:
+                return e
+            # A field, or what its text needs, is not stored.
+            return _instance(type(kind.__name__, (kind,), {
+                **{name: property(partial(_refuse, name))
+                   for name in cause["dropped"]},
+                "__module__": kind.__module__,
+                "__str__": lambda _: cause["message"]}), cause)
+    return _instance(Exception, cause)

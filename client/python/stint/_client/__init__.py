@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: MIT
+"""The client, and the jobs and schedules that use it."""

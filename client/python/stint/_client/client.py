@@ -1,0 +1,880 @@
+# SPDX-License-Identifier: MIT
+"""The client: queues tasks, looks at them and changes them through Redis."""
+from __future__ import annotations
+
+import logging
+import secrets
+import time
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import partial
+from itertools import islice, product
+from typing import TYPE_CHECKING, Any
+
+from .._base.errors import Error, NotFound, Refused, WaitTimeout
+from .._base.generated import BATCH_TASKS_MAX
+from .._base.ids import GROUP, id_text, part_name
+from .._connection import call_order, testing_switch
+from .._connection.routing import Link
+from .._connection.scripts import Failed, text_of
+from .._connection.verbs import Verb
+from .._control import (audit, batches, change_matching, fleet, schedule_sync,
+                        search as _search, status as _status)
+from .._control.actions import ACTIONS
+from .._control.events import Events
+from .._control.fleet import backlog_read
+from .._control.graph import graph_read
+from .._control.limits import (Limits, breakers_read, call_parts, limit_set,
+                               limit_words, limits_list)
+from .._control.requeue import dependents_find, parents_read, requeue_all
+from .._control.schedules import (Declared, declaration, declared,
+                                  meaning_compare, namesakes_warn,
+                                  schedules_read)
+from .._control.state_and_signals import signal_encode
+from .._control.status import steps_read
+from .._control.wait import Watch
+from .._control.why import explain
+from .._queueing.batch_join import cycle_check
+from .._queueing.durability import durability_check, durability_wait
+from .._queueing.encryption import Keys, keys_load
+from .._queueing.options import options_read
+from .._queueing.parents import deliver, is_far, parents_order
+from .._queueing.record import Task
+from .._queueing.send import Flight, Progress, resume_simple, send_simple
+from .._runs import tracing
+from .._runs.hooks import context_of
+from .arguments import checking
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from typing_extensions import TypeAlias, Unpack
+
+TaskId: TypeAlias = "str | int | UUID"
+
+Reply = list[Any]  # Client has a `list` of its own
+Tasks = list[Task]
+Texts = list[str]
+Schedules = list[dict[str, Any]]
+Duplicate = Callable[[str, str, int], None]
+
+
+def _id(given: TaskId) -> str:
+    id = id_text(given)
+    if not isinstance(id, str):
+        raise TypeError("pass the id of a task")
+    return id
+
+
+def _bare(id: str) -> str:
+    """Returns the ID of GROUP/ID."""
+    return id.rpartition("/")[2]
+
+
+def _not_found(id: str) -> NotFound:
+    return NotFound("there is no task %.128s" % id)
+
+
+def _several(one: str, other: str, id: str) -> Error:
+    """Ids are unique in a group only."""
+    return Error("groups %s and %s have a task %s: say which one is meant "
+                 "(group=)" % (one, other, id), "INVALID")
+
+
+def _task_options(function: str, args: Sequence[Any],
+                  vars: Mapping[str, Any] | None,
+                  options: Mapping[str, Any]) -> dict[str, Any]:
+    return {"function": function, "args": () if args is None else args,
+            "vars": {} if vars is None else vars,
+            **{k: v for k, v in options.items() if v is not None}}
+
+
+def _task_make(options: Mapping[str, Any], index: int,
+               keys: Keys | None) -> Task:
+    """An option that is None counts as not given. That is rare, so this looks
+    for such options only after a refusal."""
+    context = context_of(options)
+    try:
+        return Task(options, index, keys, context)
+    except Refused:
+        given = {name: value for name, value in options.items()
+                 if value is not None}
+        if len(given) == len(options):
+            raise
+    return Task(given, index, keys, context)
+
+
+def _ids_told(queued: Tasks, duplicate: Duplicate | None) -> Texts:
+    """Returns the ids of queued tasks, and tells of their duplicates."""
+    for t in queued:
+        if t.duplicate and duplicate is not None:
+            duplicate(t.duplicate[0].lower(), t.duplicate[1], t.index)
+    return [t.duplicate[1] if t.duplicate else t.id for t in queued]
+
+
+def _ended(found: dict[str, Texts]) -> dict[str, str]:
+    """Returns the end states among the records that Link.look found."""
+    ended = {}
+    for id, (record, text) in found.items():
+        st = _status.State(record)
+        if st.has_ended() or text == "-":
+            ended[id] = st.status if st.has_ended() else "GONE"
+    return ended
+
+
+@checking
+class Client:
+    """Queues, reads and changes tasks in Redis.
+
+    `redis` is a URL as in stint(1), a client of redis-py, or any object with
+    its execute_command. None means $STINT_URL, which a worker sets for its
+    runs. `namespace` is the prefix of all keys; None means that of the URL, or
+    "stint". `timeout` is how many seconds a call may take, with its retries.
+
+    A method that takes the id of a task looks in all groups, unless you pass
+    `group` or write GROUP/ID. It raises NotFound if there is no such task, and
+    StateError if the task's status forbids the change. Threads may share a
+    Client if they may share its client of Redis."""
+
+    def __init__(self, redis: Any = None, *, namespace: str | None = None,
+                 timeout: float = 10, library: str | None = None) -> None:
+        keys_load()  # a wrong file is told now, not at the first task
+        self._link = Link(redis, namespace, timeout, library)
+
+    def close(self) -> None:
+        """Closes the connection, unless you have passed it in."""
+        if self._link.is_made:
+            self._link.close()
+
+    def __enter__(self) -> Client:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    # ---- Queueing -----------------------------------------------------------
+
+    def queue_task(self, /, function: str, args: Sequence[Any] = (),
+                   vars: Mapping[str, Any] | None = None, *,
+                   duplicate: Duplicate | None = None, **options: Any) -> str:
+        """Queues one task, and returns its id. The options are those of `stint
+        queue-task`, such as start_time, timeout and retry_failed. An option
+        that is None counts as not given. Raises Refused, which names every
+        wrong option. `duplicate` is as for `queue_tasks`."""
+        wanted = _task_options(function, args, vars, options)
+        return self.queue_tasks([wanted], duplicate=duplicate)[0]
+
+    def queue_tasks(self, tasks: Iterable[Mapping[str, Any]],
+                    progress: Progress | None = None, *,
+                    duplicate: Duplicate | None = None) -> Texts:
+        """Queues any number of tasks, and returns their ids in the same order.
+        Each task is a dict of function, args, vars and options. An option that
+        is None counts as not given. A parent may stand behind its child. It
+        calls `progress(done, all)` from time to time.
+
+        It checks all tasks before it queues the first. If Redis then refuses
+        one, for example because its id exists, the tasks sent before stay
+        queued, and `Refused.index` names the refused one.
+
+        If another task owns the unique key of one, you get the id of that task,
+        and it calls `duplicate("kept" or "replaced", id, index)`."""
+        keys = keys_load()
+        with tracing.sending(tasks) as traced:
+            given = [_task_make(options, i, keys)
+                     for i, options in enumerate(traced)]
+            if given:
+                with self._link.deadline.call():
+                    self._queue(given, progress)
+        return _ids_told(given, duplicate)
+
+    def _queue(self, given: Tasks, progress: Progress | None) -> None:
+        t = given[0]
+        call_order.enter(self._link, (one.group for one in given))
+        if len(given) == 1 and t.is_simple and progress is None and \
+                not testing_switch.active:
+            self._link.register(t.group)
+            why = send_simple(self._link, given)
+            if why is None:
+                return
+            resume_simple(self._link, t, why)
+        self._queue_any(given, progress)
+
+    def _queue_any(self, given: Tasks, progress: Progress | None) -> None:
+        call_order.enter(self._link, (t.group for t in given))
+        replicas = max(t.replicas for t in given)
+        durability_check(self._link, max(t.level for t in given), replicas)
+        try:
+            ordered = parents_order(self._link, given)
+        except Refused as why:  # an earlier call may bring the parent
+            if why.code != "NOTFOUND" or not call_order.catch_up(self._link):
+                raise
+            ordered = parents_order(self._link, given)
+        cycle_check(self._link, ordered)
+        if any(t.cronline for t in given):
+            now_ms = self._link.now_ms()
+            for t in given:
+                t.cron_start(now_ms)
+        flight = Flight(self._link, len(given), progress)
+        try:
+            flight.run(ordered)
+        except Refused as why:
+            why.done = len(flight.queued)
+            raise
+        finally:
+            self._nudge(flight.queued)
+        durability_wait(self._link, replicas, ordered[0].group)
+        if testing_switch.active:
+            testing_switch.active._queued()
+
+    def schedule(self, /, id: str, function: str, args: Sequence[Any] = (),
+                 vars: Mapping[str, Any] | None = None,
+                 **options: Any) -> Declared:
+        """Declares a task: creates the task with that id, or changes it if it
+        differs. Returns "created", "changed", "unchanged", or "restarted" for
+        a schedule that a failure had ended. A changed task keeps its history.
+        The options are those of `queue_task`."""
+        id = id_text(id)
+        task = declaration(id, _task_options(function, args, vars, options))
+        call_order.enter(self._link, [task.group])
+        with self._link.deadline.call():
+            old = audit.options_now(self._link, task.group, id)
+            meaning_compare(self._link, task)
+            self._queue([task], None)
+            word = declared(task)
+            if word != "unchanged":
+                audit.record(self._link, "declare", task.group, id, old)
+        namesakes_warn(self._link, [task] if word == "created" else [])
+        return word
+
+    def sync_schedules(self, owner: str,
+                       schedules: Iterable[Mapping[str, Any]], *,
+                       release: str | None = None, rollback: bool = False,
+                       allow_empty: bool = False, dry_run: bool = False
+                       ) -> dict[str, Any]:
+        """Makes the schedules of `owner` match `schedules`: creates, changes,
+        moves and removes them. Each is a dict of id, function, cronline or
+        period, and other options. Returns {"superseded", "changes"}, with the
+        changes as `stint schedules sync --json` prints them.
+
+        If later schedules have replaced these, it changes nothing, and
+        "superseded" is True, unless you pass `rollback`. The same schedules
+        count as new with another `release`, by default $STINT_RELEASE.
+
+        Raises Refused for a wrong schedule, and for an empty list that would
+        remove some, unless you pass `allow_empty`. Raises StateError if Redis
+        has refused some changes; the others are made."""
+        flags = {"rollback": rollback, "empty": allow_empty, "dry": dry_run}
+        sync = schedule_sync.Sync(
+            self._link, lambda t: self._queue([t], None), owner,
+            [name for name, is_set in flags.items() if is_set])
+        return sync.run(schedules, release)
+
+    def forget_owner(self, owner: str) -> None:
+        """Forgets which earlier schedules an owner has had, so that they can
+        be synchronized again without `rollback`. It changes no schedule."""
+        with self._link.deadline.call():
+            self._link.call("fleet_owner", None, "forget", owner)
+
+    def schedules(self, *, group: str | None = None, trouble: bool = False
+                  ) -> Schedules:
+        """Returns the schedules as `stint schedules --json` prints them, those
+        in trouble first. With `trouble`, it returns only those."""
+        return schedules_read(self._link, group, trouble)
+
+    def _nudge(self, queued: Tasks) -> None:
+        """Starts broadcasts and tells other groups of children at once. If that
+        fails, a reaper does it a little later."""
+        fired, told = set(), set()
+        for t in queued:
+            part = self._link.route(t.group, t.id)
+            if t.broadcast:
+                fired.add(part)
+            if "behind=" in t.rules or (t.depends and is_far(self._link, t)):
+                told.add(part)
+        try:
+            for part in fired:
+                self._link.call("fire", part, "10")
+            for part in told:
+                deliver(self._link, part)
+        except (Error, Failed, ValueError):  # ValueError: a broken message
+            pass
+
+    # ---- Looking ------------------------------------------------------------
+
+    def _locate(self, group: str | None, id: str) -> str:
+        """Returns the part that has, or would have, the task."""
+        if group is not None:
+            if not GROUP.fullmatch(group):
+                raise _not_found(id)
+            return self._link.route(group, id)
+        found = [name for name in self._link.group_names()
+                 if self._link.look(name, [id]).get(id, "-")[-1] != "-"]
+        if not found:
+            raise _not_found(id)
+        if len(found) > 1:
+            raise _several(found[0], found[1], id)
+        return self._link.route(found[0], id)
+
+    def _looking(self, group: str | None, look: Callable[[], Any]) -> Any:
+        """Looks again if the group turns out to have other parts."""
+        with self._link.deadline.call():
+            try:
+                return look()
+            except NotFound:
+                if not self._link.look_again(group):
+                    raise
+                return look()
+
+    def _cast_runs(self, part: str, id: str, reply: Reply) -> Reply:
+        """Returns the runs of a running broadcast: each is a task, ID@N."""
+        st = _status.State(reply[1])
+        n = st.rule("parts") if st.rule("cast") else 0
+        if st.status != "RUNNING" or n > _status.CAST_MAX:
+            return []
+        ids = ["%s@%d" % (id, i) for i in range(1, n + 1)]
+        runs = []
+        while ids:
+            got = self._link.call("task_status", part, "outcomes",
+                                  *ids[:BATCH_TASKS_MAX])
+            told = len(got) // 5  # as many as the reply has room for
+            runs += [_status.run_from_part(one, got[1 + 5 * i], got[4 + 5 * i])
+                     for i, one in enumerate(ids[:told])]
+            ids = ids[told:]
+        return [run for run in runs if run is not None]
+
+    def _lines(self, part: str, id: str, page: Texts, runs: bool) -> Texts:
+        """Returns the lines of ended runs; without `runs` at least the latest.
+        Runs that end meanwhile make pages overlap."""
+        lines: dict[str, None] = {}
+        n = 0
+        while page and page[-1] == "MORE":
+            n += len(page) - 1
+            lines.update(dict.fromkeys(page[:-1]))
+            if lines and not runs:
+                return list(lines)
+            page = self._link.call("task_status", part, "runs %d" % n, id)[5]
+        return list({**lines, **dict.fromkeys(page)})
+
+    def task_status(self, id: TaskId, *, group: str | None = None,
+                    output: bool = False, runs: bool = False) -> dict[str, Any]:
+        """Returns a task as a dict, as `stint task-status --json` prints it.
+        `output` adds the result, output and error of the last run. `runs` adds
+        all runs that are kept, newest first."""
+        id = _id(id)
+
+        def look() -> dict[str, Any]:
+            part = self._locate(group, id)
+            reply = self._link.call("task_status", part, "runs 0", id)
+            if reply[2] in ("", "-"):
+                raise _not_found(id)
+            reply[5] = self._lines(part, id, reply[5], runs)
+            parts = self._cast_runs(part, id, reply) if runs else []
+            return _status.status_full(id, part, reply, parts, output, runs)
+
+        got: dict[str, Any] = self._looking(group, look)
+        return got
+
+    def task_steps(self, id: TaskId, *,
+                   group: str | None = None) -> fleet.Rows:
+        """Returns the steps of a workflow in the order in which they began, as
+        `stint task-status --json` prints them. Other tasks have none."""
+        id = _id(id)
+
+        def look() -> fleet.Rows:
+            part = self._locate(group, id)
+            if self._link.call("task_status", part, "there", id)[2] != "+":
+                raise _not_found(id)
+            return steps_read(self._link, part, id)
+
+        got: fleet.Rows = self._looking(group, look)
+        return got
+
+    def list(self, *, status: str | Iterable[str] | None = None,
+             group: str | None = None, function: str | None = None,
+             limit: int | None = 100) -> Iterator[dict[str, Any]]:
+        """Yields up to `limit` tasks as `task_status` returns them, or all if
+        `limit` is 0 or None."""
+        left = float("inf") if limit is None else limit
+        states = dict.fromkeys(str(status or "").split(","))
+        for name in sorted(self._link.groups_wanted(group)):
+            parts = range(self._link.parts_of(name))
+            for part, state in product(parts, states):
+                for one in self._list_part(part_name(name, part), state,
+                                           function or ""):
+                    if left <= 0:
+                        return
+                    yield one
+                    left -= 1
+
+    def _list_part(self, part: str, status: str,
+                   function: str) -> Iterator[dict[str, Any]]:
+        cursor, is_first = "", True
+        while cursor or is_first:
+            reply = self._link.call("list", part, status, function, "200",
+                                    cursor)
+            now_ms, cursor, is_first = int(reply[0]) // 1000, reply[1], False
+            for i in range(2, len(reply) - 3, 4):
+                id, state, task, due = reply[i:i + 4]
+                if len(task) > 1:
+                    yield _status.status_dict(
+                        id, part, _status.State(state, due), task, now_ms)
+
+    def search(self, *, limit: int | None = 100,
+               **filter: Unpack[_search.Filter]) -> Iterator[dict[str, Any]]:
+        """Yields up to `limit` tasks that fit the filters of `stint list`, or
+        all if `limit` is 0 or None. A task that changes meanwhile may be
+        missed, or come twice."""
+        return islice((t for t, _ in _search.search(self._link, filter)), limit)
+
+    def why(self, id: TaskId, *, group: str | None = None) -> dict[str, Any]:
+        """Returns why a task does not run, or how it has ended, as `stint why
+        --json` prints it."""
+        id = _id(id)
+
+        def look() -> dict[str, Any]:
+            return explain(
+                self._link, self._locate(group, id), id,
+                lambda found, one: self.task_status(one, group=found,
+                                                    output=True))
+
+        got: dict[str, Any] = self._looking(group, look)
+        return got
+
+    def graph(self, id: TaskId, *, group: str | None = None,
+              limit: int | None = 10000) -> dict[str, Any]:
+        """Returns all tasks that one is connected with by dependencies, as
+        `stint graph --json` prints them. Raises Error if they are more than
+        `limit`."""
+        id = _id(id)
+        got: dict[str, Any] = self._looking(group, lambda: graph_read(
+            self._link, self._locate(group, id), id, limit or 10**6))
+        return got
+
+    def events(self, *, group: str | None = None, id: TaskId | None = None,
+               ended: bool = False, after: str | int | None = None,
+               follow: bool = False, limit: int | None = None
+               ) -> Iterator[dict[str, Any]]:
+        """Yields events as `stint events --json` prints them: all that are
+        kept, or those behind the cursor `after`. With `follow`, it begins at
+        the present by default, and waits for more, even while Redis is away. A
+        group has events only after `keep_events`."""
+        events = Events(self._link, group, id_text(id), ended,
+                        id_text(after) or ("$" if follow else "0"))
+        return islice(events.read(follow), limit)
+
+    # ---- Workers and groups -------------------------------------------------
+
+    def workers(self) -> fleet.Rows:
+        """Returns all workers, as `stint workers --json` prints them."""
+        return fleet.workers(self._link)
+
+    def releases(self) -> fleet.Rows:
+        """Returns the last 200 releases of workers, the newest first. Each has
+        `release`, `first_seen` and the number of its live `workers`."""
+        return fleet.releases(self._link)
+
+    def command(self, verb: str, *, worker: str | None = None,
+                group: str | None = None, limit: int | None = None,
+                all: bool = False) -> fleet.Rows:
+        """Sends "disable", "resume", "terminate" or "kill" to workers, and
+        returns those that got it. Raises NotFound if no live worker fits."""
+        if not (worker or group or limit or all):
+            raise Error("which workers? Pass worker, group, limit or all=True",
+                        "INVALID")
+        return fleet.command(self._link, verb, worker, group, limit)
+
+    def stats(self, *, group: str | None = None) -> fleet.Rows:
+        """Returns the counts of each group, as `stint stats --json`."""
+        return [fleet.stats(self._link, name)
+                for name in sorted(self._link.groups_wanted(group))]
+
+    def backlog(self, *, group: str | None = None) -> fleet.Rows:
+        """Counts the tasks that are due and have not started, by what they
+        wait for, as `stint backlog --json` prints them."""
+        return [row for name in sorted(self._link.groups_wanted(group))
+                for row in backlog_read(self._link, name)]
+
+    def pause_group(self, group: str) -> None:
+        """Gives no more tasks of the group to workers. The tasks that workers
+        already have go on."""
+        fleet.setting_change(self._link, "pause_group", group)
+
+    def resume_group(self, group: str) -> None:
+        """Lets workers take the tasks of a paused group again."""
+        fleet.setting_change(self._link, "resume_group", group)
+
+    def keep_events(self, keep: int, *, group: str = "main") -> None:
+        """Makes the group keep about `keep` entries of events. With 0, the
+        default, it keeps none."""
+        fleet.setting_change(self._link, "keep_events", group, str(keep))
+        for part in self._link.parts([group])[1:]:  # trims their streams
+            self._link.call("keep_events", part, str(keep))
+
+    # ---- Limits -------------------------------------------------------------
+
+    def set_limit(self, limit: str, *, running: int | None = None,
+                  rate: int | None = None, per: float | None = None,
+                  burst: int | None = None, waiting: int | None = None,
+                  group: str = "main") -> None:
+        """Sets the limit NAME or NAME/KEY, as `stint limit` does. At most
+        `running` tasks run at once, `rate` start within `per` seconds, `burst`
+        of those start at once, and `waiting` wait. None keeps a setting, and 0
+        means no restriction."""
+        limit_set(self._link, group, limit, limit_words(
+            {"running": running, "rate": rate, "per": per, "burst": burst,
+             "waiting": waiting}))
+
+    def delete_limit(self, limit: str, *, group: str = "main") -> None:
+        """Removes all settings of the limit, which then lets all tasks
+        through."""
+        limit_set(self._link, group, limit, [])
+
+    def limits(self, limit: str | None = None, *,
+               group: str = "main") -> Limits:
+        """Returns the named limit, or all that have settings, as `stint limits
+        --json` prints them."""
+        return limits_list(self._link, group, limit)
+
+    # ---- Waiting ------------------------------------------------------------
+
+    def wait(self, ids: TaskId | Iterable[TaskId],
+             timeout: float | None = None, *,
+             group: str | None = None) -> dict[str, str]:
+        """Waits until all tasks have ended, and returns their statuses by id.
+        After `timeout` seconds it raises WaitTimeout, with the ids that are
+        left."""
+        wanted = ([_id(one) for one in ids] if isinstance(ids, Iterable)
+                  and not isinstance(ids, str) else [_id(ids)])
+        if testing_switch.active:
+            testing_switch.active._wait(self, wanted, group, timeout)
+        until = time.monotonic() + (float("inf") if timeout is None
+                                    else timeout)
+        where: dict[str, str] = {}  # the group of each
+        ended: dict[str, str] = {}
+        is_many = len(wanted) > BATCH_TASKS_MAX  # do not ask all groups for all
+        by_group: dict[str | None, Texts] = {}
+        for id in wanted:
+            by_group.setdefault(id.rpartition("/")[0] or group, []).append(id)
+        for name, own in [(name, own) for named, own in by_group.items()
+                          for name in self._link.groups_wanted(named)]:
+            here = self._look(name, [id for id in own if not is_many
+                                     or id not in where])
+            for id in here:
+                if where.setdefault(id, name) != name:
+                    raise _several(where[id], name, id)
+            ended.update(_ended(here))
+        for id in wanted:
+            if id not in where:
+                raise _not_found(id)
+        self._wait(Watch(self._link), wanted, where, ended, until)
+        return {id: ended[id] for id in wanted}
+
+    def _look(self, group: str, ids: Texts) -> dict[str, Texts]:
+        """Does what Link.look does, for ids that may be GROUP/ID."""
+        found = self._link.look(group, map(_bare, ids))
+        return {id: found[_bare(id)] for id in ids if _bare(id) in found}
+
+    def _wait(self, watch: Watch, wanted: Texts, where: dict[str, str],
+              ended: dict[str, str], until: float) -> None:
+        while len(ended) < len(where):
+            still = [id for id in wanted if id not in ended]
+            if time.monotonic() >= until:
+                raise WaitTimeout("%d of %d have not ended"
+                                  % (len(still), len(wanted)), still)
+            watch.sleep_for_all({_bare(id): where[id] for id in still}, until)
+            for name in set(where.values()):
+                open_ = [id for id in where if where[id] == name
+                         and id not in ended]
+                here = self._look(name, open_)
+                ended.update(_ended(here))
+                ended.update((id, "GONE") for id in open_ if id not in here)
+
+    def _queue_awaited(self,
+                       options: dict[str, Any]) -> tuple[str, Watch | None]:
+        """Queues a task for which the caller will probably wait. Returns its
+        id, and the watch if Redis has noted that, too."""
+        watch = Watch(self._link)
+        with tracing.sending([options]) as (traced,):
+            t = Task(traced, 0, keys_load(), context_of(traced))
+            if t.is_simple and watch.may_block():
+                t.watch = watch.name
+            with self._link.deadline.call():
+                self._queue([t], None)
+        return _ids_told([t], None)[0], watch if t.watch else None
+
+    def _queue_watched(self, t: Task, watch: Watch) -> bool:
+        """Returns True if Redis has noted the watch, too."""
+        with self._link.deadline.call():
+            if watch.may_block() and not t.rules and not t.depends:
+                t.rules = "watch=" + watch.name
+                try:
+                    self._queue([t], None)
+                    return True
+                except Refused as why:
+                    if "rules" not in why.errors:
+                        raise
+                    t.rules, self._link.may_watch = "", False  # older functions
+            self._queue([t], None)
+            return False
+
+    def queue_and_wait(self, /, function: str, args: Sequence[Any] = (),
+                       vars: Mapping[str, Any] | None = None, *,
+                       wait: float | None = None,
+                       **options: Any) -> dict[str, Any]:
+        """Queues one task, and returns task_status(output=True) once it has
+        ended in any way. After `wait` seconds it raises WaitTimeout with the
+        id, and the task goes on."""
+        until = time.monotonic() + (float("inf") if wait is None else wait)
+        watch = Watch(self._link)
+        wanted = _task_options(function, args, vars, options)
+        with tracing.sending([wanted]) as (traced,):
+            t = Task(traced, 0, keys_load(), context_of(traced))
+            is_watched = self._queue_watched(t, watch)
+        if is_watched:
+            part = self._link.route(t.group, t.id)
+            told = watch.sleep(part, [t.id], until, is_known=True)
+            if told and traced.get("id") is None:
+                reply: Reply = ["0", told[0], text_of(t.text), "",
+                                told[1], []]
+                return _status.status_full(t.id, part, reply, [], True, False)
+        id = t.duplicate[1] if t.duplicate else t.id
+        if testing_switch.active:
+            testing_switch.active._wait(self, [id], t.group, wait)
+        ended = _ended(self._link.look(t.group, [id]))
+        self._wait(watch, [id], {id: t.group}, ended, until)
+        return self.task_status(id, group=t.group, output=True)
+
+    # ---- Circuit breakers ---------------------------------------------------
+
+    def set_breaker(self, failures: int, window: float = 60, *,
+                    group: str = "main") -> None:
+        """Makes the breaker of a function open after this many `failures` with
+        the same error within `window` seconds. With 0 failures, breakers never
+        open."""
+        call_parts(self._link, "set_breaker", group, str(failures),
+                   "%.0f" % (window * 1000))
+        self._link.register(group)
+
+    def close_breaker(self, function: str, *, group: str = "main") -> None:
+        """Closes the breaker of a function, which then releases its tasks at a
+        growing rate."""
+        call_parts(self._link, "close_breaker", group, function)
+
+    def breakers(self, *, group: str = "main") -> dict[str, Any]:
+        """Returns the settings of `set_breaker`, and the functions whose
+        breakers are open or closing."""
+        return breakers_read(call_parts(self._link, "breakers", group))
+
+    # ---- Batches ------------------------------------------------------------
+
+    def batch(self, name: str) -> dict[str, Any]:
+        """Returns the counts of a batch, as `stint batch NAME --json` prints
+        them. All methods for batches raise NotFound if there is no such
+        batch."""
+        return batches.Batch(self._link, name).status()
+
+    def close_batch(self, name: str) -> None:
+        """Closes a batch. Only running tasks can then add members, and the
+        batch ends with its last task."""
+        batches.Batch(self._link, name).change("close")
+
+    def stop_batch(self, name: str) -> None:
+        """Stops all tasks of a batch, and lets nobody add members."""
+        batches.Batch(self._link, name).stop()
+
+    def requeue_batch(self, name: str) -> None:
+        """Queues the FAILED and TIMEOUT tasks of a batch again."""
+        batches.Batch(self._link, name).requeue()
+
+    def delete_batch(self, name: str) -> None:
+        """Stops a batch, and removes it with its tasks. Raises StateError if
+        some still run after ten seconds."""
+        batches.Batch(self._link, name).delete()
+
+    # ---- Changing -----------------------------------------------------------
+
+    def _change(self, verb: Verb, group: str | None, id: TaskId,
+                done: tuple[str, ...], *more: str) -> str:
+        """Returns the script's word. A repeated call that finds the task in a
+        state of `done` has succeeded before."""
+        id = _id(id)
+
+        def change() -> str:
+            part = self._locate(group, id)
+            parents: list[str] = []
+            if verb == "requeue_task":
+                refs, stop_ms = parents_read(self._link, part, id)
+                parents = ["requeued @%d" % stop_ms, *refs]
+            try:
+                reply = self._link.caller.call(verb, part, id, *more, *parents)
+                if parents and reply[2:3] == ["MORE"]:
+                    deliver(self._link, part)
+                if verb == "signal_task" and len(reply) > 2 and reply[2]:
+                    logging.getLogger("stint").warning(
+                        "task %s keeps this signal for later, and waits for "
+                        "one with the name %s", id, reply[2])
+                if verb == "requeue_task" and len(reply) > 3:
+                    logging.getLogger("stint").warning(
+                        "task %s keeps the failure of step %s, because later "
+                        "steps may have undone the work: from_step tries it "
+                        "again", id, reply[3])
+                return str(reply[1])
+            except Failed as why:
+                state = {"NOTFOUND": "GONE", "STATE": why.text.split(" ")[-1]
+                         }.get(why.code)
+                if self._link.deadline.tries > 1 and state in done:
+                    return "AGAIN"
+                if why.code == "NOTFOUND":
+                    raise _not_found(id) from None
+                raise why.as_error() from why.__cause__
+
+        word: str = self._looking(group, change)
+        return word
+
+    def stop_task(self, id: TaskId, *, group: str | None = None) -> str:
+        """Stops a task. Returns "STOPPED", or "STOPPING" if it is running and
+        its worker has yet to end the run."""
+        word = self._change("stop_task", group, id, ACTIONS["stop"].done_in)
+        return "STOPPING" if word == "STOPPING" else "STOPPED"
+
+    def requeue_task(self, id: TaskId, *, reset: bool = False,
+                     dependents: bool = False, from_step: str | None = None,
+                     group: str | None = None) -> bool:
+        """Queues an ended task again, due at once. `reset` sets its counters to
+        0. `dependents` also requeues the tasks that failed because of it.
+        Returns True if its stop_time has passed, so that it runs once and does
+        not repeat. A schedule does not make up for the runs that it has missed,
+        even with missed=all.
+
+        A workflow goes on from the step that has failed. With `from_step`, it
+        repeats that step and all later ones, and with `reset` all of them. A
+        failure stays if a later step may have undone the work, and then the
+        logger "stint" warns of it."""
+        id = _id(id)
+        if from_step is not None and (reset or not from_step):
+            raise Refused({"from_step": "must be the name of a step, and does "
+                                        "not go with reset"})
+        once = self._change(
+            "requeue_task", group, id, ACTIONS["requeue"].done_in,
+            "=" + from_step if from_step else "1" if reset else "0",
+            str(secrets.randbits(48))) == "ONCE"
+        if dependents:
+            ref = "%s/%s" % (self._locate(group, id), id)
+            _, more = dependents_find(self._link, [ref])
+            for why in requeue_all(self._link, (), reset, more):
+                if why.code == "EXISTS":
+                    raise why.as_error()
+        return once
+
+    def signal_task(self, id: TaskId, data: Any = None, *,
+                    name: str | None = None, key: str | None = None,
+                    group: str | None = None) -> str:
+        """Sends a signal to a task. A workflow takes it with `wait_for(name)`,
+        and a task that runs in steps takes signals without a `name`. Returns
+        "WOKEN" if the task was waiting for it, "KEPT" if the task keeps it for
+        its next wait, or "AGAIN" if the task has already had a signal with this
+        `key`."""
+        id = _id(id)
+        if name == "":
+            raise Refused({"name": "must not be empty"})
+        return self._change("signal_task", group, id, (),
+                            secrets.token_hex(8) if key is None else key,
+                            signal_encode(id, data),
+                            *(() if name is None else (name,)))
+
+    def act(self, action: str, filter: Mapping[str, Any] | None = None, *,
+            priority: int | None = None, reset: bool = False,
+            dependents: bool = False, dry_run: bool = False,
+            ids: Iterable[TaskId] | None = None,
+            **named: Unpack[_search.Filter]) -> dict[str, int]:
+        """Changes all tasks that `search` finds, as --matching does. Returns
+        the counts matched, done and failed. `action` is the name of an action,
+        such as "stop", "requeue" or "run-now". A deletion by `status` leaves
+        the ended tasks that something needs, and one by `kind` the QUEUED ones.
+        It adds their count as needed.
+
+        Pass the filters as named arguments, or as the dict `filter`. The filter
+        {} means every task, but stop, stop-run and delete refuse it.
+
+        With `ids`, it changes these tasks instead, so that none of them runs or
+        fails because another was changed first. Then `group` is the only
+        filter, and an id without a task counts as failed."""
+        if action not in ACTIONS:
+            raise Refused({"action": "must be " + ", ".join(ACTIONS)})
+        if filter is None and ids is None and not named:
+            raise Refused({"filter": "is required"})
+        if filter and named:
+            raise Refused({"filter": "does not go with named filters"})
+        filter = dict(filter or named)
+        ids = filter.pop("ids", ids)
+        change = getattr(self, ACTIONS[action].verb)
+        if action == "priority":
+            change = partial(change, priority=priority)
+        elif action in ("run-now", "stop-run"):
+            row, mark = ACTIONS[action], str(secrets.randbits(48))
+            change = partial(self._change_once, row.verb, row.done_in, mark)
+        if ids is not None:
+            if dry_run or action == "requeue" or filter.keys() - {"group"}:
+                raise Refused({"ids": "go with no filter but group, and "
+                               "neither with dry_run nor with the action "
+                               "requeue"})
+            return change_matching.act_on_ids(self._link, action, ids, change,
+                                              self._locate, filter.get("group"))
+        return change_matching.act(self._link, action, filter,
+                                   None if dry_run else change, reset,
+                                   dependents)
+
+    def _change_once(self, verb: Verb, done: tuple[str, ...], mark: str,
+                     id: str, *, group: str) -> None:
+        """By the mark, Redis knows a call that is repeated after the next run
+        of the task."""
+        self._change(verb, group, id, done, mark)
+
+    def set_priority(self, id: TaskId, priority: int, *,
+                     group: str | None = None) -> None:
+        """Sets the priority, -100 to 100, of a task that has not ended."""
+        options_read({"function": "f", "priority": priority}, 0)
+        self._change("set_priority", group, id, (), "%d" % priority)
+
+    # begin generated: actions (schema/actions.toml)
+    def stop_run(self, id: TaskId, *, group: str | None = None) -> None:
+        """Stops the current run of a schedule, but not the schedule. The worker
+        ends all processes of the run. The run is not retried, and the next one
+        follows as planned. A task that does not repeat is STOPPED."""
+        action = ACTIONS["stop-run"]
+        self._change(action.verb, group, id, action.done_in)
+
+    def resume_task(self, id: TaskId, *, group: str | None = None) -> None:
+        """Lets a stopped schedule go on, without an extra run. A cronline goes
+        on at its next match, and an interval when its period is over. Runs that
+        were missed while the schedule was stopped are not made up for, even
+        with missed=all."""
+        action = ACTIONS["resume"]
+        self._change(action.verb, group, id, action.done_in)
+
+    def delete_task(self, id: TaskId, *, group: str | None = None) -> None:
+        """Deletes a task that is QUEUED or has ended. Its runs are deleted with
+        it, and its id is free again. Tasks that depend on a QUEUED task
+        fail."""
+        action = ACTIONS["delete"]
+        self._change(action.verb, group, id, action.done_in)
+
+    def enable_task(self, id: TaskId, *, group: str | None = None) -> None:
+        """Lets a disabled task run. It is no error if the task is enabled
+        already."""
+        action = ACTIONS["enable"]
+        self._change(action.verb, group, id, action.done_in)
+
+    def disable_task(self, id: TaskId, *, group: str | None = None) -> None:
+        """Keeps a task from starting until it is enabled. A run that has
+        started goes on. It is no error if the task is disabled already."""
+        action = ACTIONS["disable"]
+        self._change(action.verb, group, id, action.done_in)
+
+    def run_now(self, id: TaskId, *, group: str | None = None) -> None:
+        """Makes a QUEUED task due now. The times of a cronline and the grid of
+        prevent_drift stay as they are, so this run is an extra one. The task
+        still waits for its limits. It is an error if the task is disabled or
+        waits for other tasks, but not if it is due already."""
+        action = ACTIONS["run-now"]
+        self._change(action.verb, group, id, action.done_in)
+    # end generated: actions

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: MIT
+"""The client with which `delay` queues tasks."""
+from __future__ import annotations
+
+import logging
+import os
+import subprocess
+from functools import cache
+from pathlib import Path
+from urllib.parse import quote
+
+from .._base.errors import Error
+from .._base.files import PACKAGE
+from .client import Client
+
+_PROGRAM = Path(PACKAGE).with_name("stint_program") / "bin" / "stint"
+_chosen: Client | None = None
+
+
+def _embedded_url() -> str | None:
+    """Returns the URL of the user's embedded Redis. If the package has the
+    program, that starts it. A run gets only the Redis that its worker names."""
+    if os.environ.get("STINT_WORKER"):
+        return None
+    if not _PROGRAM.exists():
+        return _running_url()
+    started = subprocess.run([_PROGRAM, "embedded", "start"], text=True,
+                             stdin=subprocess.DEVNULL, capture_output=True)
+    url = started.stdout.strip() or _running_url()
+    if url is None:
+        raise Error(started.stderr.strip().removeprefix("stint: "), "INVALID")
+    return url
+
+
+def _running_url() -> str | None:
+    state = os.environ.get("XDG_STATE_HOME", "")
+    if not os.path.isabs(state):
+        state = os.path.expanduser("~/.local/state")
+    home = os.environ.get("STINT_HOME") or os.path.join(state, "stint")
+    socket = os.path.abspath(os.path.join(home, "redis/redis.sock"))
+    return "unix://" + quote(socket) if os.path.exists(socket) else None
+
+
+@cache
+def _own() -> Client:
+    named = os.environ.get("STINT_URL")
+    url = None if named else _embedded_url()
+    if url is not None and named == "":
+        logging.getLogger("stint").warning(
+            "STINT_URL is empty, so Stint uses the embedded Redis")
+    return Client(url)
+
+
+if hasattr(os, "register_at_fork"):  # Windows has no fork
+    os.register_at_fork(after_in_child=_own.cache_clear)
+
+
+def default_client() -> Client:
+    """Returns the client that was set. Otherwise each process makes one for
+    $STINT_URL, or else for the embedded Redis, when it first needs it."""
+    return _own() if _chosen is None else _chosen
+
+
+def set_default_client(client: Client | None) -> Client | None:
+    """Sets the client of `delay` and `adelay`, and returns the one that was set
+    before. None stands for that of $STINT_URL."""
+    global _chosen
+    if client is not None and not isinstance(client, Client):
+        raise TypeError("pass a stint.Client or None, not %s.%s" % (
+            type(client).__module__, type(client).__name__))
+    before, _chosen = _chosen, client
+    return before

@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: MIT
+"""What `delay` returns."""
+from __future__ import annotations
+
+import functools
+import logging
+import time
+from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar, cast
+
+from .._base.errors import Error, TaskFailed
+from .._base.ids import id_text
+from .._base.json import Unfit
+from .._control.status import ENDED, completed_read
+from .._control.wait import Watch
+from .._functions.registry import handlers
+from .._runs import run as _run
+from . import aio_calls
+from .client import Client
+from .default_client import default_client
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+R = TypeVar("R", covariant=True)
+YOUNG_S = 0.01  # a task that was queued so recently has hardly ended
+
+
+@functools.cache  # once for each function
+def _warn_of_waiting(function: str) -> None:
+    logging.getLogger("stint").warning(
+        "%s waits for another task with get(), and occupies a worker "
+        "meanwhile. If all workers do that, the other task never starts. Use "
+        "current_run().call() instead.", function)
+
+
+class Habit:
+    """What the program did with the latest job of a function."""
+
+    is_awaited = False  # at once after `delay`
+
+
+class Origin(NamedTuple):
+    """How `delay` has queued a task."""
+
+    function: str
+    at: float  # by time.monotonic()
+    habit: Habit
+    is_new: bool  # no earlier task has had its id
+    watch: Watch | None  # that Redis has noted with the task
+
+
+class Job(Generic[R]):
+    """A queued task. Job(id) finds it again, in any process."""
+
+    _origin: Origin | None = None  # until the first `get`
+
+    def __init__(self, id: str | int | UUID, *, group: str | None = None,
+                 client: Client | None = None) -> None:
+        self.id: str = id_text(id)
+        self.group = group
+        self._client = default_client() if client is None else client
+
+    def __repr__(self) -> str:
+        return "Job(%r, group=%r)" % (self.id, self.group)
+
+    def _status(self, client: Client) -> dict[str, Any]:
+        return client.task_status(self.id, group=self.group, output=True)
+
+    def _await_young(self, client: Client, origin: Origin,
+                     until: float) -> dict[str, Any] | None:
+        """Sleeps without a look at the task. Returns what `_get` needs of its
+        status if the wake-up has that."""
+        link, origin.habit.is_awaited = client._link, True
+        # `aget` has another link than the `delay` that made the watch.
+        noted = origin.watch if client is self._client else None
+        watch = noted or Watch(link)
+        if not watch.may_block() or self.group is None:
+            return None
+        told = watch.sleep(link.route(self.group, self.id), [self.id], until,
+                           is_known=noted is not None)
+        return (completed_read(origin.function, *told)
+                if told and origin.is_new else None)
+
+    def _get(self, client: Client, timeout: float | None) -> R:
+        run = _run._running()
+        if run is not None and not run._is_over:
+            _warn_of_waiting(run.function)
+        task, now = None, time.monotonic()
+        origin = vars(self).pop("_origin", None)  # only one thread gets it
+        if origin and now - origin.at < YOUNG_S and \
+                (timeout is None or timeout > 0):
+            task = self._await_young(client, origin,
+                                     now + (timeout or float("inf")))
+            if timeout is not None:
+                timeout = max(0, timeout - (time.monotonic() - now))
+        task = task or self._status(client)
+        while task["status"] not in ENDED:  # again, if somebody requeued it
+            client.wait(self.id, timeout, group=task["group_name"])
+            task = self._status(client)
+        if task["status"] != "COMPLETED":
+            raise TaskFailed(task)
+        if "locked" in task and task["result"] is None:
+            raise Error("task %s: %s" % (self.id, task["locked"]), "NOAUTH")
+        result, handler = task["result"], handlers.get(task["function"])
+        try:
+            return cast(R, handler.signature.result.decode(result) if handler
+                        else result)
+        except Unfit as why:
+            raise Error("task %s: the result %s" % (self.id, why),
+                        "INVALID") from None
+
+    def status(self) -> dict[str, Any]:
+        """Returns what `stint task-status --json --output` prints."""
+        return self._status(self._client)
+
+    def get(self, timeout: float | None = None) -> R:
+        """Waits until the task has ended, and returns its result. Raises
+        TaskFailed unless it is COMPLETED, and NotFound if it is gone. After
+        `timeout` seconds it raises WaitTimeout, and the task goes on."""
+        return self._get(self._client, timeout)
+
+    def stop(self) -> str:
+        """Stops the task. Returns "STOPPED", or "STOPPING" if it is running and
+        its worker has yet to end the run."""
+        return self._client.stop_task(self.id, group=self.group)
+
+    async def astatus(self) -> dict[str, Any]:
+        """The same as `status`, for asyncio."""
+        return await aio_calls.call(self._client, self._status)
+
+    async def aget(self, timeout: float | None = None) -> R:
+        """The same as `get`, for asyncio."""
+        return await aio_calls.call(self._client,
+                                    lambda c: self._get(c, timeout))

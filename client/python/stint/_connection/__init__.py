@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: MIT
+"""Reaches Redis, and calls the verbs there."""

@@ -1,0 +1,192 @@
+# SPDX-License-Identifier: MIT
+"""Calls scripts, and knows in which part of a group a task lives. A group is
+believed to have one part until Redis says otherwise: queue_task refuses a wrong
+number, and a client that does not find a task asks."""
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Hashable, Iterable
+from typing import TYPE_CHECKING, Any
+from weakref import WeakValueDictionary
+
+from .._base.errors import Error
+from .._base.generated import BATCH_TASKS_MAX, PARTS_MAX
+from .._base.ids import GROUP, part_name, part_of_id
+from . import testing_switch
+from .deadline import Deadline
+from .open import Cluster, Opened, connect
+from .scripts import Caller, Failed, Library
+from .verbs import Verb
+
+if TYPE_CHECKING:
+    from .._queueing.send_together import Gatherer
+    from .call_order import Places, Repeated
+    from .inbox import Inboxes
+
+REGISTER_AGAIN_S = 10.0
+
+
+class _Group:
+    parts = 1
+    is_sure = False  # a part of the group said so, and not the fleet
+    is_registered = False
+    registered_at = 0.0  # by time.monotonic()
+
+
+class Link:
+    def __init__(self, redis: Any, namespace: str | None, timeout_s: float,
+                 library: str | None) -> None:
+        self.deadline = Deadline(timeout_s)
+        opened = (redis if isinstance(redis, Opened)
+                  else connect(redis, self.deadline))
+        self.deadline, self.url = opened.deadline or self.deadline, opened.url
+        if namespace is None:
+            namespace = opened.namespace or "stint"
+        if not GROUP.fullmatch(namespace):
+            raise Error("the namespace must be 1 to 128 of A-Za-z0-9_.-",
+                        "INVALID")
+        self.redis, self.is_made = opened.redis, opened.is_made
+        self.pool = getattr(self.redis, "connection_pool", None)
+        self.is_cluster = isinstance(self.redis, Cluster)
+        self.may_watch = True  # until Redis refuses it
+        self.inboxes: WeakValueDictionary[Hashable, Inboxes] = (
+            WeakValueDictionary())  # by Deadline.scope()
+        self.repeats = opened.repeats
+        self.gatherer: Gatherer | None = None  # of stint.aio
+        self.places: Places = {}  # of stint.aio
+        self.repeated: Repeated = {}
+        self.caller = Caller(self.redis, opened.shown, namespace,
+                             self.deadline, Library(library))
+        self._known: dict[str, _Group] = {}
+
+    @property
+    def _groups(self) -> dict[str, _Group]:
+        """Each test has other groups than Redis."""
+        test = testing_switch.active
+        return test._groups.setdefault(self, {}) if test else self._known
+
+    def close(self) -> None:
+        """Closes all pools: redis-py leaves open those that it is given."""
+        self.redis.close()
+        sentinel = getattr(self.pool, "sentinel_manager", None)
+        for pool in [self.pool] + [one.connection_pool for one in
+                                   getattr(sentinel, "sentinels", ())]:
+            if pool is not None:
+                pool.disconnect()
+
+    def call(self, verb: Verb, group: str | None, *args: Any) -> list[Any]:
+        """Calls a script. Raises Error."""
+        try:
+            return self.caller.call(verb, group, *args)
+        except Failed as why:
+            raise why.as_error() from why.__cause__
+
+    def now_ms(self) -> int:
+        """Returns the time of Redis's clock."""
+        return int(self.call("fleet_list", None, "none")[0]) // 1000
+
+    # ---- Groups and their parts ---------------------------------------------
+
+    def parts_of(self, group: str) -> int:
+        return self._groups.get(group, _Group).parts
+
+    def parts(self, groups: Iterable[str]) -> list[str]:
+        return [part_name(group, k) for group in groups
+                for k in range(self.parts_of(group))]
+
+    def learn(self, group: str, n: int, sure: bool) -> bool:
+        """Notes the parts of a group. Returns True if that is news."""
+        known = self._groups.setdefault(group, _Group())
+        if not 1 <= n <= PARTS_MAX or (known.is_sure and not sure):
+            return False
+        known.is_sure = sure
+        if known.parts == n:
+            return False
+        known.parts, known.is_registered = n, False
+        return True
+
+    def refresh(self, group: str) -> bool:
+        """Asks Redis for the parts of a group. Returns True if that is news."""
+        reply = self.call("parts", group)
+        return self.learn(group, int(reply[1]), True)
+
+    def look_again(self, group: str | None) -> bool:
+        """Refreshes the groups in which a task was not found. Returns True if
+        another look is worthwhile."""
+        names = [group] if group is not None else [
+            name for name, known in self._groups.items() if known.parts > 1]
+        return any([self.refresh(name) for name in names
+                    if GROUP.fullmatch(name)])
+
+    def route(self, group: str, id: str) -> str:
+        """Returns the part in which the task lives."""
+        n = self.parts_of(group)
+        return group if n == 1 else part_name(group, part_of_id(id, n))
+
+    def is_registered(self, group: str, again_s: float | None = None) -> bool:
+        """Returns True if `register` has nothing to do."""
+        if again_s is None:
+            again_s = math.inf if self.is_cluster else REGISTER_AGAIN_S
+        known = self._groups.get(group, _Group)
+        return (known.is_registered
+                and time.monotonic() - known.registered_at < again_s)
+
+    def register(self, group: str, again_s: float | None = None) -> None:
+        """Tells the fleet of the group, and again after so many seconds: Redis
+        may have lost its data. In a cluster the default is never, as the group
+        must go on while the fleet's node is away."""
+        if self.is_registered(group, again_s):
+            return
+        known, now = self._groups.setdefault(group, _Group()), time.monotonic()
+        text = group if known.parts == 1 else "%s %d" % (group, known.parts)
+        self.call("fleet_heartbeat", None, "", "{}", "0", text)
+        known.is_registered, known.registered_at = True, now
+
+    def group_names(self) -> list[str]:
+        """Returns all groups. There may be thousands: Redis lists them in
+        pages."""
+        names: dict[str, None] = {}
+        cursor = ""
+        while True:
+            reply = self.call("fleet_list", None, "groups", cursor)
+            end = 4 + int(reply[3])
+            for text in reply[4:end]:
+                name, _, n = text.partition(" ")
+                self.learn(name, int(n or 1), False)
+                names[name] = None
+            if len(reply) != end + 1 or not reply[end]:
+                return list(names)
+            cursor = reply[end]
+
+    def groups_wanted(self, group: str | None) -> list[str]:
+        """Returns the group, or all if it is None."""
+        if group is None:
+            return self.group_names()
+        if not GROUP.fullmatch(group):
+            raise Error("%.100s is not a name of a group" % group, "INVALID")
+        self.refresh(group)
+        return [group]
+
+    # ---- Tasks --------------------------------------------------------------
+
+    def look(self, group: str, ids: Iterable[str]) -> dict[str, list[str]]:
+        """Returns [state record, "+"] of each task that is there. "-" instead
+        of "+": only its id is kept."""
+        by_part: dict[str, list[str]] = {}
+        for id in ids:
+            by_part.setdefault(self.route(group, id), []).append(id)
+        found = {}
+        for part, own in by_part.items():
+            for at in range(0, len(own), BATCH_TASKS_MAX):
+                some = own[at:at + BATCH_TASKS_MAX]
+                reply = self.call("task_status", part, "there", *some)
+                for i, id in enumerate(some):
+                    if reply[2 + 5 * i]:
+                        found[id] = reply[1 + 5 * i:3 + 5 * i]
+        return found
+
+    def has_id(self, group: str, id: str) -> bool:
+        """Is the id there, live or retained?"""
+        return bool(self.look(group, [id]) or
+                    (self.refresh(group) and self.look(group, [id])))

@@ -1,0 +1,90 @@
+# SPDX-License-Identifier: MIT
+"""Sets and lists the limits and the circuit breakers of a group. Redis checks
+names and values. Each part of a group has its own breakers."""
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from typing import Any
+
+from .._base.errors import Error
+from .._base.ids import part_name
+from .._base.time import time_write
+from .._connection.routing import Link
+from .._connection.verbs import Verb
+
+Limits = list[dict[str, Any]]
+
+VALUES = ("running", "rate", "per", "burst", "waiting")
+
+
+def limit_words(values: Mapping[str, float | None]) -> list[str]:
+    """Returns the values that are given, as set_limit.lua takes them."""
+    words = []
+    for name, value in values.items():
+        if value is None:
+            continue
+        is_time = name == "per"
+        if type(value) not in (int, float) or not 0 <= value < math.inf or (
+                value % 1 and not is_time):
+            raise Error("%s must be a %snumber >= 0"
+                        % (name, "" if is_time else "whole "), "INVALID")
+        words += [name, "%d" % (value * 1000 + 0.5 if is_time else value)]
+    if not words:
+        raise Error("pass at least one of " + ", ".join(VALUES), "INVALID")
+    return words
+
+
+def limit_set(link: Link, group: str, limit: str, words: list[str]) -> None:
+    """Without words it deletes all that is set."""
+    with link.deadline.call():
+        link.groups_wanted(group)
+        link.register(group)
+        link.call("set_limit", group, limit, *words)
+
+
+def _row(limit: str, text: str, *counts: str) -> dict[str, Any]:
+    row: dict[str, Any] = {"limit": limit, **dict.fromkeys(VALUES)}
+    for name, value in (pair.split("=") for pair in text.split()):
+        row[name] = int(value) / 1000 if name == "per" else int(value)
+    slots, running, waiting, started = map(int, counts)
+    return {**row, "tasks_running": running, "tasks_ready": slots - running,
+            "tasks_waiting": waiting, "tasks_started": started}
+
+
+def limits_list(link: Link, group: str, limit: str | None) -> Limits:
+    link.groups_wanted(group)
+    rows, cursor = {}, "0"  # pages may overlap
+    while True:
+        reply = link.call("limits", group, cursor,
+                          *([] if limit is None else [limit]))
+        for i in range(2, len(reply), 6):
+            rows[reply[i]] = _row(*reply[i:i + 6])
+        cursor = reply[1]
+        if cursor == "0":
+            return [rows[name] for name in sorted(rows)]
+
+
+def call_parts(link: Link, verb: Verb, group: str,
+               *args: str) -> list[list[Any]]:
+    link.groups_wanted(group)
+    return [link.call(verb, part_name(group, k), *args)
+            for k in range(link.parts_of(group))]
+
+
+def breakers_read(replies: list[list[Any]]) -> dict[str, Any]:
+    """Joins the replies of breakers.lua. A breaker is open if any part's is."""
+    rows: dict[str, dict[str, Any]] = {}
+    for reply in replies:
+        for i in range(4, len(reply), 7):
+            function, state, since, trial, held, digest, id = reply[i:i + 7]
+            row = rows.setdefault(function,
+                                  {"function": function, "tasks_held": 0})
+            row["tasks_held"] += int(held)
+            if row.get("state") not in ("open", state):
+                row.update(state=state, since=time_write(int(since)),
+                           digest=digest, task_id=id, next_trial=None)
+                if state == "open":
+                    row["next_trial"] = time_write(int(trial))
+    return {"failures": int(replies[0][1]), "window": int(replies[0][2]) / 1000,
+            "functions": list(rows.values())}

@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: MIT
+"""The state of a task and the data of a signal, as core/task/step_value.c has
+them."""
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from .._base import json as _json
+from .._base.errors import Error
+from .._base.generated import SIGNAL_BYTES_MAX, STATE_BYTES_MAX
+from .._queueing.encryption import keys_load
+
+
+def _text(name: str, value: Any, most: int) -> str:
+    try:
+        text = _json.dumps(value)
+    except _json.Unfit as why:
+        raise Error("%s %s" % (name, why), "INVALID") from None
+    if len(text.encode("utf-8")) > most:
+        raise Error("%s is larger than %d bytes" % (name, most), "TOOBIG")
+    return text
+
+
+def state_copy(state: Any) -> Any:
+    """Returns the state as later runs get it. Raises Error."""
+    return json.loads(_text("the state", state, STATE_BYTES_MAX))
+
+
+def signal_encode(id: str, data: Any) -> str:
+    """Returns the text for Redis. To a run, None means that no signal came."""
+    text = '{"signal":%s}' % _text(
+        "the signal's data", True if data is None else data, SIGNAL_BYTES_MAX)
+    keys = keys_load()
+    return '{"sealed":"%s"}' % keys.seal("", id, text) if keys else text

@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: MIT
+"""The functions of this process, their parameters and their types."""

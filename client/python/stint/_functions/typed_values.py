@@ -1,0 +1,320 @@
+# SPDX-License-Identifier: MIT
+"""Turns values into plain JSON and back by their annotation, with pydantic.
+
+Under an annotation that JSON holds by itself, a value travels as it is, and
+nobody checks it: Python does not either. A value that is no JSON travels only
+if its annotation brings back the same value, so that no type changes silently.
+pydantic is imported only when a value needs it."""
+from __future__ import annotations
+
+import collections.abc as abc
+import contextlib
+import dataclasses
+import datetime
+import importlib
+import json
+import re
+import sys
+import types
+import typing
+from collections.abc import Callable, Iterator
+from functools import cached_property
+from typing import Any
+
+from .._base import json as _json
+from .._base.json import Unfit
+
+NEEDS = "needs a package: pip install 'pydantic>=2.10'"
+
+_SCALARS = (Any, object, None, type(None), bool, int, float, str, Ellipsis)
+_UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))
+_LISTS = (list, tuple, abc.Sequence, abc.MutableSequence, abc.Collection,
+          abc.Iterable, *_UNIONS)
+_DICTS = (dict, abc.Mapping, abc.MutableMapping)
+_MANY = (list, set, frozenset)
+_CONFIG = {"ser_json_bytes": "base64", "val_json_bytes": "base64"}
+
+_UNKNOWN_NAME = re.compile(r"name '(\w+)' is not defined")
+
+
+def _resolve(read: Callable[[dict[str, Any]], Any]) -> Any:
+    """Returns read(names), which evaluates annotations. `names` has Any for
+    each name that does not exist, as if only type checkers import it."""
+    names: dict[str, Any] = {}
+    while True:
+        try:
+            return read(names)
+        except NameError as why:
+            unknown = _UNKNOWN_NAME.match(str(why))
+            if unknown is None or unknown[1] in names:
+                raise
+            names[unknown[1]] = Any
+
+
+def hints_of(holder: Any, module: dict[str, Any] | None = None) -> Any:
+    """Returns the evaluated annotations of an object, without raising an error
+    for names that do not exist."""
+    if isinstance(holder, type) and sys.version_info >= (3, 14):
+        from annotationlib import Format
+        return typing.get_type_hints(holder, format=Format.FORWARDREF)
+    return _resolve(lambda names: typing.get_type_hints(
+        holder, module, names or None, include_extras=module is not None))
+
+
+def _is_plain(kind: Any, outer: tuple[Any, ...] = ()) -> bool:
+    """Does JSON hold all values of the annotation by itself?"""
+    origin, args = typing.get_origin(kind) or kind, typing.get_args(kind)
+    if kind in _SCALARS or kind in outer:
+        return True
+    if origin is typing.Literal:
+        return all(type(one) in _SCALARS for one in args)
+    if origin is typing.Annotated:
+        args = args[:1]
+    elif hasattr(kind, "__supertype__"):  # NewType
+        args = (kind.__supertype__,)
+    elif hasattr(kind, "__total__"):  # TypedDict
+        args = tuple(hints_of(kind).values())
+    elif origin in _DICTS:
+        if args and args[0] not in (str, Any):
+            return False
+    elif origin not in _LISTS:
+        return isinstance(kind, (typing.TypeVar, typing.ForwardRef))
+    return all(_is_plain(one, (*outer, kind)) for one in args)
+
+
+def _has_choice(kind: Any) -> bool:
+    """Does the annotation have a union of more than a type and None?"""
+    args = [one for one in typing.get_args(kind) if one is not type(None)]
+    return (typing.get_origin(kind) in _UNIONS and len(args) > 1) or any(
+        map(_has_choice, args))
+
+
+def _members(v: Any) -> Any:
+    """Returns what a model or a dataclass consists of, or else the value."""
+    if dataclasses.is_dataclass(v):
+        return {f.name: getattr(v, f.name) for f in dataclasses.fields(v)}
+    if hasattr(v, "__pydantic_fields_set__"):
+        return dict(v)
+    if isinstance(v, datetime.datetime):  # == fails in an hour that comes twice
+        return v.isoformat()
+    return list(v) if isinstance(v, tuple) else v
+
+
+def _is_same(a: Any, b: Any) -> bool:
+    x, y = _members(a), _members(b)
+    if isinstance(x, dict) != isinstance(a, dict) and type(a) is not type(b):
+        return False
+    if isinstance(a, datetime.datetime) != isinstance(b, datetime.datetime):
+        return False
+    if isinstance(x, dict) and isinstance(y, dict):
+        return x.keys() == y.keys() and all(_is_same(x[k], y[k]) for k in x)
+    if isinstance(x, list) and isinstance(y, list):
+        return len(x) == len(y) and all(map(_is_same, x, y))
+    return bool(x == y)
+
+
+def _may_be_left_out(model: Any, name: Any, even_if_set: bool) -> bool:
+    """Is the field unset, and would the reader fill in the same value? A
+    Literal of one value may be what tells the members of a union apart."""
+    field = type(model).model_fields.get(name)
+    is_kept = name in model.model_fields_set and not even_if_set
+    if field is None or is_kept or (
+            typing.get_origin(field.annotation) is typing.Literal
+            and len(typing.get_args(field.annotation)) == 1):
+        return False
+    make = field.default_factory
+    return _is_same(getattr(model, name),
+                    make() if make in (list, dict, set) else field.default)
+
+
+def _unset(v: Any, even_if_set: bool = False) -> dict[Any, Any]:
+    """Returns the fields that need not travel, as pydantic's `exclude`. So a
+    model arrives with the same fields set."""
+    if getattr(v, "__pydantic_root_model__", False):
+        return _unset(v.root, even_if_set)
+    is_model, x = hasattr(v, "__pydantic_fields_set__"), _members(v)
+    members = (x.items() if isinstance(x, dict)
+               else enumerate(x) if isinstance(x, list) else ())
+    return {key: found for key, one in members if (
+        found := (is_model and _may_be_left_out(v, key, even_if_set))
+        or _unset(one, even_if_set))}
+
+
+def _pruned(data: Any, pattern: Any) -> Any:
+    """Returns JSON without the keys that the pattern lacks."""
+    if isinstance(data, dict) and isinstance(pattern, dict):
+        return {key: _pruned(one, pattern[key]) for key, one in data.items()
+                if key in pattern}
+    if (isinstance(data, list) and isinstance(pattern, list)
+            and len(data) == len(pattern)):
+        return list(map(_pruned, data, pattern))
+    return data
+
+
+def _changes(a: Any, b: Any) -> Iterator[tuple[type, type]]:
+    """Yields the types at each place where two values have different ones."""
+    x, y = _members(a), _members(b)
+    if isinstance(x, dict) and isinstance(y, dict):
+        for key in x.keys() & y.keys():
+            yield from _changes(x[key], y[key])
+        if isinstance(b, dict):
+            yield from _changes(list(x), list(y))
+    elif isinstance(x, _MANY) and isinstance(y, _MANY):
+        for one, other in zip(x, y):
+            yield from _changes(one, other)
+    elif type(a) is not type(b):
+        yield type(a), type(b)
+
+
+def _refuse_text_for_bytes(given: Any, read: Any) -> None:
+    """Text for a date means that date. Text for bytes would become others."""
+    if (str, bytes) in _changes(given, read):
+        raise Unfit("holds text where its annotation has bytes: pass "
+                    "text.encode(), or annotate str")
+
+
+def _not_brought_back(value: Any, read: Any) -> Unfit:
+    for was, arrives in _changes(value, read):
+        return Unfit("holds a %s that would arrive as a %s: convert it "
+                     "yourself, or annotate only one of the two"
+                     % (was.__name__, arrives.__name__))
+    return Unfit("holds a value that its annotation would not bring back")
+
+
+def _pydantic() -> Any:
+    try:
+        module = importlib.import_module("pydantic")
+    except ImportError:
+        return None
+    version = tuple(int(n) for n in module.VERSION.split(".")[:2])
+    return module if version >= (2, 10) else None
+
+
+def _misfit(e: Exception) -> Unfit:
+    """Says what is wrong without the value, which may be a secret."""
+    if not hasattr(e, "errors"):
+        return Unfit("does not fit its annotation: %s" % e)
+    faults = [(".".join(map(str, one["loc"][1:])), one["msg"])
+              for one in e.errors()[:3]]
+    return Unfit("does not fit its annotation: " + "; ".join(
+        "%s: %s" % (place, text) if place else text for place, text in faults))
+
+
+class Codec:
+    """For the values of one annotation. Its methods raise Unfit."""
+
+    def __init__(self, kind: Any = Any) -> None:
+        self._kind = kind
+        self.is_plain = _is_plain(kind)
+        self._has_choice = _has_choice(kind)
+
+    @cached_property
+    def _adapter(self) -> Any:
+        """None if pydantic is not needed, missing, or does not know it."""
+        pydantic = None if self.is_plain else _pydantic()
+        if pydantic is None:
+            return None
+        try:  # in a list, since a class by itself takes no config
+            adapter = pydantic.TypeAdapter(
+                types.GenericAlias(list, self._kind), config=_CONFIG)
+            _resolve(lambda names: adapter.rebuild(_types_namespace=names))
+            return adapter
+        except (TypeError, NameError, pydantic.PydanticUserError):
+            return None
+
+    @cached_property
+    def _lacks_package(self) -> bool:
+        lacks = not self.is_plain and _pydantic() is None
+        if lacks:
+            print("stint: values for %s stay plain JSON. The annotation %s"
+                  % (self._kind, NEEDS), file=sys.stderr)
+        return lacks
+
+    def check(self, data: Any) -> None:
+        """Refuses JSON that is no value of the annotation."""
+        if self._adapter is not None:
+            _refuse_text_for_bytes(data, self._read(data))
+
+    def encode(self, value: Any) -> Any:
+        """Returns the value as plain JSON."""
+        try:
+            _json.check(value)
+            return value
+        except Unfit as why:
+            if self.is_plain or (self._adapter is None and _pydantic()):
+                raise
+            if self._adapter is None:
+                raise Unfit("%s. Its annotation %s" % (why, NEEDS)) from None
+        try:
+            boxed = self._adapter.validate_python([value])
+            _refuse_text_for_bytes(value, boxed[0])
+            return self._write(boxed)
+        except Unfit:
+            raise
+        except ValueError as e:
+            raise _misfit(e) from None
+
+    def encode_result(self, value: Any) -> Any:
+        """A result that is plain JSON need not fit: the task's work is done."""
+        data = self.encode(value)
+        if data is value and self._adapter is not None:
+            try:
+                read = self._read(data)
+            except Unfit:
+                return data
+            _refuse_text_for_bytes(data, read)
+        return data
+
+    def _write(self, boxed: list[Any]) -> Any:
+        read, unset = boxed[0], _unset(boxed) or None
+        for by_alias in True, False:  # a model may read only one of them
+            data = json.loads(self._adapter.dump_json(
+                boxed, by_alias=by_alias, exclude=unset, round_trip=True,
+                warnings="error"))[0]
+            _json.check(data)
+            try:
+                read = self._read(data)
+            except Unfit:
+                continue
+            if _is_same(boxed[0], read):
+                return data
+        raise _not_brought_back(boxed[0], read)
+
+    def shortest(self, data: Any) -> Any:
+        """Returns encoded JSON without the fields of models that have their
+        defaults, if the rest is read as the same value."""
+        if self._adapter is None or not isinstance(data, (dict, list)):
+            return data
+        with contextlib.suppress(Unfit, ValueError):
+            boxed = [self._read(data)]
+            defaults = _unset(boxed, even_if_set=True)
+            for by_alias in (True, False) if defaults else ():
+                short = _pruned(data, json.loads(self._adapter.dump_json(
+                    boxed, by_alias=by_alias, exclude=defaults,
+                    round_trip=True, warnings=False))[0])
+                with contextlib.suppress(Unfit):
+                    if _is_same(boxed[0], self._read(short)):
+                        return short
+        return data
+
+    def _fits_as_it_is(self, data: Any) -> bool:
+        """Text stays text under `Path | str`; pydantic would take the first."""
+        try:
+            return self._has_choice and _is_same(
+                self._adapter.validate_python([data], strict=True)[0], data)
+        except ValueError:
+            return False
+
+    def _read(self, data: Any) -> Any:
+        if self._adapter is None or self._fits_as_it_is(data):
+            return data
+        try:
+            return self._adapter.validate_json(json.dumps([data]))[0]
+        except ValueError as e:
+            raise _misfit(e) from None
+
+    def decode(self, data: Any) -> Any:
+        """Returns the value that `encode` made this JSON of."""
+        if self.is_plain or data is None or self._lacks_package:
+            return data
+        return self._read(data)

@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: MIT
+"""Gives all spellings of one call the same unique key."""
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Mapping
+from typing import Any
+
+from .._base import json as _json
+from .._connection import testing_switch
+from .._connection.routing import Link
+from .._connection.scripts import Failed, text_of
+from .._control.status import State
+from .._queueing.encryption import keys_load
+from .._queueing.record import unique_key
+from .signature import Arguments
+
+
+def has_default_key(options: Mapping[str, Any]) -> bool:
+    unique = options.get("unique")
+    return not isinstance(unique, str) and bool(
+        unique or options.get("unique_for"))
+
+
+def _key(function: str, call: Arguments, as_spelled: bool = False) -> str:
+    return unique_key(function, _json.dumps(call[0]), _json.dumps(call[1]),
+                      keys_load(), as_spelled=as_spelled)
+
+
+def _is_held(link: Link, group: str, key: str) -> bool:
+    """Tells what unique.owner_of in lua/features/unique.lua does."""
+    link.refresh(group)
+    id = None
+    with contextlib.suppress(Failed):  # queueing will tell what is wrong
+        id = text_of(link.caller.command(
+            "HGET", link.caller.key(link.route(group, key)) + ":unique", key))
+    found = link.look(group, [id]) if id else {}
+    if id not in found:
+        return False
+    st = State(found[id][0])
+    if st.rule("hold"):
+        return abs(link.now_ms() - st.rule("since")) < st.rule("hold")
+    return not st.has_ended()
+
+
+def key_of(link: Link, group: str, function: str, spelled: Arguments,
+           shortest: Arguments) -> str | bool:
+    """Returns the option `unique` for a call. Clients that do not know the
+    function make the key of a call as it is spelled, and older ones tell 10.0
+    from 10. If a task holds such a key, this call is its duplicate."""
+    try:
+        own, common = _key(function, spelled), _key(function, shortest)
+        others = [own, _key(function, spelled, True),
+                  _key(function, shortest, True)]
+    except _json.Unfit:
+        return True  # queueing refuses it
+    for key in dict.fromkeys(others):
+        if (key != common and not testing_switch.active
+                and _is_held(link, group, key)):
+            return key
+    return own == common or common

@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: MIT
+"""The backend for Django's tasks. The other integrations have public names,
+and stand in the folder above."""

@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: MIT
+"""Checks new tasks, and sends them to Redis."""

@@ -1,0 +1,216 @@
+# SPDX-License-Identifier: MIT
+"""Sends tasks to Redis in batches, each to one part of a group. A batch whose
+reply was lost is sent again, marked as repeated. A batch for a wrong number of
+parts wrote nothing; its tasks go out anew.
+
+Simple tasks first get one try by `send_simple`, which leaves every other
+outcome than success to a Flight."""
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable
+from typing import Any
+
+from .._base.errors import Refused
+from .._base.generated import (BATCH_BYTES_MAX, BATCH_NAMES_MAX,
+                               BATCH_PARENTS_MAX, BATCH_TASKS_MAX,
+                               BATCH_TIED_MAX)
+from .._connection import call_order
+from .._connection.routing import Link
+from .._connection.scripts import Failed
+from .batch_join import batches_join
+from .parents import is_far
+from .record import Task
+
+NEWS_MAX = 8  # changes of a group's parts before the client pauses
+_ALONE = ("INVALID", "PARTS", "ERR")  # after these a task may succeed alone
+
+Progress = Callable[[int, int], None]
+
+
+def _names_size(rules: str, before: str) -> int:
+    """A share of a call's bytes for each limit, and for each batch that the
+    task before does not name."""
+    n = rules.count("limit=")
+    if rules != before:
+        n += sum(rule.startswith(("batch=", "behind="))
+                 for rule in set(rules.split()).difference(before.split()))
+    return n * (BATCH_BYTES_MAX // BATCH_NAMES_MAX)
+
+
+class _Batch:
+    """Tasks for one call. parts: how many the group is believed to have; again:
+    Redis may have the tasks."""
+
+    def __init__(self, group: str, base: str, parts: int, again: bool) -> None:
+        self.group, self.base = group, base
+        self.parts, self.again = parts, again
+        self.tasks: list[Task] = []
+        self.size = self.parents = 0
+
+    def take(self, t: Task, again: bool) -> bool:
+        """Returns False if the task does not fit."""
+        size, parents = self.size + t.size(), self.parents + len(t.depends)
+        if t.rules:
+            size += _names_size(t.rules,
+                                self.tasks[-1].rules if self.tasks else "")
+        if t.depends or "unique=" in t.rules:
+            size += BATCH_BYTES_MAX // BATCH_TIED_MAX
+        if self.tasks and (again != self.again or size > BATCH_BYTES_MAX
+                           or len(self.tasks) == BATCH_TASKS_MAX
+                           or parents > BATCH_PARENTS_MAX):
+            return False
+        self.tasks.append(t)
+        self.size, self.parents = size, parents
+        return True
+
+
+def _words(link: Link, tasks: list[Task], again: bool, parts: int,
+           permits: str = "") -> list[Any]:
+    """Returns the arguments of the script queue_task."""
+    head = "1" if again else "0"
+    if parts > 1:
+        head = "%s %d" % (head, parts)
+    words: list[Any] = [head + permits]
+    for t in tasks:
+        rules = t.rules
+        for ref in t.depends:
+            of, _, id = ref.partition("/")
+            rules += " after=%s/%s" % (link.route(of, id), id)
+        words += t.id, t.function, t.start, t.stop, rules.lstrip(), t.text
+    return words
+
+
+def simple_words(link: Link, tasks: list[Task]) -> list[Any]:
+    t = tasks[0]
+    words = _words(link, tasks, link.repeats, link.parts_of(t.group))
+    if t.watch:  # the task is alone, and its rules stand before its text
+        words[-2] = ("%s watch=%s" % (t.rules, t.watch)).lstrip()
+    return words
+
+
+def simple_outcome(reply: list[Any]) -> Failed | None:
+    is_queued = 0 < len(reply) < 5
+    return None if is_queued else Failed("INVALID", "a task was refused")
+
+
+def send_simple(link: Link, tasks: list[Task]) -> Failed | None:
+    """Tries once to queue simple tasks of one part of a registered group.
+    Returns None if Redis has them. Otherwise each needs a Flight."""
+    part = link.route(tasks[0].group, tasks[0].id)
+    try:
+        with call_order.sending(link):
+            return simple_outcome(link.caller.once(
+                "queue_task", part, *simple_words(link, tasks)))
+    except Failed as why:
+        return why
+
+
+def resume_simple(link: Link, t: Task, why: Failed) -> None:
+    """Prepares the Flight of a task that `send_simple` has not queued. Raises
+    Error if the failure is final."""
+    t.may_exist, t.watch = True, ""
+    call_order.repeat(link, t.group)
+    if not (link.deadline.pause(1) if why.may_retry() else why.code in _ALONE):
+        raise why.as_error() from why.__cause__
+
+
+class Flight:
+    def __init__(self, link: Link, count: int,
+                 progress: Progress | None) -> None:
+        self.link, self.count, self.progress = link, count, progress
+        self.queued: list[Task] = []
+
+    def run(self, tasks: list[Task]) -> None:
+        """Sends all. Tasks wait until parents in other parts are there."""
+        first = 0
+        for i, t in enumerate(tasks):
+            if t.generation > tasks[first].generation and is_far(self.link, t):
+                self._send_all(tasks[first:i])
+                first = i
+        self._send_all(tasks[first:])
+
+    def _deal(self, tasks: list[Task]) -> deque[_Batch]:
+        batches: deque[_Batch] = deque()
+        last: dict[str, _Batch] = {}  # of each part
+        for group in dict.fromkeys(t.group for t in tasks):
+            self.link.register(group)
+        for t in tasks:
+            base = self.link.route(t.group, t.id)
+            # A client that was handed in may repeat calls without telling. So
+            # all its calls say so, where no other task can have the id.
+            again = t.may_exist or (t.made and self.link.repeats)
+            if base not in last or not last[base].take(t, again):
+                last[base] = _Batch(t.group, base,
+                                    self.link.parts_of(t.group), again)
+                last[base].take(t, again)
+                batches.append(last[base])
+        return batches
+
+    def _send_all(self, tasks: list[Task]) -> None:
+        batches = self._deal(tasks)
+        news = tries = 0
+        while batches:
+            batch = batches[0]
+            try:
+                reply = self._send(batch)
+            except Failed as why:
+                if why.code == "PARTS":
+                    self._reroute(batch.group, why)
+                    batches = self._deal([t for one in batches
+                                          for t in one.tasks])
+                    news += 1
+                    if news < NEWS_MAX and why.text != "PARTS 0":
+                        continue
+                elif not why.may_retry():
+                    raise why.as_error() from why.__cause__
+                elif why.code == "UNKNOWN":
+                    batch.again = True
+                    for t in batch.tasks:
+                        t.may_exist = True
+                call_order.repeat(self.link, batch.group)
+                tries += 1
+                if not self.link.deadline.pause(tries):
+                    raise why.as_error() from why.__cause__
+                continue
+            self._judge(batch, reply)
+            self.link.deadline.restart()
+            batches.popleft()
+            news = tries = 0
+
+    def _reroute(self, group: str, why: Failed) -> None:
+        n = int(why.text.partition(" ")[2] or 0)
+        if n:
+            self.link.learn(group, n, True)
+        else:  # it is being changed
+            self.link.refresh(group)
+
+    def _send(self, batch: _Batch) -> list[Any]:
+        link = self.link
+        args = _words(link, batch.tasks, batch.again, batch.parts,
+                      batches_join(link, batch.base, batch.tasks))
+        losses = link.deadline.losses
+        is_last = len(self.queued) + len(batch.tasks) == self.count
+        with call_order.sending(link, is_last):
+            reply = link.caller.once("queue_task", batch.base, *args)
+        if len(reply) >= 5 and not batch.again and \
+                link.deadline.losses != losses:
+            raise Failed("UNKNOWN", "the connection was lost: it may have been "
+                                    "sent twice")
+        return reply
+
+    def _judge(self, batch: _Batch, reply: list[Any]) -> None:
+        if len(reply) >= 5 and reply[2] in ("KEPT", "REPLACED"):
+            for i in range(1, len(reply) - 3, 4):
+                t = batch.tasks[int(reply[i])]
+                t.duplicate = reply[i + 1], reply[i + 3]
+                t.note = reply[i + 2]
+        elif len(reply) >= 5:
+            errors = {reply[i + 2]: reply[i + 3]
+                      for i in range(1, len(reply) - 3, 4)
+                      if reply[i] == reply[1]}
+            bad = batch.tasks[int(reply[1])]
+            raise Refused(errors, reply[2], bad.index)
+        self.queued += batch.tasks
+        if self.progress is not None:
+            self.progress(len(self.queued), self.count)

@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: MIT
+"""Sends simple tasks that an event loop queues in one turn in one call. That
+call is tried once. Unless it succeeds, each caller goes on by itself, with its
+own deadline, so that one task's fault never becomes another's."""
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import time
+from typing import Any, Optional
+
+from .._base.errors import Error
+from .._base.generated import BATCH_BYTES_MAX, BATCH_TASKS_MAX
+from .._connection import aio_fiber, call_order
+from .._connection.aio_wire import Wire
+from .._connection.deadline import REPLY_S
+from .._connection.routing import Link
+from .._connection.scripts import Failed, classify
+from .record import Task
+from .send import send_simple, simple_outcome, simple_words
+
+Outcome = Optional[Failed]  # None: Redis has the task
+_Key = tuple[asyncio.AbstractEventLoop, str]  # with the part of the group
+
+
+class _Call:
+    flight: asyncio.Task[Outcome]
+
+    def __init__(self, group: str, parts: int, place: call_order.Place) -> None:
+        self.group, self.place = group, place
+        self.parts = parts  # of the group, as the callers believed
+        self.waiters: dict[Task, asyncio.Future[Outcome]] = {}
+        self.size = 0
+
+
+class Gatherer:
+    """link: that of a client for fibers."""
+
+    def __init__(self, link: Link) -> None:
+        self._link = link
+        self._open: dict[_Key, _Call] = {}
+        self._calls: set[_Call] = set()  # a loop holds its tasks only weakly
+
+    async def send(self, t: Task) -> Outcome:
+        loop, size = asyncio.get_running_loop(), t.size()
+        key = loop, self._link.route(t.group, t.id)
+        call = self._open.get(key)
+        if call is None or len(call.waiters) == BATCH_TASKS_MAX or \
+                call.size + size > BATCH_BYTES_MAX:
+            call = self._start(key, t.group)
+        call.size += size
+        waiter: asyncio.Future[Outcome] = loop.create_future()
+        call.waiters[t] = waiter
+        try:
+            return await waiter
+        except asyncio.CancelledError:
+            del call.waiters[t]
+            if not call.waiters:
+                self._close(key, call)
+                call.flight.cancel()
+            raise
+
+    def _start(self, key: _Key, group: str) -> _Call:
+        call = self._open[key] = _Call(
+            group, self._link.parts_of(group),
+            call_order.Place(self._link.places, key[0], [group]))
+        self._calls.add(call)
+        # The call belongs to no caller. A run would cancel it when it ends.
+        call.flight = contextvars.Context().run(
+            key[0].create_task, self._fly(key, call, group))
+        call.flight.add_done_callback(lambda _: self._answer(key, call))
+        return call
+
+    def close(self, loop: asyncio.AbstractEventLoop, groups: set[str]) -> None:
+        """Lets no further task join the calls for these groups."""
+        for key, call in list(self._open.items()):
+            if key[0] is loop and call.group in groups:
+                self._close(key, call)
+
+    def _close(self, key: _Key, call: _Call) -> None:
+        if self._open.get(key) is call:
+            del self._open[key]
+
+    async def _fly(self, key: _Key, call: _Call, group: str) -> Outcome:
+        link, part, start = self._link, key[1], time.monotonic()
+        if not call.waiters:  # the loop starts its tasks eagerly
+            await asyncio.sleep(0)
+        self._close(key, call)
+        try:
+            if not link.is_registered(group):
+                await aio_fiber.run(lambda: link.register(group))
+            await call.place.turn()
+            if call.place.is_long:
+                start = time.monotonic()
+            await call_order.behind_repeated(link, call.place.keys,
+                                             call.place.number)
+            tasks = [t for t, waiter in call.waiters.items()
+                     if not waiter.cancelled()]
+            if not tasks or link.parts_of(group) != call.parts:
+                return Failed("PARTS", "the group has other parts")
+            # A fiber may cost a thread. One server needs none.
+            command = type(link.redis) is Wire and link.caller.plain_command(
+                "queue_task", part, simple_words(link, tasks))
+            spent_s = time.monotonic() - start
+            if command:
+                return await self._command(command, spent_s, call.place)
+            return await call_order.run(
+                link, lambda: self._in_fiber(tasks, spent_s), call.place)
+        except Error as why:
+            return Failed(why.code, str(why))
+        except Exception as why:  # each caller meets it again, and raises it
+            return Failed("ERR", str(why))
+
+    def _in_fiber(self, tasks: list[Task], spent_s: float) -> Outcome:
+        with self._link.deadline.call(spent_s):
+            return send_simple(self._link, tasks)
+
+    async def _command(self, command: tuple[Any, ...], spent_s: float,
+                       place: call_order.Place) -> Outcome:
+        link, shown = self._link, self._link.caller.shown
+        seconds = max(0.01, min(REPLY_S, link.deadline.timeout_s - spent_s))
+        try:
+            return simple_outcome(await link.redis.send_in_order(
+                link.redis.master_address, command, seconds, place.leave))
+        except Exception as e:
+            why = classify(e)
+        if shown and why.may_retry():
+            why.text = "Redis at %s: %s" % (shown, why.text)
+        return why
+
+    def _answer(self, key: _Key, call: _Call) -> None:
+        self._close(key, call)
+        self._calls.discard(call)
+        call.place.leave()
+        outcome = (Failed("UNKNOWN", "the call was cancelled")
+                   if call.flight.cancelled() or call.flight.exception()
+                   else call.flight.result())
+        for waiter in call.waiters.values():
+            if not waiter.done():
+                waiter.set_result(outcome)

@@ -1,0 +1,234 @@
+# SPDX-License-Identifier: MIT
+"""Knows what a run has started, so that none of it overlaps the next try of a
+task that has failed or was cancelled. A run that completes may leave anything.
+
+- A program gets STINT_RUN in its environment, and the worker ends it.
+- An asyncio task is cancelled. Unless the run has gathered it, it may have
+  served other runs too, so the process counts as disturbed.
+- Nothing can end a thread. The process is replaced when its other runs have
+  ended, and then the run is reported.
+- Nobody replaces an application's process, and a library may keep a program
+  for the life of that process. So there a program is ended only if the run
+  waits for its end, and so is an asyncio task.
+
+Python has no hooks for the start of threads and programs, so `install` wraps
+the calls that start them. Outside a run the wrappers change nothing."""
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+import functools
+import os
+import subprocess
+import sys
+import threading
+import time
+import traceback
+import weakref
+from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor
+from typing import Any
+
+from . import run as _run
+from .run import Run
+
+POLL_S = 0.01
+_ENV_AT = 10  # the place of env among the arguments of Popen
+
+# Threads that a pool makes belong to no run. Their work does.
+_is_submitting = contextvars.ContextVar("stint.submitting", default=False)
+
+
+# The asyncio tasks that runs have started. Later runs may depend on them.
+_tasks: weakref.WeakSet[asyncio.Task[Any]] = weakref.WeakSet()
+
+# The loops whose tasks are noted.
+_loops: weakref.WeakSet[asyncio.AbstractEventLoop] = weakref.WeakSet()
+
+
+def _note(run: Run | None, started: object) -> None:
+    if run is not None and run._is_in_function:
+        run._started.add(weakref.ref(started, run._started.discard))
+
+
+def _start(plain: Callable[..., None], thread: threading.Thread) -> None:
+    run = None if _is_submitting.get() else _run.owner()
+    if run is not None and run._is_in_function:
+        setattr(thread, _run.OF_THREAD, run)
+        _note(run, thread)
+    plain(thread)
+
+
+def _submit(plain: Callable[..., Any], pool: ThreadPoolExecutor,
+            fn: Callable[..., Any], /, *args: Any, **named: Any) -> Any:
+    run = _run.owner()
+    if run is None:
+        return plain(pool, fn, *args, **named)
+
+    def work() -> Any:
+        token = _run.own.set(run)
+        try:
+            return fn(*args, **named)
+        finally:
+            _run.own.reset(token)
+
+    token = _is_submitting.set(True)
+    try:
+        future = plain(pool, work)
+    finally:
+        _is_submitting.reset(token)
+    _note(run, future)
+    return future
+
+
+def _is_run_to_its_end() -> bool:
+    """Tells if a function of subprocess, such as run, is the caller.
+    Other libraries may have wrapped Popen too, so it looks at all callers."""
+    return any(at.f_globals is vars(subprocess)
+               for at, _ in traceback.walk_stack(sys._getframe()))
+
+
+def _popen(plain: Callable[..., None], popen: Any, /, *args: Any,
+           **named: Any) -> None:
+    run = _run.owner()
+    if (run is not None and run._overlaps and len(args) <= _ENV_AT
+            and (not run._is_guest or _is_run_to_its_end())):
+        env = named.get("env")
+        named["env"] = {**(os.environ if env is None else env),
+                        "STINT_RUN": run.run_id}
+    plain(popen, *args, **named)
+
+
+def _wait_for_program(plain: Callable[..., Any], popen: Any, /, *args: Any,
+                      **named: Any) -> Any:
+    run = _run.own.get()
+    if run is None or not run._is_guest or _is_run_to_its_end():
+        return plain(popen, *args, **named)
+    run._awaited.append(popen)
+    try:
+        return plain(popen, *args, **named)
+    finally:
+        run._awaited.remove(popen)
+
+
+def kill_awaited(run: Run) -> None:
+    """Kills the programs without STINT_RUN that a guest's run is blocked on."""
+    for popen in run._awaited.copy():
+        with contextlib.suppress(OSError):  # it may be another user's
+            popen.kill()
+
+
+async def _await_program(plain: Callable[..., Any], program: Any, /,
+                         *args: Any, **named: Any) -> Any:
+    """Kills the program if the cancel of a guest's run ends the wait for it."""
+    try:
+        return await plain(program, *args, **named)
+    except asyncio.CancelledError:
+        run = _run.own.get()
+        if run and run._is_guest and run.is_cancelled() and not run._is_over:
+            with contextlib.suppress(ProcessLookupError):
+                program.kill()
+            while program.returncode is None:  # `wait` needs its pipes closed
+                await asyncio.sleep(POLL_S)
+        raise
+
+
+def _wrap(kind: type, name: str, wrapper: Callable[..., Any]) -> None:
+    plain = getattr(kind, name)
+
+    @functools.wraps(plain)
+    def method(*args: Any, **named: Any) -> Any:
+        return wrapper(plain, *args, **named)
+
+    setattr(kind, name, method)
+
+
+@functools.cache  # once
+def install() -> None:
+    _wrap(threading.Thread, "start", _start)
+    _wrap(ThreadPoolExecutor, "submit", _submit)
+    _wrap(subprocess.Popen, "__init__", _popen)
+    for name in "wait", "communicate":
+        _wrap(subprocess.Popen, name, _wait_for_program)
+        _wrap(asyncio.subprocess.Process, name, _await_program)
+
+
+def watch_tasks(loop: asyncio.AbstractEventLoop) -> Callable[[], None]:
+    """Notes the asyncio tasks that runs create. Returns how to undo that."""
+    plain: Any = loop.get_task_factory()
+
+    def make(loop: Any, coroutine: Any, **named: Any) -> Any:
+        task = (plain(loop, coroutine, **named) if plain is not None
+                else asyncio.Task(coroutine, loop=loop, **named))
+        if (run := _run.own.get()) is not None:
+            _note(run, task)
+            _tasks.add(task)
+            if run._flow is not None:
+                run._flow.note_task(task)
+        return task
+
+    def undo() -> None:
+        _loops.discard(loop)
+        if loop.get_task_factory() is make:
+            loop.set_task_factory(plain)
+
+    loop.set_task_factory(make)
+    _loops.add(loop)
+    return undo
+
+
+def is_watched(loop: asyncio.AbstractEventLoop) -> bool:
+    """Tells if the runs know their tasks on this loop. They do not on a loop
+    that a `def` has started."""
+    return loop in _loops
+
+
+def is_one_broken(run: Run) -> bool:
+    """Tells if an asyncio task that may serve the run has died of an exception
+    that nobody has fetched. Call it on the loop, or while that stands still."""
+    own = () if run._overlaps else [one() for one in run._started.copy()]
+    return any(getattr(task, "_log_traceback", False) and task not in own
+               for task in list(_tasks))
+
+
+def _goes_on(started: object, run: Run) -> bool:
+    if isinstance(started, threading.Thread):
+        # Daemons are mostly the services of libraries. A mere failure is too
+        # common to replace the process for them.
+        return started.is_alive() and (run.is_cancelled() or not started.daemon)
+    if isinstance(started, Future):
+        if not run._overlaps:  # else another run may wait for it
+            started.cancel()
+        return not started.done()
+    return isinstance(started, asyncio.Task) and not started.done()
+
+
+def of(run: Run) -> list[object]:
+    """Returns what the run has started and what goes on. If the run has its
+    process to itself, work that waits for a thread of a pool is cancelled."""
+    return [started for started in (one() for one in run._started.copy())
+            if _goes_on(started, run)]
+
+
+def tasks_of(run: Run) -> list[asyncio.Task[Any]]:
+    """Returns the asyncio tasks of the run that go on on this event loop."""
+    loop = asyncio.get_running_loop()
+    return [one for one in of(run) if isinstance(one, asyncio.Task)
+            and one.get_loop() is loop and one is not asyncio.current_task()]
+
+
+def is_gathered(task: asyncio.Task[Any]) -> bool:
+    """Tells if asyncio.gather waits for the task. Then it is a part of its
+    run's work, and no service in the background."""
+    return any(getattr(callback, "__qualname__", "").startswith("gather.")
+               for callback, _ in getattr(task, "_callbacks", None) or ())
+
+
+async def linger(run: Run, seconds: float) -> bool:
+    """Gives the leftovers so many seconds to end by themselves. Returns True if
+    something still goes on."""
+    until = time.monotonic() + seconds
+    while (left := of(run)) and time.monotonic() < until:
+        await asyncio.sleep(POLL_S)
+    return bool(left)

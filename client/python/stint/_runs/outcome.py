@@ -1,0 +1,211 @@
+# SPDX-License-Identifier: MIT
+"""Makes the frame that tells how a run ended (worker/PROTOCOL.md)."""
+from __future__ import annotations
+
+import builtins
+import contextlib
+import os
+import signal
+import traceback
+from json.encoder import encode_basestring
+from types import TracebackType
+from typing import Any
+
+from .._base import json as _json
+from .._base.errors import ChildFailed, StepFailed
+from .._base.files import PACKAGE
+from .._base.generated import ERROR_BYTES_MAX, JSON_DEPTH_MAX, RESULT_BYTES_MAX
+from .._functions.registry import Errors, Handler
+from .._functions.typed_values import Codec
+from .run import NO_STEPS, Again, NoRetry, Retry, Run
+
+Frame = dict[str, Any]
+
+TEXT_BYTES_MAX = 256 * 1024  # of output: the worker keeps less
+
+_FINAL = "_stint_is_final"  # an attribute of exceptions
+_UNRUN = "_stint_is_unrun"  # another one
+
+
+class _Done(Frame):
+    """A frame with a result, whose JSON is kept in `text`."""
+
+    text: str
+
+
+def clean(text: str, most: int, end: bool = False) -> str:
+    """Returns at most so many bytes of the text, without NUL."""
+    data = text.replace("\0", "\ufffd").encode("utf-8", "replace")
+    data = data[-most:] if end else data[:most]
+    return data.decode("utf-8", "ignore")
+
+
+def _own_traceback(tb: TracebackType | None) -> TracebackType | None:
+    """Returns the traceback without the frames that call the task."""
+    frames: list[TracebackType] = []
+    while tb is not None:
+        file = os.path.abspath(tb.tb_frame.f_code.co_filename)
+        if not file.startswith(PACKAGE) and (frames or
+                                           file != contextlib.__file__):
+            frames.append(tb)
+        tb = tb.tb_next
+    for one in reversed(frames):
+        tb = TracebackType(tb, one.tb_frame, one.tb_lasti, one.tb_lineno)
+    return tb
+
+
+def _error_of(e: BaseException) -> str:
+    name = type(e).__name__
+    try:
+        text = str(e)
+    except Exception:
+        text = "(its text cannot be made)"
+    if isinstance(e, (Retry, NoRetry, StepFailed)):
+        return text
+    return "%s: %s" % (name, text) if text else name
+
+
+def _is_one_of(e: BaseException, kinds: Errors) -> bool:
+    is_group = isinstance(e, getattr(builtins, "BaseExceptionGroup", ()))
+    return isinstance(e, kinds) or (is_group and any(
+        _is_one_of(one, kinds) for one in getattr(e, "exceptions", ())))
+
+
+def _leaves(e: BaseException) -> list[BaseException]:
+    if isinstance(e, getattr(builtins, "BaseExceptionGroup", ())):
+        return [leaf for one in getattr(e, "exceptions", ())
+                for leaf in _leaves(one)]
+    return [e]
+
+
+def failed(e: BaseException, retry_on: Errors | None = None) -> Frame:
+    if all(isinstance(one, StepFailed) for one in _leaves(e)):
+        e = _leaves(e)[0]  # the group of a TaskGroup would hide it
+    path = "%s.%s" % (type(e).__module__, type(e).__qualname__)
+    out: Frame = {"type": "failed",
+                  "error": clean(_error_of(e), ERROR_BYTES_MAX),
+                  "error_class": clean(path, ERROR_BYTES_MAX)}
+    tb = _own_traceback(e.__traceback__)
+    if isinstance(e, StepFailed) and e.error_class:
+        out["error_class"] = e.error_class
+    if (isinstance(e, StepFailed) and e.status == "TIMEOUT"
+            and not isinstance(e, ChildFailed)):
+        out["timeout"] = True
+    if isinstance(e, Retry):
+        out["retry"] = e.after or "now"
+    elif _UNRUN in vars(e):
+        out["unrun"] = True
+    elif _is_one_of(e, (StepFailed,)):  # every replay would raise it again
+        out["retry"] = "never"
+    elif isinstance(e, NoRetry) or _FINAL in vars(e) or (
+            retry_on is not None and isinstance(e, Exception)
+            and not _is_one_of(e, retry_on)):
+        out["retry"] = "never"
+    cause = e.__cause__ or (None if e.__suppress_context__ else e.__context__)
+    meant = isinstance(e, (Retry, NoRetry))  # its place tells nothing
+    if cause is not None or (tb is not None and not meant):
+        try:
+            lines = traceback.format_exception(type(e), e, tb)
+        except Exception:  # its str() fails
+            lines = traceback.format_tb(tb)
+        out["traceback"] = clean("".join(lines), TEXT_BYTES_MAX, end=True)
+    return out
+
+
+def _exited(e: SystemExit) -> Frame:
+    """Treats sys.exit like the end of a program."""
+    if e.code is None or (isinstance(e.code, int) and e.code == 0):
+        return {"type": "done"}
+    if isinstance(e.code, int):
+        out: Frame = {"type": "failed", "error": "exit status %d" % e.code}
+        if e.code > 128:  # a signal, as shells write it
+            out["signal"] = e.code - 128
+        return out
+    return {"type": "failed", "error": clean(str(e.code), ERROR_BYTES_MAX)}
+
+
+def raised(e: BaseException, run: Run, handler: Handler) -> Frame:
+    """Returns the frame of a run that an exception has ended."""
+    if isinstance(e, Again):
+        return e.frame if run._has_steps else {"type": "failed",
+                                               "error": NO_STEPS}
+    if isinstance(e, SystemExit):
+        out = _exited(e)
+        return out if out["type"] == "done" else dict(
+            out, error_class="builtins.SystemExit")
+    if isinstance(e, KeyboardInterrupt):
+        return dict(failed(e), signal=int(signal.SIGINT))
+    return failed(e, handler.retry_on)
+
+
+def final(e: Exception) -> Exception:
+    """Marks an error that another try would only repeat."""
+    setattr(e, _FINAL, True)
+    return e
+
+
+def unrun(e: Exception) -> Exception:
+    """Marks an error that is the worker's, so that the task goes back."""
+    setattr(e, _UNRUN, True)
+    return e
+
+
+def done(value: Any, codec: Codec) -> Frame:
+    """Raises if the result cannot be stored. That failure is final: another try
+    would repeat what the task has done."""
+    if value is None:
+        return {"type": "done"}
+    try:
+        data = value if codec.is_plain else codec.encode_result(value)
+        text = _json.dumps(data)
+    except _json.Unfit as why:
+        raise final(TypeError("the result %s" % why)) from None
+    size = len(text.encode("utf-8"))
+    if size > RESULT_BYTES_MAX:
+        raise final(ValueError("the result has %d bytes of JSON, more than %d"
+                               % (size, RESULT_BYTES_MAX)))
+    out = _Done(type="done", result=data)
+    out.text = text
+    return out
+
+
+def check_result(value: Any) -> None:
+    """Raises the TypeError or ValueError with which a run would fail if it
+    returned this JSON value. Call it before you report a success elsewhere."""
+    done(value, Codec())
+
+
+def text_of(o: Frame, run: Run) -> str:
+    """Returns the JSON of a run's frame."""
+    if type(o) is _Done and len(o) == 2:
+        return '{"type":"done","result":%s,"run":%s}' % (
+            o.text, encode_basestring(run.run_id))
+    if o == {"type": "done"}:
+        return '{"type":"done","run":%s}' % encode_basestring(run.run_id)
+    return _json.dumps(dict(o, run=run.run_id), JSON_DEPTH_MAX + 2)
+
+
+def answered(value: Any, run: Run, handler: Handler) -> Frame:
+    """Returns the frame for `run.answer(value)`."""
+    if not isinstance(value, BaseException):
+        try:
+            return done(value, handler.signature.result)
+        except (TypeError, ValueError) as e:
+            value = e
+    run._error = run._error or value
+    return failed(value, handler.retry_on)
+
+
+def returned(value: Any, run: Run, handler: Handler) -> Frame:
+    """Returns the frame of a run whose function has returned. Raises as `done`
+    does."""
+    if not handler.collects:
+        return done(value, handler.signature.result)
+    runs = run.runs or [run]
+    if value is not None:
+        if not isinstance(value, (list, tuple)) or len(value) != len(runs):
+            raise final(TypeError("the function must return None or a list of "
+                                  "%d answers" % len(runs)))
+        for one, answer in zip(runs, value):
+            one.answer(answer)
+    return {"type": "done"}

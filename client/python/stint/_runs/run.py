@@ -1,0 +1,383 @@
+# SPDX-License-Identifier: MIT
+"""What a task's code uses: its run, and exceptions to raise."""
+from __future__ import annotations
+
+import asyncio
+import functools
+import logging
+import math
+import queue
+import threading
+import time
+import weakref
+from collections.abc import Callable, Iterable, Mapping
+from contextvars import ContextVar
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING, Any, NoReturn, overload
+
+from .._base.errors import Error
+from .._control.state_and_signals import state_copy
+
+if TYPE_CHECKING:
+    from .._client.client import Client
+    from .._workflows.step_types import (AwaitedSteps, Child, ChildOfOne, Item,
+                                         P, T)
+    from .._workflows.workflow import Workflow
+
+
+class Cancelled(BaseException):
+    """Stint raises this in a function whose run has to end. `reason` is
+    "timeout", "stopped" or "shutdown". `except Exception` does not catch it. If
+    you catch it, clean up and raise it again, because the process is killed
+    after the grace period."""
+
+    def __init__(self, reason: str) -> None:
+        super().__init__(reason)
+        self.reason = reason
+
+
+class Retry(Exception):
+    """Raise this to fail the run, and to start the next retry `after` that many
+    seconds, or at once. It adds no retries to those that retry_failed
+    allows."""
+
+    def __init__(self, text: str = "", *, after: float = 0) -> None:
+        if not (after >= 0 and math.isfinite(after)):
+            raise ValueError("after must be a number of seconds >= 0")
+        super().__init__(text or "asked for another try")
+        self.after = after
+
+
+class NoRetry(Exception):
+    """Raise this to fail the run with a final error, so that no retry
+    follows."""
+
+    def __init__(self, text: str = "another try would not help") -> None:
+        super().__init__(text)
+
+
+class Again(BaseException):
+    """Raise this to end the run as CONTINUED. The task runs again `after` that
+    many seconds, with `state` as its saved state. Without `state`, it keeps the
+    present one. With `signal`, it continues as soon as it gets a signal, and
+    `after` is the deadline. `except Exception` does not catch it."""
+
+    def __init__(self, *, after: float | None = None, state: Any = ...,
+                 signal: bool = False) -> None:
+        super().__init__("the task continues later")
+        self.frame: dict[str, Any] = {"type": "again", "signal": bool(signal)}
+        if after is not None:
+            if not (after >= 0 and math.isfinite(after)):
+                raise ValueError("after must be a number of seconds >= 0")
+            self.frame["after"] = float(after)
+        if state is not ...:
+            self.frame["state"] = state_copy(state)
+
+
+NO_STEPS = "steps need a newer worker, or a function without collect"
+
+
+class Run:
+    """One execution of a task. `current_run()` returns it."""
+
+    _flow: Workflow | None = None  # from its first step on
+    _n_unawaited = 0  # saves that _workflows/replay.py has sent
+    # The asyncio task that awaits its function.
+    _main: weakref.ref[asyncio.Task[Any]] | None = None
+    # Returns the client for its children, unless that is the default one.
+    _client: Callable[[], Client] | None = None
+
+    def __init__(self, frame: dict[str, Any],
+                 send: Callable[[Run, dict[str, Any]], None],
+                 steps_of: Callable[[Run, bool | None], Any] | None = None
+                 ) -> None:
+        #: The whole task, as a program gets it on its standard input.
+        self.task: dict[str, Any] = frame["task"]
+        #: The id of this run.
+        self.run_id: str = frame["run"]
+        #: The positional arguments, in their JSON form.
+        self.args: list[Any] = self.task["args"]
+        #: The keyword arguments, in their JSON form.
+        self.vars: dict[str, Any] = self.task["vars"]
+        #: The id of the task.
+        self.id: str = self.task["id"]
+        #: The name of the task's function.
+        self.function: str = self.task["function"]
+        #: The task's group. `group` is the same.
+        self.group_name: str = self.task.get("group_name", "main")
+        self.group = self.group_name
+        #: A number that grows with every run of the task. Store it with what
+        #: the run writes, and refuse writes that have a lower one.
+        self.fence: int = self.task.get("fence", 0)
+        #: The number of this attempt, which is 1 for the first.
+        self.attempt: int = self.task.get("attempt", 1)
+        self._is_last: bool = self.task.get("is_last_attempt", False)
+        self._read_last_at: float | None = None  # when it was read as true
+        scheduled = self.task.get("scheduled_time")
+        #: The time that this run of a schedule stands for, in UTC, however late
+        #: it starts. Its retries have the same. It is None for other tasks.
+        self.scheduled_time: datetime | None = (
+            datetime.fromisoformat(scheduled.replace("Z", "+00:00"))
+            if scheduled else None)
+        #: What the on_queue hooks have added to the task.
+        self.context: dict[str, Any] = self.task.get("context") or {}
+        #: The state that an earlier run has saved, or None.
+        self.state: Any = self.task.get("step", {}).get("state")
+        #: The data of the signal that began this step, or None.
+        self.signal_data: Any = self.task.get("step", {}).get("signal")
+        self._has_steps = frame.get("steps") is True
+        self._has_workflows = "workflows" in frame
+        self._has_step_clock = "step_clock" in frame
+        self._must_leave = "leave" in frame  # it begins no new step
+        self._saving = threading.Lock()
+        # True for each state that Redis has; False: no answer will come.
+        self._saved: queue.SimpleQueue[bool] = queue.SimpleQueue()
+        #: When the run times out, in seconds since the epoch by Redis's clock.
+        #: In a workflow it moves whenever a step begins or ends.
+        self.deadline: float | None = None
+        if isinstance(frame.get("deadline"), (int, float)):
+            self.deadline = frame["deadline"] / 1000
+        #: "timeout", "stopped" or "shutdown", once the run has to end.
+        self.cancel_reason: str | None = None
+        self._until: float | None = None
+        self._timeout_s: float = 0
+        if isinstance(frame.get("timeout"), (int, float)):
+            self._timeout_s = frame["timeout"]
+            self._until = time.monotonic() + self._timeout_s
+        self._send = send
+        self._steps_of = steps_of  # makes what does the methods of workflows
+        self._overlaps = False  # with other work of its process
+        self._is_guest = False  # its process is an application's
+        self._awaited: list[Any] = []  # programs that its cancel kills
+        self._is_in_function = False
+        self._is_over = False
+        self._error: BaseException | None = None  # that it was answered with
+        self._started: set[weakref.ref[Any]] = set()  # see leftovers.py
+        #: With `collect`, the runs of all tasks in this call.
+        self.runs = [Run(one, send, steps_of) for one in frame.get("runs", ())]
+
+    @functools.cached_property
+    def parents(self) -> dict[str, Any]:
+        """The status and the result of each parent, by its id. Raises Error if
+        the worker could not get them."""
+        parents: dict[str, Any] | str = self.task.get("parents") or {}
+        if isinstance(parents, str):
+            raise Error(parents, "NOTFOUND")
+        return parents
+
+    def answer(self, value: Any = None) -> None:
+        """Ends one run of a function with `collect`. Pass its result, or an
+        exception to fail it. The first answer counts, whatever the function
+        does later."""
+        self._send(self, {"type": "answer", "value": value})
+
+    @property
+    def is_last_attempt(self) -> bool:
+        """True if the task has no retry left, should this run fail. It changes
+        when a step of a workflow ends, because each step has all retries."""
+        if self._is_last and self._flow is None:
+            self._read_last_at = time.monotonic()
+        return self._is_last
+
+    @is_last_attempt.setter
+    def is_last_attempt(self, is_last: bool) -> None:
+        self._is_last = is_last
+
+    def is_cancelled(self) -> bool:
+        """Returns True once the run has to end."""
+        return self.cancel_reason is not None
+
+    def time_left(self) -> float | None:
+        """Returns the seconds until the run times out, by this host's clock. In
+        a workflow, that is the time which the latest step has left."""
+        if self._until is None:
+            return None
+        return max(0.0, self._until - time.monotonic())
+
+    def _restart_clock(self, seconds: float | None = None) -> None:
+        if self._until is not None and self.deadline is not None:
+            until = time.monotonic() + (seconds or self._timeout_s)
+            self.deadline += until - self._until
+            self._until = until
+
+    def _is_replayed(self, frame: dict[str, Any]) -> bool:
+        """Returns True if a replay holds the frame back."""
+        return bool(self.task.get("workflow", {}).get("steps")
+                    and self._steps._flow.replay.holds(frame))
+
+    def progress(self, percent: float | None = None,
+                 text: str | None = None) -> None:
+        """Reports how far the run is, for the dashboard and `task_status`. Any
+        thread may call it. It does nothing once the run is over, or while a
+        workflow replays."""
+        frame: dict[str, Any] = {"type": "progress"}
+        if percent is not None:
+            frame["percent"] = percent
+        if text is not None:
+            frame["text"] = str(text)
+        if not self._is_replayed(frame):
+            self._send(self, frame)
+
+    def save(self, state: Any) -> bool:
+        """Saves a state for later runs, and waits until Redis has it. Returns
+        False if the run is cancelled or over. A workflow that replays does not
+        save its old states again."""
+        if not self._has_steps:
+            raise RuntimeError(NO_STEPS)
+        frame = {"type": "save", "state": state_copy(state)}
+        if self._is_replayed(frame):
+            return not (self.is_cancelled() or self._is_over)
+        with self._saving:
+            self._send(self, frame)
+            n_answers, self._n_unawaited = self._n_unawaited + 1, 0
+            if not self.is_cancelled() and all(
+                    self._saved.get() for _ in range(n_answers)):
+                return True
+            self._saved.put(False)  # for the next call
+            return False
+
+    async def asave(self, state: Any) -> bool:
+        """The same as `save`, for asyncio. Other runs go on meanwhile."""
+        return await asyncio.to_thread(self.save, state)
+
+    def log(self, text: str) -> None:
+        """Adds a line to the run's output. If the text contains `!clear!`, all
+        earlier output is dropped."""
+        self._send(self, {"type": "output", "text": "%s\n" % text})
+
+    def _hang_up(self) -> None:
+        """Ends the waits for the worker's answers."""
+        self._saved.put(False)
+        if self._flow is not None:
+            self._flow.hang_up()
+
+    # ---- Workflows ----------------------------------------------------------
+
+    def _steps_make(self, is_async: bool | None) -> Any:
+        if not self._has_steps or self._steps_of is None:
+            raise RuntimeError(NO_STEPS)
+        return self._steps_of(self, is_async)
+
+    @functools.cached_property
+    def _steps(self) -> Any:
+        return self._steps_make(None)
+
+    @functools.cached_property
+    def aio(self) -> AwaitedSteps:
+        """Has `step`, `sleep`, `wait_for`, `wait_any`, `call` and `map` with
+        the types that they have in an `async def`, for type checkers."""
+        steps: AwaitedSteps = self._steps_make(True)
+        return steps
+
+    @property
+    def step_key(self) -> str:
+        """Within the function of a step: 32 hex digits that are the same for
+        each try of this step, and differ from those of any other. Pass them to
+        services that deduplicate."""
+        key: str = self._steps._flow.key()
+        return key
+
+    def step(self, name: str, fn: Callable[P, T], /, *args: P.args,
+             **vars: P.kwargs) -> T:
+        """Calls the function with the arguments, and returns its value once
+        Redis has it. Later runs get that value without a call. If the function
+        raises, times out or crashes, the step is tried again, as `retry_failed`
+        allows. After the last try it raises StepFailed. A function under @task
+        has its own timeout and retries. In an `async def`, await this method
+        and the next five."""
+        value: T = self._steps.step(name, fn, *args, **vars)
+        return value
+
+    def sleep(self, name: str, until: float | timedelta | datetime) -> Any:
+        """Lets the workflow go on after so many seconds, or at that time.
+        Meanwhile it occupies no worker."""
+        return self._steps.sleep(name, until)
+
+    def wait_for(self, name: str,
+                 timeout: float | timedelta | None = None) -> Any:
+        """Waits for a signal with this name, and returns its data. Returns None
+        after `timeout` seconds. Meanwhile the workflow occupies no worker."""
+        return self._steps.wait_for(name, timeout)
+
+    def wait_any(self, *names: str,
+                 timeout: float | timedelta | None = None) -> Any:
+        """Waits for the first signal with one of these names, and returns its
+        name and its data. Returns None after `timeout` seconds."""
+        return self._steps.wait_any(*names, timeout=timeout)
+
+    @overload
+    def call(self, name: str, task: Child[P, T], /, *args: P.args,
+             **vars: P.kwargs) -> T: ...
+    @overload
+    def call(self, name: str, task: str | Mapping[str, Any], /, *args: Any,
+             **vars: Any) -> Any: ...
+    def call(self, name: str, task: Any, /, *args: Any, **vars: Any) -> Any:
+        """Queues one task, waits without occupying a worker, and returns its
+        result. Raises ChildFailed if it does not complete. `task` is a function
+        under @task, what its `options` returns, the name of a function, or a
+        dict with "function" and options."""
+        return self._steps.call(name, task, *args, **vars)
+
+    @overload
+    def map(self, name: str, task: ChildOfOne[Item, T],
+            items: Iterable[Item]) -> list[T]: ...
+    @overload
+    def map(self, name: str, task: str | Mapping[str, Any],
+            items: Iterable[Any]) -> list[Any]: ...
+    def map(self, name: str, task: Any, items: Iterable[Any]) -> Any:
+        """Does what `call` does for each item, all at once. Returns the results
+        in the order of the items."""
+        return self._steps.map(name, task, items)
+
+    def start_over(self, /, *args: Any, **vars: Any) -> NoReturn:
+        """Ends the run. The workflow begins again under the same id, with these
+        arguments, and without steps or a saved state. It keeps the signals that
+        it has not read."""
+        raise self._steps._flow.start_over(args, vars)
+
+
+_current: Run | None = None  # it has the process to itself
+# The run of a plain call. A worker's run comes first.
+plain: ContextVar[Run | None] = ContextVar("stint.plain", default=None)
+# The run that this code belongs to, also after its end.
+own: ContextVar[Run | None] = ContextVar("stint.run", default=None)
+OF_THREAD = "_stint_run"  # an attribute of the threads that a run starts
+
+
+def owner() -> Run | None:
+    """Returns the run that has started this code. It may have ended."""
+    return own.get() or getattr(threading.current_thread(), OF_THREAD, None)
+
+
+def _running() -> Run | None:
+    run = owner()
+    return run if run is not None and not run._is_over else _current or run
+
+
+def current_run() -> Run:
+    """Returns the run that this code belongs to, also in the threads and
+    asyncio tasks that it starts. Raises RuntimeError if there is none."""
+    run = _running() or plain.get()
+    if run is None:
+        raise RuntimeError("no task is running here")
+    return run
+
+
+@functools.cache  # once
+def tag_log_records() -> None:
+    """Gives all log records `stint_task_id` and `stint_attempt`, None outside a
+    run. Without the prefix, logging would refuse extra={"task_id": ...}."""
+    make = logging.getLogRecordFactory()
+
+    def tagged(*args: Any, **kwargs: Any) -> logging.LogRecord:
+        record, run = make(*args, **kwargs), _running()
+        record.stint_task_id = run and run.id
+        record.stint_attempt = run and run.attempt
+        return record
+
+    logging.setLogRecordFactory(tagged)
+
+
+def set_current(run: Run | None) -> None:
+    global _current
+    _current = run

@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: MIT
+"""Queues the tasks of a function: `delay`, `options` and `schedule`."""
+from __future__ import annotations
+
+import contextvars
+import copy
+import importlib
+import time
+import typing
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
+
+from .._client import aio_calls
+from .._client.client import Client, _task_options
+from .._client.declared_schedules import copies_schedule, single_run
+from .._client.default_client import default_client
+from .._client.job import Habit, Job, Origin
+from .._connection import call_order
+from .._control.schedules import Declared
+from .._control.wait import Watch
+from .._functions import unique_key
+from .._functions.registry import Handler
+from .._functions.signature import Arguments
+from .._queueing.option_types import Options
+from .._queueing.options import defaults_read
+
+if TYPE_CHECKING:
+    from typing_extensions import ParamSpec, Unpack
+    P = ParamSpec("P")
+else:  # Python 3.9 has no ParamSpec
+    P = getattr(typing, "ParamSpec", TypeVar)("P")
+R = TypeVar("R", covariant=True)  # the result
+
+
+class Call(Generic[P, R]):
+    """A function with options for its tasks."""
+
+    def __init__(self, handler: Handler, options: Mapping[str, Any],
+                 given: frozenset[str] = frozenset()) -> None:
+        self._handler = handler
+        self._options = options
+        self._given = given  # the names that were passed to `options`
+        self._copies_schedule = copies_schedule(handler, given)
+        self._habit = Habit()
+
+    @property
+    def name(self) -> str:
+        return self._handler.name
+
+    @property
+    def _group(self) -> str:
+        return self._options.get("group_name") or "main"
+
+    def options(self, **options: Unpack[Options]) -> Call[P, R]:
+        """Returns a copy with these options, too. None drops a default."""
+        more = defaults_read(options)
+        return Call(self._handler, {**self._options, **more},
+                    self._given.union(more))
+
+    def _needs_redis(self) -> bool:
+        """Returns whether the task's options may depend on what Redis has."""
+        return (self._copies_schedule
+                or unique_key.has_default_key(self._options))
+
+    def _queue(self, client: Client, call: Arguments) -> str:
+        options = self._options
+        call_order.enter(client._link, [self._group])
+        if self._copies_schedule:
+            options = single_run(client._link, self._handler, options,
+                                 self._given)
+        if unique_key.has_default_key(options):
+            options = {**options, "unique": unique_key.key_of(
+                client._link, self._group, self.name, call,
+                self._handler.signature.shortest(*call))}
+        return client.queue_task(self.name, *call, **options)
+
+    def _job(self, client: Client, id: str,
+             watch: Watch | None = None) -> Job[R]:
+        job: Job[R] = Job(id, group=self._group, client=client)
+        is_new = self._options.keys().isdisjoint(("id", "unique", "unique_for"))
+        job._origin = Origin(self.name, time.monotonic(), self._habit, is_new,
+                             watch)
+        return job
+
+    def delay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
+        """Queues a task with the default client."""
+        call = self._handler.signature.encode(args, vars)
+        client = default_client()
+        # A program that has waited for the last job will wait for this one.
+        is_awaited, self._habit.is_awaited = self._habit.is_awaited, False
+        if is_awaited and not self._needs_redis():
+            return self._job(client, *client._queue_awaited(
+                _task_options(self.name, *call, self._options)))
+        return self._job(client, self._queue(client, call))
+
+    async def adelay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
+        """The same as `delay`, for asyncio."""
+        call = self._handler.signature.encode(args, vars)
+        client = default_client()
+        if self._needs_redis():
+            id = await aio_calls.call(client, lambda c: self._queue(c, call))
+        else:
+            id = await aio_calls.queue(
+                client, _task_options(self.name, *call, self._options))
+        return self._job(client, id)
+
+    def delay_on_commit(self, /, *args: P.args, **vars: P.kwargs) -> None:
+        """Queues a task when Django's transaction commits, or now if there is
+        none. The arguments are checked and copied now."""
+        call = copy.deepcopy(self._handler.signature.encode(args, vars))
+        context = contextvars.copy_context()  # for the on_queue hooks
+        importlib.import_module("django.db.transaction").on_commit(
+            lambda: context.run(self._queue, default_client(), call))
+
+    def schedule(self, id: str, cronline: str, /, *args: P.args,
+                 **vars: P.kwargs) -> Declared:
+        """Declares a schedule as Client.schedule does, with these options."""
+        return default_client().schedule(
+            id, self.name, *self._handler.signature.encode(args, vars),
+            **self.options(cronline=cronline)._options)

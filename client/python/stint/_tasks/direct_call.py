@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: MIT
+"""Gives a function under @task a run when the program calls it directly,
+without a worker."""
+from __future__ import annotations
+
+import contextlib
+import functools
+import inspect
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from .._base.ids import id_make
+from .._control.state_and_signals import state_copy
+from .._runs import run as _run
+from .._workflows.direct_steps import PlainSteps, PlainWorkflow
+from .delay import Call
+
+
+class _PlainRun(_run.Run):
+    """The run of a plain call. Its progress and log go nowhere."""
+
+    _is_async = False  # its function is
+
+    def _steps_make(self, is_async: bool | None) -> PlainSteps:
+        flow = vars(self).setdefault("_flow",
+                                     PlainWorkflow(self, self._is_async))
+        return PlainSteps(flow, is_async)
+
+    def save(self, state: Any) -> bool:
+        state_copy(state)  # raises what a worker's run would
+        return True
+
+
+@contextlib.contextmanager
+def _plain(call: Call[..., Any], args: Any, vars: Any,
+           is_async: bool = False) -> Iterator[None]:
+    id = id_make()
+    task = {"id": id, "function": call.name, "args": list(args), "vars": vars,
+            "group_name": call._group, "is_last_attempt": True}
+    run = _PlainRun({"run": id + "@0", "task": task}, lambda *_: None)
+    run._is_async = is_async
+    token = _run.plain.set(run)
+    try:
+        yield
+    finally:
+        _run.plain.reset(token)
+
+
+def plainly(call: Call[..., Any], fn: Callable[..., Any]) -> Any:
+    """Returns a function that gives fn the run of a plain call."""
+
+    async def finish(coroutine: Any, args: Any, vars: Any) -> Any:
+        with _plain(call, args, vars, is_async=True):
+            return await coroutine
+
+    def plain(*args: Any, **vars: Any) -> Any:
+        with _plain(call, args, vars):
+            value = fn(*args, **vars)
+        is_begun = inspect.iscoroutine(value)  # by a decorator
+        return finish(value, args, vars) if is_begun else value
+
+    async def aplain(*args: Any, **vars: Any) -> Any:
+        return await finish(fn(*args, **vars), args, vars)
+
+    return functools.wraps(fn)(
+        aplain if inspect.iscoroutinefunction(fn) else plain)

@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: MIT
+"""The Redis of testing(): the rules and testing/lua/, run by lupa."""
+from __future__ import annotations
+
+import hashlib
+import importlib
+import json
+import threading
+from pathlib import Path
+from typing import Any
+
+from .._base.errors import Error
+from .._connection.scripts import Library
+from .._queueing import cron
+
+
+class ResponseError(Exception):
+    """An error reply, under the name that redis-py has for it."""
+
+
+def _sha1hex(data: bytes) -> bytes:
+    return hashlib.sha1(data, usedforsecurity=False).hexdigest().encode()
+
+
+def _cron_next(text: bytes, after_ms: bytes) -> bytes:
+    task = json.loads(text)
+    ms = cron.Cron(task["cronline"]).next_ms(
+        cron.zone_open(task.get("timezone", "UTC")), int(after_ms))
+    return b"" if ms is None else b"%d" % ms
+
+
+def _line(word: object) -> bytes:
+    data = word if isinstance(word, bytes) else str(word).encode()
+    return (data.replace(b"%", b"%25").replace(b"\0", b"%00")
+            .replace(b"\n", b"%0a") + b"\n")
+
+
+class Server:
+    def __init__(self, library: Library) -> None:
+        try:
+            lupa = importlib.import_module("lupa.lua51")
+        except ImportError:
+            raise Error("stint.testing() needs a package: pip install "
+                        "'lupa>=2'", "SYSTEM") from None
+        path = Path(library.path)
+        self._lock = threading.Lock()
+        self._serve = lupa.LuaRuntime(encoding=None).execute(
+            path.with_name("testing.lua").read_bytes(), path.read_bytes(),
+            _sha1hex, _cron_next)
+
+    def call(self, *words: object) -> Any:
+        with self._lock:
+            text = self._serve(b"".join(map(_line, words)))
+        why, reply = json.loads(text.decode("utf-8", "replace"))
+        if why is not None:
+            raise ResponseError(why)
+        return reply

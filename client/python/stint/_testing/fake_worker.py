@@ -1,0 +1,195 @@
+# SPDX-License-Identifier: MIT
+"""A run in the hands of testing(). It gets the frame that a worker would send,
+and its frames become commands of testing/lua/worker.lua."""
+from __future__ import annotations
+
+import json
+import math
+from typing import Any
+
+from .._base import json as _json
+from .._base.generated import OUTPUT_BYTES_MAX
+from .._base.ids import id_time
+from .._base.time import time_write
+from .._control.status import State, _object
+from .._functions.registry import handlers
+from .._queueing.encryption import keys_load
+from .._runs.outcome import answered, clean
+from .._runs.run import Run
+from .._workflows.steps import steps_of
+from .fake_redis import ResponseError, Server
+
+_STATUSES = {"done": "COMPLETED", "failed": "FAILED", "again": "CONTINUED",
+             "timeout": "TIMEOUT", "stopped": "STOPPED"}
+
+
+def _step_read(head: str, text: str, children: str) -> dict[str, Any]:
+    index, kind, status, attempts, start, stop, until, name = head.split(" ", 7)
+    value = _object(text)
+    if "signal" in value:
+        value["result"] = value.pop("signal")
+    return {**value, "name": name, "index": int(index), "kind": kind,
+            "status": status, "attempts": int(attempts), "start": int(start),
+            "stop": int(stop), "until": int(until),
+            "children": children.split()}
+
+
+class Held:
+    def __init__(self, server: Server, taken: list[str], steps: bool) -> None:
+        self._server = server
+        self._name, group, id, record, function, text, state, signal = taken
+        self._output = ""
+        self._is_over = False
+        st = State(record)
+        attempt = st.rule("failed") - st.rule("past") + 1
+        task = {
+            "args": [], "vars": {}, "task_name": function, "timeout": 60,
+            **_object(text, function), "function": function, "id": id,
+            "group_name": group, "fence": int(st.fence),
+            "attempt": attempt,
+            "is_last_attempt": 0 <= st.rule("retry") < attempt,
+            "run_id": "%s@%s" % (id, st.fence), "times_run": st.rule("run"),
+            "times_failed": st.rule("failed"),
+            "start_time": time_write(st.rule("begin") or st.next_ms)}
+        if st.rule("planned") or st.rule("cron") or "repeats" in st.rules:
+            task["scheduled_time"] = time_write(st.rule("planned")
+                                                or st.next_ms)
+        if id_time(id) is None:
+            task["queued_time"] = time_write(
+                st.rule("queued") or st.rule("begin") or st.next_ms)
+        if st.rule("gen") or st.rule("steps") or st.rule("unsched"):
+            task["workflow"] = {"generation": st.rule("gen"),
+                                "steps": st.rule("steps")}
+        if st.rule("unsched"):
+            task["workflow"]["unscheduled"] = True
+        if "depends_on" in task:
+            task["parents"] = self._parents(task["depends_on"])
+        if state or signal:
+            task["step"] = {**_object(state), **_object(signal)}
+        self._timeout_s: float = task["timeout"]  # of what is due first
+        self._payload = _object(text, function)
+        self._deadline_ms: float = st.start_ms + task["timeout"] * 1000
+        self.run = Run({"run": task["run_id"], "task": task, "steps": steps,
+                        **({"workflows": True, "step_clock": True} if steps
+                           else {}),
+                        "timeout": task["timeout"],
+                        "deadline": self._deadline_ms}, self._hear, steps_of)
+        self.run.time_left = self._time_left  # type: ignore[method-assign]
+        vars(self.run)["_restart_clock"] = lambda *_: None  # _tick does that
+
+    def _parents(self, names: list[str]) -> dict[str, Any] | str:
+        parents = {}
+        for name in names:
+            status, payload = self._server.call("PARENT", self._name, name)
+            if payload is None:
+                return "there is no result of %s: it is %s" % (name, status)
+            parents[name] = {"status": status,
+                             "result": _object(payload).get("result")}
+        return parents
+
+    def _time_left(self) -> float:
+        now_ms: int = self._server.call("CLOCK")
+        return max(0, self._deadline_ms - now_ms) / 1000
+
+    def _encode(self, **members: Any) -> str:
+        text = json.dumps(members, ensure_ascii=False, separators=(",", ":"))
+        keys = keys_load()
+        return text if keys is None else (
+            '{"sealed":"%s"}' % keys.seal("", self.run.id, text))
+
+    def _log(self, text: str) -> None:
+        self._output = clean((self._output + text).rpartition("!clear!")[2],
+                             OUTPUT_BYTES_MAX, end=True)
+
+    def _hear(self, run: Run, frame: dict[str, Any]) -> None:
+        if self._is_over:
+            return
+        if frame["type"] == "output":
+            self._log(frame["text"])
+        elif frame["type"] == "progress":
+            self._server.call("PROGRESS", self._name, self._encode(progress={
+                "percent": frame.get("percent"),
+                "text": frame.get("text", "")}))
+        elif frame["type"] == "save":
+            self._server.call("SAVE", self._name,
+                              self._encode(state=frame["state"]))
+            run._saved.put(True)
+        elif frame["type"] == "step" and run._flow is not None:
+            asked = json.loads(frame["json"])
+            self._tick(asked)
+            if asked["op"] not in ("begin", "begin_call", "abandon"):
+                run._flow.journal.hear({"n": asked["n"], **self._step(asked)})
+        else:
+            self.end(answered(frame["value"], run, handlers[run.function]))
+
+    def _tick(self, asked: dict[str, Any]) -> None:
+        """Moves the timeout of the run."""
+        self._deadline_ms, ms = self._server.call(
+            "TICK", self._name, asked["op"], asked.get("name", ""),
+            asked.get("detail", ""),
+            asked.get("timeout_ms", math.ceil(self.run.task["timeout"] * 1000)))
+        self._timeout_s, self.run.deadline = ms / 1000, self._deadline_ms / 1000
+
+    def _payload_with(self, given: dict[str, Any]) -> str:
+        """Returns the JSON of the task with other arguments."""
+        rest = {key: value for key, value in self._payload.items()
+                if key not in ("args", "vars", "context", "sealed")}
+        own = {key: value for key, value in
+               {**given, "context": self.run.context}.items() if value}
+        keys = keys_load()
+        if keys is not None:
+            own = {"sealed": keys.seal(self.run.function, self.run.id,
+                                       _json.dumps(own))}
+        return _json.dumps({**own, **rest})
+
+    def _step(self, asked: dict[str, Any]) -> dict[str, Any]:
+        """Returns the members of the frame "stepped"."""
+        try:
+            reply = self._server.call(
+                "STEP", self._name, asked["op"], asked.get("name", ""),
+                asked["detail"],
+                self._encode(**asked["value"]) if "value" in asked else "",
+                *asked.get("children", ()))
+        except ResponseError as why:
+            code, _, text = str(why).partition(" ")
+            return {"code": code, "error": text}
+        if asked["op"] != "load":
+            return {"step": _step_read(*reply[2:5]), "caller": reply[5]}
+        return {"steps": [_step_read(*reply[i:i + 3])
+                          for i in range(3, len(reply), 3)],
+                **({"next": reply[2]} if reply[2] else {})}
+
+    def check(self) -> None:
+        """Cancels the run if its time is up, or somebody has stopped it."""
+        if self._is_over or self.run.is_cancelled():
+            return
+        if self._server.call("STOPPING", self._name):
+            self.run.cancel_reason = "stopped"
+        elif self._time_left() == 0:
+            self.run.cancel_reason = "timeout"
+
+    def end(self, frame: dict[str, Any]) -> None:
+        """Reports the last frame of the run, once."""
+        if self._is_over:
+            return
+        self._is_over = self.run._is_over = True
+        self.run._hang_up()
+        self._log(frame.get("traceback", ""))
+        reason = self.run.cancel_reason
+        state = self._encode(state=frame["state"]) if "state" in frame else ""
+        if reason is not None:
+            frame = {"type": reason, "error": reason if reason == "stopped"
+                     else "timeout after %.12g s" % self._timeout_s}
+            state = self._encode(error=frame["error"], timeout=True)
+        elif frame.get("timeout"):
+            frame = dict(type="timeout", error=frame["error"], retry="never")
+        elif "start_over" in frame:
+            state = self._payload_with(frame["start_over"])
+        evidence = {key: frame[key] for key in frame.keys() & {"error_class"}}
+        self._server.call(
+            "END", self._name, _STATUSES[frame["type"]],
+            self._encode(result=frame.get("result"), error=frame.get("error"),
+                         output=self._output or None, **evidence),
+            frame.get("error", ""), frame.get("retry", frame.get("after", "")),
+            "over" if "start_over" in frame else "flow" if frame.get("workflow")
+            else "signal" if frame.get("signal") else "", state)

@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: MIT
+"""The process that runs tasks for a worker (worker/PROTOCOL.md)."""

@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: MIT
+"""Reads and writes frames on the worker's socket. A frame is a length of four
+bytes and a JSON object (worker/PROTOCOL.md)."""
+from __future__ import annotations
+
+import json
+import os
+import socket
+import struct
+from collections.abc import Callable
+from typing import Any
+
+from .._base.generated import FRAME_BYTES_MAX
+
+_scan = json.JSONDecoder().raw_decode
+
+
+class BrokenFrame(Exception):
+    """The bytes are no frame. kind: length, json or type. before: the frames in
+    front of it."""
+
+    def __init__(self, kind: str, text: str) -> None:
+        super().__init__(text)
+        self.kind = kind
+        self.before: list[dict[str, Any]] = []
+
+
+def frame(text: str) -> bytes:
+    """Makes a frame of the text of a JSON object."""
+    data = text.encode("utf-8")
+    return struct.pack(">I", len(data)) + data
+
+
+def decode(data: bytes | bytearray) -> dict[str, Any]:
+    try:
+        text = data.decode("utf-8")
+        o, end = _scan(text) if text[0] == "{" else (None, 0)
+        if end < len(text):  # it has blanks around it, or is broken
+            o = json.loads(text)
+    except (ValueError, RecursionError) as why:
+        raise BrokenFrame("json", "is not JSON: %s" % why) from None
+    if not isinstance(o, dict):
+        raise BrokenFrame("json", "is not a JSON object")
+    if not isinstance(o.get("type"), str):
+        raise BrokenFrame("type", "has no type")
+    return o
+
+
+class Frames:
+    """Puts frames together from pieces."""
+
+    def __init__(self) -> None:
+        self.rest = bytearray()
+
+    def feed(self, data: bytes) -> list[dict[str, Any]]:
+        """Returns the frames that are complete. Raises BrokenFrame."""
+        found: list[dict[str, Any]] = []
+        self.rest += data
+        try:
+            while len(self.rest) >= 4:
+                (size,) = struct.unpack_from(">I", self.rest)
+                if not 1 <= size <= FRAME_BYTES_MAX:
+                    raise BrokenFrame("length", "has %d bytes" % size)
+                if len(self.rest) < 4 + size:
+                    break
+                found.append(decode(self.rest[4:4 + size]))
+                del self.rest[:4 + size]
+        except BrokenFrame as why:
+            why.before = found
+            raise
+        return found
+
+
+_SO_COOKIE = 57  # Linux gives no two sockets the same one
+_AT_ONCE = int(socket.MSG_DONTWAIT | socket.MSG_NOSIGNAL)
+_SHORT_BYTES = 4096
+
+
+def _libc_send() -> Callable[[int, bytes, int, int], int] | None:
+    try:
+        import ctypes  # few processes need it
+        send = ctypes.PyDLL(None).send
+    except (ImportError, OSError, AttributeError):
+        return None
+    send.argtypes = ctypes.c_int, ctypes.c_char_p, ctypes.c_size_t, ctypes.c_int
+    send.restype = ctypes.c_ssize_t
+    return send
+
+
+class Outlet:
+    """Writes to the worker's socket, and notices if a task has closed it.
+
+    Python hands the interpreter to another thread at each system call, and
+    where many threads have quick runs, that costs more than the runs. So they
+    make the calls that cannot block without letting go of it."""
+
+    def __init__(self, sock: socket.socket, *, threads: bool) -> None:
+        self._sock = sock
+        self._send = _libc_send() if threads else None
+        self._identity = self._cookie
+        try:
+            self.adopt()
+        except OSError:  # some sandboxes have no cookies
+            self._identity = self._inode
+            self.adopt()
+
+    def _cookie(self) -> object:
+        return self._sock.getsockopt(socket.SOL_SOCKET, _SO_COOKIE, 8)
+
+    def _inode(self) -> object:
+        s = os.fstat(self._sock.fileno())
+        return s.st_dev, s.st_ino
+
+    def adopt(self) -> None:
+        """Takes the socket that has the number now for the worker's."""
+        self._id = self._identity()
+
+    def check(self) -> None:
+        """Raises OSError if a task has closed the socket. Its number may belong
+        to another file by then."""
+        try:
+            if self._identity() == self._id:
+                return
+        except OSError:
+            pass
+        raise OSError("the task has closed it")
+
+    def write(self, data: bytes) -> None:
+        """Raises OSError. The caller keeps other threads from writing."""
+        self.check()
+        if self._send is not None and len(data) <= _SHORT_BYTES:
+            n = self._send(self._sock.fileno(), data, len(data), _AT_ONCE)
+            if n == len(data):
+                return
+            data = data[max(n, 0):]
+        self._sock.sendall(data)

@@ -1,0 +1,205 @@
+# SPDX-License-Identifier: MIT
+"""Calls a task's function within the around hooks, and the hooks of a process.
+Workers' children and testing() share this. Each run needs a context of its own,
+so that context variables do not leak into the next one."""
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+import inspect
+import traceback
+from collections.abc import Awaitable
+from typing import Any
+
+from .._functions.registry import Handler
+from .._runs import hooks, outcome, run as _run, tracing
+from .._runs.outcome import Frame
+from .._runs.run import Run
+from .._workflows.journal import AWAITING, BLOCKING, finish
+from .._workflows.workflow import Workflow
+from .cancel import Gate, Way, in_this_task
+from .event_loop import Loop
+
+
+def _invoke(run: Run, handler: Handler) -> Any:
+    if handler.collects:
+        return handler.fn(list(run.runs or [run]))
+    args, vars = handler.signature.decode(run.args, run.vars)
+    return handler.fn(*args, **vars)
+
+
+async def _call_async(gate: Gate, handler: Handler) -> Frame:
+    """Calls the function itself, inside all hooks."""
+    run = gate.run
+    with tracing.running():
+        try:
+            run._is_in_function = True
+            try:
+                value = await _invoke(run, handler)
+                while inspect.iscoroutine(value):  # of a decorator
+                    value = await value
+            except BaseException as e:
+                if run._flow is not None:
+                    await run._flow.end(AWAITING, e)
+                raise
+            if run._flow is not None:
+                await run._flow.end(AWAITING, None)
+        except asyncio.CancelledError as e:
+            raise gate.own_error(e) from None
+        finally:
+            run._is_in_function = False
+            gate.close()
+    return outcome.returned(value, run, handler)
+
+
+def _swallowed(run: Run) -> Frame:
+    """Returns the frame of a run whose exception a hook has not raised again.
+    A workflow that has ended at a step must not count as completed."""
+    if run._flow is not None:
+        run._flow.enforce_pause(None)
+    return {"type": "done"}
+
+
+async def _around_async(gate: Gate, handler: Handler) -> Frame:
+    async with contextlib.AsyncExitStack() as stack:
+        try:
+            for hook in hooks.arounds:
+                manager = hooks.manager_of(hook, gate.run)
+                if hasattr(manager, "__aenter__"):
+                    await stack.enter_async_context(manager)
+                else:
+                    stack.enter_context(manager)
+            return await _call_async(gate, handler)
+        except asyncio.CancelledError as e:
+            raise gate.own_error(e) from None
+        finally:
+            gate.close()
+    return _swallowed(gate.run)
+
+
+async def perform_async(gate: Gate, handler: Handler) -> Frame:
+    """Does a run of an `async def` in the current asyncio task."""
+    _run.own.set(gate.run)
+    try:
+        gate.open(in_this_task(gate.run))
+        return await (_around_async if hooks.arounds else _call_async)(
+            gate, handler)
+    finally:
+        gate.close()
+
+
+def _await(what: Awaitable[Any], gate: Gate, loop: Loop,
+           context: contextvars.Context) -> Any:
+    """Awaits for a `def` run. Meanwhile a cancel goes to the asyncio task."""
+
+    async def interruptible() -> Any:
+        try:
+            here = in_this_task(gate.run)
+            gate.open(way and here)
+            return await what
+        except asyncio.CancelledError as e:
+            raise gate.own_error(e) from None
+        finally:
+            gate.close()
+            if inspect.iscoroutine(what):
+                what.close()  # it may never have begun
+
+    way = gate.close()
+    value = loop.wait(interruptible(), context)
+    gate.open(way)
+    return value
+
+
+def _enter_async(manager: Any, stack: contextlib.ExitStack, gate: Gate,
+                 loop: Loop) -> None:
+    """Enters an async hook for a `def` run, which gets the context variables
+    that the hook has set."""
+    context = contextvars.copy_context()
+
+    async def enter() -> None:
+        await manager.__aenter__()
+        stack.push(lambda *error: loop.wait(manager.__aexit__(*error), context))
+
+    _await(enter(), gate, loop, context)
+    for variable, value in context.items():
+        variable.set(value)
+
+
+def _end_workflow(flow: Workflow, raised: BaseException | None, gate: Gate,
+                  loop: Loop) -> None:
+    if flow.is_idle():
+        finish(flow.end(BLOCKING, raised))
+    else:  # its steps may be tasks on the loop
+        _await(flow.end(AWAITING, raised), gate, loop,
+               contextvars.copy_context())
+
+
+def _call(gate: Gate, handler: Handler, loop: Loop) -> Frame:
+    """Calls the function itself, inside all hooks."""
+    run = gate.run
+    with tracing.running():
+        try:
+            run._is_in_function = True
+            value = _invoke(run, handler)
+            while hasattr(type(value), "__await__"):
+                value = _await(value, gate, loop, contextvars.copy_context())
+        except BaseException as e:
+            if run._flow is not None:
+                _end_workflow(run._flow, e, gate, loop)
+            raise
+        else:
+            if run._flow is not None:
+                _end_workflow(run._flow, None, gate, loop)
+        finally:
+            run._is_in_function = False
+            gate.close()
+    return outcome.returned(value, run, handler)
+
+
+def _around(gate: Gate, handler: Handler, loop: Loop) -> Frame:
+    with contextlib.ExitStack() as stack:
+        try:
+            for hook in hooks.arounds:
+                manager = hooks.manager_of(hook, gate.run)
+                if hasattr(manager, "__enter__"):
+                    stack.enter_context(manager)
+                else:
+                    _enter_async(manager, stack, gate, loop)
+            return _call(gate, handler, loop)
+        finally:
+            gate.close()
+    return _swallowed(gate.run)
+
+
+def perform(gate: Gate, handler: Handler, way: Way, loop: Loop) -> Frame:
+    """Does a run of a `def` in this thread. If the function returns a
+    coroutine, as a plain decorator around `async def` does, the loop runs it.
+    """
+    _run.own.set(gate.run)
+    try:
+        gate.open(way)
+        return (_around if hooks.arounds else _call)(gate, handler, loop)
+    finally:
+        gate.close()
+
+
+def _call_hook(hook: Any, loop: Loop, context: contextvars.Context) -> None:
+    value = context.run(hook)
+    if inspect.isawaitable(value):
+        loop.wait(value, context)
+
+
+def start(loop: Loop, context: contextvars.Context) -> None:
+    """Calls the start hooks. Raises what one of them raises."""
+    for hook in hooks.starts:
+        _call_hook(hook, loop, context)
+
+
+def stop(loop: Loop, context: contextvars.Context) -> None:
+    """Calls all stop hooks, also if one of them fails."""
+    for hook in reversed(list(hooks.stops)):
+        try:
+            _call_hook(hook, loop, context)
+        except Exception:
+            traceback.print_exc()

@@ -1,0 +1,180 @@
+# SPDX-License-Identifier: MIT
+"""The template of --preload: it has imported the tasks, and forks the worker's
+children, which share its memory (worker/PROTOCOL.md). It does not fork while a
+connection is open: forks that shared one would get each other's answers."""
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import gc
+import json
+import os
+import select
+import socket
+import stat
+import sys
+import threading
+from collections.abc import Callable
+from typing import Any
+
+from .._client import default_client
+from . import output
+from .event_loop import SIGNAL_S
+from .frames import Frames, frame
+
+_SQLITE = b"SQLite format 3\0"  # how a database's file begins
+
+
+def _peer(fd: int) -> str:
+    """Returns the other end of a stream. The sockets of a pair, such as the
+    worker's and those of an event loop, have no name."""
+    sock = socket.socket(fileno=fd)
+    try:
+        peer = sock.getpeername() if sock.type == socket.SOCK_STREAM else ""
+    finally:
+        sock.detach()
+    if isinstance(peer, tuple):
+        return ("[%s]:%s" if ":" in str(peer[0]) else "%s:%s") % peer[:2]
+    return ascii(os.fsdecode(peer))[1:-1]
+
+
+def _name(fd: int) -> str:
+    """Returns "" if it is no connection. Raises OSError."""
+    mode = os.fstat(fd).st_mode
+    if stat.S_ISSOCK(mode):
+        is_blocking = os.get_blocking(fd)
+        try:
+            return _peer(fd)
+        finally:
+            os.set_blocking(fd, is_blocking)  # a default timeout changes that
+    if stat.S_ISREG(mode) and os.pread(fd, len(_SQLITE), 0) == _SQLITE:
+        return ascii(os.readlink("/proc/self/fd/%d" % fd))[1:-1]
+    return ""
+
+
+def find() -> list[str]:
+    """Returns the addresses of connected streams, and the paths of open
+    databases of SQLite."""
+    names = set()
+    for fd in os.listdir("/proc/self/fd"):
+        with contextlib.suppress(OSError):  # it is not connected, or closed
+            names.add(_name(int(fd)))
+    return sorted(names - {""})
+
+
+_DESCRIPTORS = 3  # of a new child: its socket, stdout and stderr
+
+#: Functions that close what the import has opened and children must not share.
+before_forks: list[Callable[[], None]] = []
+#: True under Celery, whose applications rely on the fork, and drop inherited
+#: connections in worker_process_init.
+always_forks = False
+
+
+def _send(sock: socket.socket, **o: Any) -> None:
+    sock.sendall(frame(json.dumps(o)))
+
+
+def _fork() -> int:
+    """Forks twice, so that the worker adopts the new process. Returns its pid,
+    and 0 in it. Raises OSError."""
+    output.flush()
+    read, write = os.pipe()
+    try:
+        middle = os.fork()
+        if middle == 0:
+            try:
+                pid = os.fork()
+            except OSError:
+                pid = -1
+            if pid == 0:
+                return 0
+            os.write(write, b"%d" % pid)
+            os._exit(0)
+        if os.waitpid(middle, 0)[1] != 0 or (pid := int(os.read(read, 32))) < 0:
+            raise OSError("the second fork has failed")
+        return pid
+    finally:
+        os.close(read)
+        os.close(write)
+
+
+def _become_child(sock: socket.socket, fds: list[int],
+                  env: dict[str, str]) -> None:
+    os.setpgid(0, 0)
+    for fd, to in zip(fds, (sock.fileno(), 1, 2)):
+        os.dup2(fd, to, inheritable=to <= 2)
+        os.close(fd)
+    sock.setblocking(True)
+    for name, value in env.items():
+        os.environ[name] = value
+    if "numpy.random" in sys.modules:  # Python seeds only its own anew
+        sys.modules["numpy.random"].seed()
+
+
+def _connections_left() -> list[str]:
+    """Closes what Stint can close, and returns what forks would share."""
+    for close in before_forks:
+        close()
+    if always_forks or not find():
+        return []
+    default_client._own.cache_clear()  # each process makes its own
+    gc.collect()
+    return find()
+
+
+def _prepare() -> None:
+    others = [t.name for t in threading.enumerate()
+              if t is not threading.current_thread()]
+    if others:
+        print("stint: with --preload, runs lack the threads that the import "
+              "has started (%s). Start them in an on_start hook."
+              % ", ".join(others), file=sys.stderr)
+    if sys.version_info < (3, 12):  # a fork would inherit the import's loop
+        asyncio.set_event_loop_policy(type(asyncio.get_event_loop_policy())())
+    gc.freeze()  # a collection would copy every page that holds objects
+
+
+def fork_children(sock: socket.socket,
+                  on_terminating: Callable[[], object] | None) -> None:
+    """Forks children for the worker. It returns only in those, where `sock` has
+    become their own socket. Each object that they touch costs them a page, so
+    prepare all that can be prepared before."""
+    if connections := _connections_left():
+        _send(sock, type="hello", protocol=1,
+              connections=", ".join(connections))
+    else:
+        _prepare()
+        _send(sock, type="hello", protocol=1, forks=True)
+    frames = Frames()
+    fds: list[int] = []
+    poll = select.poll()
+    poll.register(sock, select.POLLIN)
+    while True:
+        if not poll.poll(SIGNAL_S * 1000):
+            continue
+        data, more, _, _ = socket.recv_fds(sock, 65536, _DESCRIPTORS)
+        fds += more
+        if not data:
+            sys.exit(0)
+        for o in frames.feed(data):
+            if o["type"] == "exit":
+                sys.exit(0)
+            if o["type"] == "terminating" and on_terminating is not None:
+                on_terminating()
+            if o["type"] != "fork":
+                continue
+            answer: dict[str, Any]
+            try:
+                if len(fds) != _DESCRIPTORS:
+                    raise OSError("the worker's file descriptors have not "
+                                  "arrived")
+                answer = {"pid": _fork()}
+            except OSError as why:
+                answer = {"error": str(why)}
+            if answer.get("pid") == 0:
+                _become_child(sock, fds, o.get("env", {}))
+                return
+            while fds:
+                os.close(fds.pop())
+            _send(sock, type="forked", **answer)

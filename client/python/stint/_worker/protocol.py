@@ -1,0 +1,593 @@
+# SPDX-License-Identifier: MIT
+"""Runs tasks for a worker at the other end of a socket (worker/PROTOCOL.md).
+
+A thread, the reader, reads the frames, and passes runs and cancellations on.
+The thread that calls `serve` does the runs that have the process to themselves,
+and turns the event loop in between. Runs that overlap are tasks on that loop,
+or have a thread each.
+
+Passing a run from one thread to another takes longer than an empty run. So
+while there is neither a loop nor a run, the serving thread reads the frames
+itself, and the reader does not watch the socket."""
+from __future__ import annotations
+
+import _thread
+import asyncio
+import binascii
+import contextlib
+import contextvars
+import os
+import queue
+import select
+import signal
+import socket
+import sys
+import threading
+import time
+from collections.abc import Callable
+from functools import cache, partial
+from typing import NoReturn
+
+from .._base import json as _json
+from .._base.generated import JSON_DEPTH_MAX
+from .._client.client import Client
+from .._functions.registry import Handler, handlers, registry
+from .._runs import leftovers, outcome, run as _run
+from .._runs.outcome import Frame
+from .._runs.run import Run
+from .._workflows.journal import deliver
+from .._workflows.steps import steps_of
+from . import cancel, cancel_shield, invoke, output
+from .cancel import Gate
+from .event_loop import SIGNAL_S, Loop
+from .frames import BrokenFrame, Frames, Outlet, decode, frame
+from .threads import Threads
+
+NAG_S = 0.1     # repeats the signal: one just before a system call is missed
+GRACE_S = 5.0   # unless the worker names its own
+SETTLE_S = 1.0  # for what a failed run has left to end by itself
+_SAVED = b'{"type":"saved","run":"%s",'  # as the worker writes it
+_STEPPED = b'{"type":"stepped",'
+
+
+class Lost(Exception):
+    """The session cannot go on."""
+
+
+class _Active:
+    """A run that is not answered yet."""
+
+    def __init__(self, run: Run, handler: Handler) -> None:
+        self.run, self.handler = run, handler
+        self.gate = Gate(run, handler.polls)
+        self.early: Frame | None = None  # by its own `answer`
+        self.task: object = None  # the loop keeps only a weak reference
+
+
+class Session:
+    """Subclasses say what the end of the session means for the process."""
+
+    #: The process is an application that has other work, too.
+    is_guest = False
+    #: Returns the client for the children of workflows. None: the default one.
+    client: Callable[[], Client] | None = None
+
+    def __init__(self, sock: socket.socket, loop: Loop, *, threads: bool,
+                 grace: float) -> None:
+        self._sock, self._loop, self._grace = sock, loop, grace
+        self._sock.setblocking(True)
+        self._pid = os.getpid()
+        self._outlet = Outlet(sock, threads=threads)
+        self._threads = Threads() if threads else None
+        self._context = contextvars.copy_context()  # each run gets a copy
+        # For the runs, and to send a frame. A finalizer may print meanwhile.
+        self._lock = threading.RLock()
+        self._active: dict[str, _Active] = {}  # by run_id
+        self._members: dict[str, Run] = {}  # of a call that collects
+        self._alone: _Active | None = None  # it has the process to itself
+        # For the serving thread. True: look at the loop. False: end.
+        self._queue: queue.SimpleQueue[_Active | bool] = queue.SimpleQueue()
+        loop.on_open = partial(self._queue.put, True)
+        self._frames = Frames()
+        self._reading = threading.Lock()  # held while the reader runs
+        self._receiving = threading.Lock()  # by the thread that takes frames
+        self._watch: select.epoll  # what the reader waits for
+        # gevent removes epoll. Then only the reader reads, and waits by poll.
+        self._has_epoll = hasattr(select, "epoll")
+        self._is_watched = True
+        self._server = 0  # the ident of the serving thread
+        self._poll = select.poll()  # what the serving thread waits for
+        self._quits = False  # Ctrl-C was pressed
+        self._prepare_hello()
+        leftovers.install()
+        cancel_shield.install()
+        if not self.is_guest:
+            signal.signal(signal.SIGURG, self._raise_if_due)
+
+    def _lost(self, text: str) -> None:
+        """Is told that the socket cannot be used any more."""
+        raise NotImplementedError
+
+    def _abandon(self) -> None:
+        """Is told that runs go on although the worker is gone."""
+        raise NotImplementedError
+
+    def _ready(self) -> None:
+        """Is told that the worker has Redis."""
+
+    def _declare(self) -> None:
+        """Is told that Redis has lost its data."""
+
+    # ---- Frames out ---------------------------------------------------------
+
+    def _write(self, data: bytes, *, is_last: bool = False) -> None:
+        """Needs the lock. is_last: it ends a run that was alone."""
+        try:
+            if is_last and self._may_read_here():
+                self._outlet.check()
+                self._set_watched(False)  # first: the answer brings a run
+            self._outlet.write(data)
+        except OSError as why:
+            self._lost("the connection to the worker is lost: %s" % why)
+
+    def _send(self, o: Frame, run: Run | None = None) -> None:
+        """Sends a frame; one of a run only while the run goes on."""
+        if run is not None:
+            o = dict(o, run=run.run_id)
+        self._send_data(frame(_json.dumps(o, JSON_DEPTH_MAX + 1)), run)
+
+    def _send_data(self, data: bytes, run: Run | None) -> None:
+        cancel_shield.enter()
+        try:
+            with self._lock:
+                if run is None or not run._is_over:
+                    self._write(data)
+        finally:
+            cancel_shield.leave()
+
+    def _send_of_run(self, run: Run, o: Frame) -> None:
+        if os.getpid() != self._pid:
+            raise RuntimeError("a forked process is not part of the run")
+        if o["type"] == "step":
+            self._send_step(run, frame(o["json"]), o["blocks"])
+            return
+        if o["type"] == "answer":
+            o = outcome.answered(o["value"], run, handlers[run.function])
+            active = self._active.get(run.run_id)
+            if active is not None and active.run is run:
+                active.early = active.early or o  # it would free the slot
+                return
+        if "text" in o:
+            o["text"] = outcome.clean(o["text"], outcome.TEXT_BYTES_MAX)
+        if o["type"] != "save" or not self._is_served_here(run):
+            self._send(o, run)
+        elif self._ask_here(run, partial(self._send, o, run),
+                            _SAVED % run.run_id.encode()):
+            run._saved.put(True)
+
+    def _send_step(self, run: Run, data: bytes, blocks: bool) -> None:
+        if not blocks or not self._is_served_here(run):
+            self._send_data(data, run)
+        elif answer := self._ask_here(run, partial(self._send_data, data, run),
+                                      _STEPPED):
+            self._on_stepped([decode(answer)])
+
+    def _is_served_here(self, run: Run) -> bool:
+        return (self._has_epoll and self._threads is None and not run._overlaps
+                and threading.get_ident() == self._server)
+
+    def _ask_here(self, run: Run, send: Callable[[], None],
+                  head: bytes) -> bytes | None:
+        """Sends a frame, and takes an answer that begins with `head` without
+        waking the reader. Any other frame stays in the socket, for the reader.
+        """
+        with self._receiving:
+            try:
+                self._set_watched(False)
+                send()
+                if run.is_cancelled() or run._is_over or self._frames.rest:
+                    return None
+                with contextlib.suppress(OSError):  # the reader will tell
+                    data = self._sock.recv(1024, socket.MSG_PEEK)
+                    size = 4 + int.from_bytes(data[:4], "big")
+                    if len(data) >= size and data.startswith(head, 4):
+                        return self._sock.recv(size)[4:]
+                return None
+            finally:
+                self._set_watched(True)
+
+    def _answer(self, active: _Active, o: Frame) -> None:
+        run = active.run
+        output.flush()
+        if active.early is not None:
+            o = dict(active.early, **({"lingers": True} if "lingers" in o
+                                      else {}))
+        if run._read_last_at is not None and o["type"] == "failed":
+            o = dict(o, last=int((time.monotonic() - run._read_last_at) * 1000))
+        data = frame(outcome.text_of(o, run))
+        with self._lock:
+            was_alone = self._alone is active
+            for one in (run, *run.runs):
+                one._is_over = True
+            del self._active[run.run_id]
+            if was_alone:
+                self._alone, self._members = None, {}
+            self._write(data, is_last=was_alone)
+        run._hang_up()
+
+    # ---- Cancelling ---------------------------------------------------------
+
+    def _raise_if_due(self, *_: object) -> None:
+        """Raises Cancelled in the main thread, but not behind a shield."""
+        alone = self._alone
+        if (alone and alone.gate.way is cancel.by_signal
+                and not cancel_shield.puts_off(alone.gate.catch_up)):
+            alone.gate.raise_if_due()
+
+    def _cancel(self, active: _Active, reason: str) -> None:
+        for one in (active.run, *active.run.runs):
+            one.cancel_reason = one.cancel_reason or reason
+        active.gate.knock()
+        active.run._hang_up()
+        leftovers.kill_awaited(active.run)
+
+    def _is_nagging(self) -> bool:
+        """Signals a cancelled run. Returns True if that has to be repeated."""
+        alone = self._alone
+        return alone is not None and alone.gate.knock()
+
+    # ---- Frames in ----------------------------------------------------------
+
+    def _read(self) -> None:
+        """Reads frames until the worker is gone."""
+        try:
+            while self._goes_well(self._read_some):
+                pass
+        finally:
+            self._on_end()
+            self._reading.release()
+
+    def _goes_well(self, read: Callable[[], bool]) -> bool:
+        try:
+            return read()
+        except Lost as why:
+            self._lost(str(why))
+        except BrokenFrame as why:
+            self._lost("the worker sent an invalid frame: it %s" % why)
+        except (KeyError, TypeError) as why:
+            self._lost("the worker sent a frame that lacks something: %r" % why)
+        except OSError as why:
+            self._lost("the connection to the worker is lost: %s" % why)
+        return False
+
+    def _may_read_here(self) -> bool:
+        return (self._has_epoll and self._threads is None
+                and not self._loop.is_open())
+
+    def _set_watched(self, is_watched: bool) -> None:
+        if is_watched != self._is_watched:
+            self._is_watched = is_watched
+            self._watch.modify(self._sock, select.EPOLLIN if is_watched else 0)
+
+    def _is_readable(self, within_s: float | None) -> bool:
+        if self._has_epoll:
+            return bool(self._watch.poll(within_s, 1))
+        return bool(self._poll.poll(within_s and within_s * 1000))
+
+    def _read_some(self) -> bool:
+        while not self._is_readable(NAG_S if self._is_nagging() else None):
+            pass
+        self._outlet.check()
+        with self._receiving:
+            return self._receive()
+
+    def _read_here(self) -> bool:
+        """Reads in the serving thread, until that has something else to do."""
+        with self._receiving:
+            while self._queue.empty() and not self._loop.is_open():
+                if self._poll.poll(SIGNAL_S * 1000) and not self._receive():
+                    break
+            self._set_watched(True)
+        return True
+
+    def _receive(self) -> bool:
+        """Returns False at the end of the socket."""
+        try:
+            data = self._sock.recv(65536, socket.MSG_DONTWAIT)
+        except BlockingIOError:  # the other thread has been quicker
+            return True
+        if not data and self._frames.rest:
+            raise Lost("the worker closed the connection in the middle of a "
+                       "frame")
+        answers = []
+        for one in self._frames.feed(data):
+            if one["type"] == "stepped":
+                answers.append(one)
+            elif one["type"] in _FRAMES:
+                _FRAMES[one["type"]](self, one)
+        if answers:
+            self._on_stepped(answers)
+        return bool(data)
+
+    def _hand_over(self, active: _Active | bool) -> None:
+        """Has the serving thread do a run by itself, or end."""
+        self._queue.put(active)
+        self._loop.wake()
+
+    def _on_ping(self, o: Frame) -> None:
+        pong = {"type": "pong", "n": o["n"]}
+        if any(one.run._overlaps and one.handler.is_async
+               for one in list(self._active.values())):
+            # Not if it is blocked, even by the runs that have just come.
+            self._loop.soon(self._loop.soon, self._send, pong)
+        else:
+            self._send(pong)
+
+    def _on_run(self, o: Frame) -> None:
+        run = Run(o, self._send_of_run, steps_of)
+        if run.function not in handlers:
+            self._unrun(run, "there is no function %s here" % run.function)
+            return
+        if run.runs and not handlers[run.function].collects:
+            self._unrun(run, "the worker collects tasks of %s: it needs "
+                        "@task(collect=True)" % run.function)
+            return
+        active = _Active(run, handlers[run.function])
+        run._is_guest, run._client = self.is_guest, self.client
+        run._overlaps = self.is_guest or o.get("concurrent") is True
+        if o.get("concurrent") is not True:
+            if self._alone is not None:
+                raise Lost("the worker sent a second run before the first "
+                           "had ended")
+            self._members = {one.run_id: one for one in run.runs}
+            self._alone = self._active[run.run_id] = active
+            self._hand_over(active)
+            return
+        self._active[run.run_id] = active
+        if active.handler.is_async:
+            self._loop.soon(self._begin, active, context=self._context.copy())
+        elif self._threads is None:
+            raise Lost("the worker wants %s to overlap" % run.function)
+        else:
+            try:
+                self._threads.start(partial(self._do_in_thread, active))
+            except RuntimeError as why:
+                del self._active[run.run_id]
+                self._unrun(run, str(why))
+
+    def _unrun(self, run: Run, why: str) -> None:
+        self._send({"type": "failed", "error": why, "unrun": True}, run)
+
+    def _on_cancel(self, o: Frame) -> None:
+        reason = str(o.get("reason", "stopped"))
+        if active := self._active.get(o["run"]):
+            self._cancel(active, reason)
+        if member := self._members.get(o["run"]):
+            member.cancel_reason = reason
+
+    def _on_leave(self, o: Frame) -> None:
+        if active := self._active.get(o["run"]):
+            active.run._must_leave = True
+
+    def _on_saved(self, o: Frame) -> None:
+        if active := self._active.get(o["run"]):
+            active.run._saved.put(True)
+
+    def _on_stepped(self, answers: list[Frame]) -> None:
+        awaited = []
+        for o in answers:
+            active = self._active.get(o["run"])
+            flow = active.run._flow if active is not None else None
+            if flow is not None and (box := flow.journal.asked.get(o["n"])):
+                awaited.append((box, o))
+        deliver(awaited)
+
+    def _on_end(self) -> None:
+        """Ends the runs, since the worker is gone."""
+        for active in list(self._active.values()):
+            self._cancel(active, "shutdown")
+        until = time.monotonic() + self._grace
+        while self._active and time.monotonic() < until:
+            self._is_nagging()
+            time.sleep(NAG_S)
+        if self._active:
+            self._abandon()
+        self._hand_over(False)
+
+    # ---- Running ------------------------------------------------------------
+
+    def _raised(self, active: _Active, e: BaseException) -> Frame:
+        if os.getpid() != self._pid and isinstance(e, SystemExit):
+            _leave(e.code if isinstance(e.code, int) else bool(e.code))
+        if isinstance(e, KeyboardInterrupt) and not self.is_guest:
+            self._quits = True
+        return outcome.raised(e, active.run, active.handler)
+
+    def _has_left_some(self, active: _Active, out: Frame) -> bool:
+        """Tells if the run has left something that has to end."""
+        if os.getpid() != self._pid:  # a fork that came back from the task
+            _leave(0 if out["type"] == "done" else 1)
+        run = active.run
+        if (run.cancel_reason == "timeout" and active.handler.is_async
+                and leftovers.is_one_broken(run)):
+            self._send({"type": "retire", "broken": True, "reason":
+                        "a run has timed out after an asyncio task has died"})
+        return (out["type"] == "failed" or run.is_cancelled()) and bool(
+            leftovers.of(run))
+
+    async def _clear_up(self, active: _Active, out: Frame) -> Frame:
+        run = active.run
+        seconds = min(
+            SETTLE_S, active.handler.settings.get("grace", self._grace) / 4)
+        for task in filter(leftovers.is_gathered, leftovers.tasks_of(run)):
+            task.cancel()
+        lingers = await leftovers.linger(run, seconds)
+        if not self.is_guest and (tasks := leftovers.tasks_of(run)):
+            self._send({"type": "retire", "broken": True, "reason":
+                        "asyncio tasks of a run had to be cancelled"}, run)
+            for task in tasks:
+                task.cancel()
+            lingers = await leftovers.linger(run, seconds)
+        if lingers and run._overlaps and not self.is_guest:
+            self._tell_when_settled(run)
+        return dict(out, lingers=True) if lingers else out
+
+    def _tell_when_settled(self, run: Run) -> None:
+        """Spares the run the wait for its neighbours if its work ends first."""
+        if run._is_over and not leftovers.of(run):
+            self._send({"type": "settled", "run": run.run_id})
+        else:
+            asyncio.get_running_loop().call_later(
+                NAG_S, self._tell_when_settled, run)
+
+    async def _do_async(self, active: _Active) -> Frame:
+        try:
+            out = await invoke.perform_async(active.gate, active.handler)
+        except GeneratorExit:
+            raise  # the process ends
+        except BaseException as e:
+            out = self._raised(active, e)
+        if self._has_left_some(active, out):
+            out = await self._clear_up(active, out)
+        return out
+
+    def _do(self, active: _Active, way: cancel.Way) -> Frame:
+        context = self._context.copy()
+        if active.handler.is_async:
+            return self._loop.wait(self._do_async(active), context)
+        try:
+            out = context.run(invoke.perform, active.gate, active.handler,
+                              way, self._loop)
+        except BaseException as e:
+            out = self._raised(active, e)
+        active.gate.close()
+        if self._has_left_some(active, out):
+            out = self._loop.wait(self._clear_up(active, out), context)
+        return out
+
+    def _begin(self, active: _Active) -> None:
+        async def do() -> None:
+            self._answer(active, await self._do_async(active))
+            if self._quits:
+                raise KeyboardInterrupt
+
+        active.task = self._loop.open().create_task(do())
+
+    def _do_in_thread(self, active: _Active) -> Callable[[], None]:
+        return partial(self._answer, active,
+                       self._do(active, cancel.in_this_thread()))
+
+    def _do_alone(self, active: _Active) -> None:
+        if self.is_guest:  # its other threads have nothing to do with the run
+            out = self._do(active, cancel.in_this_thread())
+        else:
+            _run.set_current(active.run)
+            out = self._do(active, cancel.in_the_main_thread())
+            _run.set_current(None)
+        self._answer(active, out)
+        if self._quits:
+            raise KeyboardInterrupt
+
+    def _next(self) -> _Active | bool:
+        if not self._is_watched:
+            self._goes_well(self._read_here)
+        if self._loop.is_open() and self._loop.owner and self._queue.empty():
+            self._loop.turn(lambda: not self._queue.empty())
+        try:
+            return self._queue.get(timeout=SIGNAL_S)
+        except queue.Empty:
+            return True
+
+    def _prepare_hello(self) -> None:
+        self._told = len(handlers), registry.names
+        self._overlapping = [
+            name for name, h in handlers.items()
+            if not h.collects and (h.is_async or self._threads is not None)]
+        # A guest has told its worker which Redis to serve.
+        url = None if self.is_guest else os.environ.get("STINT_URL")
+        self._hello = frame(_json.dumps({
+            "type": "hello", "protocol": 1,
+            "name": "python %d.%d.%d" % sys.version_info[:3],
+            "functions": list(handlers), "collect": True,
+            "concurrent": self._overlapping,
+            **({"url": url} if url else {}),
+            "settings": {name: dict(h.settings, source=_checksum(h.origin.file))
+                         for name, h in handlers.items()}}))
+
+    def start(self) -> None:
+        """Calls the start hooks, and raises what they raise. The process may
+        have forked, and the socket's number may have got another socket."""
+        self._pid = os.getpid()
+        self._outlet.adopt()
+        invoke.start(self._loop, self._context)
+        if self._told != (len(handlers), registry.names):
+            self._prepare_hello()
+
+    def serve(self, n_threads: int = 0) -> None:
+        """Runs tasks until the worker says exit or is gone. n_threads: how
+        many to start before there is work."""
+        undo = []
+        registry.is_served = True
+        self._server = threading.get_ident()
+        try:
+            if self._overlapping or self.is_guest:
+                undo = output.divert(copies=self.is_guest)
+            if self._threads is not None and not all(
+                    h.is_async or h.collects for h in handlers.values()):
+                self._threads.prepare(n_threads)
+            output.flush()
+            self._write(self._hello)
+            if self._has_epoll:
+                self._watch = select.epoll()
+                self._watch.register(self._sock, select.EPOLLIN)
+            self._poll.register(self._sock, select.POLLIN)
+            self._reading.acquire()
+            # A threading.Thread would cost each fork 150 KiB of copied pages.
+            _thread.start_new_thread(self._read, ())
+            while active := self._next():
+                if active is not True:
+                    self._do_alone(active)
+        finally:
+            registry.is_served = False
+            for restore in undo:
+                restore()
+            if self._threads is not None:
+                self._threads.close()
+
+    def hang_up(self) -> None:
+        """Waits until the socket is no longer read."""
+        with contextlib.suppress(OSError):
+            self._sock.shutdown(socket.SHUT_RDWR)
+        with self._reading:
+            if self._has_epoll:
+                self._watch.close()
+
+    def stop(self) -> None:
+        """Calls the stop hooks, and closes the loop."""
+        invoke.stop(self._loop, self._context)
+        self._loop.close()
+
+
+_FRAMES: dict[str, Callable[[Session, Frame], None]] = {
+    "ping": Session._on_ping, "run": Session._on_run,
+    "cancel": Session._on_cancel, "saved": Session._on_saved,
+    "leave": Session._on_leave,
+    "ready": lambda session, _: session._ready(),
+    "declare": lambda session, _: session._declare(),
+    "exit": lambda session, _: session._hand_over(False),
+}
+
+
+@cache
+def _checksum(path: str | None) -> int:
+    """Returns 0 for a file that cannot be read."""
+    try:
+        with open(path or "", "rb") as file:
+            return binascii.crc32(file.read())
+    except OSError:
+        return 0
+
+
+def _leave(status: int) -> NoReturn:
+    output.flush()
+    os._exit(status)

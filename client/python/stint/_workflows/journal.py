@@ -1,0 +1,256 @@
+# SPDX-License-Identifier: MIT
+"""The stored steps of a workflow as one run sees them, and the frames that read
+and change them (worker/PROTOCOL.md, Workflows).
+
+The code of workflows exists once, as coroutines. In a `def` function they get
+the manner BLOCKING, whose waits block the thread, so that they never suspend.
+"""
+from __future__ import annotations
+
+import asyncio
+import itertools
+import queue
+import time
+from collections.abc import Callable, Coroutine, Iterable, Sequence
+from json.encoder import encode_basestring
+from typing import TYPE_CHECKING, Any, TypeVar, Union
+
+from .._base.errors import Error
+from .._client import aio_calls
+from .._client.default_client import default_client
+from .._runs.run import Cancelled
+
+if TYPE_CHECKING:
+    from .._client.client import Client
+    from .._runs.run import Run
+
+T = TypeVar("T")
+Step = dict[str, Any]
+# A step waits on it for one value: see `deliver`.
+Box = Union["asyncio.Future[Any]", "queue.SimpleQueue[Any]"]
+
+
+def _client_of(run: Run) -> Client:
+    return (run._client or default_client)()
+
+
+class Manner:
+    """How a step waits: by blocking its thread."""
+
+    is_async = False
+
+    def box(self) -> Box:
+        return queue.SimpleQueue()
+
+    async def with_client(self, run: Run, fn: Callable[[Client], T]) -> T:
+        return fn(_client_of(run))
+
+    async def sleep(self, seconds: float) -> None:
+        time.sleep(seconds)
+
+
+class _Awaiting(Manner):
+    """How a step waits in asyncio."""
+
+    is_async = True
+
+    def box(self) -> Box:
+        return asyncio.get_running_loop().create_future()
+
+    async def with_client(self, run: Run, fn: Callable[[Client], T]) -> T:
+        return await aio_calls.call(_client_of(run), fn)
+
+    async def sleep(self, seconds: float) -> None:
+        await asyncio.sleep(seconds)
+
+
+BLOCKING, AWAITING = Manner(), _Awaiting()
+
+
+def _settle(values: list[tuple[asyncio.Future[Any], Any]]) -> None:
+    for future, value in values:
+        if not future.done():
+            future.set_result(value)
+
+
+def deliver(values: Iterable[tuple[Box, Any]]) -> None:
+    """Puts each value into its box. Any thread may call this, also twice for a
+    box. Waking a loop is slow, so each loop is woken once for all its boxes."""
+    by_loop: dict[asyncio.AbstractEventLoop, list[Any]] = {}
+    for box, value in values:
+        if isinstance(box, queue.SimpleQueue):
+            box.put(value)
+        else:
+            by_loop.setdefault(box.get_loop(), []).append((box, value))
+    for loop, some in by_loop.items():
+        try:
+            loop.call_soon_threadsafe(_settle, some)
+        except RuntimeError:  # the loop is closed
+            continue
+
+
+def finish(work: Coroutine[Any, Any, T]) -> T:
+    """Runs a coroutine that has the manner BLOCKING."""
+    try:
+        work.send(None)
+    except StopIteration as end:
+        value: T = end.value
+        return value
+    raise RuntimeError("a blocking step has suspended")
+
+
+class Trouble(Exception):
+    """A step cannot go on, for a reason that is not its function's. The run
+    fails with `error`. The workflow must not catch that: it would undo work
+    because of something that a later run does not see."""
+
+    def __init__(self, error: Exception, *, is_final: bool = True) -> None:
+        super().__init__(error)
+        self.error, self.is_final = error, is_final
+
+
+class Leaves(Exception):
+    """A step must not begin, because the worker shuts down."""
+
+
+def _has_ended(answer: dict[str, Any]) -> bool:
+    """Tells if a frame "stepped" is about a step that has ended."""
+    return "stored" in answer or answer.get("step", {}).get("status") in (
+        "COMPLETED", "FAILED")
+
+
+class Journal:
+    def __init__(self, run: Run) -> None:
+        self._run = run
+        #: The steps that earlier runs have stored, by their names.
+        self.steps: dict[str, Step] = {}
+        self.is_loaded = not run.task.get("workflow", {}).get("steps")
+        #: For each call of this run, the option `caller` of its children.
+        self.callers: dict[str, str] = {}
+        #: The index of each FAILED step, by its name.
+        self.failed: dict[str, int] = {}
+        #: For each step under way, 1 + the highest index of the failures that
+        #: the function had seen when the step began. A requeue keeps these.
+        self.seen: dict[str, int] = {}
+        #: The steps whose work the worker takes to be under way.
+        self.open: set[str] = set()
+        #: This run has sent a step, and has not only replayed some.
+        self.is_changed = False
+        self._numbers = itertools.count()
+        #: The box for each answer that is due, by the number of its frame.
+        self.asked: dict[int, Box] = {}
+        self._head = '{"type":"step","run":%s' % encode_basestring(run.run_id)
+
+    def hear(self, answer: dict[str, Any]) -> None:
+        """Takes a frame "stepped"."""
+        if box := self.asked.get(answer["n"]):
+            deliver([(box, answer)])
+
+    def hang_up(self) -> None:
+        """Ends all waits for an answer, since the run is cancelled or over."""
+        if self.asked:
+            deliver([(box, None) for box in list(self.asked.values())])
+
+    def check(self) -> None:
+        """Raises Cancelled if the run is cancelled or over."""
+        if self._run.cancel_reason or self._run._is_over:
+            raise Cancelled(self._run.cancel_reason or "stopped")
+
+    def begin(self, name: str, op: str, detail: str = "",
+              timeout_ms: int | None = None) -> None:
+        """Tells the worker that the work of a step begins. Raises Leaves."""
+        run = self._run
+        self.check()
+        if run._must_leave:
+            raise Leaves
+        if run._has_step_clock:
+            self.open.add(name)
+            run._restart_clock(timeout_ms and timeout_ms / 1000)
+            self._tell(op, name, f',"detail":"{detail} seen={self.seen[name]}"'
+                       + (f',"timeout_ms":{timeout_ms}' if timeout_ms else ""))
+
+    def abandon(self, name: str) -> None:
+        """Tells the worker that an open step has ended without an outcome."""
+        self.open.discard(name)
+        if not self._run.is_cancelled():
+            self._tell("abandon", name, "")
+
+    def _tell(self, op: str, name: str, more: str) -> None:
+        self._run._send(self._run, {
+            "type": "step", "blocks": False,
+            "json": f'{self._head},"n":{next(self._numbers)},"op":"{op}",'
+                    f'"name":{encode_basestring(name)}{more}}}'})
+
+    async def _exchange(self, manner: Manner, members: str) -> dict[str, Any]:
+        run, n = self._run, next(self._numbers)
+        box = self.asked[n] = manner.box()
+        try:
+            # A cancelled run still stores what it has done, but does not wait.
+            run._send(run, {
+                "type": "step", "blocks": not manner.is_async,
+                "json": f'{self._head},"n":{n},{members}}}'})
+            self.check()
+            answer: dict[str, Any] = (
+                box.get() if isinstance(box, queue.SimpleQueue) else await box)
+        finally:
+            del self.asked[n]
+        if answer is None:
+            self.check()
+        if run._has_step_clock and not self.open:
+            run._restart_clock()
+        if "code" in answer:
+            raise Trouble(Error(answer["error"], answer["code"]),
+                          is_final=answer["code"] in ("INVALID", "TOOBIG"))
+        if run.task.get("attempt", 1) > 1 and _has_ended(answer):
+            # The task has all its retries again.
+            run.attempt, run.is_last_attempt = 1, False
+        return answer
+
+    async def load(self, manner: Manner) -> None:
+        page: dict[str, Any] = {"next": "0"}
+        while "next" in page:
+            page = await self._exchange(
+                manner, '"op":"load","detail":"%s"' % page["next"])
+            self.steps.update((step["name"], step) for step in page["steps"])
+        self.failed.update((name, step["index"])
+                           for name, step in self.steps.items()
+                           if step["status"] == "FAILED")
+        self.is_loaded = True
+
+    async def complete(self, manner: Manner, name: str, ms: int,
+                       result: str) -> Step | None:
+        """Stores the JSON of a step's result. Returns the step as it stands,
+        or None if it has that result now."""
+        self.is_changed = True
+        self.open.discard(name)
+        answer = await self._exchange(manner, (
+            f'"op":"complete","brief":true,"name":{encode_basestring(name)},'
+            f'"detail":"{ms} seen={self.seen[name]}",'
+            f'"value":{{"result":{result}}}'))
+        return None if "stored" in answer else self._step_of(name, answer)
+
+    async def ask(self, manner: Manner, op: str, name: str, detail: str = "",
+                  value: str = "", children: Sequence[str] = ()) -> Step:
+        """Returns the step as it stands after the operation. `value` is the
+        JSON of an object. The step may lack that value."""
+        self.is_changed = True
+        if op in ("complete", "fail", "join"):
+            self.open.discard(name)
+        if name in self.seen:
+            detail = f"{detail} seen={self.seen[name]}"
+        members = (f'"op":"{op}","name":{encode_basestring(name)},'
+                   f'"detail":"{detail}"')
+        if value:
+            members += ',"value":' + value
+        if children:
+            members += ',"children":["%s"]' % '","'.join(children)
+        answer = await self._exchange(manner, members)
+        if op == "call":
+            self.callers[name] = answer["caller"]
+        return self._step_of(name, answer)
+
+    def _step_of(self, name: str, answer: dict[str, Any]) -> Step:
+        step: Step = answer["step"]
+        if step["status"] == "FAILED":
+            self.failed[name] = step["index"]
+        return step

@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: MIT
+"""Makes a replay look like the first run. `Turns` repeats the order in which
+the steps have ended, and `Replay` holds back an old progress and an old state.
+"""
+from __future__ import annotations
+
+import asyncio
+import heapq
+import itertools
+import math
+from collections.abc import Mapping
+from typing import Any
+
+from .._runs.run import Run
+from .journal import Step
+
+SETTLE_TURNS = 8  # of the loop, for an outcome to pass through gather and such
+
+
+class Turns:
+    """Hands the outcomes of steps to the branches of an async workflow one by
+    one, in the order in which the steps have ended. Each branch gets time to
+    act before the next outcome comes, so a race of steps has the same winner in
+    a replay."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop, is_fresh: bool) -> None:
+        """is_fresh: no step is replayed, so the first outcome need not wait."""
+        self._loop, self._is_fresh = loop, is_fresh
+        self._waiting: list[tuple[float, int, asyncio.Future[None]]] = []
+        self._numbers = itertools.count()
+        self._last: object = None  # the asyncio task that had the last turn
+
+    def is_mine(self) -> bool:
+        """Tells whether the caller may go on without waiting for a turn."""
+        task = asyncio.current_task(self._loop)
+        if self._is_fresh:
+            self._is_fresh, self._last = False, task
+        return not self._waiting and task is self._last
+
+    async def take(self, ended: Step | None) -> None:
+        """Waits for the turn of a step that an earlier run has `ended`. With
+        None, it waits until all those have had theirs."""
+        if self.is_mine():
+            return
+        loop = self._loop
+        if not self._waiting:
+            loop.call_soon(self._give, SETTLE_TURNS)
+        turn = loop.create_future()
+        heapq.heappush(self._waiting, (
+            (ended["stop"], ended["index"], turn) if ended
+            else (math.inf, next(self._numbers), turn)))
+        await turn
+        self._last = asyncio.current_task()
+
+    def _give(self, delay: int) -> None:
+        if delay == 0:
+            turn = heapq.heappop(self._waiting)[2]
+            if not turn.cancelled():
+                turn.set_result(None)
+                delay = SETTLE_TURNS
+        if self._waiting:
+            self._loop.call_soon(self._give, max(delay - 1, 0))
+
+
+def _last_of(steps: Mapping[str, Step]) -> str:
+    """Returns the name of the step that earlier runs have dealt with last."""
+    return max(((step["stop"] or step["start"], step["index"], name)
+                for name, step in steps.items()
+                if step.get("kind", "part") != "part"), default=(0, 0, ""))[2]
+
+
+class Replay:
+    """Keeps a replay from reporting an old progress, and from saving an old
+    state.
+
+    Code that stands before a stored step has run before. So while a run
+    replays, its last progress and state are held back. They are dropped if a
+    stored step follows, and sent if something new does."""
+
+    def __init__(self, run: Run) -> None:
+        self._run = run
+        self.goes_on = bool(run.task.get("workflow", {}).get("steps"))
+        self._held: dict[str, dict[str, Any]] = {}  # frames, by their type
+        self._last: str | None = None
+
+    def holds(self, frame: dict[str, Any]) -> bool:
+        """Takes a frame "progress" or "save", unless the replay is over."""
+        if self.goes_on:
+            self._held[frame["type"]] = frame
+        return self.goes_on
+
+    def note_step(self, name: str, steps: Mapping[str, Step]) -> None:
+        """Is told that a step has its turn."""
+        self._last = self._last or _last_of(steps)
+        if name in steps:
+            self._held.clear()
+        if name == self._last or steps.get(name, {}).get("status") not in (
+                "COMPLETED", "FAILED"):
+            self.end()
+
+    def end(self) -> None:
+        self.goes_on = False
+        while self._held:
+            frame = self._held.popitem()[1]
+            self._run._n_unawaited += frame["type"] == "save"
+            self._run._send(self._run, frame)

@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: MIT
+"""The timeout and the retries that a step has of its own, because its function
+is under @task."""
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from typing import Any, NamedTuple
+
+from .._functions.registry import Errors, Handler
+from .._queueing.options import each_read
+
+_RETRY_OPTIONS = ("retry_failed", "retry_delay", "retry_backoff",
+                  "retry_max_delay")
+
+
+class Rules(NamedTuple):
+    timeout_ms: int | None = None
+    retries: int | None = None
+    retry_on: Errors | None = None
+    detail: str = ""  # follows in the detail of a failure
+    unused: tuple[str, ...] = ()  # the options that only a task can have
+
+
+NONE = Rules()
+
+
+def _ms(seconds: float | None) -> int | None:
+    return None if seconds is None else math.ceil(round(seconds * 1000, 3))
+
+
+def rules_of(fn: Callable[..., Any]) -> Rules:
+    call = getattr(getattr(fn, "options", None), "__self__", None)
+    handler = getattr(call, "_handler", None)
+    if not isinstance(handler, Handler):  # a mock has any attribute
+        return NONE
+    given = {k: v for k, v in handler.defaults.items() if v is not None}
+    own = each_read(given, {})  # @task has checked them
+    retries, delay, backoff, max_delay = map(own.get, _RETRY_OPTIONS)
+    values = retries, _ms(delay), backoff, _ms(max_delay)
+    detail = " retry=" + ",".join("" if v is None else "%.15g" % min(v, 10**14)
+                                  for v in values)
+    has_retries = handler.retry_on is not None or detail != " retry=,,,"
+    return Rules(_ms(own.get("timeout", handler.settings.get("timeout"))),
+                 retries, handler.retry_on, detail if has_retries else "",
+                 tuple(sorted(given.keys() - {"timeout", *_RETRY_OPTIONS})))

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: MIT
+"""Types of the methods of workflows. Only type checkers import this file."""
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
+from datetime import datetime, timedelta
+from typing import Any, Protocol, TypeVar, overload
+
+from typing_extensions import ParamSpec
+
+from .._client.job import Job
+
+P = ParamSpec("P")
+A = TypeVar("A", contravariant=True)
+R = TypeVar("R", covariant=True)
+T = TypeVar("T")
+Item = TypeVar("Item")
+
+
+class Child(Protocol[P, R]):
+    """A function under @task, or what its `options` returns."""
+
+    def delay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]: ...
+
+
+class ChildOfOne(Protocol[A, R]):
+    """The same, for a function that can take one argument."""
+
+    def delay(self, item: A, /) -> Job[R]: ...
+
+
+class AwaitedSteps(Protocol):
+    """What `run.aio` has."""
+
+    @overload
+    def step(self, name: str, fn: Callable[P, Awaitable[T]], /, *args: P.args,
+             **vars: P.kwargs) -> Coroutine[Any, Any, T]: ...
+    @overload
+    def step(self, name: str, fn: Callable[P, T], /, *args: P.args,
+             **vars: P.kwargs) -> Coroutine[Any, Any, T]: ...
+
+    async def sleep(self, name: str,
+                    until: float | timedelta | datetime) -> None: ...
+
+    async def wait_for(self, name: str,
+                       timeout: float | timedelta | None = None) -> Any: ...
+
+    async def wait_any(self, *names: str,
+                       timeout: float | timedelta | None = None
+                       ) -> tuple[str, Any] | None: ...
+
+    @overload
+    async def call(self, name: str, task: Child[P, T], /, *args: P.args,
+                   **vars: P.kwargs) -> T: ...
+    @overload
+    async def call(self, name: str, task: str | Mapping[str, Any], /,
+                   *args: Any, **vars: Any) -> Any: ...
+
+    @overload
+    async def map(self, name: str, task: ChildOfOne[Item, T],
+                  items: Iterable[Item]) -> list[T]: ...
+    @overload
+    async def map(self, name: str, task: str | Mapping[str, Any],
+                  items: Iterable[Any]) -> list[Any]: ...

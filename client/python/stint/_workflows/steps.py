@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: MIT
+"""Checks the arguments of run.step, run.sleep, run.wait_for, run.wait_any,
+run.call and run.map, and hands each step to the run's Workflow."""
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Iterable
+from datetime import datetime, timedelta
+from typing import Any
+
+from .._base.generated import MAP_CHILDREN_MAX, TEN_YEARS_S
+from .._queueing.options import Wrong, _time
+from .._runs import outcome
+from .._runs.run import Run
+from .children import Call, Callee, Children
+from .journal import Manner
+from .workflow import Workflow
+
+
+def _span(seconds: Any, what: str) -> str:
+    """Returns +MS. A span that is over already counts as none."""
+    if isinstance(seconds, timedelta):
+        seconds = seconds.total_seconds()
+    if (isinstance(seconds, bool) or not isinstance(seconds, (int, float))
+            or not seconds <= TEN_YEARS_S):
+        raise outcome.final(ValueError(
+            "%s must be seconds or a timedelta, at most ten years, not %.40r"
+            % (what, seconds)))
+    return "+%d" % round(max(0, seconds) * 1000)
+
+
+def _moment(at: datetime) -> str:
+    try:
+        return _time(at)
+    except Wrong as why:
+        raise outcome.final(ValueError(
+            "the end of a sleep %s" % (str(why) or "needs a time zone"))
+        ) from None
+
+
+class Steps:
+    """is_async True: the methods return coroutines. None: they do so only where
+    an event loop runs."""
+
+    def __init__(self, flow: Workflow, is_async: bool | None) -> None:
+        self._flow, self._is_async = flow, is_async
+
+    def step(self, name: str, fn: Callable[..., Any], /, *args: Any,
+             **vars: Any) -> Any:
+        if not callable(fn):
+            raise outcome.final(TypeError(
+                "step %s needs a function, not its result: write "
+                "run.step(name, function, argument, ...)" % (name,)))
+        caller = sys._getframe(1)
+        if caller.f_code is Run.step.__code__:
+            caller = caller.f_back or caller
+        self._flow.note_place(name, (caller.f_code.co_filename,
+                                     caller.f_lineno))
+        return self._flow.begin(
+            "step", name, lambda manner, counted: self._flow.step(
+                manner, counted, fn, args, vars), self._is_async)
+
+    def _wait(self, kind: str, name: str, detail: str) -> Any:
+        return self._flow.begin(
+            kind, name, lambda manner, counted: self._flow.wait(
+                manner, counted, kind, detail), self._is_async)
+
+    def sleep(self, name: str, until: float | timedelta | datetime) -> Any:
+        return self._wait("sleep", name, _moment(until) if isinstance(
+            until, datetime) else _span(until, "a sleep"))
+
+    def wait_for(self, name: str,
+                 timeout: float | timedelta | None = None) -> Any:
+        return self._wait("signal", name, "" if timeout is None
+                          else _span(timeout, "the timeout"))
+
+    def wait_any(self, *names: str,
+                 timeout: float | timedelta | None = None) -> Any:
+        if not names or not all(isinstance(one, str) and one and "|" not in one
+                                for one in names):
+            raise outcome.final(ValueError(
+                "wait_any takes one or more names without |, not %.120r"
+                % (names,)))
+        detail = "" if timeout is None else _span(timeout, "the timeout")
+        return self._flow.begin(
+            "signal", "|".join(sorted(set(names))),
+            lambda manner, counted: self._flow.wait_any(
+                manner, counted, detail), self._is_async)
+
+    def _children(self, name: str, task: Any, calls: list[Call],
+                  is_map: bool) -> Any:
+        try:
+            callee = Callee(task)
+            if len(calls) > MAP_CHILDREN_MAX:
+                raise ValueError("a map has at most %d items, not %d"
+                                 % (MAP_CHILDREN_MAX, len(calls)))
+        except (TypeError, ValueError) as why:
+            raise outcome.final(why) from None
+        return self._flow.begin(
+            "call", name, lambda manner, counted: self._call(
+                manner, counted, callee, calls, is_map), self._is_async)
+
+    async def _call(self, manner: Manner, name: str, callee: Callee,
+                    calls: list[Call], is_map: bool) -> Any:
+        return await Children(self._flow, manner, name, callee, calls,
+                              is_map).do()
+
+    def call(self, name: str, task: Any, /, *args: Any, **vars: Any) -> Any:
+        return self._children(name, task, [(args, vars)], False)
+
+    def map(self, name: str, task: Any, items: Iterable[Any]) -> Any:
+        return self._children(name, task, [((item,), {}) for item in items],
+                              True)
+
+
+def steps_of(run: Run, is_async: bool | None) -> Steps:
+    """Returns the steps of a run that a worker has sent."""
+    return Steps(vars(run).setdefault("_flow", Workflow(run)), is_async)

@@ -1,0 +1,703 @@
+# SPDX-License-Identifier: MIT
+"""Does the steps of one run of a workflow (docs/guides/workflows.md). Redis
+decides what becomes of a step. This file counts names, replays what is stored,
+and ends the run when a step has to wait. A run gets its Workflow at its first
+step."""
+from __future__ import annotations
+
+import asyncio
+import hashlib
+import inspect
+import json
+import queue
+import re
+import threading
+import time
+import typing
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
+from contextvars import ContextVar
+from functools import cached_property, partial
+from typing import Any
+
+from .._base import json as _json, stored_error
+from .._base.errors import Error, StepFailed
+from .._base.generated import (ARGS_BYTES_MAX, RESULT_BYTES_MAX,
+                               STEP_NAME_BYTES_MAX, TEN_YEARS_S)
+from .._base.json import Unfit
+from .._client.job import Job
+from .._functions.registry import handlers
+from .._functions.signature import result_codec
+from .._functions.typed_values import Codec
+from .._runs import hooks, outcome
+from .._runs.run import Again, Run
+from .branches import POLL_S, Branches
+from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Manner, Step,
+                      Trouble, deliver, finish)
+from .pause import Pause, Paused
+from .racing_waits import ADVICE, TIMER, Overlaps, warn
+from .replay import SETTLE_TURNS, Replay, Turns
+from .step_retries import Rules, rules_of
+
+_NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
+_METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
+            "call": "run.call or run.map"}
+_STRAYS_MIN = 3
+_JOBS_DEPTH_MAX = 4  # within a step's value
+
+# Does a step. It gets its manner, and its name with the count.
+Work = Callable[[Manner, str], Awaitable[Any]]
+
+# The workflow and the name of the step whose function this code belongs to.
+_inside: ContextVar[tuple[Workflow, str] | None] = ContextVar(
+    "stint.step", default=None)
+
+
+class Waits(Exception):
+    """A step cannot end in this run."""
+
+
+def step_key(task: Mapping[str, Any], name: str) -> str:
+    """tests/vectors/step_keys.json has examples."""
+    workflow = task.get("workflow", {})
+    text = "%s/%s %s %s %d %s" % (
+        task.get("group_name", "main"), task["id"], task.get("queued_time", ""),
+        "" if workflow.get("unscheduled") else task.get("scheduled_time", ""),
+        workflow.get("generation", 0), name)
+    return hashlib.sha256(text.encode("utf-8")).hexdigest()[:32]
+
+
+def decoded(codec: Codec, name: str, data: Any) -> Any:
+    try:
+        return codec.decode(data)
+    except Unfit as why:
+        raise Trouble(TypeError("the stored value of step %s %s"
+                                % (name, why))) from None
+
+
+def _timer_name(wait: str) -> str:
+    return TIMER + wait.replace("#", " ").encode()[-80:].decode(errors="ignore")
+
+
+def _may_be_cancelled() -> bool:
+    """Has somebody cancelled the current task? Python 3.10 does not tell."""
+    cancelling = getattr(asyncio.current_task(), "cancelling", None)
+    return cancelling is None or cancelling() > 0
+
+
+class Workflow:
+    def __init__(self, run: Run) -> None:
+        self.run, self.journal = run, Journal(run)
+        self.replay = Replay(run)
+        self._lock = threading.Lock()
+        # No earlier run has stored a step, so there is nothing to replay.
+        self._is_fresh = run._has_workflows and self.journal.is_loaded
+        self._counts: dict[str, int] = {}
+        self._places: dict[str, object] = {}  # of run.step in the source
+        self._warnings: set[str] = set()
+        # Each StepFailed of this run, with the exception as it was raised.
+        self._raised: list[tuple[StepFailed, Exception]] = []
+        self._n_busy = 0  # steps under way
+        self._is_loading = False
+        self._watchers: list[Box] = []  # they wait for a change of those two
+        self._working: set[str] = set()  # each run.step without an outcome
+        # The failures that wait for those, in order, each with its watchers.
+        self._held: dict[str, list[Box]] = {}
+        self._pause: Pause | None = None
+        self._overlaps = Overlaps(run)
+        self._timed: set[str] = set()  # the waits that have had their timer
+        self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
+        self._turns: dict[asyncio.AbstractEventLoop, Turns] = {}
+        self._seen = 0  # see Journal.seen
+        self._has_noted_transaction = False
+        self._has_ended = self._has_returned = False  # the function
+
+    # ---- What all kinds of steps share --------------------------------------
+
+    def begin(self, kind: str, given: str, work: Work,
+              is_async: bool | None) -> Any:
+        """Does a step, or returns its coroutine. is_async None: as it suits the
+        caller."""
+        if self._pause is not None:
+            self._pause.note_step()
+        name = self._counted(given)
+        if hooks.transaction_checks and not self._has_noted_transaction:
+            self._note_transaction(name)
+        if not (self._is_async() if is_async is None else is_async):
+            return finish(self._do(BLOCKING, kind, name, work))
+        made = self._unbegun[name] = self._do(AWAITING, kind, name, work)
+        return made
+
+    def _warn_once(self, text: str) -> None:
+        if text not in self._warnings:
+            self._warnings.add(text)
+            self.run.log("stint: " + text)
+
+    def note_place(self, name: str, place: object) -> None:
+        if (isinstance(name, str)
+                and self._places.setdefault(name, place) != place):
+            self._warn_once(
+                "steps at two places have the name %s. If a deployment removes "
+                "the first, workflows under way skip the second. Give each a "
+                "name of its own." % name)
+
+    def _note_transaction(self, name: str) -> None:
+        if any(is_open() for is_open in hooks.transaction_checks):
+            self._has_noted_transaction = True
+            self.run.log("stint: step %s is inside a transaction. A pause or a "
+                         "failure rolls back what steps have written, and they "
+                         "do not run again. Open the transaction within the "
+                         "step." % name)
+
+    def _is_async(self) -> bool:
+        return asyncio._get_running_loop() is not None
+
+    def _counted(self, name: str) -> str:
+        count = self._counts.get(name) if isinstance(name, str) else None
+        if count is None and not (
+                isinstance(name, str) and _NAME.fullmatch(name)
+                and len(name.encode("utf-8")) <= STEP_NAME_BYTES_MAX):
+            raise outcome.final(ValueError(
+                "the name of a step must be 1 to %d bytes of text without # "
+                "and control characters, not %.120r"
+                % (STEP_NAME_BYTES_MAX, name)))
+        self._check_outside(name)
+        with self._lock:
+            count = self._counts[name] = self._counts.get(name, 0) + 1
+        return name if count == 1 else "%s#%d" % (name, count)
+
+    def _check_outside(self, name: str) -> None:
+        inside = _inside.get()
+        if inside is not None and inside[0] is self:
+            raise outcome.final(RuntimeError(
+                "step %s is inside step %s: a replay would skip it. Move it "
+                "out, or make the outer one a task for run.call"
+                % (name, inside[1])))
+
+    async def _do(self, manner: Manner, kind: str, name: str,
+                  work: Work) -> Any:
+        self._unbegun.pop(name, None)
+        self.journal.check()
+        if self._pause is None:
+            with self._lock:
+                self._n_busy += 1
+            self.journal.seen[name] = self._seen
+            try:
+                if kind == "step":
+                    self._working.add(name)
+                else:
+                    self._overlaps.begin(kind, name)
+                if not self._is_fresh:
+                    await self._prepare(manner, kind, name)
+                    if kind != "step" and manner.is_async:
+                        await self._replay_timer(name)
+                if self.replay.goes_on:
+                    work = partial(self._replayed, work)
+                value = await (self._in_turn(name, work) if manner.is_async
+                               else work(manner, name))
+                self._note_outcome(name)
+                if kind != "step":
+                    self._overlaps.end(kind, name, value)
+                return value
+            except StepFailed:
+                self._overlaps.forget(name)
+                await self._hold(manner, name)
+                if self._pause is None:
+                    self._note_outcome(name)
+                    raise
+            except asyncio.CancelledError:
+                self._overlaps.forget(name)
+                raise
+            except Waits:
+                pass
+            except Leaves:
+                self._stop(name, ending={"left": True})
+            except Trouble as why:
+                self._stop(name, outcome.final(why.error) if why.is_final
+                           else why.error)
+            finally:
+                if name in self.journal.open:
+                    self.journal.abandon(name)
+                del self.journal.seen[name]
+                with self._lock:
+                    self._n_busy -= 1
+                self._working.discard(name)
+                if self._held or not self._n_busy:
+                    self._tell()
+        try:
+            await self._settle(manner)
+        except asyncio.CancelledError:
+            self._overlaps.forget(name)
+            raise
+        if self._has_returned and manner.is_async:
+            raise asyncio.CancelledError  # nobody awaits this branch
+        if manner.is_async:
+            if self._pause is None and self._branches.timer() not in (
+                    None, self._branches.kept):
+                warn(self.run,
+                     "step %s pauses beside a timer of asyncio, which ends "
+                     "with the run and so never fires. Instead, %s"
+                     % (name, ADVICE))
+            self._branches.note_pause()
+        raise self._stop(name).exception()
+
+    async def _hold(self, manner: Manner, name: str) -> None:
+        """Holds a failure back until no run.step is under way, so that the
+        function cannot undo what is still being done. The turn lets the other
+        branches begin their next steps first."""
+
+        def is_due() -> bool:
+            with self._lock:
+                return not self._working and next(iter(self._held)) == name
+
+        watchers: list[Box] = []
+        with self._lock:
+            self._held[name] = watchers
+        self._working.discard(name)
+        try:
+            self._tell()
+            if manner.is_async:
+                await asyncio.sleep(0)  # a branch may not have started yet
+            while not is_due():
+                await self._until(manner, is_due, watchers)
+                stored = self.journal.steps.get(name)
+                turns = manner.is_async and self._turns.get(
+                    asyncio.get_running_loop())
+                if turns:
+                    await turns.take(stored if stored and stored["status"]
+                                     == "FAILED" else None)
+        finally:
+            with self._lock:
+                del self._held[name]
+
+    async def _replayed(self, work: Work, manner: Manner, name: str) -> Any:
+        self.replay.note_step(name, self.journal.steps)
+        return await work(manner, name)
+
+    def _note_outcome(self, name: str) -> None:
+        """Is told that the function gets the outcome of a step. After the
+        function has ended, a branch that goes on can only be acting on that."""
+        if self.journal.failed:
+            with self._lock:
+                self._seen = max(0 if self._has_ended else self._seen,
+                                 self.journal.failed.get(name, -1) + 1)
+
+    async def _in_turn(self, name: str, work: Work) -> Any:
+        loop, stored = asyncio.get_running_loop(), self.journal.steps.get(name)
+        turns = self._turns.get(loop) or self._turns.setdefault(
+            loop, Turns(loop, self._is_fresh))
+        if stored and stored["status"] in ("COMPLETED", "FAILED"):
+            await turns.take(stored)
+            return await work(AWAITING, name)
+        if self.journal.steps:  # a branch that has lost a race may be cancelled
+            await turns.take(None)
+            if name in self._overlaps.yielding:
+                await turns.take(None)
+            self.journal.check()
+        try:
+            value = await work(AWAITING, name)
+        except StepFailed:
+            await turns.take(None)
+            raise
+        if not turns.is_mine():
+            await turns.take(None)
+        return value
+
+    @cached_property
+    def _branches(self) -> Branches:
+        return Branches(self.run)
+
+    def note_task(self, task: object) -> None:
+        """Is told that the calling code has started an asyncio task."""
+        if _inside.get() is not None:
+            self._branches.of_steps.add(task)
+
+    async def _settle(self, manner: Manner) -> None:
+        """Lets the other branches of a gather or a TaskGroup go on until they
+        wait, too. Between two steps they may need a few turns of the loop, or
+        await something else."""
+        if not manner.is_async:
+            return await self._until(manner, self.is_idle)
+        branches, task = self._branches, asyncio.current_task()
+        branches.waiting.add(task)
+        try:
+            while True:
+                await self._until(manner, self.is_idle)
+                for _ in range(SETTLE_TURNS):
+                    await asyncio.sleep(0)
+                if not self.is_idle():
+                    continue
+                if self._pause or self._has_ended or self.run.is_cancelled():
+                    return None
+                wait = self._overlaps.newest()
+                if wait in self._timed:
+                    wait = None
+                elif wait is not None:
+                    branches.kept = branches.timer()
+                if branches.may_go_on(sum(self._counts.values())):
+                    await asyncio.sleep(POLL_S)
+                elif wait is not None and branches.kept is not None:
+                    await self._keep_timer(wait, branches.kept.when()
+                                           - asyncio.get_running_loop().time())
+                else:
+                    return None
+        finally:
+            branches.waiting.discard(task)
+
+    async def _keep_timer(self, wait: str, seconds: float) -> None:
+        """A timer would end with the run, so a sleep stands for it. This fires
+        the timer when that sleep has ended."""
+        self._timed.add(wait)
+        await self.begin("sleep", _timer_name(wait), partial(
+            self.wait, op="sleep",
+            detail="+%d" % (min(max(seconds, 0), TEN_YEARS_S) * 1000)), True)
+        if timer := self._branches.timer(seconds):
+            timer._run()
+            timer.cancel()
+        for _ in range(SETTLE_TURNS):  # it may cancel the caller
+            await asyncio.sleep(0)
+
+    async def _replay_timer(self, wait: str) -> None:
+        """A timer that has fired does so again, before its wait can end."""
+        stored = self.journal.steps.get(_timer_name(wait))
+        if (stored and self._pause is None and stored["kind"] == "sleep"
+                and stored["status"] == "COMPLETED"):
+            await self._keep_timer(
+                wait, (stored["until"] - stored["start"]) / 1000)
+
+    def _too_old(self) -> Trouble:
+        return Trouble(outcome.unrun(RuntimeError(
+            "%s is a workflow, and needs a newer worker" % self.run.function)),
+            is_final=False)
+
+    def _check_worker(self) -> None:
+        """For what the first workers with workflows do not know."""
+        if not self.run._has_step_clock:
+            raise self._too_old()
+
+    async def _prepare(self, manner: Manner, kind: str, name: str) -> None:
+        if not self.run._has_workflows:
+            raise self._too_old()
+        while not self.journal.is_loaded:
+            with self._lock:
+                is_mine, self._is_loading = not self._is_loading, True
+            if not is_mine:
+                await self._until(manner, lambda: not self._is_loading)
+                continue
+            try:
+                await self.journal.load(manner)
+            finally:
+                self._is_loading = False
+                self._tell()
+        stored = self.journal.steps.get(name)
+        if stored is not None and stored["kind"] != kind:
+            raise Trouble(Error(
+                "step %s was stored by %s, and is used by %s: give it another "
+                "name" % (name, _METHODS[stored["kind"]], _METHODS[kind]),
+                "INVALID"))
+
+    def has_ended(self) -> bool:
+        return self._has_ended
+
+    def is_idle(self) -> bool:
+        return self._n_busy == 0
+
+    async def _until(self, manner: Manner, holds: Callable[[], bool],
+                     watchers: list[Box] | None = None) -> None:
+        while not holds():
+            box = manner.box()
+            with self._lock:
+                (self._watchers if watchers is None else watchers).append(box)
+            self.journal.check()
+            if not holds():
+                box.get() if isinstance(box, queue.SimpleQueue) else await box
+
+    def _tell(self) -> None:
+        if self._watchers or self._held:
+            with self._lock:
+                first = next(iter(self._held.values()), [])
+                watchers, self._watchers = self._watchers + first, []
+                first.clear()
+            deliver([(box, None) for box in watchers])
+
+    def hang_up(self) -> None:
+        """Is told that the run is cancelled or over."""
+        self.journal.hang_up()
+        self._tell()
+
+    # ---- The end of the run -------------------------------------------------
+
+    def _stop(self, name: str, error: BaseException | None = None,
+              ending: dict[str, Any] | None = None) -> Pause:
+        """Lets no more steps begin."""
+        with self._lock:
+            pause = self._pause = self._pause or Pause(self.run, name)
+            pause.error = pause.error or error
+            pause.ending = pause.ending or ending or {}
+        return pause
+
+    def _arguments(self, args: Sequence[Any],
+                   vars: Mapping[str, Any]) -> dict[str, Any]:
+        """Returns those of start_over as they travel."""
+        if "scheduled_time" in self.run.task:
+            raise RuntimeError("start_over: a schedule cannot start over")
+        text = _json.dumps(dict(zip(("args", "vars"), handlers[
+            self.run.function].signature.encode(args, vars))))
+        if len(text.encode("utf-8")) > ARGS_BYTES_MAX:
+            raise ValueError("start_over: the arguments are too big for a task")
+        given: dict[str, Any] = json.loads(text)
+        return given
+
+    def start_over(self, args: Sequence[Any],
+                   vars: Mapping[str, Any]) -> BaseException:
+        """Returns the exception that ends the run."""
+        self._check_outside("start_over")
+        self.journal.check()
+        if self._pause is not None:  # as in a `finally` at a pause
+            self._pause.note_step()
+        else:
+            try:
+                self._check_worker()
+                self._stop("start_over",
+                           ending={"start_over": self._arguments(args, vars)})
+            except Trouble as why:
+                self._stop("start_over", why.error)
+            except (RuntimeError, TypeError, ValueError) as why:
+                return outcome.final(why)
+        if self._is_async():
+            self._branches.note_pause()
+        return self._stop("start_over").exception()
+
+    def _note_strays(self) -> None:
+        """Warns if the run has begun new steps instead of the stored ones. A
+        deployment may have removed one or two."""
+        steps = self.journal.steps
+        if len(steps) < _STRAYS_MIN or self._pause and (
+                self._pause.error or self._pause.ending):
+            return
+        names = [(name, *name.partition("#")) for name, step in steps.items()
+                 if step.get("kind", "part") != "part"
+                 and not name.startswith(TIMER)]
+        strays = [name for name, given, _, count in names
+                  if self._counts.get(given, 0) < int(count or 1)]
+        if len(strays) >= _STRAYS_MIN and (
+                sum(self._counts.values()) > len(names) - len(strays)):
+            self.run.log("stint: this run has begun a new step, and has not "
+                         "come to %d stored steps, such as %s. Does a name "
+                         "differ from run to run?" % (len(strays), strays[-1]))
+
+    def enforce_pause(self, raised: BaseException | None) -> None:
+        """Raises what ends the run, if a step has decided that it ends."""
+        if self._pause is not None:
+            self._pause.enforce(raised)
+
+    async def end(self, manner: Manner, raised: BaseException | None) -> None:
+        """Is told that the function has ended. Waits for the steps that are
+        under way, and raises what counts instead of the function's outcome."""
+        forgotten = [name for name, made in self._unbegun.items()
+                     if inspect.getcoroutinestate(made) == inspect.CORO_CREATED]
+        if self.run.is_cancelled() or isinstance(
+                raised, (KeyboardInterrupt, GeneratorExit)):
+            return
+        self._has_ended = True
+        self._has_returned = raised is None and self._pause is None
+        await self._until(manner, self.is_idle)
+        for made in self._unbegun.values():
+            made.close()
+        self._note_strays()
+        for failure, cause in self._raised:  # for the traceback
+            failure.__cause__ = cause
+        self.enforce_pause(raised)
+        is_again = isinstance(raised, Again) and not isinstance(raised, Paused)
+        if raised is None or is_again:
+            self.replay.end()
+        if is_again and self.journal.steps and not self.journal.is_changed:
+            self.run.log("stint: %s has only replayed its steps, and raises "
+                         "Again once more. Again keeps the steps, so they do "
+                         "not run again. To poll, loop with run.sleep, or use "
+                         "run.start_over." % self.run.function)
+        if self._overlaps.open and raised is None:
+            self.run.log("stint: %s has returned while step %s waits, and ends "
+                         "without it." % (self.run.function,
+                                          next(iter(self._overlaps.open))))
+        if forgotten and raised is None:
+            raise outcome.final(RuntimeError(
+                "step %s has not run: in an async def, await it"
+                % forgotten[0]))
+
+    # ---- run.step, and the waits --------------------------------------------
+
+    def key(self) -> str:
+        inside = _inside.get()
+        if inside is None or inside[0] is not self:
+            raise RuntimeError("only the function of a step has a step_key")
+        return step_key(self.run.task, inside[1])
+
+    async def _call(self, manner: Manner, name: str, fn: Callable[..., Any],
+                    args: Sequence[Any], vars: Mapping[str, Any]) -> Any:
+        token = _inside.set((self, name))
+        try:
+            value = fn(*args, **vars)
+            while hasattr(type(value), "__await__"):
+                if not manner.is_async:
+                    getattr(value, "close", lambda: None)()
+                    raise outcome.final(TypeError(
+                        "its function is async, so the workflow must be an "
+                        "async def"))
+                value = await value
+            return value
+        except SystemExit as e:  # it ends the step, not the workflow
+            self.journal.check()
+            if e.code is None or e.code == 0:
+                return None
+            raise RuntimeError("it has called sys.exit(%r)" % (e.code,)) from e
+        except asyncio.CancelledError as e:
+            self.journal.check()
+            if manner.is_async and _may_be_cancelled():
+                raise
+            raise RuntimeError("it has awaited something that was "
+                               "cancelled") from e
+        finally:
+            _inside.reset(token)
+
+    async def step(self, manner: Manner, name: str, fn: Callable[..., Any],
+                   args: Sequence[Any], vars: Mapping[str, Any]) -> Any:
+        codec, step = _codec_of(fn), self.journal.steps.get(name)
+        cause = None
+        if step is None or step["status"] == "RETRYING":
+            rules, was_last = rules_of(fn), self.run.is_last_attempt
+            self._begin_work(name, rules, step)
+            start = time.monotonic()
+            try:
+                text, value = _stored_form(
+                    codec, await self._call(manner, name, fn, args, vars))
+            except Exception as e:
+                cause = e
+            except asyncio.CancelledError:
+                self._note_cancel(name)
+                raise
+            finally:
+                if rules.retries is not None:
+                    self.run.is_last_attempt = was_last
+            ms = int((time.monotonic() - start) * 1000)
+            if cause is not None:
+                step = await self._fail(manner, name, str(ms), cause, rules)
+            else:
+                step = await self.journal.complete(manner, name, ms, text)
+                if step is None or (step["status"] == "COMPLETED"
+                                    and "result" not in step):
+                    return value
+        if step["status"] == "FAILED":
+            failure = StepFailed(name, step["error"], step.get("error_class"),
+                                 "TIMEOUT" if step.get("timeout") else "FAILED",
+                                 step.get("cause"))
+            if cause is not None:
+                self._raised.append((failure, cause))
+            raise failure
+        return decoded(codec, name, step.get("result"))
+
+    def _begin_work(self, name: str, rules: Rules, stored: Step | None) -> None:
+        self.journal.begin(name, "begin", rules.detail, rules.timeout_ms)
+        if rules.retries is not None:
+            n_failed = min(  # a requeue counts anew
+                stored["attempts"] if stored else 0,
+                self.run.task.get("attempt", 1) - 1)
+            self.run.is_last_attempt = 0 <= rules.retries <= n_failed
+        if rules.unused:
+            self._warn_once(
+                "step %s runs within its workflow, and so without its options "
+                "%s. Use run.call to queue it as a task."
+                % (name.partition("#")[0], ", ".join(rules.unused)))
+
+    def _note_cancel(self, name: str) -> None:
+        if not self.run.is_cancelled():
+            self.run.log("stint: step %s was cancelled and is not stored, so a "
+                         "replay may begin it again. A timeout belongs inside "
+                         "the step." % name)
+
+    async def _fail(self, manner: Manner, name: str, took: str,
+                    e: Exception, rules: Rules) -> Step:
+        self.journal.check()  # the cancel may have caused the error
+        handler = handlers.get(self.run.function)
+        frame = outcome.failed(e, rules.retry_on if rules.retry_on is not None
+                               else handler.retry_on if handler else None)
+        value = {"error": frame["error"], "error_class": frame["error_class"],
+                 "cause": stored_error.stored(e)}
+        step = await self.journal.ask(
+            manner, "fail", name,
+            took + (" never" if frame.get("retry") == "never"
+                    else rules.detail if self.run._has_step_clock else ""),
+            json.dumps(value, ensure_ascii=False, separators=(",", ":")))
+        if step["status"] == "RETRYING":
+            raise Trouble(e, is_final=False)
+        return step if "error" in step else {**value, **step}
+
+    async def _waited(self, manner: Manner, name: str, op: str,
+                      detail: str) -> Step:
+        step = self.journal.steps.get(name)
+        if step is None or step["status"] != "COMPLETED":
+            step = await self.journal.ask(manner, op, name, detail)
+        if step["status"] != "COMPLETED":
+            raise Waits
+        return step
+
+    async def wait(self, manner: Manner, name: str, op: str,
+                   detail: str) -> Any:
+        """Does a sleep, or a wait for a signal."""
+        return (await self._waited(manner, name, op, detail)).get("result")
+
+    async def wait_any(self, manner: Manner, name: str,
+                       detail: str) -> tuple[str, Any] | None:
+        self._check_worker()
+        step = await self._waited(manner, name, "signal", detail + " any")
+        if "result" not in step:
+            return None
+        return step.get("signal_name", name.partition("#")[0]), step["result"]
+
+
+def _names_job(kind: Any) -> bool:
+    return (typing.get_origin(kind) or kind) is Job or any(
+        map(_names_job, typing.get_args(kind)))
+
+
+def _codec_of(fn: Callable[..., Any]) -> Codec:
+    """A Job comes back as its id, whatever the annotation says."""
+    codec = result_codec(fn)
+    return Codec() if not codec.is_plain and _names_job(codec._kind) else codec
+
+
+def _with_ids(value: Any, room: int = _JOBS_DEPTH_MAX) -> Any:
+    """Returns the value with the id of each Job in its place."""
+    if isinstance(value, Job):
+        return value.id
+    if room and type(value) in (list, tuple):
+        return [_with_ids(one, room - 1) for one in value]
+    if room and type(value) is dict:
+        return {key: _with_ids(one, room - 1) for key, one in value.items()}
+    return value
+
+
+def _plain_text(value: Any) -> str:
+    try:
+        return _json.dumps(value)
+    except Unfit:
+        return _json.dumps(_with_ids(value))
+
+
+def _stored_form(codec: Codec, value: Any) -> tuple[str, Any]:
+    """Returns the JSON of a step's value, and the value as a replay gets it."""
+    if value is None:
+        return "null", None
+    try:
+        text = (_plain_text(value) if codec.is_plain
+                else _json.dumps(codec.encode_result(value)))
+        size = len(text.encode("utf-8"))
+        if size > RESULT_BYTES_MAX:
+            raise Unfit("has %d bytes of JSON, more than %d"
+                        % (size, RESULT_BYTES_MAX))
+        return text, codec.decode(json.loads(text))
+    except Unfit as why:  # another try would repeat what the step has done
+        hint = (". To keep such a type, annotate what the step's function "
+                "returns" if codec.is_plain and "JSON cannot" in str(why)
+                else "")
+        raise outcome.final(
+            TypeError("the result %s%s" % (why, hint))) from None
