@@ -134,6 +134,10 @@ int err_from_reply(struct stint_err *err, const char *text, size_t len)
     }
     if (n == 0 || *text == '\0')
         return err_set(err, code, "an error without words");
+    if (code == STINT_OOM)
+        return err_set(err, code,
+                       "Redis is full; stint doctor says what to do (%.*s)",
+                       n < 100 ? n : 100, text);
     return err_set(err, code, "%.*s", n, text);
 }
 

@@ -45,4 +45,9 @@ void errors_add(struct stint_errors *errors, const char *field, const char *fmt,
 #define check(x) ((x) ? (void)0 : check_failed(__FILE__, __LINE__, #x))
 _Noreturn void check_failed(const char *file, int line, const char *what);
 
+/* Follows the message that a task whose result is wanted does not exist. */
+#define ERR_WHY_GONE                                                           \
+    ". An ended task is deleted after its result_ttl, or when Redis is short " \
+    "of memory"
+
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* stint task-status: one task. */
+#include "err.h"
 #include "follow.h"
 
 #include <inttypes.h>
@@ -228,7 +229,7 @@ static int status_show(const struct common *common, const char *group,
              : common->json ? json_show(s, t, flags, &err)
                             : text_show(s, common, t, flags, &err);
     if (rc && err.code == STINT_NOT_FOUND) {
-        message("%s: no such task", id);
+        message("%s: no such task" ERR_WHY_GONE, id);
         status = EXIT_FAILED;
     } else if (rc) {
         status = error_print(&err);

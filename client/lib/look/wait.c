@@ -143,8 +143,8 @@ static int wait_locate(struct waiting *w, struct stint_err *err)
         if (w->where[i] == WAIT_LOST && away.code != STINT_OK)
             return err_set(err, away.code, "%s", away.text);
         else if (w->where[i] == WAIT_LOST)
-            return err_set(err, STINT_NOT_FOUND, "there is no task %.128s",
-                           w->ids[i]);
+            return err_set(err, STINT_NOT_FOUND,
+                           "there is no task %.100s" ERR_WHY_GONE, w->ids[i]);
     return 0;
 }
 

@@ -43,6 +43,9 @@ function errorFromReply(text, cause, isCluster) {
             'pass a client of the whole cluster', {cause});
     if (['WRONGPASS', 'NOPERM', 'DENIED'].includes(word))
         return new StintError('NOAUTH', text, {cause});
+    if (word === 'OOM')
+        return new StintError(word, `Redis is full; stint doctor says what to do (${text})`,
+                              {cause});
     const code = word === 'MASTERDOWN' ? 'READONLY'
         : WORDS.includes(word) ? word : 'ERR';
     return new StintError(code, OWN_WORDS.includes(code)

@@ -64,7 +64,8 @@ const COUNTS = {
 const bareId = (id) => String(id).replace(/^[^/]+\//, '');
 
 function notFound(id) {
-    return new StintError('NOTFOUND', `there is no task ${id}`);
+    return new StintError('NOTFOUND', `there is no task ${id}. An ended task is deleted ` +
+        'after its result_ttl, or when Redis is short of memory');
 }
 
 // Ids are unique in a group only.

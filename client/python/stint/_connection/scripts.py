@@ -50,6 +50,8 @@ class Failed(Exception):
     """A call failed; code is one of STINT_CODES."""
 
     def __init__(self, code: str, text: str) -> None:
+        if code == "OOM":
+            text = "Redis is full; stint doctor says what to do (%s)" % text
         super().__init__(text)
         self.code = code
         self.text = text
