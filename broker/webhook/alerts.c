@@ -20,6 +20,8 @@ enum {
     NEW_ERRORS_MAX = 20,     /* of a look; the next look sends more */
     QUIET_MS = 7 * 86400000, /* an error is new again after so long */
     SCAN_MORE = 1000,        /* tasks, beyond those that have ended lately */
+    SILENCE_MS = 3000,       /* an answer that takes so long shows an outage */
+    RETURN_MS = 10000,       /* so long workers have to connect after one */
     HASH_LEN = 12,
     KEY_CAP = STINT_NAME_LEN + 32
 };
@@ -304,11 +306,15 @@ static int look_run(struct look *l, json_t *counts, struct stint_err *err)
 
 int alerts_read(struct webhook_page *p, stint *s,
                 const struct webhook_config *c, const char *who, const char *at,
-                json_t *counts, struct stint_err *err)
+                json_t *counts, int64_t *resumes_ms, struct stint_err *err)
 {
     struct look l = {.page = p, .s = s, .c = c, .who = who};
+    int64_t asked_ms = clock_mono_ms();
     int rc = webhook_page_read(p, s, c, who, at, 0, err);
-    if (rc == 0 && p->is_held) {
+    int64_t mono_ms = clock_mono_ms();
+    if (rc != 0 || mono_ms - asked_ms > SILENCE_MS)
+        *resumes_ms = mono_ms + RETURN_MS;
+    if (rc == 0 && p->is_held && mono_ms >= *resumes_ms) {
         l.now_ms = p->now_ms;
         notes_read(&l, p->cursor);
         int64_t age_ms = l.now_ms - number_of(l.notes, "at");

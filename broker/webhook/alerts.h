@@ -14,9 +14,11 @@
 
 /* As webhook_page_read. `counts` is an object that the caller keeps from call to
  * call, and empties when it drops a page. It saves looking for failures in
- * groups that have had none since. */
+ * groups that have had none since. The caller also keeps *resumes_ms, which is 0
+ * at first. It is the monotonic time until which no look is taken after an outage
+ * of Redis, because live workers seem dead until they have connected again. */
 int alerts_read(struct webhook_page *p, stint *s,
                 const struct webhook_config *c, const char *who, const char *at,
-                json_t *counts, struct stint_err *err);
+                json_t *counts, int64_t *resumes_ms, struct stint_err *err);
 
 #endif

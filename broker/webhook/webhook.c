@@ -34,6 +34,7 @@ struct hook {
     int is_checked;                    /* its groups were checked for events */
     char warning[WEBHOOK_WARNING_CAP]; /* from that check, until it is logged */
     json_t *counts;                    /* see alerts_read */
+    int64_t resumes_ms;                /* see alerts_read */
     int has_page;
     struct webhook_page page;     /* being read, or sent */
     struct webhook_page renewed;  /* of a call that only renews: no items */
@@ -157,7 +158,7 @@ static int hook_work(stint *s, void *arg, struct stint_err *err)
             webhook_events_check(h->warning, s, &h->c, &ignored) == 0;
     if (h->is_reading && h->c.has_alerts)
         return alerts_read(&h->page, s, &h->c, h->w->who, *h->at ? h->at : NULL,
-                           h->counts, err);
+                           h->counts, &h->resumes_ms, err);
     return h->is_reading ? webhook_page_read(&h->page, s, &h->c, h->w->who,
                                              *h->at ? h->at : NULL, 1, err)
                          : webhook_page_read(&h->renewed, s, &h->c, h->w->who,

@@ -116,6 +116,7 @@ static const struct state_field state_fields[] = {
     STATE_FIELD("parked", NUMBER, parked),
     STATE_FIELD("parents", NUMBER, parents),
     STATE_FIELD("wait", NUMBER, waits),
+    STATE_FIELD("kids", FLAG, has_children),
     STATE_FIELD("stopping", FLAG, stopping),
     STATE_FIELD("live", FLAG, live),
     STATE_FIELD("shown", FLAG, keeps_progress),

@@ -104,6 +104,8 @@ struct task_state {
     int64_t parents;
     /* How many of its parents have not ended. */
     int64_t waits;
+    /* Other tasks depend on this one. */
+    int has_children;
     /* The task's worker has been told to stop the run. */
     int stopping;
     /* The hash `:run` has output or progress of the run that is going on. */

@@ -111,60 +111,43 @@ groups:
         annotations:
           summary: "Results wait in workers because Redis does not take them"
           description: stint doctor says more, and what to do.
+      - alert: StintQueueTimeHigh
+        expr: max by (group) (stint_trouble{job="stint",code="workers_behind"})
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.group }}: tasks wait long for a free worker"
+          description: stint doctor says more, and what to do.
+      - alert: StintFailuresAfterRelease
+        expr: max by (group) (stint_trouble{job="stint",code="release_failing"})
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.group }}: a release has brought a new error"
+          description: stint doctor says more, and what to do.
+      # The counter only says in which groups the workers had runs.
+      - alert: StintRunsLost
+        expr: >-
+          max by (group) (increase(stint_runs_ended_total{job="stint",status="LOST"}[15m])) > 0
+          and on () stint_trouble{job="stint",code=~"worker_dead|runs_lost"}
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.group }}: runs are lost with their workers"
+          description: stint doctor says more, and what to do.
+      - alert: StintLeasesLost
+        expr: max(stint_trouble{job="stint",code="runs_lost"})
+        labels: {severity: ticket}
+        annotations:
+          summary: Workers lost their lease and gave up what they ran
+          description: stint doctor says more, and what to do.
       # All warnings that have no rule above or in schedules.yaml.
       - alert: StintTrouble
         expr: >-
           max by (code, shard, group) (stint_trouble{job="stint",severity="warning",
           code!~"group_.*|workers_behind|function_unserved|breaker_open|limit_clogged",
           code!~"runs_failing|release_failing|worker_dead|worker_impaired|results_waiting",
-          code!~"no_workers|schedule_(failing|late|overdue)"})
+          code!~"no_workers|runs_lost|schedule_(failing|late|overdue)"})
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "Stint has the trouble {{ $labels.code }}"
           description: stint doctor says more, and what to do.
-
-      # ---- Trends, which only the history in Prometheus shows ----------------
-      - alert: StintQueueTimeHigh
-        expr: >-
-          histogram_quantile(0.95, max by (group, le)
-          (rate(stint_group_queue_time_seconds_bucket{job="stint"}[10m]))) > 60
-        for: 10m
-        labels: {severity: ticket}
-        annotations:
-          summary: "{{ $labels.group }}: one task in twenty waits over a minute"
-          description: The 95th percentile is {{ $value | humanizeDuration }}.
-      # A function fails that did not in the day before, and a release is new.
-      - alert: StintFailuresAfterRelease
-        expr: >-
-          (max by (group, function, status)
-          (stint_runs_ended_total{job="stint",status=~"FAILED|TIMEOUT"}) > 0
-          unless max by (group, function, status)
-          (stint_runs_ended_total{job="stint"} == stint_runs_ended_total{job="stint"} offset 1h)
-          unless max by (group, function, status)
-          (increase(stint_runs_ended_total{job="stint"}[1d] offset 1h)) > 0)
-          and on () time() - max(stint_release_first_seen_timestamp_seconds{job="stint"}) < 3600
-        labels: {severity: ticket}
-        annotations:
-          summary: "{{ $labels.group }}: {{ $labels.function }} has begun to fail around a new release"
-          description: stint releases shows the errors that began in each release.
-      - alert: StintRunsLost
-        expr: >-
-          sum by (group) (max by (group, function)
-          (increase(stint_runs_ended_total{job="stint",status="LOST"}[15m]))) > 3
-        labels: {severity: ticket}
-        annotations:
-          summary: "{{ $labels.group }}: runs are lost with their workers"
-          description: >-
-            {{ $value | humanize }} in 15 minutes: hosts die, or a task kills its
-            worker (memory?).
-      - alert: StintLeasesLost
-        expr: >-
-          sum(max by (worker) (increase(stint_worker_leases_lost_total{job="stint"}[15m])))
-          > 0
-        labels: {severity: ticket}
-        annotations:
-          summary: Workers lost their lease and gave up what they ran
-          description: >-
-            They did not reach Redis in time: network, a busy Redis, hosts that
-            stood still.

@@ -27,4 +27,4 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.group }}: the schedule {{ $labels.id }} has not succeeded for too long"
-          description: Its run hangs, or its runs are retried, stopped or lost.
+          description: Its run hangs, or its runs are stopped or lost.

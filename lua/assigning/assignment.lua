@@ -95,6 +95,9 @@ local function next_record(a, status, id, r, tally)
     if r.parked or r.zone_was_missing then
         r.parked, r.zone_was_missing = nil, nil
     end
+    if r.times_failed then
+        writer.put(a.w, 'ZREM', a.base .. keys.RETRIES, id)
+    end
     if status == 'RUNNING' then
         measures.tally(tally, r.next, a.now)
         r.start, r.stop = a.now, 0

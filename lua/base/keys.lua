@@ -24,6 +24,7 @@ keys.STEP_OF = ':step:'             -- ID, hash: the state and the signals of a 
 keys.JOURNAL_OF = ':journal:'       -- ID, hash: the steps of a workflow (features/journal.lua)
 keys.CALLED_OF = ':called:'         -- ID@LIFE, zset: the tasks that a workflow has called
 keys.UNIQUE = ':unique'             -- hash: unique key -> the id of the task that has it
+keys.RETRIES = ':retries'           -- zset: id -> due time, of QUEUED tasks whose last run failed
 keys.SCHEDULES = ':schedules'       -- zset: the tasks that repeat (features/schedules.lua)
 
 -- The sets of tasks. Each task is in exactly one of them (task/placement.lua). Each comment says

@@ -9,7 +9,7 @@
 -- a batch in :after:NAME. A reader that is known to have ended has the score DONE there. A reader
 -- or a batch in another part is asked by the message "wanted". It answers "unwanted", or never.
 --
--- A deletion by kind asks the same about a QUEUED task: see is_awaited().
+-- A deletion by kind asks about a QUEUED task: see must_stay().
 --
 -- The other functions return nil if nothing needs the task, and otherwise one of three words:
 --   NEEDED  something needs it
@@ -17,9 +17,12 @@
 --   MORE    it has more readers than one call can check, and the next call goes on with them
 local keys = require 'base.keys'
 local num = require('base.numbers').num
+local queued = require 'base.queued'
 local reads = require 'base.reads'
+local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
+local kind_of = require('task.kind').of
 local batch_home = require 'features.batch_home'
 local batches = require 'features.batches'
 local callers = require 'features.callers'
@@ -127,7 +130,7 @@ end
 
 -- Returns true if a batch, a workflow or a dependent task needs the QUEUED task. It asks no other
 -- part, and checks one step of readers. Whatever it cannot check counts as a need.
-function needs.is_awaited(base, id, r)
+local function is_awaited(base, id, r)
     if r.batch or r.caller and callers.may_need(base, r) then
         return true
     elseif not r.has_children then
@@ -147,6 +150,13 @@ function needs.is_awaited(base, id, r)
         end
     end
     return false
+end
+
+-- Returns true if a deletion by kind has to leave the QUEUED task. That also holds for a due task
+-- that has waited for its time or its parents, because it has not come with a flood.
+function needs.must_stay(base, id, r, now)
+    return (r.parents or queued.is_for_later(id, r)) and kind_of(records.encode(r), 0, now) == 'due'
+        or is_awaited(base, id, r)
 end
 
 -- Applies the message "wanted", by which `from` asks the task `id`, or the batch @NAME.

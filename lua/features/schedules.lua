@@ -22,7 +22,6 @@ local max, min = math.max, math.min
 local NEVER = 2 ^ 52
 local SLACK_MIN = 300000 -- no schedule is overdue sooner than so many ms after a run began
 local USUAL_TIMES = 3    -- nor sooner than after so many times its usual duration
-local FIRST_TRIES = 3    -- see is_overdue
 local PERIOD = 60000     -- the default period, in ms
 local LINE_COST = 1024   -- reading a line of a history counts as at least so many bytes
 
@@ -36,10 +35,11 @@ function schedules.has_failed(r)
     return r.status == 'FAILED' or r.status == 'TIMEOUT' or r.earlier_failures or r.was_failing
 end
 
--- A schedule that has ended in another way than by a failure is not failing.
+-- A schedule is failing from a failed run on, also while it is retried. One that has ended in
+-- another way than by a failure is not.
 local function is_failing(r)
     return r.status == 'FAILED' or r.status == 'TIMEOUT'
-        or not ENDED[r.status] and schedules.has_failed(r)
+        or not ENDED[r.status] and (r.times_failed or schedules.has_failed(r))
 end
 
 -- Returns the score of a schedule in the index.
@@ -77,13 +77,11 @@ local function planned_pause(r, task)
 end
 
 -- Returns true if the schedule has been trying to succeed for too long. It may take as long as the
--- pause before its first try was, but at most a day, unless its runs usually take longer. One that
--- has never succeeded gets no such time after it has failed a few times.
+-- pause before its first try was, but at most a day, unless its runs usually take longer.
 local function is_overdue(r, task, now)
     local since = tonumber(r.owed_since or r.continued_since
                            or r.status == 'RUNNING' and r.start or now)
-    local pause = r.succeeded_at and since - tonumber(r.succeeded_at)
-        or tonumber(r.times_failed or 0) >= FIRST_TRIES and 0 or planned_pause(r, task)
+    local pause = r.succeeded_at and since - tonumber(r.succeeded_at) or planned_pause(r, task)
     local usual = schedules.usual_duration(r) or 0
     return now - since > max(min(pause, DAY), USUAL_TIMES * usual, SLACK_MIN)
 end

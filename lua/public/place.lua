@@ -2,12 +2,12 @@
 -- which a task belongs, and the id of a new task.
 local keys = require 'base.keys'
 local protocol = require 'base.protocol'
+local DIGITS = require('base.queued').DIGITS
 local partition = require 'features.partition'
 
 local format, match, sub = string.format, string.match, string.sub
 local floor = math.floor
 
-local DIGITS = '0123456789abcdefghjkmnpqrstvwxyz'
 local SLOTS = 16384
 -- For each bit of a hash slot, the bits of an id's last four characters that change it alone. See
 -- part_id_join in core/redis/part.c.
@@ -92,19 +92,6 @@ function place.new_id(here, text, unique_key)
         return with_slot(id, b % floor(SLOTS / here.parts) * here.parts + here.part)
     end
     return id
-end
-
--- Returns the time at which Stint has made the id, or nil if it is the user's own.
-function place.time_of_id(id)
-    if #id ~= 26 or not match(id, '^0.........[ef]..[89abrstv]') or match(id, '[^%da-hjkmnp-tv-z]')
-    then
-        return nil
-    end
-    local ms = 0
-    for i = 1, 10 do
-        ms = ms * 32 + string.find(DIGITS, sub(id, i, i), 1, true) - 1
-    end
-    return ms
 end
 
 return place

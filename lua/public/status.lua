@@ -1,11 +1,11 @@
 -- Writes the status of a task as public JSON, out of a reply of task_status.
 -- client/lib/look/status.c does the same in C, and tests/system/public_calls.py compares the two.
 local num = require('base.numbers').num
+local time_in_id = require('base.queued').time_in_id
 local records = require 'base.records'
 local texts = require 'base.texts'
 local kind = require 'task.kind'
 local options = require 'public.options'
-local place = require 'public.place'
 local syntax = require 'public.syntax'
 local times = require 'public.times'
 
@@ -97,7 +97,7 @@ end
 local function add_times(fields, id, r)
     local start = count(r.start_time) > 0 and count(r.start_time) or r.next
     fields.start_time, fields.stop_time = time(start), time(r.stop_time)
-    fields.queued_time = time(r.queued_time or math.min(place.time_of_id(id) or start, start))
+    fields.queued_time = time(r.queued_time or math.min(time_in_id(id) or start, start))
     fields.next_run_time, fields.last_run_time = time(r.next), time(r.start)
     if records.ENDED[r.status] and count(r.start_time) == 0 then
         fields.next_run_time = time(r.start > 0 and r.start + 60000)

@@ -34,6 +34,9 @@ function moves.leave(w, id, r, task)
     if r.stop_time and (r.status == 'QUEUED' or r.status == 'ASSIGNED') then
         put(w, 'ZREM', w.base .. keys.EXPIRY, id)
     end
+    if r.times_failed and r.status == 'QUEUED' then
+        put(w, 'ZREM', w.base .. keys.RETRIES, id)
+    end
 end
 
 -- Arranges that a worker wakes when the QUEUED task is due. Does nothing if the task is
@@ -114,6 +117,9 @@ function moves.requeue(w, id, r, due, task, turn)
     end
     if records.deadline(r) then
         put(w, 'ZADD', w.base .. keys.EXPIRY, r.stop_time, id)
+    end
+    if r.times_failed ~= r.earlier_failures then
+        put(w, 'ZADD', w.base .. keys.RETRIES, num(due), id)
     end
     moves.save(w, id, r)
     moves.wake_for(w, r, task)

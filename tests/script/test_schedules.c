@@ -40,13 +40,12 @@ TEST(test_a_task_that_is_no_schedule_leaves_no_trace)
     REDIS("0", "EXISTS {stint:main}:schedules");
 }
 
-TEST(test_a_schedule_is_failing_from_its_last_retry_to_its_next_success)
+TEST(test_a_schedule_is_failing_from_a_failed_run_to_its_next_success)
 {
     rules_queue("a", HOURLY " retry=1 delay=10");
     run(7, "COMPLETED", "");
     run(5, "FAILED", "{1}");
-    assert_string_equal(health("0"), "7 {1}  FAILED:5:1 COMPLETED:7:0");
-    assert_string_equal(health("1"), "none");
+    assert_string_equal(health("1"), "7 {1} failing FAILED:5:1 COMPLETED:7:0");
     assert_int_equal(rules_number("a", "planned"), RULES_START + HOUR);
     run(6, "TIMEOUT", "{2}");
     assert_string_equal(health("1"),
@@ -98,36 +97,22 @@ TEST(test_so_does_one_that_waits_for_longer_than_usual)
     assert_non_null(strstr(health("0"), "COMPLETED:7200000"));
 }
 
-TEST(test_endless_retries_make_a_schedule_overdue)
-{
-    rules_queue("a", HOURLY " retry=-1 delay=2400000");
-    run(0, "FAILED", "");
-    run(0, "FAILED", "");
-    assert_string_equal(health("1"), "none");
-    run(0, "FAILED", "");
-    assert_non_null(strstr(health("1"), "overdue"));
-}
-
 TEST(test_a_schedule_that_has_never_succeeded_becomes_overdue)
 {
     static const struct {
         const char *rules, *json;
-        int failures;
         int64_t after_ms;
-    } cases[] = {{"period=10000", "{}", 1, 5 * MINUTE},
-                 {"cron=1", "{\"cronline\":\"* * * * *\"}", 1, 5 * MINUTE},
-                 {"cron=1", "{\"cronline\":\"*/20 * * * *\"}", 1, 20 * MINUTE},
-                 {"cron=1", "{\"cronline\":\"7 * * * *\"}", 1, HOUR},
-                 {"cron=1", "{\"cronline\":\"0 3 * * *\"}", 2, DAY},
-                 {"cron=1", "{\"cronline\":\"0 3 * * *\"}", 3, 5 * MINUTE}};
+    } cases[] = {{"period=10000", "{}", 5 * MINUTE},
+                 {"cron=1", "{\"cronline\":\"* * * * *\"}", 5 * MINUTE},
+                 {"cron=1", "{\"cronline\":\"*/20 * * * *\"}", 20 * MINUTE},
+                 {"cron=1", "{\"cronline\":\"7 * * * *\"}", HOUR},
+                 {"cron=1", "{\"cronline\":\"0 3 * * *\"}", DAY}};
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
         rules_clean(NULL);
         EXPECT("", "queue_task", "0", "a", "f", "+0", "",
                rules_text("repeats=0 retry=-1 %s", cases[i].rules),
                cases[i].json);
-        for (int k = 1; k <= cases[i].failures; k++)
-            run(0, k < cases[i].failures ? "FAILED !0" : "FAILED !999999999",
-                "");
+        run(0, "CONTINUED !999999999", "0:");
         rules_now += cases[i].after_ms;
         assert_null(strstr(ASK("schedules", "", "1"), "overdue"));
         rules_now += 1;

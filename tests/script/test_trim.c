@@ -176,6 +176,28 @@ TEST(test_a_deletion_by_kind_takes_only_queued_tasks)
     }
 }
 
+TEST(test_a_deletion_by_kind_leaves_a_due_task_that_has_waited)
+{
+    char id[27] = "0000000000e008000000000000"; /* as Stint makes them */
+    for (int64_t i = 9, ms = rules_now; i >= 0; i--, ms /= 32)
+        id[i] = "0123456789abcdefghjkmnpqrstvwxyz"[ms % 32];
+    const char *const ids[] = {"reminder", "with-rules", id, "child"};
+    rules_bring("parent", "COMPLETED", "");
+    EXPECT("", "queue_task", "0", ids[0], "f", "+1", "", "", "{}");
+    EXPECT("", "queue_task", "0", ids[1], "f", "+1", "", "retry=1", "{}");
+    EXPECT("", "queue_task", "0", ids[2], "f", "+11000", "", "", "{}");
+    EXPECT("", "queue_task", "0", ids[3], "f", "+0", "", "after=parent", "{}");
+    EXPECT("", "queue_task", "0", "later", "f", "+99000", "", "", "{}");
+    id[25] = '1';
+    EXPECT("", "queue_task", "0", id, "f", "+0", "", "", "{}");
+    rules_now += 11000;
+    BY_KIND("OK", id);
+    BY_KIND("OK", "later");
+    id[25] = '0';
+    for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++)
+        BY_KIND("NEEDED", ids[i]);
+}
+
 TEST(test_a_deletion_by_kind_leaves_what_a_workflow_has_called)
 {
     IN_EACH_GROUP(group)

@@ -20,7 +20,7 @@ struct index_look {
     char *fault; /* the first that was found, "": none yet */
     size_t base_len;
     uint32_t n_placed; /* tasks that are where they belong */
-    uint32_t n_expiring;
+    uint32_t n_expiring, n_retrying;
 };
 
 static const struct object *index_key(const struct index_look *l,
@@ -133,6 +133,11 @@ static void index_more(struct index_look *l, const char *id,
         if (!index_has(index_key(l, ":expiry", "", key), id))
             index_fail(l, id, text, key);
     }
+    if (is_queued && rec->times_failed > rec->times_past) {
+        l->n_retrying++;
+        if (!index_has(index_key(l, ":retries", "", key), id))
+            index_fail(l, id, text, key);
+    }
     if (record_get(text, " wait=", value) &&
         index_size(index_key(l, ":parents:", id, key)) !=
             (uint32_t)strtoul(value, NULL, 10))
@@ -237,6 +242,8 @@ void sim_index_find(struct sim *s, const char *base,
     if (index_size(index_key(&l, ":expiry", "", key)) != l.n_expiring)
         index_say(&l, "there are others than %u tasks in %s", l.n_expiring,
                   key);
+    if (index_size(index_key(&l, ":retries", "", key)) != l.n_retrying)
+        index_say(&l, "%s has tasks that wait for no retry", key);
 }
 
 void sim_index_check(struct sim *s, const struct sim_call_view *c,

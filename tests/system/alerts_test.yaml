@@ -152,20 +152,34 @@ tests:
                 Tasks go on without it, but nobody sees them: dashboard, REST and
                 these alerts. See its log.
 
-  - name: a release makes one function fail; another always fails, and a third did long ago
+  - name: a release brings an error, and a worker that was cut off has lost runs
     interval: 1m
     input_series:
-      - {series: 'stint_release_first_seen_timestamp_seconds{job="stint",release="v2"}', values: '_x120 7200x100'}
-      - {series: 'stint_runs_ended_total{job="stint",group="main",function="new",status="FAILED"}', values: '0x125 1+1x95'}
-      - {series: 'stint_runs_ended_total{job="stint",group="main",function="always",status="FAILED"}', values: '1+1x220'}
-      - {series: 'stint_runs_ended_total{job="stint",group="main",function="once",status="FAILED"}', values: '3x220'}
+      - {series: 'stint_trouble{job="stint",code="release_failing",severity="warning",group="g",subject="v2"}', values: '_x5 1x10'}
+      - {series: 'stint_trouble{job="stint",code="runs_lost",severity="warning",subject="w"}', values: '_x5 1x10'}
+      - {series: 'stint_runs_ended_total{job="stint",group="g",function="f",status="LOST"}', values: '0x5 1x10'}
+      - {series: 'stint_runs_ended_total{job="stint",group="h",function="f",status="LOST"}', values: '3x15'}
     alert_rule_test:
-      - {eval_time: 122m, alertname: StintFailuresAfterRelease, exp_alerts: []}
-      - eval_time: 130m
+      - {eval_time: 3m, alertname: StintFailuresAfterRelease, exp_alerts: []}
+      - {eval_time: 14m, alertname: StintTrouble, exp_alerts: []}
+      - eval_time: 8m
         alertname: StintFailuresAfterRelease
         exp_alerts:
-          - exp_labels: {severity: ticket, group: main, function: new, status: FAILED}
+          - exp_labels: {severity: ticket, group: g}
             exp_annotations:
-              summary: "main: new has begun to fail around a new release"
-              description: stint releases shows the errors that began in each release.
-      - {eval_time: 200m, alertname: StintFailuresAfterRelease, exp_alerts: []}
+              summary: "g: a release has brought a new error"
+              description: stint doctor says more, and what to do.
+      - eval_time: 8m
+        alertname: StintRunsLost
+        exp_alerts:
+          - exp_labels: {severity: ticket, group: g}
+            exp_annotations:
+              summary: "g: runs are lost with their workers"
+              description: stint doctor says more, and what to do.
+      - eval_time: 8m
+        alertname: StintLeasesLost
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: Workers lost their lease and gave up what they ran
+              description: stint doctor says more, and what to do.

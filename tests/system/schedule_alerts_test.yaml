@@ -30,4 +30,4 @@ tests:
           - exp_labels: {severity: ticket, group: g, id: d}
             exp_annotations:
               summary: "g: the schedule d has not succeeded for too long"
-              description: Its run hangs, or its runs are retried, stopped or lost.
+              description: Its run hangs, or its runs are stopped or lost.

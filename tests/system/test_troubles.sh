@@ -20,6 +20,12 @@ export STINT_URL=unix://$tmp/s
 S() { "$STINT" "$@" >/dev/null 2>>commands.log || fail "stint $*"; }
 has() { grep -q "$1" <<<"$("$STINT" doctor)"; }
 lacks() { ! has "$1"; }
+follow() { # WORDS: runs the first of doctor's commands that has them
+    local command
+    command=$(grep -o '`stint [^`]*`' <<<"$("$STINT" doctor)" | grep -e "$1") || fail "no remedy: $1"
+    command=${command%%$'\n'*}
+    PATH=$(dirname "$STINT"):$PATH sh -c "${command//\`/}" >>commands.log 2>&1 || fail "$command"
+}
 sent() { grep -qs "$1" received; }
 
 cat >tasks.py <<'END'
@@ -147,6 +153,15 @@ def flaky():
 @stint.task
 def broken():
     raise KeyError("currency")
+
+@stint.task(group_name="mail", timeout=3600)
+def mail():
+    time.sleep(3600)
+
+@stint.task
+def checkout(is_ordered=False):
+    run = stint.current_run()
+    run.wait_for("approval", timeout=3600) if is_ordered else run.call("mail", mail)
 END
 queue() { # N FUNCTION
     seq "$1" | sed "s/.*/{\"function\":\"$2\",\"group_name\":\"shop\",\"retry_failed\":9,\"retry_delay\":3600}/" |
@@ -163,15 +178,25 @@ touch loaded
 until_true 60 "the history has begun" has_history
 queue 200 fine
 until_true 60 "healthy tasks have run" completed 200
+seq 1100 | sed 's/.*/{"function":"fine","group_name":"shop","start_time":"+30m"}/' | S queue-task --file -
 queue 20 flaky
-until_true 30 "retries are a trouble among them" has '20 tasks of flaky in group shop .*tasks_retrying'
+until_true 30 "retries are a trouble among them, and behind reminders" has '20 tasks of flaky in group shop .*tasks_retrying'
 until_true 30 "with an alert that has the error" sent ' /all .*the service is down.*"alert":"tasks_retrying"'
 lacks release_failing || fail "the first release is not blamed"
 queue 20 flaky
 until_true 60 "many runs fail" has '40 of .*runs_failing'
+S queue-task flaky --id leap --group shop --cronline '0 3 29 2 *' --retry-failed 9 --retry-delay 3600
+S run-now leap --group shop
+until_true 30 "a schedule that is retried is failing" has 'leap of group shop is failing'
 touch mended
-S run-now --matching --group shop --function flaky --kind retrying --yes
+S group shop --pause
+follow 'run-now --matching'
+lacks tasks_retrying || fail "retries that are due are no trouble"
+S group shop --resume
+follow 'run-now leap'
 until_true 60 "the remedy lets them succeed" completed 240
+until_true 30 "and the schedule" lacks schedule_failing
+S delete-task leap --group shop
 until_true 30 "which ends the trouble" sent ' /all .*"alert":"tasks_retrying","state":"resolved"'
 lacks 'stint errors' || fail "nobody is sent to an empty list of errors"
 kill "$first"
@@ -180,7 +205,35 @@ forget "$first"
 worker second --python shop --concurrency 1 --group shop --release v2
 S queue-task broken --group shop
 until_true 60 "the second release is blamed" has 'release v2 .*release_failing'
-kill "$worker_pid"
+second=$worker_pid
+
+# ---- A flood of workflows ----------------------------------------------------------------
+
+count() { "$STINT" list --limit 0 "$@" | wc -l; }
+are_called() { [ "$(count --function mail --status QUEUED,ASSIGNED,RUNNING)" = "$1" ]; }
+worker mailer --python shop --concurrency 1 --group mail
+mailer=$worker_pid
+S queue-task checkout --group shop --id ordered --args '[true]'
+queue 220 checkout
+until_true 90 "the workflows have called their children" are_called 220
+S queue-task fine --group mail --start-time -2m --priority -1
+until_true 60 "the remedy names the workflows" has 'Workflows of checkout have called'
+follow 'function checkout'
+until_true 60 "and ends the flood" are_called 0
+equal "a workflow that waits for a signal goes on" 1 "$(count --function checkout --kind paused)"
+
+# ---- Redis restarts --------------------------------------------------------------------
+
+kill "$second"
+wait "$second"
+forget "$second"
+kill_hard "$mailer"
+until_true 30 "a worker dies" has 'mailer.*worker_dead'
+redis-cli -s "$tmp/s" SAVE >/dev/null
+kill_hard "$redis"
+start_redis "$tmp/s"
+until_true 30 "it is still listed" eval '"$STINT" workers | grep -q mailer'
+lacks 'worker_dead\|no_workers' || fail "workers have time to connect again"
 
 # ---- Redis stays away ------------------------------------------------------------------
 

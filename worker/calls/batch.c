@@ -53,11 +53,13 @@ static void on_batch(const struct redisReply *reply,
         struct held *h = b->held[i];
         size_t len;
         if (reply != NULL && b->script == SCRIPT_REPORT &&
-            strcmp(reply_str(reply, (size_t)i + 1, &len), "STALE") == 0)
+            strcmp(reply_str(reply, (size_t)i + 1, &len), "STALE") == 0) {
+            w->record.run_lost_ms = reply_i64(reply, 0) / 1000;
             log_warn(w->log, log_event("stale"), log_text("id", h->run.id),
                      log_text("function", h->run.function),
                      log_text("text", "its run has ended, but Redis has lost "
                                       "the task or taken it back"));
+        }
         if (reply == NULL)
             held_move(&w->held, h, is_start ? HELD_ASSIGNED : HELD_DONE);
         else if (is_start &&

@@ -56,6 +56,8 @@ static void stale_drop(struct worker_group *g, const struct redisReply *reply,
         log_warn(w->log, log_event("stale"), log_text("id", h->run.id),
                  log_text("function", h->run.function),
                  log_text("text", "not ours any more"));
+        if (h->state == HELD_RUNNING)
+            w->record.run_lost_ms = g->heard_us / 1000;
         held_drop(w, h);
     }
 }

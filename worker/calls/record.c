@@ -132,6 +132,8 @@ char *record_write(const struct worker *w)
     record_troubles(w, o);
     if (w->fleet.is_known) /* see data_lost.c */
         json_object_set_new(o, "known", json_true());
+    if (w->record.run_lost_ms != 0)
+        record_add(o, "run_lost_ms", w->record.run_lost_ms);
     if (w->fleet.data_lost_ms != 0)
         record_add(o, "data_lost_ms", w->fleet.data_lost_ms);
     size_t len = json_dumpb(o, NULL, 0, JSON_COMPACT) + sizeof(",'runs':[]");

@@ -313,7 +313,8 @@ struct worker_record {
     int64_t started_wall_ms;
     int64_t n_runs, n_failed;
     int64_t reconnects, leases_lost;
-    double (*load)(void);    /* of the host; NULL: unknown */
+    int64_t run_lost_ms;  /* when a run was last taken away, by Redis's clock */
+    double (*load)(void); /* of the host; NULL: unknown */
     int64_t (*rss_kb)(void); /* our memory; NULL: unknown */
 };
 

@@ -168,8 +168,11 @@ static void sum_print(const struct common *common, const struct matching *m,
     putchar('\n');
     if (sum->needed)
         printf("%" PRIu64 " %s still needed by a dependent task, a workflow, a "
-               "batch or a waiting client\n",
-               sum->needed, sum->needed == 1 ? "is" : "are");
+               "batch or a waiting client, or %s due after a wait for a start "
+               "time "
+               "or for parents\n",
+               sum->needed, sum->needed == 1 ? "is" : "are",
+               sum->needed == 1 ? "is" : "are");
 }
 
 static bool is_answer_yes(const char *question)

@@ -997,6 +997,9 @@ struct stint_worker_status {
     /* When it has last noticed that Redis has lost its data, in ms since the
      * epoch, or 0. */
     int64_t data_lost_ms;
+    /* When it has last given up a run because its lease had ended, in ms since
+     * the epoch, or 0. */
+    int64_t run_lost_ms;
 };
 
 /* Receives one worker. Return non-zero to stop. */

@@ -12,7 +12,8 @@ target_sources(stintcore PRIVATE
   repair.c
   sentence.c
   sentences.c
-  trouble_retries.c
+  trouble_flood.c
+    trouble_retries.c
   trouble_runs.c
   trouble_schedules.c
   trouble_shards.c

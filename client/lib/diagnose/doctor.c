@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "err.h"
+#include "trouble.h"
 
 void finding_say(struct finding *f, enum stint_finding_state state,
                  const char *advice, const char *format, ...)
@@ -56,10 +57,21 @@ int doctor_tell_own(struct doctor *d, const char *name, const struct finding *f)
     return f->text[0] != '\0' && doctor_tell(d, &told);
 }
 
+static int trouble_skip(const struct stint_trouble *t, void *arg)
+{
+    (void)t, (void)arg;
+    return 0;
+}
+
+/* Checks the setup of Redis. */
 static int doctor_walk(struct doctor *d, const struct doctor_look *looks)
 {
+    struct trouble_look shards = {d->s, .fn = trouble_skip};
+    trouble_judge_info(&shards, d->info);
     for (; looks->name != NULL; looks++) {
         struct finding f = {STINT_FINDING_OK, "", ""};
+        if (trouble_has_told(&shards, looks->name))
+            continue; /* the trouble says more */
         if (missing_note(&d->missing, looks->name, looks->look(d, &f), d->err))
             return -1;
         if (doctor_tell_own(d, looks->name, &f))

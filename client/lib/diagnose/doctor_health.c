@@ -98,14 +98,6 @@ static const struct {
     {"backlog", NULL, "no breaker is open, and no task waits for long"},
 };
 
-static int has_trouble(const struct trouble_look *l, const char *check)
-{
-    for (size_t i = 0; i < TROUBLE_CODES; i++)
-        if (l->n_told[i] > 0 && strcmp(trouble_table[i].check, check) == 0)
-            return 1;
-    return 0;
-}
-
 static int trouble_show(const struct stint_trouble *t, void *arg)
 {
     const struct stint_finding told = {sizeof(told),
@@ -126,7 +118,7 @@ int doctor_show_health(struct doctor *d)
     int rc = troubles_find(&l) ? -1 : l.is_stopped;
     for (size_t i = 0; i < sizeof(checks) / sizeof(*checks) && rc == 0; i++) {
         struct finding f = {OK, "", ""};
-        if (has_trouble(&l, checks[i].name))
+        if (trouble_has_told(&l, checks[i].name))
             continue;
         if (checks[i].say != NULL)
             checks[i].say(d, &l, &f);

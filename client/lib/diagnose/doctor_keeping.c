@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "doctor.h"
+#include "trouble.h"
 
 #define OK      STINT_FINDING_OK
 #define WARNING STINT_FINDING_WARNING
@@ -18,45 +19,31 @@
     "in "                                                                      \
     "the URL; or run doctor as a user who may CONFIG GET"
 
-/* 0: it evicts nothing. 1: only keys that expire. 2: any key. */
-static int policy_harm(const char *policy)
-{
-    return strcmp(policy, "noeviction") == 0      ? 0
-           : strncmp(policy, "volatile-", 9) == 0 ? 1
-                                                  : 2;
-}
-
 int look_policy(struct doctor *d, struct finding *f)
 {
-    char worst[SETTING_CAP] = "", one[SETTING_CAP];
-    /* More users may INFO than CONFIG GET. */
+    char policy[SETTING_CAP] = "";
+    /* More users may INFO than CONFIG GET. Of a cluster, take one that evicts. */
     for (const char *at = d->info;
-         (at = info_find(at, "maxmemory_policy")) != NULL;) {
-        snprintf(one, sizeof(one), "%.*s", (int)strcspn(at, "\r\n"), at);
-        if (*worst == '\0' || policy_harm(one) > policy_harm(worst))
-            memcpy(worst, one, sizeof(worst));
-    }
-    if (strncmp(worst, "allkeys-", strlen("allkeys-")) == 0)
-        return 0; /* that is a trouble */
+         (at = info_find(at, "maxmemory_policy")) != NULL;)
+        if (*policy == '\0' || strcmp(policy, "noeviction") == 0)
+            snprintf(policy, sizeof(policy), "%.*s", (int)strcspn(at, "\r\n"),
+                     at);
     int rc =
-        *worst != '\0' ? 1 : doctor_setting(d, f, "maxmemory-policy", worst);
+        *policy != '\0' ? 1 : doctor_setting(d, f, "maxmemory-policy", policy);
     if (rc <= 0)
         return rc;
-    if (policy_harm(worst) == 0)
+    if (strcmp(policy, "noeviction") == 0)
         finding_say(f, OK, NULL, "maxmemory-policy noeviction");
-    else if (policy_harm(worst) == 1)
+    else if (strncmp(policy, "volatile-", strlen("volatile-")) == 0)
         finding_say(f, WARNING,
                     "set it to noeviction. Tasks are safe, but a full Redis "
                     "drops the charts, wakes waiting clients late, and forgets "
                     "the ids of pruned tasks: one that is queued again within "
                     "the hour then runs again",
-                    "maxmemory-policy is %.40s", worst);
-    else
-        finding_say(
-            f, FAULT,
-            "CONFIG SET maxmemory-policy noeviction, and in redis.conf "
-            "or at your provider: when memory is short Redis drops tasks",
-            "maxmemory-policy is %.40s", worst);
+                    "maxmemory-policy is %.40s", policy);
+    else /* Without INFO, there is no trouble that says so. */
+        finding_say(f, FAULT, trouble_table[TROUBLE_EVICTION_ON].remedy,
+                    "maxmemory-policy is %.40s", policy);
     return 0;
 }
 
@@ -135,8 +122,6 @@ static void replicas_judge_hidden(struct doctor *d, struct finding *f)
 int look_disk(struct doctor *d, struct finding *f)
 {
     char on[SETTING_CAP], sync[SETTING_CAP];
-    if (info_aof(d->info) == INFO_AOF_WAITING)
-        return 0; /* that is a trouble, and no level holds */
     int rc = setting_is_hidden(d, "appendonly");
     if (rc > 0)
         disk_judge_hidden(d, f);
@@ -174,14 +159,7 @@ int look_disk(struct doctor *d, struct finding *f)
 
 int look_disk_state(struct doctor *d, struct finding *f)
 {
-    static const char *const states[] = {"aof_last_write_status",
-                                         "aof_last_bgrewrite_status",
-                                         "rdb_last_bgsave_status"};
-    for (size_t i = 0; i < sizeof(states) / sizeof(*states); i++)
-        for (const char *at = d->info; (at = info_find(at, states[i])) != NULL;)
-            if (strncmp(at, "ok", 2) != 0)
-                return 0; /* that is a trouble */
-    if (info_find(d->info, states[0]) == NULL)
+    if (info_find(d->info, "aof_last_write_status") == NULL)
         return 0;
     if (info_aof(d->info) == INFO_AOF_REWRITING) {
         finding_say(f, WARNING,
@@ -220,8 +198,6 @@ int look_replicas(struct doctor *d, struct finding *f)
     long long good = info_find(d->info, "min_slaves_good_slaves") != NULL
                          ? info_count(d->info, "min_slaves_good_slaves")
                          : info_count(d->info, "connected_slaves");
-    if (wanted > 0 && good < wanted)
-        return 0; /* that is a trouble */
     if (wanted > 0) {
         if (d->level == 2)
             d->level = 3;

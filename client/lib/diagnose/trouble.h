@@ -25,6 +25,7 @@ enum trouble_code {
     TROUBLE_NO_WORKERS,
     TROUBLE_WORKER_IMPAIRED,
     TROUBLE_WORKER_DEAD,
+    TROUBLE_RUNS_LOST,
     TROUBLE_WORKER_CLOCK,
     TROUBLE_RESULTS_WAITING,
     TROUBLE_GROUP_UNSERVED,
@@ -61,7 +62,8 @@ extern const struct trouble_row trouble_table[TROUBLE_CODES];
 struct trouble_words {
     const char *text, *remedy;
 };
-extern const struct trouble_words trouble_memory_stuck, trouble_errors_gone;
+extern const struct trouble_words trouble_memory_stuck, trouble_errors_gone,
+    trouble_flood_of_workflows;
 
 /* The facts of one trouble. Texts are borrowed, and NULL or "" if unknown. */
 struct trouble_facts {
@@ -101,8 +103,10 @@ struct trouble_look {
     size_t n_groups, groups_cap;
     size_t n_active, n_resting; /* live workers that take tasks, and others */
     char release[STINT_RELEASE_LEN + 1]; /* if it is new, and otherwise "" */
-    int64_t n_scanned;      /* tasks that the looks for errors may have read */
-    uint64_t n_queued_read; /* the same for the looks for retries */
+    int64_t release_ms;                  /* when it was first seen */
+    int64_t n_scanned; /* tasks that the looks for errors may have read */
+    int64_t uptime_ms; /* of the primary that has started last; 0: unknown */
+    size_t n_awaited;  /* workers that may be about to connect again */
     size_t n_told[TROUBLE_CODES];
     int is_partial; /* a primary of a cluster is away */
     int is_stopped; /* fn wants no more */
@@ -114,6 +118,12 @@ struct trouble_look {
 int troubles_find(struct trouble_look *l);
 /* Passes one trouble to l->fn. */
 void trouble_tell(struct trouble_look *l, const struct trouble_facts *f);
+/* The same for workers_behind. It adds the remedy for the function facts.name. */
+void trouble_tell_flood(struct trouble_look *l, struct trouble_facts facts);
+/* Returns 1 if a trouble of this check of doctor was told. */
+int trouble_has_told(const struct trouble_look *l, const char *check);
+/* Tells the troubles of the primaries whose INFO is this text. */
+void trouble_judge_info(struct trouble_look *l, const char *info);
 /* Returns NULL if there is no such group. */
 struct trouble_group *trouble_group_find(const struct trouble_look *l,
                                          const char *name, size_t len);

@@ -27,8 +27,10 @@ static int schedule_tell(const struct stint_schedule *c, void *arg)
         f.code = TROUBLE_SCHEDULE_FAILING;
         last_line(error, sizeof(error), t->error);
         f.error = error;
-        if (!strcmp(t->status, "FAILED") || !strcmp(t->status, "TIMEOUT"))
-            f.detail = "and has ended";
+        int has_ended =
+            !strcmp(t->status, "FAILED") || !strcmp(t->status, "TIMEOUT");
+        f.detail = has_ended ? "and has ended" : NULL;
+        f.command = has_ended ? "requeue-task" : "run-now";
     } else if (strcmp(c->trouble, "late") == 0) {
         f.code = TROUBLE_SCHEDULE_LATE;
         f.detail = w->group->stats.paused ? "the group is paused" : t->reason;

@@ -22,6 +22,14 @@ static void shard_tell(const struct shard *h, struct trouble_facts f)
     trouble_tell(h->look, &f);
 }
 
+static void uptime_note(const struct shard *h)
+{
+    int64_t ms = 1000 * info_count(h->info, "uptime_in_seconds") + 1;
+    if (info_find(h->info, "uptime_in_seconds") != NULL &&
+        (h->look->uptime_ms == 0 || ms < h->look->uptime_ms))
+        h->look->uptime_ms = ms;
+}
+
 static void role_judge(const struct shard *h)
 {
     char role[32];
@@ -127,7 +135,7 @@ static void connections_judge(const struct shard *h)
         shard_tell(h, f);
 }
 
-static void info_judge(struct trouble_look *l, const char *info)
+void trouble_judge_info(struct trouble_look *l, const char *info)
 {
     while (*info != '\0') {
         const char *next = strstr(info + 1, "\n" STORE_INFO_NODE ":");
@@ -139,6 +147,7 @@ static void info_judge(struct trouble_look *l, const char *info)
             return;
         }
         (void)info_text(own, STORE_INFO_NODE, h.address, sizeof(h.address));
+        uptime_note(&h);
         role_judge(&h);
         replicas_judge(&h);
         disk_judge(&h);
@@ -157,7 +166,7 @@ int trouble_look_shards(struct trouble_look *l)
     if (info == NULL && why.code != STINT_REDIS) /* some hosts refuse INFO */
         return *l->err = why, -1;
     if (info != NULL && info->str != NULL)
-        info_judge(l, info->str);
+        trouble_judge_info(l, info->str);
     client_reply_free(info);
     return 0;
 }

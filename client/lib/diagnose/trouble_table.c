@@ -73,8 +73,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_RETENTION_SHORTENED] = {"retention_shortened", WARNING, "memory",
         "ended tasks are deleted early, because memory is short",
         "memory is short, so " REDIS " keeps ended tasks for only about {time}",
-        "raise maxmemory, or keep less: set discard_results, or shorten a group's retention with `stint group NAME --retention SECONDS`, "
-        "which deletes failed tasks too"},
+        "raise maxmemory, or keep less: give tasks with large results a short result_ttl"},
     [TROUBLE_CONNECTIONS_HIGH] = {"connections_high", WARNING, "connections",
         "Redis has nearly as many connections as it allows",
         REDIS " has {n} connections of maxclients {of}",
@@ -98,6 +97,10 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "a worker has died",
         "worker {name} has died: its last heartbeat came {time} ago",
         "look for the reason in its log. Its tasks go to any worker that serves their group, and Stint forgets it after an hour"},
+    [TROUBLE_RUNS_LOST] = {"runs_lost", WARNING, "workers",
+        "a worker has lost its lease, and has given up runs",
+        "worker {name} has lost its lease, and gave up a run {time} ago",
+        "its tasks run again. Look for what kept it from Redis: the network, a busy Redis, or a host that stood still"},
     [TROUBLE_WORKER_CLOCK] = {"worker_clock", WARNING, "workers",
         "the clock of a worker's host is wrong",
         "the clock of {name}'s host is {time} off Redis's",
@@ -127,8 +130,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_WORKERS_BEHIND] = {"workers_behind", WARNING, "backlog",
         "more tasks are due than the workers can run in time",
         "{of} tasks of group {group} wait for a free worker, for up to {time}[; by a sample, {name} has about {n}]",
-        "start more workers.[ If these tasks are a mistake, delete all due tasks of that function, also reminders whose time has come: "
-        "`stint group {group} --purge --function {word} --kind due --yes`]"},
+        "start more workers.[ If the tasks of {name} are a mistake, delete those that were queued to run at once: `{command}`]"},
     [TROUBLE_BREAKER_OPEN] = {"breaker_open", WARNING, "backlog",
         "a breaker holds the tasks of a function",
         "the breaker of {name} in group {group} is open or closing, and holds {n} tasks",
@@ -165,7 +167,8 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_SCHEDULE_FAILING] = {"schedule_failing", WARNING, "schedules",
         "a schedule is failing",
         "schedule {subject} of group {group} is failing[, {detail}]",
-        "mend the cause, which `stint schedules` shows. The next run that succeeds ends this trouble"},
+        "mend the cause, which `stint schedules` shows.[ Then run it at once: `stint {command} {subject} --group {group}`.] "
+        "The next run that succeeds ends this trouble"},
     [TROUBLE_SCHEDULE_LATE] = {"schedule_late", WARNING, "schedules",
         "a schedule is late",
         "schedule {subject} of group {group} is late[: {detail}]",
@@ -173,7 +176,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_SCHEDULE_OVERDUE] = {"schedule_overdue", WARNING, "schedules",
         "a schedule has not succeeded for too long",
         "schedule {subject} of group {group} has not succeeded for too long",
-        "`stint task-status {group}/{subject} --runs` shows whether its run hangs, or its runs are retried, stopped or lost"},
+        "`stint task-status {group}/{subject} --runs` shows whether its run hangs, or its runs are stopped or lost"},
     [TROUBLE_SCHEDULE_MISSING] = {"schedule_missing", WARNING, "schedules",
         "a declared schedule is missing",
         "schedule {subject} of group {group} is gone, although its owner {name} declares it",
@@ -192,6 +195,9 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
 const struct trouble_words trouble_memory_stuck = {
     "memory is short in " REDIS ", and deleting more ended tasks gains nothing: living tasks, needed results or other data fill it",
     "raise maxmemory. " FIND_TASKS ". A task also keeps the results of the tasks and batches that it waits for"};
+const struct trouble_words trouble_flood_of_workflows = {NULL,
+    "start more workers. Workflows of {detail} have called these tasks. If they are a mistake, delete those that have not begun, "
+    "and stop those that wait for a child: `{command}`"};
 const struct trouble_words trouble_errors_gone = {NULL,
     "no task was found that still has one of these errors, so the tasks have probably succeeded in a retry or were "
     "deleted. If no more runs fail, this trouble ends by itself"};

@@ -89,6 +89,7 @@ static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
     struct trouble_facts f = facts_of(TROUBLE_GROUP_UNSERVED, g, w);
     struct stint_rate rate = {0};
     if (w->tasks > 0 && g->stats.workers == 0) {
+        f.is_fading |= l->n_awaited > 0;
         trouble_tell(l, &f);
         return 0;
     }
@@ -102,10 +103,12 @@ static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
         rate.window_s > 0 &&
         (rate.time_to_clear_s < 0 || rate.time_to_clear_s >= LATE_S / 2);
     f.code = is_stuck ? TROUBLE_GROUP_STUCK : TROUBLE_WORKERS_BEHIND;
-    if (l->o.late_s == 0 && !is_stuck && will_be_late)
-        trouble_tell(l, &f);
-    else
+    f.is_fading |=
+        (double)f.time_ms < late_ms(l) && (l->o.late_s > 0 || !will_be_late);
+    if (is_stuck)
         wait_judge(l, f);
+    else
+        trouble_tell_flood(l, f);
     return 0;
 }
 

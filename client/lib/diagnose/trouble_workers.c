@@ -8,7 +8,8 @@
 enum {
     CLOCK_OFF_MS = 2000,
     OUTBOX_MAX = 1000,
-    START_MS = 60000,      /* so long a new worker may load its tasks */
+    START_MS = 60000, /* so long a worker may load its tasks, or reconnect */
+    RUNS_LOST_MS = 900000, /* so long the loss of a run is a trouble */
     DATA_LOST_MS = 3600000 /* so long a loss of data is a trouble */
 };
 
@@ -53,6 +54,14 @@ static const char *impairment_of(const struct trouble_look *l,
     return NULL;
 }
 
+/* Returns 1 if Redis has just started, and has not heard from the worker since. */
+static int is_awaited(const struct trouble_look *l,
+                      const struct stint_worker_status *w)
+{
+    return l->uptime_ms > 0 && l->uptime_ms < START_MS &&
+           w->heartbeat_age_ms > l->uptime_ms;
+}
+
 static int worker_judge(const struct stint_worker_status *w, void *arg)
 {
     struct fleet *fleet = arg;
@@ -60,9 +69,11 @@ static int worker_judge(const struct stint_worker_status *w, void *arg)
     int is_active = strcmp(w->status, "ACTIVE") == 0;
     if (strcmp(w->status, "DEAD") == 0) {
         fleet->n_dead++;
+        l->n_awaited += (size_t)is_awaited(l, w);
         worker_tell(l, w,
                     (struct trouble_facts){TROUBLE_WORKER_DEAD,
-                                           .time_ms = w->heartbeat_age_ms});
+                                           .time_ms = w->heartbeat_age_ms,
+                                           .is_fading = is_awaited(l, w)});
         return 0;
     }
     ++*(is_active ? &l->n_active : &l->n_resting);
@@ -75,6 +86,11 @@ static int worker_judge(const struct stint_worker_status *w, void *arg)
         worker_tell(l, w,
                     (struct trouble_facts){TROUBLE_WORKER_IMPAIRED,
                                            .detail = impairment});
+    if (w->run_lost_ms > 0 && l->now_ms - w->run_lost_ms < RUNS_LOST_MS)
+        worker_tell(l, w,
+                    (struct trouble_facts){
+                        TROUBLE_RUNS_LOST,
+                        .time_ms = llabs(l->now_ms - w->run_lost_ms)});
     if (w->outbox > OUTBOX_MAX)
         worker_tell(
             l, w,
@@ -98,8 +114,9 @@ int trouble_look_workers(struct trouble_look *l)
                       : fleet.n_dead > 0 ? "all have died"
                                          : NULL;
     if (l->n_active == 0)
-        trouble_tell(
-            l, &(struct trouble_facts){TROUBLE_NO_WORKERS, .detail = why});
+        trouble_tell(l,
+                     &(struct trouble_facts){TROUBLE_NO_WORKERS, .detail = why,
+                                             .is_fading = l->n_awaited > 0});
     if (fleet.data_lost_ms <= 0)
         return 0;
     int64_t age_ms = l->now_ms - fleet.data_lost_ms;

@@ -49,6 +49,14 @@ void trouble_tell(struct trouble_look *l, const struct trouble_facts *f)
     l->is_stopped = l->fn(&t, l->arg) != 0;
 }
 
+int trouble_has_told(const struct trouble_look *l, const char *check)
+{
+    for (size_t i = 0; i < TROUBLE_CODES; i++)
+        if (l->n_told[i] > 0 && strcmp(trouble_table[i].check, check) == 0)
+            return 1;
+    return 0;
+}
+
 int trouble_read_clock(struct trouble_look *l)
 {
     if (l->now_ms <= 0)

@@ -205,6 +205,7 @@ static int worker_show(const struct worker_row *row, stint_workers_fn fn,
         .runs = runs != NULL ? runs : "[]",
         .busy = record_i64(o, json_object_get(o, "busy") ? "busy" : "running"),
         .data_lost_ms = record_i64(o, "data_lost_ms"),
+        .run_lost_ms = record_i64(o, "run_lost_ms"),
         .troubles = troubles,
         .n_troubles = record_troubles(o, troubles)};
     int stop =

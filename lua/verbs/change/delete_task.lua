@@ -9,6 +9,7 @@
 --   ARGV[4] how  With `unneeded`, the call leaves an ended task that something still needs. With
 --                `dry`, it changes nothing, and only answers NEEDED, LEFT or OK. A deletion by
 --                kind adds `queued`. The call then deletes only a QUEUED task that nothing needs.
+--                A due task that has waited for its start time or its parents counts as needed.
 -- Reply: <now_us> <verdict:OK|NEEDED|ASKED|MORE|LEFT>
 --   verdict  OK means that the task is deleted. With `how`, the other words say why it is not:
 --            - NEEDED: a dependent task, a workflow, a batch or a waiting client needs it.
@@ -50,7 +51,7 @@ return function(KEYS, ARGV)
 
     local w = hooks.writer(base, 'delete_task')
     local need = ARGV[4] and ENDED[r.status] and needs.of(w, id, r, now)
-        or is_by_kind and needs.is_awaited(base, id, r) and 'NEEDED'
+        or is_by_kind and needs.must_stay(base, id, r, now) and 'NEEDED'
     if ARGV[4] == 'dry' then
         return {num(now_us), need == 'NEEDED' and need or 'OK'}
     elseif need then

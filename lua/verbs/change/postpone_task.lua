@@ -61,7 +61,7 @@ return function(KEYS, ARGV)
         return refusal
     elseif not may_postpone(r, how) then
         return redis.error_reply('STATE it waits neither for parents nor for a limit')
-    elseif ARGV[6] == 'unneeded' and needs.is_awaited(base, id, r) then
+    elseif ARGV[6] == 'unneeded' and needs.must_stay(base, id, r, now) then
         return redis.error_reply('STATE something needs it')
     end
 

@@ -27,6 +27,8 @@
 --                       - BRIEF returns outcomes only if the filter searches for a text.
 --                       - OLDEST returns ended tasks in the order in which they will be deleted.
 --                       - RECORDS searches all tasks that have a record, in no order.
+--                       - RETRIES searches only the QUEUED tasks whose last run has failed, in
+--                         the order of their due times.
 --                       - `KEY=NUMBER` lets a task whose record has that field skip all filters
 --                         except `function`, `prefix` and `needed`.
 --                       - LIMIT, PARENT, SIGNAL, BREAKER, FUNCTION and WORKER leave out tasks
@@ -113,7 +115,7 @@ local FIRST_QUEUED, FINISHED, RECORDED = 4, 11, 12
 -- A call may go through thousands of records, so the filters read them without decoding them.
 
 local function read_filter(argv, now)
-    local words = {} -- the statuses, and WAITING, FAILING, BRIEF, OLDEST and RECORDS
+    local words = {} -- the statuses, and WAITING, FAILING, BRIEF, OLDEST, RECORDS and RETRIES
     local limit, waits_in, waits_with = match(argv[5], ' /(%S+)$'), nil, nil
     for word in gmatch(match(argv[5], '^[^/]*'), '%u+') do
         words[word] = true
@@ -428,6 +430,11 @@ end
 -- search need not go through the lines of a million other keys.
 local function plan_places(call, first_kind)
     local places, limit = {base = call.base, n = 0}, call.filter.limit
+    if call.filter.words.RETRIES then
+        walk.add_places(places, keys.RETRIES)
+        places[1].kind = FIRST_QUEUED
+        return places
+    end
     local kinds = limit and {{keys.NAMING_OF .. limit}, {keys.LINE_OF .. limit}} or KINDS
     for kind, row in ipairs(kinds) do
         if kind >= first_kind and (limit or is_wanted(call.filter, row)) then
