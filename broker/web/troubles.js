@@ -12,7 +12,7 @@ const NAMED = 3; /* of one code; one more notice counts the rest */
 /* Returns the words and the address of a trouble's link. Redis has no page. */
 function linkOf({code, group_name: group, subject, name}) {
     if (code.startsWith('schedule_')) return [`schedule ${subject}`, '#/schedules'];
-    if (/^(worker_|no_workers|results_)/.test(code)) return ['workers', '#/workers'];
+    if (/^(worker_|no_workers|results_|runs_lost)/.test(code)) return ['workers', '#/workers'];
     return {
         release_failing: [`release ${subject}`, address({release: subject}, null, 'errors')],
         runs_failing: [name ?? group, address({group_name: group}, null, 'errors')],
