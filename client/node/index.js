@@ -2,19 +2,19 @@
 // Stint for Node.js: `task` and `serve` run tasks for a worker, `Client` queues them.
 // index.d.cts says what each export does.
 'use strict';
-const {startWorker} = require('./lib/attached.js');
-const {LazyClient: Client} = require('./lib/client.js');
-const {currentRun, logFields} = require('./lib/current.js');
-const {syncSchedules} = require('./lib/declared_tasks.js');
-const {defaultClientOf, setDefaultClient} = require('./lib/default_client.js');
-const {onStart, task} = require('./lib/define.js');
+const {startWorker} = require('./lib/worker/in_application.js');
+const {LazyClient: Client} = require('./lib/client/client.js');
+const {currentRun, logFields} = require('./lib/runs/current.js');
+const {syncSchedules} = require('./lib/client/declared_schedules.js');
+const {defaultClientOf, setDefaultClient} = require('./lib/client/default_client.js');
+const {onStart, task} = require('./lib/tasks/task.js');
 const {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
-       TaskFailed} = require('./lib/errors.js');
-const {around, onQueue, onStop} = require('./lib/hooks.js');
-const {configure} = require('./lib/registry.js');
-const {useSentry} = require('./lib/sentry.js');
-const {serve} = require('./lib/serve.js');
-const {testing} = require('./lib/testing.js');
+       TaskFailed} = require('./lib/base/errors.js');
+const {around, onQueue, onStop} = require('./lib/runs/hooks.js');
+const {configure} = require('./lib/functions/registry.js');
+const {useSentry} = require('./lib/integrations/sentry.js');
+const {serve} = require('./lib/worker/process.js');
+const {testing} = require('./lib/testing/testing.js');
 
 function defaultClient() {
     return defaultClientOf(Client);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The package for `import`. It has the same objects as index.js, except that a client throws at
 // once if its settings are wrong.
-import './lib/bundled.mjs';
+import './lib/base/esm_bundle.mjs';
 
 export {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError, TaskFailed, around,
         configure, currentRun, logFields, onQueue, onStart, onStop, serve, setDefaultClient,
         startWorker, syncSchedules, task, testing, useSentry} from './index.js';
-export {Client} from './lib/client.js';
-export {defaultClient} from './lib/define.js';
+export {Client} from './lib/client/client.js';
+export {defaultClient} from './lib/client/default_client.js';

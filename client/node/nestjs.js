@@ -2,13 +2,13 @@
 // stint/nestjs: methods of providers as tasks. nestjs.d.cts says what each export does.
 'use strict';
 const {defaultClient, onStart, onStop, startWorker} = require('./index.js');
-const {defaultsCheck} = require('./lib/define.js');
-const {definitionRead} = require('./lib/definition.js');
-const {callableMake} = require('./lib/job.js');
-const {callerFile} = require('./lib/origin.js');
-const {register} = require('./lib/registry.js');
+const {defaultsCheck} = require('./lib/tasks/task.js');
+const {definitionRead} = require('./lib/tasks/settings.js');
+const {callableMake} = require('./lib/tasks/delay.js');
+const {callerFile} = require('./lib/functions/origin.js');
+const {register} = require('./lib/functions/registry.js');
 
-/** @typedef {import('./lib/definition.js').Definition} Definition */
+/** @typedef {import('./lib/tasks/settings.js').Definition} Definition */
 
 const DEFINITIONS = Symbol.for('stint.nestjs.1'); // on a prototype: method -> Definition
 

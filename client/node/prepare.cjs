@@ -9,7 +9,7 @@ const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 
-const {platformName} = require('./lib/program.js');
+const {platformName} = require('./lib/base/files.js');
 
 const ROOT = path.join(__dirname, '../..');
 const PROGRAM = path.join(__dirname, 'program');

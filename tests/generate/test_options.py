@@ -69,7 +69,7 @@ class NewOption(unittest.TestCase):
                 'client/python/stint/_base/generated.py': "rule='madeup'",
                 'client/python/stint/_queueing/option_types.py':
                     'made_up: int | None',
-                'client/node/lib/generated.js': 'rule: "madeup"',
+                'client/node/lib/base/generated.js': 'rule: "madeup"',
                 'client/node/index.d.cts': 'made_up?: number;',
                 'broker/api/openapi.json': '"made_up"',
                 'docs/stint.1': '.It Fl -made-up Ar n',

@@ -6,7 +6,7 @@ import {createInterface} from 'node:readline';
 
 import {Client, defaultClient, serve, StintError, task}
     from '../../client/node/index.mjs';
-import {urlRead} from '../../client/node/lib/url.js';
+import {urlRead} from '../../client/node/lib/connection/url.js';
 
 const PATIENCE_S = Number(process.env.PATIENCE_S);
 const library = process.argv[2];

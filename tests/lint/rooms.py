@@ -75,7 +75,7 @@ PYTHON = Package('client/python/stint', ('**/*.py',), '_', ('', 'celery'),
                  python_imports)
 NODE = Package('client/node', ('*.*js', 'lib/**/*.*js'), 'lib/', ('',),
                node_imports)
-PACKAGES = (PYTHON,)
+PACKAGES = (PYTHON, NODE)
 
 
 def faults(package: Package, rooms: list[str], files: Files) -> Iterator[str]:

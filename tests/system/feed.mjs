@@ -6,7 +6,7 @@ import {createRequire} from 'node:module';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {Client, StintError} from '../../client/node/index.mjs';
-import {urlRead} from '../../client/node/lib/url.js';
+import {urlRead} from '../../client/node/lib/connection/url.js';
 
 const [, , name, group, stop, out] = process.argv;
 const require = createRequire(import.meta.url);

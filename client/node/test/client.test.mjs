@@ -9,8 +9,8 @@ import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {Client, Refused, StintError} from '../index.mjs';
-import {Caller} from '../lib/caller.js';
-import {Watches} from '../lib/watch.js';
+import {Caller} from '../lib/connection/scripts.js';
+import {Watches} from '../lib/control/wait.js';
 import {Proxy, Server, libraries} from './server.mjs';
 
 const server = await new Server().start();

@@ -6,7 +6,7 @@ import {writeFileSync} from 'node:fs';
 import test from 'node:test';
 
 import required from '../index.js';
-import {commandSend} from '../lib/command.js';
+import {commandSend} from '../lib/control/fleet.js';
 import {Server} from './server.mjs';
 
 const server = await new Server().start();

@@ -5,7 +5,7 @@ import {once} from 'node:events';
 import test from 'node:test';
 
 import {Client, setDefaultClient, task} from '../index.mjs';
-import {Watches} from '../lib/watch.js';
+import {Watches} from '../lib/control/wait.js';
 import {Driver} from './driver.mjs';
 import {Server} from './server.mjs';
 

@@ -8,12 +8,12 @@ import test from 'node:test';
 import {fileURLToPath} from 'node:url';
 
 import {Client, onQueue, setDefaultClient, task} from '../index.mjs';
-import {Caller} from '../lib/caller.js';
-import {flightQueue} from '../lib/flight.js';
-import {Gatherer} from '../lib/gather.js';
-import {Groups} from '../lib/groups.js';
-import {idMake} from '../lib/id.js';
-import {taskMake} from '../lib/task.js';
+import {Caller} from '../lib/connection/scripts.js';
+import {flightQueue} from '../lib/queueing/send.js';
+import {Gatherer} from '../lib/queueing/send_together.js';
+import {Groups} from '../lib/connection/routing.js';
+import {idMake} from '../lib/base/ids.js';
+import {taskMake} from '../lib/queueing/record.js';
 import {Proxy, Server} from './server.mjs';
 
 const vector = (name) => fileURLToPath(new URL(`../../../tests/vectors/${name}`, import.meta.url));

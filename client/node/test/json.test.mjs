@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import {JsonError, jsonRead, jsonWrite, realWrite} from '../lib/json.js';
+import {JsonError, jsonRead, jsonWrite, realWrite} from '../lib/base/json.js';
 
 test('reals have the digits that they need', () => {
     for (const [x, text] of [

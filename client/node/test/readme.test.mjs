@@ -7,7 +7,7 @@ import http from 'node:http';
 import test from 'node:test';
 
 import * as stint from '../index.mjs';
-import {optionsRead} from '../lib/options.js';
+import {optionsRead} from '../lib/queueing/options.js';
 import {Driver} from './driver.mjs';
 import {Server, libraries} from './server.mjs';
 

@@ -7,9 +7,9 @@ import test from 'node:test';
 import {fileURLToPath} from 'node:url';
 import zlib from 'node:zlib';
 
-import {optionalPackage} from '../lib/files.js';
-import {keysLoad, sealReady, unseal} from '../lib/seal.js';
-import {taskMake, taskSeal} from '../lib/task.js';
+import {optionalPackage} from '../lib/base/files.js';
+import {keysLoad, sealReady, unseal} from '../lib/queueing/encryption.js';
+import {taskMake, taskSeal} from '../lib/queueing/record.js';
 
 const folder = fileURLToPath(new URL('../../../tests/vectors/', import.meta.url));
 const all = JSON.parse(readFileSync(`${folder}seal.json`, 'utf8'));

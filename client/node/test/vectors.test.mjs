@@ -4,16 +4,16 @@ import assert from 'node:assert/strict';
 import {readFileSync} from 'node:fs';
 import test from 'node:test';
 
-import {CronError, cronNextMs, cronParse} from '../lib/cron.js';
+import {CronError, cronNextMs, cronParse} from '../lib/queueing/cron.js';
 import {Refused} from '../index.mjs';
-import {errorDigest} from '../lib/error_digest.js';
-import {FrameReader} from '../lib/frames.js';
-import {jsonRead} from '../lib/json.js';
-import {idJoin, partName, partOfId, partSlot} from '../lib/parts.js';
-import {cronStart, taskMake} from '../lib/task.js';
-import {timeRead, timeWrite} from '../lib/time.js';
-import {urlRead} from '../lib/url.js';
-import {stepKey} from '../lib/workflow.js';
+import {errorDigest} from '../lib/control/error_digest.js';
+import {FrameReader} from '../lib/worker/frames.js';
+import {jsonRead} from '../lib/base/json.js';
+import {idJoin, partName, partOfId, partSlot} from '../lib/base/ids.js';
+import {cronStart, taskMake} from '../lib/queueing/record.js';
+import {timeRead, timeWrite} from '../lib/base/time.js';
+import {urlRead} from '../lib/connection/url.js';
+import {stepKey} from '../lib/workflows/workflow.js';
 
 const folder = new URL('../../../tests/vectors/', import.meta.url);
 

@@ -8,8 +8,8 @@ import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {Client, startWorker, task} from '../index.mjs';
-import {GROUPS} from '../lib/names.js';
-import {deliver} from '../lib/parents.js';
+import {GROUPS} from '../lib/base/option_names.js';
+import {deliver} from '../lib/queueing/parents.js';
 import {libraries, Server, STINT} from './server.mjs';
 
 const TASKS = `

@@ -14,9 +14,9 @@ import {promisify} from 'node:util';
 import required from '../index.js';
 import {around, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError, task,
         testing} from '../index.mjs';
-import {invoke} from '../lib/invoke.js';
-import {Journal, Trouble} from '../lib/journal.js';
-import {Run} from '../lib/run.js';
+import {invoke} from '../lib/worker/invoke.js';
+import {Journal, Trouble} from '../lib/workflows/journal.js';
+import {Run} from '../lib/worker/run.js';
 
 const DAY = {'~standard': {validate: (value) =>
     value instanceof Date ? {value} : {issues: [{message: 'is no Date'}]}}};

@@ -26,7 +26,7 @@ _DEPTH_MAX = 8
 _TAG = "$stint"  # the only key of an object that stands for another type
 # Exceptions of Python itself keep these outside their __dict__.
 _SLOTS = ((OSError, ("errno", "strerror", "filename")),)
-# The names of fields that may hold credentials. client/node/lib/failure.js has
+# The names of fields that may hold credentials. client/node/lib/base/stored_error.js has
 # the same.
 _SECRET = re.compile(
     "(headers?|hdrs|cookies?|config|configuration|options|request|^_?req|auth|"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Checks the arguments of the methods of Client by schema/calls.toml, and gives
-each value one form. client/node/lib/arguments.js does the same."""
+each value one form. client/node/lib/client/arguments.js does the same."""
 from __future__ import annotations
 
 import functools

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: MIT
+// Finds the files and the program of this package, and the optional packages that an application
+// may install. A bundler may have copied this code elsewhere.
+'use strict';
+const {existsSync, readFileSync} = require('node:fs');
+const Module = require('node:module');
+const {machine} = require('node:os');
+const path = require('node:path');
+
+/** The folder lib, with a slash at its end; null in a bundle.
+ * @type {string | null} */
+const OWN_FOLDER = typeof __filename === 'string' && /lib[\\/]base[\\/]files\.js$/.test(__filename)
+    ? __filename.slice(0, -'base/files.js'.length) : null;
+
+/** Returns what load() returns, or null if the module or file that it wants is not there.
+ * @template T @param {() => T} load @returns {T | null} */
+function unlessMissing(load) {
+    try {
+        return load();
+    } catch (err) {
+        if (err.code !== 'ENOENT' && err.code !== 'MODULE_NOT_FOUND')
+            throw err;
+        return null;
+    }
+}
+
+/** Returns the text of a Lua file, or null if the package came without it.
+ * @param {'library' | 'testing'} name
+ * @returns {string | null} */
+function luaText(name) {
+    const given = process.env.STINT_LIBRARY;
+    if (given)
+        return unlessMissing(() => readFileSync(
+            name === 'library' ? given : path.join(given, '../testing.lua'), 'utf8'));
+    try { // within `try`, a bundler lets the file be missing
+        // @ts-ignore: `lua/join node` writes it when the package is built.
+        return require('../../lua.cjs')[name];
+    } catch (err) {
+        if (err.code !== 'MODULE_NOT_FOUND')
+            throw err;
+        return null;
+    }
+}
+
+/** Returns a package that the application has installed for Stint, or null. A bundler must not
+ * take it along: the two in WebAssembly read files that lie beside their code.
+ * @param {'@bokuweb/zstd-wasm' | 'ioredis' | 'redis' | 'wasmoon-lua5.1'} name */
+function optionalPackage(name) {
+    // Jest hands out a subclass of Module, whose loader refuses the import() in wasmoon.
+    const createRequire = Object.getPrototypeOf(Module)?.createRequire ?? Module.createRequire;
+    const from = (place) => unlessMissing(() => createRequire(place)(name));
+    return from(path.resolve(process.argv[1] ?? 'program')) ?? (OWN_FOLDER && from(__filename));
+}
+
+// ---- The program ------------------------------------------------------------
+// Finds the program that came with this package, as bin/stint does.
+
+/** @returns {string} such as linux-x64 */
+function platformName() {
+    const cpu = {x86_64: 'x64', aarch64: 'arm64'}[machine()] ?? machine();
+    return `${process.platform}-${cpu}${existsSync('/etc/alpine-release') ? '-musl' : ''}`;
+}
+
+/** @returns {string | undefined} */
+function ownProgram() {
+    if (OWN_FOLDER === null)
+        return undefined;
+    // Installed from a git URL, this package is the folder client/node of stint.
+    const installed = path.dirname(OWN_FOLDER).replace(/\/client\/node$/, '');
+    return [path.join(OWN_FOLDER, '../program', platformName(), 'bin/stint'),
+            path.join(installed, `../stint-${platformName()}`, 'bin/stint')].find(existsSync);
+}
+
+module.exports = {OWN_FOLDER, luaText, optionalPackage, ownProgram, platformName};

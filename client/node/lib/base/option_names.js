@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: MIT
+// The names of options. `group_name` is another name of `group`.
+'use strict';
+const {StintError} = require('./errors.js');
+
+// An option of this package: the arguments that make a task's unique key.
+const UNIQUE_ARGS = Symbol('unique arguments');
+// Methods of Client that only tasks/delay.js calls.
+const QUEUE_AWAITED = Symbol('queue a task that will be awaited');
+const AWAIT_YOUNG = Symbol('await a young task');
+// A method of Client for workflows, and what they need of a function that task() returned.
+const GROUPS = Symbol('the groups of a client');
+const CALLEE = Symbol('a function as a child');
+
+/** @param {{group?: string, group_name?: string}} options */
+function groupOf({group, group_name: other}) {
+    if (group !== undefined && other !== undefined && group !== other)
+        throw new StintError('INVALID', 'group and group_name differ: pass only group');
+    return group === undefined ? other : group;
+}
+
+/** Counts the characters to add, drop or change to turn a into b.
+ * @param {string} a @param {string} b */
+function distance(a, b) {
+    let row = Array.from({length: b.length + 1}, (_, k) => k);
+    for (let i = 0; i < a.length; i++) {
+        const next = [i + 1];
+        for (let k = 0; k < b.length; k++)
+            next.push(Math.min(row[k + 1] + 1, next[k] + 1, row[k] + Number(a[i] !== b[k])));
+        row = next;
+    }
+    return row[b.length];
+}
+
+/** Returns the sentence that refuses an unknown option.
+ * @param {string} name @param {string[]} known */
+function unknownName(name, known) {
+    const all = known.map((one) => distance(name.slice(0, 32).toLowerCase(), one));
+    return known.length === 0 ? 'unknown option; the call has none'
+        : `unknown option; the nearest is ${known[all.indexOf(Math.min(...all))]}`;
+}
+
+/** @param {string} name */
+function snakeName(name) {
+    return name.replace(/(?<=[a-z])[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+}
+
+/** Returns the options of a task with their names in snake case, and without those that are null.
+ * @param {any} options */
+function inSnakeCase(options) {
+    if (typeof options !== 'object' || options === null ||
+        !Object.keys(options).some((name) => options[name] === null || /[A-Z]/.test(name)))
+        return options;
+    const read = {...options};
+    for (const [spelled, value] of Object.entries(options)) {
+        const name = snakeName(spelled);
+        if (name !== spelled && (value ?? options[name]) !== (options[name] ?? value) &&
+            (value ?? null) !== null)
+            throw new StintError('INVALID', `${spelled} and ${name} differ: pass only one`);
+        delete read[spelled];
+        if ((value ?? options[name] ?? null) !== null)
+            read[name] = value ?? options[name];
+    }
+    return read;
+}
+
+/** Refuses other options: a misspelt filter would match everything.
+ * @param {object} options
+ * @param {string[]} known */
+function namesCheck(options, known) {
+    if (options === null || typeof options !== 'object')
+        throw new TypeError('pass the options as an object');
+    for (const name of Object.keys(options))
+        if (!known.includes(name === 'group_name' ? 'group' : name))
+            throw new StintError('INVALID', `${name}: ${unknownName(name, known)}`);
+}
+
+/** Returns the text of an id that is an integer. Any other value stays as it is.
+ * @param {any} v */
+function idText(v) {
+    return typeof v === 'bigint' || Number.isSafeInteger(v) ? String(v) : v;
+}
+
+module.exports = {AWAIT_YOUNG, CALLEE, GROUPS, QUEUE_AWAITED, UNIQUE_ARGS, groupOf, idText,
+                  inSnakeCase, namesCheck, snakeName, unknownName};

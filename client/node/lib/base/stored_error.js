@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: MIT
+// Stores what a step has thrown as JSON, and builds an error from that. The first run and every
+// replay get the built one, so that they cannot differ.
+'use strict';
+const {types} = require('node:util');
+
+const {jsonRead, jsonWrite, textClean} = require('./json.js');
+
+const CAUSES_MAX = 4; // behind the error itself
+
+// The names of fields that may hold credentials. client/python/stint/_base/stored_error.py has the same.
+const SECRET = new RegExp('(headers?|hdrs|cookies?|config|configuration|options|request|' +
+    '^_?req|auth|authorization|password|secret|token|api[-_]?key|credentials?)$', 'i');
+
+// Returns at most so many bytes of UTF-8, without a broken character.
+function cut(text, bytes) {
+    const all = Buffer.from(textClean(text));
+    if (all.length <= bytes)
+        return all.toString();
+    let end = bytes;
+    while ((all[end] & 0xc0) === 0x80)
+        end--;
+    return all.toString('utf8', 0, end);
+}
+
+function isError(thrown) {
+    return thrown instanceof Error ||
+        Object.prototype.toString.call(thrown) === '[object Error]';
+}
+
+const FIELDS_BYTES_MAX = 16384; // of all causes together
+const TEXT_BYTES_MAX = 4096;
+const DEPTH_MAX = 8;
+const CLASSES_MAX = 32;
+const BUILT_IN = {EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError};
+const TAG = '$stint'; // the only key of an object that stands for a Date or a Buffer
+const NO_FIELDS = ['name', 'message', 'stack', 'cause'];
+const INHERITED = ['code', 'status']; // by a DOMException, and by a Response
+
+/** @typedef {{classes: string[], name: string, message: string, fields: object, cause?: Cause} |
+ *      {value?: unknown}} Cause */
+
+/** Returns plain data as JSON can keep it, and throws for anything else.
+ * @param {any} v @param {number} depth @returns {unknown} */
+function plain(v, depth = DEPTH_MAX) {
+    if (v === null || !['object', 'function', 'symbol', 'undefined'].includes(typeof v))
+        return v;
+    if (types.isDate(v))
+        return {[TAG]: v.getTime()};
+    if (Buffer.isBuffer(v))
+        return {[TAG]: v.toString('base64')};
+    if (depth > 0 && Array.isArray(v))
+        return v.map((one) => plain(one, depth - 1));
+    // A test runner may have an Object.prototype of its own.
+    const base = Object.getPrototypeOf(v);
+    if (depth === 0 || typeof v !== 'object' || TAG in v || (base && Object.getPrototypeOf(base)))
+        throw new TypeError('no plain data');
+    return Object.fromEntries(Object.entries(v)
+        .filter(([name, one]) => one !== undefined && !SECRET.test(name))
+        .map(([name, one]) => [name, plain(one, depth - 1)]));
+}
+
+/** Returns the names of a class and of its bases.
+ * @param {any} prototype */
+function classesOf(prototype) {
+    const names = [];
+    for (let at = prototype; Object.getPrototypeOf(at) !== null && names.length < CLASSES_MAX;
+         at = Object.getPrototypeOf(at))
+        names.push(cut(String(at.constructor?.name), TEXT_BYTES_MAX));
+    return names;
+}
+
+// Writes an error and its causes, which share the room.
+class Writer {
+    #room = FIELDS_BYTES_MAX;
+
+    /** Returns undefined for what is no plain data, or finds no room.
+     * @param {any} owner @param {string} name */
+    #fitted(owner, name) {
+        try {
+            const text = jsonWrite([name, plain(owner[name])]), size = Buffer.byteLength(text);
+            if (size > this.#room)
+                return undefined;
+            this.#room -= size;
+            return jsonRead(text)[1];
+        } catch { // it is no JSON, or its getter has thrown
+            return undefined;
+        }
+    }
+
+    /** Of an object that is no plain data as a whole, it keeps the public fields that are.
+     * @param {any} owner @param {string} name */
+    #field(owner, name) {
+        const whole = this.#fitted(owner, name);
+        const v = Object.getOwnPropertyDescriptor(owner, name)?.value;
+        if (whole !== undefined || typeof v !== 'object' || this.#fitted({name}, 'name') !== name ||
+            Array.isArray(v) || ArrayBuffer.isView(v))
+            return whole;
+        return this.#fields(Object.keys(v).filter((key) => !key.startsWith('_') && key !== TAG),
+                            (key) => this.#fitted(v, key));
+    }
+
+    /** @param {string[]} names @param {(name: string) => unknown} read */
+    #fields(names, read) {
+        return Object.fromEntries([...new Set([...INHERITED, ...names])]
+            .filter((name) => !SECRET.test(name)).map((name) => [name, read(name)])
+            .filter(([, v]) => v !== undefined));
+    }
+
+    /** @param {any} thrown @param {number} nCauses @returns {Cause} */
+    cause(thrown, nCauses) {
+        if (!isError(thrown))
+            return this.#fields(['value'], (name) => this.#field({value: thrown}, name));
+        const names = Object.getOwnPropertyNames(thrown).filter((one) => !NO_FIELDS.includes(one));
+        return {classes: classesOf(Object.getPrototypeOf(thrown)),
+                name: cut(String(thrown.name), TEXT_BYTES_MAX),
+                message: cut(String(thrown.message), TEXT_BYTES_MAX),
+                fields: this.#fields(names, (name) => this.#field(thrown, name)),
+                ...nCauses > 0 && thrown.cause !== undefined &&
+                    {cause: this.cause(thrown.cause, nCauses - 1)}};
+    }
+}
+
+/** @param {unknown} thrown @returns {Cause} */
+function causeStored(thrown) {
+    try {
+        return new Writer().cause(thrown, CAUSES_MAX);
+    } catch { // a getter has thrown
+        return {};
+    }
+}
+
+/** @param {any} data @returns {unknown} */
+function valueOf(data) {
+    if (data === null || typeof data !== 'object')
+        return data;
+    if (Array.isArray(data))
+        return data.map(valueOf);
+    if (TAG in data)
+        return typeof data[TAG] === 'string' ? Buffer.from(data[TAG], 'base64') : new Date(data[TAG]);
+    return Object.fromEntries(Object.entries(data).map(([name, one]) => [name, valueOf(one)]));
+}
+
+/** @type {WeakMap<object, string[]>} the names of the classes of each copy's original */
+const originals = new WeakMap();
+
+/** JavaScript cannot find a class by its name. But `instanceof` brings the class along, and asks
+ * this function, which every class of errors inherits from Error. A copy gets that class if its
+ * original had one with the same name and bases.
+ * @this {Function} @param {any} v */
+function hasInstance(v) {
+    const isInstance = Function.prototype[Symbol.hasInstance].call(this, v);
+    const names = isInstance ? undefined : originals.get(v);
+    if (names === undefined || !classesOf(this.prototype).reverse().every(
+        (name, i) => name === names.at(-1 - i)))
+        return isInstance;
+    Reflect.setPrototypeOf(v, this.prototype);
+    return true;
+}
+
+/** Until `instanceof` has asked, the error has the nearest built-in class.
+ * @param {any} stored a Cause @returns {unknown} */
+function causeBuilt({classes, name, message, fields, value, cause}) {
+    if (classes === undefined)
+        return valueOf(value);
+    const err = new (BUILT_IN[classes.find((one) => Object.hasOwn(BUILT_IN, one))] ?? Error)(
+        message, cause && {cause: causeBuilt(cause)});
+    const own = (v, enumerable) => ({value: v, enumerable, writable: true, configurable: true});
+    Object.defineProperties(err, {name: own(name, false), stack: own(`${name}: ${message}`, false)});
+    for (const [key, v] of Object.entries(fields))
+        Object.defineProperty(err, key, own(valueOf(v), true));
+    originals.set(err, classes);
+    if (!Object.hasOwn(Error, Symbol.hasInstance))
+        Reflect.defineProperty(Error, Symbol.hasInstance, own(hasInstance, false));
+    return err;
+}
+
+module.exports = {CAUSES_MAX, SECRET, causeBuilt, causeStored, cut, isError};

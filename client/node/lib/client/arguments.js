@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: MIT
+// Checks the arguments of the methods of Client by schema/calls.toml, and gives each value one
+// form. client/python/stint/_client/arguments.py does the same.
+'use strict';
+const {StintError} = require('../base/errors.js');
+const {idText, inSnakeCase, snakeName, unknownName} = require('../base/option_names.js');
+const {STATUSES} = require('../control/status.js');
+const {ALIASES, CALLS, FILTER} = require('./methods.js');
+
+const GENERATORS = ['search', 'events']; // checksAdd applies their `limit`
+
+/** @param {string} name @param {string} why @returns {never} */
+function refuse(name, why) {
+    throw new StintError('INVALID', `${name}: ${why}`);
+}
+
+/** @param {any} v */
+const isList = (v) => typeof v === 'object' && v !== null && Symbol.iterator in v;
+
+/** @param {any} v @param {string} name */
+function words(v, name) {
+    const all = isList(v) ? [...v] : [v];
+    return all.length > 0 && all.every((word) => typeof word === 'string') ? all.join(',')
+        : refuse(name, 'must be a word, or a list of words');
+}
+
+/** @type {Record<string, (value: any, name: string) => unknown>} */
+const READERS = {
+    id: idText,
+    ids: (v) => isList(v) ? Array.from(v, (id) => idText(id)) : idText(v),
+    words,
+    statuses(v, name) {
+        const text = words(v, name).toUpperCase();
+        return text === '' || text.split(',').every((word) => STATUSES.includes(word)) ? text
+            : refuse(name, `no such status: ${v}`);
+    },
+    most: (v, name) => v === Infinity ? 0
+        : /^\d+$/.test(v) ? Number(v) : refuse(name, 'must be a whole number >= 0'),
+    flag: (v, name) => typeof v === 'string' && /^(false|no|off|0)$/i.test(v)
+        ? refuse(name, 'must be true or false') : v,
+    task: inSnakeCase,
+    tasks: (v) => isList(v) ? Array.from(v, (task) => inSnakeCase(task)) : v,
+    // A Map or a promise has no fields, and would match every task. act() must see a filter
+    // without a value, to refuse it.
+    filter: (v, name) => Object.prototype.toString.call(v) === '[object Object]'
+        ? refSplit(namedRead(v, FILTER, true)) : refuse(name, 'must be a plain object'),
+};
+
+/** Moves the GROUP of GROUP/ID from `id` to `group`.
+ * @param {Record<string, unknown>} read */
+function refSplit(read) {
+    const [, group, id] = typeof read.id === 'string' && /^([^/]+)\/(.*)$/.exec(read.id) || [];
+    return group ? {...read, group, id} : read;
+}
+
+/** Returns the options under the names of the schema.
+ * @param {any} given @param {Record<string, string>} kinds */
+function namedRead(given, kinds, keepsEmpty = false) {
+    /** @type {Record<string, unknown>} */
+    const read = {};
+    // The getters and methods of a class are options, too.
+    const inherited = Object.getPrototypeOf(given) === Object.prototype ? []
+        : [...Object.keys(kinds), ...Object.keys(ALIASES)]
+            .flatMap((name) => [name, name.replace(/_(.)/g, (_, c) => c.toUpperCase())])
+            .filter((name) => name in given);
+    for (const spelled of new Set([...Object.keys(given), ...inherited])) {
+        const snake = snakeName(spelled), name = ALIASES[snake] ?? snake, value = given[spelled];
+        if (!Object.hasOwn(kinds, name))
+            refuse(spelled, unknownName(snake, Object.keys(kinds)));
+        if (value === null && kinds[name] === 'most') {
+            read[name] = 0;
+        } else if (value !== null && value !== undefined) {
+            const one = READERS[kinds[name]]?.(value, spelled) ?? value;
+            if (!Object.is(read[name] ?? one, one))
+                refuse(spelled, `${name} is given twice, and the two differ`);
+            read[name] = typeof one === 'function' ? one.bind(given) : one;
+        } else if (keepsEmpty) {
+            read[name] ??= value;
+        }
+    }
+    return read;
+}
+
+/** @param {any[]} args @param {(typeof CALLS)[string]} call @returns {any[]} */
+function argumentsRead(args, {first, named}) {
+    const read = first.map((kind, i) => (args[i] ?? null) !== null
+        ? READERS[kind]?.(args[i], kind) ?? args[i] : undefined);
+    const given = args[first.length] ?? 0;
+    if (!['object', 'number'].includes(typeof given)) // map() and forEach() pass an index
+        throw new TypeError('pass the options as an object');
+    const options = typeof given === 'object' ? refSplit(namedRead(given, named)) : {};
+    if (first[0] !== 'id' || !named.group)
+        return [...read, options];
+    const {id, ...others} = refSplit({...options, id: read[0]});
+    return [id, ...read.slice(1), others];
+}
+
+/** Lets the methods of the class check their arguments. A method fails as it does for any other
+ * fault: its promise is rejected, or its first next() is.
+ * @param {any} Client */
+function checksAdd({prototype}) {
+    for (const [name, call] of Object.entries(CALLS)) {
+        const method = prototype[name];
+        prototype[name] = GENERATORS.includes(name)
+            ? /** @this {unknown} */ async function* (...args) {
+                const [options] = argumentsRead(args, call);
+                let left = options.limit || Infinity;
+                for await (const row of method.call(this, options)) {
+                    yield row;
+                    if (--left === 0)
+                        return;
+                }
+            }
+            : /** @this {unknown} */ function (...args) {
+                try {
+                    return method.apply(this, argumentsRead(args, call));
+                } catch (err) {
+                    return Promise.reject(err);
+                }
+            };
+    }
+}
+
+module.exports = {checksAdd};

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: MIT
+// Finds the schedules that functions declare with task(name, {cronline: …}, handler).
+'use strict';
+const {Refused} = require('../base/errors.js');
+const {registry} = require('../functions/registry.js');
+const {defaultClient} = require('./default_client.js');
+
+/** Repeats the last synchronization of each owner.
+ * @type {Map<string, () => Promise<unknown>>} */
+const synced = new Map();
+
+/** @param {import('../tasks/settings.js').Definition} definition */
+function isSchedule({name, defaults}) {
+    const {cronline, period, repeats, retry_failed: retries, retry_delay: delay} = defaults;
+    if (cronline)
+        return true;
+    if ((period ?? null) === null || (repeats ?? 0) !== 0)
+        return false;
+    if (retries && (repeats ?? delay ?? null) === null)
+        throw new Refused('INVALID', {period: `in ${name} it may mean a schedule or the pause ` +
+            'before a retry: add repeats: 0, or write retry_delay'});
+    return true;
+}
+
+/** See index.d.cts.
+ * @param {string} owner @param {Record<string, any>} options */
+async function syncSchedules(owner, {more = [], ...options} = {}) {
+    const found = [...registry.tasks.values()].filter(isSchedule).map(({name, defaults}) =>
+        ({id: name.replaceAll('/', '.'), function: name, ...defaults}));
+    const schedules = [...found, ...more], {release, dryRun} = options;
+    const result = await defaultClient().syncSchedules(owner, schedules, options);
+    if (!dryRun && result.superseded)
+        synced.delete(owner);
+    else if (!dryRun)
+        synced.set(owner, () => defaultClient().syncSchedules(owner, schedules, {release}));
+    return result;
+}
+
+// Repeats this process's syncSchedules after Redis has lost its data.
+async function syncAgain() {
+    for (const [owner, repeat] of synced)
+        await repeat().catch((err) => process.emitWarning(
+            `the schedules of ${owner} could not be declared again: ${err.message}`, 'StintWarning'));
+}
+
+module.exports = {syncAgain, syncSchedules};

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: MIT
+// Knows in which part of a group a task lives. A group is believed to have one
+// part until Redis says otherwise: queue_task refuses a wrong number, and a
+// client that does not find a task asks.
+'use strict';
+const {StintError} = require('../base/errors.js');
+const {BATCH_TASKS_MAX, PARTS_MAX} = require('../base/generated.js');
+const {isGroup, partName, partOfId} = require('../base/ids.js');
+const {memory} = require('./testing_switch.js');
+
+const REGISTER_AGAIN_MS = 10000;
+
+// Yields pages of all 'groups' or 'workers'; what changes meanwhile may come
+// twice.
+async function* fleetPages(caller, what) {
+    for (let cursor = ''; ;) {
+        const reply = await caller.call('fleet_list', null, [what, cursor]);
+        yield reply;
+        // The cursor follows the groups, or workers of three elements each.
+        if ((reply.length - 4 - Number(reply[3])) % 3 !== 1 ||
+            reply.at(-1) === '')
+            return;
+        cursor = reply.at(-1);
+    }
+}
+
+class Groups {
+    #caller;
+    #servers; // each test has other groups than Redis
+
+    constructor(caller, servers = new WeakMap()) {
+        this.#caller = caller;
+        this.#servers = servers;
+    }
+
+    /** @returns {import('./scripts.js').Caller} */
+    get caller() {
+        return this.#caller;
+    }
+
+    // Returns the same groups with the caller of Caller.timed().
+    timed() {
+        return new Groups(this.#caller.timed(), this.#servers);
+    }
+
+    // name -> {parts, isSure, isRegistered, registeredAt}
+    get #known() {
+        const server = memory.active ?? this.#servers;
+        return this.#servers.get(server) ?? this.#servers.set(server, new Map()).get(server);
+    }
+
+    #row(group) {
+        if (!this.#known.has(group))
+            this.#known.set(group, {parts: 1, isSure: false,
+                                    isRegistered: false});
+        return this.#known.get(group);
+    }
+
+    partsOf(group) {
+        return this.#known.get(group)?.parts ?? 1;
+    }
+
+    // The part of the group that the task lives in.
+    route(group, id) {
+        return partName(group, partOfId(id, this.partsOf(group)));
+    }
+
+    // The names of all parts of a group.
+    partsNamed(group) {
+        return Array.from({length: this.partsOf(group)},
+                          (_, part) => partName(group, part));
+    }
+
+    // Notes the parts of a group. isSure: a part of it said so, and not the
+    // fleet. Returns true if that is news.
+    learn(group, parts, isSure) {
+        const row = this.#row(group);
+        if (!(parts >= 1 && parts <= PARTS_MAX) || (row.isSure && !isSure))
+            return false;
+        row.isSure = isSure;
+        if (row.parts === parts)
+            return false;
+        row.parts = parts;
+        row.isRegistered = false;
+        return true;
+    }
+
+    // Asks Redis for the parts of a group. Returns true if that is news.
+    async refresh(group) {
+        const reply = await this.#caller.call('parts', group, []);
+        return this.learn(group, Number(reply[1]), true);
+    }
+
+    // Returns id -> [state record, "+"] of the tasks that are there. "-"
+    // instead of "+": only the id is kept.
+    async look(group, ids) {
+        const found = new Map(), byPart = new Map();
+        for (const id of ids) {
+            const part = this.route(group, id);
+            byPart.has(part) ? byPart.get(part).push(id)
+                             : byPart.set(part, [id]);
+        }
+        for (const [part, own] of byPart)
+            for (let at = 0; at < own.length; at += BATCH_TASKS_MAX) {
+                const some = own.slice(at, at + BATCH_TASKS_MAX);
+                const reply = await this.#caller.call('task_status', part,
+                                                      ['there', ...some]);
+                some.forEach((id, i) => {
+                    if (reply[2 + 5 * i] !== '')
+                        found.set(id, reply.slice(1 + 5 * i, 3 + 5 * i));
+                });
+            }
+        return found;
+    }
+
+    // Is the id there, live or retained?
+    async hasId(group, id) {
+        return (await this.look(group, [id])).size > 0 ||
+            (await this.refresh(group) &&
+             (await this.look(group, [id])).size > 0);
+    }
+
+    get #againMs() {
+        return this.#caller.connection.isCluster ? Infinity : REGISTER_AGAIN_MS;
+    }
+
+    /** Returns true if register() has nothing to do.
+     * @param {string} group */
+    isRegistered(group, againMs = this.#againMs) {
+        const row = this.#known.get(group);
+        return row?.isRegistered && performance.now() - row.registeredAt < againMs;
+    }
+
+    // Tells the fleet of the group, and again after so many milliseconds: Redis may
+    // have lost its data. In a cluster the default is never, as the group must go
+    // on while the fleet's node is away.
+    async register(group, againMs = this.#againMs) {
+        if (this.isRegistered(group, againMs))
+            return;
+        const row = this.#row(group), now = performance.now();
+        await this.#caller.call('fleet_heartbeat', null, ['', '{}', '0',
+            row.parts > 1 ? `${group} ${row.parts}` : group]);
+        row.isRegistered = true;
+        row.registeredAt = now;
+    }
+
+    // All groups that the fleet knows.
+    async all() {
+        const names = new Set();
+        for await (const reply of fleetPages(this.#caller, 'groups'))
+            for (const text of reply.slice(4, 4 + Number(reply[3]))) {
+                const [name, parts] = text.split(' ');
+                this.learn(name, Number(parts ?? 1), false);
+                names.add(name);
+            }
+        return [...names];
+    }
+
+    // Returns the group, or all if it is undefined.
+    async wanted(group) {
+        if (group === undefined)
+            return this.all();
+        if (!isGroup(group))
+            throw new StintError('INVALID',
+                                 `${group} is not a name of a group`);
+        await this.refresh(group);
+        return [group];
+    }
+
+    // Calls look(groups), and again if it throws NOTFOUND and the group turns out
+    // to have other parts. All calls share one deadline.
+    lookTwice(group, look) {
+        const timed = this.timed();
+        return look(timed).catch(async (err) => {
+            const names = group !== undefined ? [group]
+                : [...this.#known.keys()].filter((g) => this.partsOf(g) > 1);
+            let isNews = false;
+            if (err instanceof StintError && err.code === 'NOTFOUND')
+                for (const name of names.filter(isGroup))
+                    isNews = await timed.refresh(name) || isNews;
+            if (!isNews)
+                throw err;
+            return look(timed);
+        });
+    }
+}
+
+module.exports = {Groups, fleetPages};

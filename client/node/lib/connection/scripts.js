@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: MIT
+// Calls the scripts in Redis (docs/keys.md, Calling the functions), by EVALSHA
+// if Redis has no functions. The library with them is loaded if it is missing
+// or older than this package. Every call may be repeated: so calls without a
+// reply, and those that Redis cannot serve yet, are repeated until the deadline.
+'use strict';
+const {StintError} = require('../base/errors.js');
+const {luaText} = require('../base/files.js');
+const {CALL_DEADLINE_MS, SCRIPT_LIBRARY} = require('../base/generated.js');
+const {Deadline} = require('./deadline.js');
+const {isReplyError, replyText} = require('./driver.js');
+const {Scripts} = require('./evalsha.js');
+const {isDriverFault, reasonOf} = require('./loss_reason.js');
+const {memory} = require('./testing_switch.js');
+
+const PROTOCOL = '1';
+const RETRIED = ['UNKNOWN', 'UNREACHABLE', 'NOSCRIPT', 'LOADING', 'BUSY',
+                        'READONLY'];
+const OWN_WORDS = ['INVALID', 'EXISTS', 'NOTFOUND', 'STATE', 'STALE', 'LEASE',
+                   'PROTOCOL', 'TOOBIG'];
+const WORDS = [...OWN_WORDS, 'LOADING', 'READONLY', 'OOM', 'MISCONF', 'BUSY',
+               'NOAUTH', 'NOSCRIPT', 'PARTS'];
+// Redis did nothing, but may do it a little later.
+const NOT_NOW = ['TRYAGAIN', 'CLUSTERDOWN', 'NOREPLICAS'];
+
+const UNKNOWN_COMMAND =
+    /^ERR ((unknown|unsupported) (sub)?command|command is not available)/i;
+
+function mayRetry(err) {
+    return err instanceof StintError && RETRIED.includes(err.code);
+}
+
+function errorFromReply(text, cause, isCluster) {
+    const word = text.split(' ', 1)[0];
+    if (text.startsWith('ERR Function not found'))
+        return new StintError('NOSCRIPT', text, {cause});
+    // A client of a cluster has followed these for a while.
+    if (NOT_NOW.includes(word) ||
+        (isCluster && ['MOVED', 'ASK'].includes(word)))
+        return new StintError('UNREACHABLE', text, {cause});
+    if (word === 'MOVED' || word === 'ASK')
+        return new StintError('INVALID', 'this Redis is a node of a cluster: ' +
+            'pass a client of the whole cluster', {cause});
+    if (['WRONGPASS', 'NOPERM', 'DENIED'].includes(word))
+        return new StintError('NOAUTH', text, {cause});
+    if (word === 'OOM')
+        return new StintError(word, `Redis is full; stint doctor says what to do (${text})`,
+                              {cause});
+    const code = word === 'MASTERDOWN' ? 'READONLY'
+        : WORDS.includes(word) ? word : 'ERR';
+    return new StintError(code, OWN_WORDS.includes(code)
+        ? text.slice(word.length + 1) : text, {cause});
+}
+
+function replyChecked(reply) {
+    if (!Array.isArray(reply) || reply.length === 0)
+        throw new StintError('PROTOCOL', 'a reply that makes no sense');
+    return reply;
+}
+
+// ---- The library ------------------------------------------------------------
+
+// The text of the functions; null: the package came without it.
+let library;
+function libraryText() {
+    return library ??= luaText('library');
+}
+
+function libraryNeeded() {
+    const text = libraryText();
+    if (text === null)
+        throw new StintError('ERR', 'Redis does not have Stint\'s ' +
+            'functions, and this package has come without library.lua: ' +
+            'let `stint stats` load them, or install Stint');
+    return text;
+}
+
+// ---- Calls ------------------------------------------------------------------
+
+class Caller {
+    #connection;
+    #namespace;
+    #loaded = null; // a promise, and then true
+    #scripts = null; // if Redis has no functions
+    #loading; // a promise for each script on its way
+    #root = this; // has these three for all that timed() made of it
+
+    constructor(connection, namespace, timeoutMs) {
+        this.#connection = connection;
+        this.#namespace = namespace;
+        this.deadline = new Deadline(timeoutMs);
+    }
+
+    /** Returns a caller whose calls share one deadline, which starts now unless it
+     * has started.
+     * @returns {Caller} */
+    timed() {
+        if (this.deadline.hasStarted)
+            return this;
+        const timed = new Caller(this.#connection, this.#namespace, 0);
+        timed.#root = this;
+        timed.deadline = this.deadline.started();
+        return timed;
+    }
+
+    get connection() {
+        return this.#connection;
+    }
+
+    // The key that all keys of a group begin with; null: the fleet.
+    base(group) {
+        return group === null ? `{${this.#namespace}}`
+                              : `{${this.#namespace}:${group}}`;
+    }
+
+    // Sends a command. Throws StintError.
+    async command(key, argv) {
+        if (memory.active) {
+            try {
+                return memory.active.command(argv);
+            } catch (err) {
+                throw isReplyError(err) ? errorFromReply(err.message, err, false) : err;
+            }
+        }
+        const connection = this.#connection;
+        connection.hold();
+        const ms = Math.min(CALL_DEADLINE_MS, Math.max(10, this.deadline.leftMs));
+        let timer;
+        const reply = new Promise((resolve, reject) => {
+            connection.command(key, argv).then(resolve, reject);
+            timer = setTimeout(() => {
+                reject(connection.isReady
+                    ? new StintError('UNKNOWN', `the reply of ${
+                        connection.shown} did not come: outcome unknown`)
+                    : new StintError('UNREACHABLE', connection.why));
+                connection.leaveIfSilent();
+            }, ms);
+        });
+        try {
+            return await reply;
+        } catch (thrown) {
+            const err = this.#classify(thrown);
+            if (err instanceof StintError &&
+                ['UNKNOWN', 'UNREACHABLE', 'READONLY'].includes(err.code))
+                connection.doubt();
+            throw err;
+        } finally {
+            clearTimeout(timer);
+            connection.release();
+        }
+    }
+
+    #classify(err) {
+        if (err instanceof StintError || (err instanceof TypeError && !isDriverFault(err)))
+            return err;
+        const {denial, isCluster, isClosed, shown} = this.#connection;
+        if (isReplyError(err) || denial)
+            return errorFromReply(denial || replyText(err), err, isCluster);
+        return new StintError(isClosed ? 'CLOSED' : 'UNKNOWN',
+            `${shown}: ${reasonOf(err)}: outcome unknown`, {cause: err});
+    }
+
+    // Tries a call once. The reply is an array that begins with Redis's time.
+    async once(verb, group, args) {
+        if (memory.active)
+            return this.#fcall(verb, group, args);
+        const root = this.#root;
+        root.#loaded ??= this.#load(null).then(() => { root.#loaded = true; }, (err) => {
+            root.#loaded = null;
+            throw err;
+        });
+        if (root.#loaded !== true)
+            await root.#loaded;
+        try {
+            return await this.#fcall(verb, group, args);
+        } catch (err) {
+            if (err instanceof StintError && err.code === 'NOSCRIPT')
+                await this.#load(group);
+            throw err;
+        }
+    }
+
+    /** Repeats a call until there is a reply. Sets seen.isRepeated if Redis may
+     * have carried it out more than once.
+     * @param {import('./verbs.js').Verb} verb */
+    call(verb, group, args, seen = {}) {
+        return this.timed().#call(verb, group, args, seen);
+    }
+
+    async #call(verb, group, args, seen) {
+        const losses = this.#connection.losses;
+        for (let tries = 1; ; tries++) {
+            try {
+                return await this.once(verb, group, args);
+            } catch (err) {
+                if (!mayRetry(err) || !await this.deadline.pause(tries))
+                    throw err;
+                seen.isRepeated = true;
+            } finally {
+                seen.isRepeated ||= this.#connection.losses !== losses;
+            }
+        }
+    }
+
+    // Redis's clock.
+    async nowMs() {
+        return replyMs(await this.call('fleet_list', null, ['none']));
+    }
+
+    // True once a call has shown that Redis has no functions.
+    get sendsScripts() {
+        return this.#root.#scripts !== null;
+    }
+
+    // Goes over to scripts if the error says that Redis has no functions.
+    #lacksFunctions(err) {
+        if (memory.active || !UNKNOWN_COMMAND.test(err.message))
+            return false;
+        this.#root.#scripts ??= new Scripts(libraryNeeded());
+        return true;
+    }
+
+    // Loads a script, once for calls that miss it together.
+    #scriptLoad(verb, key) {
+        const name = `${verb} ${key}`;
+        this.#root.#loading ??= new Map();
+        if (!this.#root.#loading.has(name))
+            this.#root.#loading.set(name, this.command(
+                key, ['SCRIPT', 'LOAD', this.#root.#scripts.text(verb)])
+                .finally(() => this.#root.#loading.delete(name)));
+        return this.#root.#loading.get(name);
+    }
+
+    async #evalsha(verb, key, args) {
+        const argv = ['EVALSHA', this.#root.#scripts.sha1(verb), '1', key, PROTOCOL, '0', ...args];
+        try {
+            return await this.command(key, argv);
+        } catch (err) {
+            if (err.code !== 'NOSCRIPT')
+                throw err;
+            await this.#scriptLoad(verb, key);
+            if (verb === 'queue_task') // queueing/send.js repeats batches in order
+                throw err;
+            return this.command(key, argv);
+        }
+    }
+
+    async #fcall(verb, group, args) {
+        const key = this.base(group);
+        if (this.#root.#scripts === null || memory.active) {
+            try {
+                return replyChecked(await this.command(
+                    key, ['FCALL', `stint_${verb}`, '1', key, PROTOCOL, '0'].concat(args)));
+            } catch (err) {
+                if (!this.#lacksFunctions(err))
+                    throw err;
+            }
+        }
+        return replyChecked(await this.#evalsha(verb, key, args));
+    }
+
+    // Loads the functions unless the group's node has them, or newer ones.
+    // Another build of the same version stays: its workers may need it.
+    async #load(group) {
+        try {
+            const reply = await this.#fcall('fleet_list', group, ['none']);
+            if (Number.parseInt(reply[2], 10) >= SCRIPT_LIBRARY ||
+                libraryText() === null)
+                return;
+        } catch (err) {
+            if (err.code !== 'NOSCRIPT')
+                throw err;
+        }
+        const text = libraryNeeded();
+        try {
+            await this.command(this.base(group),
+                               ['FUNCTION', 'LOAD', 'REPLACE', text]);
+        } catch (err) {
+            if (this.#lacksFunctions(err))
+                return;
+            if (err instanceof StintError)
+                err.message = 'cannot load Stint\'s functions into Redis: ' +
+                    err.message;
+            throw err;
+        }
+    }
+}
+
+// Redis's clock at the time of a reply.
+function replyMs(reply) {
+    return Math.floor(Number(reply[0]) / 1000);
+}
+
+module.exports = {Caller, RETRIED, mayRetry, replyMs};

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: MIT
+// Limits and circuit breakers.
+'use strict';
+const {StintError} = require('../base/errors.js');
+const {timeWrite} = require('../base/time.js');
+
+// ---- Limits -----------------------------------------------------------------
+// Limits of a group, as set_limit.lua takes them and limits.lua returns them.
+
+const VALUES = ['running', 'rate', 'per', 'burst', 'waiting'];
+
+/** @param {Record<string, number>} values */
+function limitWords(values) {
+    const words = [];
+    for (const [name, value] of Object.entries(values)) {
+        const isTime = name === 'per';
+        if (!(isTime ? Number.isFinite : Number.isInteger)(value) || value < 0)
+            throw new StintError('INVALID', `${name} must be a ${
+                isTime ? '' : 'whole '}number >= 0`);
+        words.push(name, String(isTime ? Math.round(value * 1000) : value));
+    }
+    if (words.length === 0)
+        throw new StintError('INVALID',
+                             `pass at least one of ${VALUES.join(', ')}`);
+    return words;
+}
+
+/** @param {string[]} six */
+function limitRow([limit, text, ...counts]) {
+    const set = Object.fromEntries(text.split(' ').map((one) => one.split('=')));
+    const values = VALUES.map((name) => [name,
+        name in set ? Number(set[name]) / (name === 'per' ? 1000 : 1) : null]);
+    const [slots, running, waiting, started] = counts.map(Number);
+    return {limit, ...Object.fromEntries(values), tasks_running: running,
+            tasks_ready: slots - running, tasks_waiting: waiting,
+            tasks_started: started};
+}
+
+/**
+ * @param {import('../connection/scripts.js').Caller} caller
+ * @param {string} group
+ * @param {string} [limit]
+ */
+async function limitsList(caller, group, limit) {
+    const rows = new Map(); // pages may overlap
+    let cursor = '0';
+    do {
+        const reply = await caller.call('limits', group,
+            limit === undefined ? [cursor] : [cursor, limit]);
+        for (let i = 2; i < reply.length; i += 6)
+            rows.set(reply[i], limitRow(reply.slice(i, i + 6)));
+        cursor = reply[1];
+    } while (cursor !== '0');
+    return [...rows.keys()].sort().map((name) => rows.get(name));
+}
+
+// ---- Circuit breakers -------------------------------------------------------
+// Circuit breakers. Each part of a group has its own.
+
+// Joins the replies of breakers.lua. A breaker is open if any part's is.
+/** @param {string[][]} replies */
+function breakersRead(replies) {
+    const rows = new Map();
+    for (const reply of replies)
+        for (let i = 4; i < reply.length; i += 7) {
+            const [name, state, since, trial, held, digest, id] = reply.slice(i, i + 7);
+            const row = rows.get(name) ?? {function: name, tasks_held: 0};
+            rows.set(name, row);
+            row.tasks_held += Number(held);
+            if (row.state !== 'open' && row.state !== state)
+                Object.assign(row, {
+                    state, since: timeWrite(Number(since)), digest, task_id: id,
+                    next_trial: state === 'open' ? timeWrite(Number(trial)) : null});
+        }
+    return {failures: Number(replies[0][1]), window: Number(replies[0][2]) / 1000,
+            functions: [...rows.values()]};
+}
+
+module.exports = {breakersRead, limitWords, limitsList};

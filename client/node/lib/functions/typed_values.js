@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: MIT
+// Checks arguments and results with a Standard Schema (zod, valibot and others).
+// Values travel as plain JSON. Where a schema refuses a value that JSON cannot
+// have carried as it was, it is offered what that value stands for: a Date for its
+// text, say. So a value changes its type only where the schema asks for that.
+'use strict';
+const {isDeepStrictEqual, types} = require('node:util');
+
+const {lossOf} = require('../base/json.js');
+
+/** @typedef {{message: string, path?: readonly any[]}} Issue */
+/** @typedef {{'~standard': {validate(value: unknown): any}}} Schema */
+
+const DEPTH_MAX = 100; // JSON of that depth is refused later
+const ROUNDS_MAX = 16; // of a check; a schema may tell its issues a few at a time
+const ISSUES_SHOWN = 5;
+const DEFAULTS_TRIED = 100; // members of the arguments of a unique task
+const DATE = /^\d{4}-\d\d-\d\d(T\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d))?$/;
+const BASE64 = /^[\w+/-]*={0,2}$/;
+
+// A value does not fit its schema.
+class Mismatch extends Error {
+    name = 'Mismatch';
+}
+
+/** @param {string} what @param {any} schema */
+function schemaCheck(what, schema) {
+    if (typeof schema?.['~standard']?.validate !== 'function')
+        throw new TypeError(`${what}: must be a Standard Schema, such as one of zod`);
+}
+
+/** Returns a copy as JSON will bring it. What JSON refuses stays as it is.
+ * @param {any} value @returns {any} */
+function travelled(value, depth = 0) {
+    if (types.isUint8Array(value)) // base64url with padding, as Python writes bytes
+        return Buffer.from(value).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
+    if (typeof value === 'bigint')
+        return Number.isSafeInteger(Number(value)) ? Number(value) : value;
+    const v = typeof value?.toJSON === 'function' ? value.toJSON() ?? value : value;
+    if (depth < DEPTH_MAX && Array.isArray(v))
+        return Array.from(v, (one) => travelled(one, depth + 1) ?? null);
+    if (depth === DEPTH_MAX || Object.prototype.toString.call(v) !== '[object Object]')
+        return v;
+    return Object.fromEntries(Object.entries(v).filter(([, one]) => one !== undefined)
+        .map(([key, one]) => [key, travelled(one, depth + 1)]));
+}
+
+/** Returns what a value of JSON may stand for, or else the value.
+ * @param {unknown} v */
+function revived(v) {
+    if (typeof v === 'string' && DATE.test(v))
+        return new Date(v);
+    if (typeof v === 'string' && v.length % 4 === 0 && BASE64.test(v))
+        return Buffer.from(v, 'base64');
+    return Number.isSafeInteger(v) ? BigInt(Number(v)) : v ?? undefined;
+}
+
+/** @param {Issue} issue @returns {any[]} */
+function keysOf({path = []}) {
+    return Array.from(path, (step) => typeof step === 'object' ? step.key : step);
+}
+
+/** Revives the value that an issue is about. Returns true if that changed it.
+ * @param {{value: any}} box @param {Issue} issue */
+function revive(box, issue) {
+    const keys = ['value', ...keysOf(issue)], last = keys.pop();
+    const has = (o, key) => o !== null && typeof o === 'object' && Object.hasOwn(o, key);
+    const holder = keys.reduce((o, key) => has(o, key) ? o[key] : null, box);
+    if (!has(holder, last))
+        return false;
+    const old = holder[last];
+    holder[last] = revived(old);
+    return !Object.is(holder[last], old);
+}
+
+/** @param {string} what @param {readonly Issue[]} issues */
+function mismatch(what, issues) {
+    return new Mismatch(issues.slice(0, ISSUES_SHOWN).map((issue) =>
+        `${[what, ...keysOf(issue).map(String)].join('.')}: ${issue.message}`).join('; '));
+}
+
+/** Returns the schema's output for a value of JSON. Throws Mismatch.
+ * @param {Schema} schema @param {string} what @param {unknown} json */
+async function valueRead(schema, what, json) {
+    const box = {value: travelled(json)}, first = new Map();
+    const place = (issue) => keysOf(issue).map(String).join('.');
+    for (let round = 1; ; round++) {
+        const {value, issues} = await schema['~standard'].validate(box.value);
+        if (!issues)
+            return value;
+        // The first complaint about a place speaks of the value that was sent.
+        for (const issue of issues.filter((one) => !first.has(place(one))))
+            first.set(place(issue), issue);
+        if (issues.filter((issue) => revive(box, issue)).length === 0 ||
+            round === ROUNDS_MAX)
+            throw mismatch(what, issues.map((issue) => first.get(place(issue))));
+    }
+}
+
+/** Returns the keys of a Date, a BigInt or bytes that the schema lets through, but that
+ * the receiver would not get. A schema that takes the JSON as it is revives nothing.
+ * @param {any} given @param {any} taken the schema's output for it
+ * @param {any} read the receiver's @returns {string[] | undefined} */
+function lostAt(given, taken, read, depth = 0) {
+    const kind = [types.isDate, types.isUint8Array, (v) => typeof v === 'bigint']
+        .find((is) => is(given));
+    if (kind !== undefined) {
+        const isGiven = (v) => kind(v) && isDeepStrictEqual(travelled(v), travelled(given));
+        return isGiven(taken) && !isGiven(read) ? [] : undefined;
+    }
+    if (given === null || typeof given !== 'object' || depth === DEPTH_MAX)
+        return undefined;
+    for (const key of Object.keys(given)) {
+        const keys = taken?.[key] === undefined ? undefined
+            : lostAt(given[key], taken[key], read?.[key], depth + 1);
+        if (keys !== undefined)
+            return [key, ...keys];
+    }
+    return undefined;
+}
+
+/** Returns what JSON would drop of a value that has travelled, or undefined.
+ * @param {any} json @returns {string | undefined} */
+function lossIn(json, depth = 0) {
+    if (json === null || typeof json !== 'object' || depth === DEPTH_MAX)
+        return undefined;
+    return Object.values(json).reduce((loss, one) => loss ?? lossIn(one, depth + 1), lossOf(json));
+}
+
+/** Returns the JSON to send for a value. Throws Mismatch, also if the receiver would.
+ * @param {Schema} schema @param {string} what @param {unknown} value */
+async function valueWrite(schema, what, value) {
+    const json = travelled(value); // at once: the caller may change its objects
+    const {value: taken, issues} = await schema['~standard'].validate(value);
+    if (issues)
+        throw mismatch(what, issues);
+    const loss = lossIn(json);
+    if (loss !== undefined)
+        throw new Mismatch(`${what} ${loss}`);
+    const read = await valueRead(schema, what, json).catch((err) => {
+        throw err instanceof Mismatch
+            ? new Mismatch(`${err.message} (after it was converted to JSON and ` +
+                           `back)`) : err;
+    });
+    const path = lostAt(value, taken, read);
+    if (path !== undefined)
+        throw mismatch(what, [{path, message: 'would arrive as another value: ' +
+            'let the schema ask for its type alone, or convert it yourself'}]);
+    return json;
+}
+
+/** @param {typeof valueRead} convert @param {Schema[]} schemas @param {unknown[]} args */
+async function argsConvert(convert, schemas, args) {
+    if (args.length > schemas.length)
+        throw new Mismatch(`the task takes ${schemas.length} argument${
+            schemas.length === 1 ? '' : 's'}, not ${args.length}`);
+    return Promise.all(schemas.map((schema, i) =>
+        convert(schema, `argument ${i + 1}`, args[i])));
+}
+
+/** @param {Schema[]} schemas @param {unknown[]} args */
+function argsRead(schemas, args) {
+    return argsConvert(valueRead, schemas, args);
+}
+
+/** @param {Schema[]} schemas @param {unknown[]} args */
+async function argsWrite(schemas, args) {
+    return (await argsConvert(valueWrite, schemas, args)).slice(0, args.length);
+}
+
+/** Returns the arguments without the values that the schemas would fill in. So all
+ * ways to write one call get one unique key.
+ * @param {Schema[]} schemas @param {unknown[]} args as argsWrite returned them */
+async function argsShorten(schemas, args) {
+    const short = travelled(args), full = await argsRead(schemas, args);
+    let tries = 0;
+    const shorten = async (holder, keys) => {
+        for (const key of Object.keys(holder)) {
+            const value = holder[key], at = [...keys, key];
+            if (tries++ >= DEFAULTS_TRIED)
+                return;
+            delete holder[key];
+            const read = await argsRead(schemas, short).catch(() => null);
+            if (isDeepStrictEqual(read, full) &&
+                isDeepStrictEqual(travelled(at.reduce((o, k) => o?.[k], read)), value))
+                continue;
+            holder[key] = value;
+            if (value !== null && typeof value === 'object' && !Array.isArray(value))
+                await shorten(value, at);
+        }
+    };
+    await shorten(short, []);
+    return short;
+}
+
+module.exports = {Mismatch, argsRead, argsShorten, argsWrite, schemaCheck, travelled, valueRead,
+                  valueWrite};

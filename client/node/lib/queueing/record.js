@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: MIT
+// Makes the arguments of the script queue_task out of a task's options, with
+// the same bytes as core/task/task.c.
+'use strict';
+const {createHash} = require('node:crypto');
+
+const {Refused} = require('../base/errors.js');
+const {ANNOUNCED, ARGS_BYTES_MAX, CONTEXT_BYTES_MAX, CRONLINE_DEFAULTS, FIELDS,
+       STORED} = require('../base/generated.js');
+const {idJoin, idMake, limitStored, uniqueStored} = require('../base/ids.js');
+const {jsonRead, jsonSorted, jsonWrite, realWrite} = require('../base/json.js');
+const {UNIQUE_ARGS} = require('../base/option_names.js');
+const {cronNextMs, cronParse} = require('./cron.js');
+const {seal, sealDigest} = require('./encryption.js');
+const {optionsRead, valueRead, valuesRead} = require('./options.js');
+
+const FORMS_KEPT = 256;
+const OWN = ['args', 'vars']; // they differ from task to task
+// A task with only these options is simple: queueing it takes one call, and the
+// outcome does not depend on other tasks.
+const SIMPLE = new Set([
+    'function', 'task_name', 'group_name', 'start_time', 'stop_time', 'timeout', 'repeats',
+    'period', 'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff',
+    'retry_max_delay', 'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results',
+    'max_crashes', 'sync_output', 'tags', 'traceparent', 'on_failure']);
+
+/** What follows from the options apart from args and vars. Tasks share it, so nobody may
+ * change it.
+ * @typedef {object} Form
+ * @property {string[]} names of the options as they were given
+ * @property {unknown[]} values as they were given
+ * @property {Record<string, any>} f
+ * @property {string} rules
+ * @property {string} members of the stored JSON, each behind a comma
+ * @property {{level: number, replicas: number}} durability
+ * @property {boolean} isSimple */
+
+/** The latest form of each function, so that its options are checked once.
+ * @type {Map<string, Form>} */
+const forms = new Map();
+
+/** Returns the SHA-1 of a value as canonical JSON; with keys, a digest of that.
+ * @param {unknown} value @param {import('./encryption.js').Keys | null} keys */
+function valueDigest(value, keys) {
+    const sha1 = createHash('sha1').update(jsonSorted(value)).digest('hex');
+    return keys ? sealDigest(keys, sha1) : sha1;
+}
+
+// The SHA-1 of [function, args, vars] as canonical JSON, or its own key; null: it
+// is not unique.
+function uniqueKey(f, keys, args = f.args ?? '[]') {
+    if (typeof f.unique === 'string')
+        return f.unique;
+    if (!f.unique && !f.unique_for)
+        return null;
+    return valueDigest([f.function, jsonRead(args), jsonRead(f.vars ?? '{}')], keys);
+}
+
+/** @param {import('../base/generated.js').Field} field
+ * @param {any} value */
+function ruleValue({kind, choices}, value) {
+    switch (kind) {
+    case 'CHOICE':
+        return choices.indexOf(value);
+    case 'SECONDS':
+        return Math.round(value * 1000);
+    case 'UNIQUE':
+        return uniqueStored(value);
+    case 'FLAG':
+        return 1;
+    default:
+        return value;
+    }
+}
+
+// Writes KEY=VALUE for each rule that differs from its default.
+function rulesWrite(given) {
+    const rules = [];
+    let f = given;
+    if (f.cronline) // the script is told only that there is one
+        f = {...CRONLINE_DEFAULTS, ...f, cronline: '1'};
+    if (f.immediate) // half a step above its priority
+        f = {...f, immediate: false, priority: (f.priority ?? 0) + 0.5};
+    for (const name of Object.keys(f)) {
+        const field = FIELDS[name]; // `context` is no option
+        if (field?.rule && f[name] !== field.usual)
+            rules.push(`${field.rule}=${ruleValue(field, f[name])}`);
+    }
+    for (const [name, key] of ANNOUNCED)
+        if (f[name] !== undefined)
+            rules.push(...(name === 'limits' ? f.limits.map(limitStored) : [f[name]])
+                .map((value) => `${key}=${value}`));
+    return rules.join(' ');
+}
+
+// Writes members of an object, each behind a comma.
+function argumentsWrite({args = '[]', vars = '{}', context = '{}'}) {
+    return (args === '[]' ? '' : `,"args":${args}`) + (vars === '{}' ? '' : `,"vars":${vars}`) +
+        (context === '{}' ? '' : `,"context":${context}`);
+}
+
+// Writes the options that the stored JSON has, each behind a comma.
+function membersWrite(f) {
+    let members = '';
+    for (const name of STORED.filter((one) => f[one] != null)) {
+        const value = f[name], {kind, usual} = FIELDS[name];
+        const isUsual = value === usual ||
+            value.length === 0 || (name === 'task_name' && value === f.function);
+        if (!isUsual)
+            members += `,"${name}":${kind === 'SECONDS' ? realWrite(value) : jsonWrite(value)}`;
+    }
+    return members;
+}
+
+// Writes what Redis keeps: the function, and the rest as JSON.
+function textWrite(f, members = membersWrite(f)) {
+    const first = f.sealed ? `,"sealed":"${f.sealed}"` : argumentsWrite(f);
+    return `${f.function} {${(first + members).slice(1)}}`;
+}
+
+/** @param {Record<string, any>} options @param {Record<string, any>} read
+ * @returns {Form} */
+function formMake(options, read) {
+    const f = Object.fromEntries(Object.entries(read).filter(([name]) => !OWN.includes(name)));
+    const [level, replicas] = String(f.durability ?? 1).split('replicas=');
+    const names = Object.keys(options);
+    const copy = (value) => Array.isArray(value) ? [...value] : value;
+    return {
+        names, values: names.map((name) => OWN.includes(name) ? undefined : copy(options[name])),
+        // With all members, so that the copies have one shape.
+        f: {...f, args: undefined, vars: undefined, context: undefined},
+        rules: rulesWrite(f), members: membersWrite(f),
+        durability: {level: Number(level || 1), replicas: Number(replicas ?? level === '3')},
+        isSimple: Object.keys(f).every((name) => SIMPLE.has(name))};
+}
+
+// An object such as a Date may have changed, so it is never the same.
+function isSame(kept, value) {
+    return typeof value !== 'object' ? kept === value
+        : Array.isArray(kept) && Array.isArray(value) && kept.length === value.length &&
+            kept.every((one, i) => one === value[i]);
+}
+
+/** @param {Form} form @param {Record<string, any>} options */
+function formFits({names, values}, options) {
+    const given = Object.keys(options);
+    return given.length === names.length && given.every((name, i) =>
+        name === names[i] && (OWN.includes(name) || isSame(values[i], options[name])));
+}
+
+// Returns what optionsRead returns, and the form if there are no errors.
+function formRead(options) {
+    const kept = forms.get(options?.function);
+    if (kept !== undefined && formFits(kept, options)) {
+        const f = {...kept.f}, errors = {};
+        for (const name of kept.names)
+            if (OWN.includes(name))
+                valueRead(name, options[name], f, errors);
+        return {f, errors, form: kept};
+    }
+    const {f, errors} = optionsRead(options);
+    if (Object.keys(errors).length > 0)
+        return {f, errors, form: undefined};
+    const form = formMake(options, f);
+    if (forms.size === FORMS_KEPT && kept === undefined)
+        forms.clear();
+    if (f.depends_on === undefined) // parents are many, and seldom the same
+        forms.set(f.function, form);
+    return {f, errors, form};
+}
+
+/** Adds the values of the queueing hooks to f, or what is wrong with them to errors.
+ * @param {object | undefined} context */
+function contextAdd(context, f, errors) {
+    if (context === undefined)
+        return;
+    const read = valuesRead({vars: context});
+    f.context = read.f.vars;
+    if (read.errors.vars !== undefined)
+        errors.context = read.errors.vars;
+    else if (Buffer.byteLength(f.context ?? '') > CONTEXT_BYTES_MAX)
+        errors.context = `too big: more than ${CONTEXT_BYTES_MAX} bytes`;
+}
+
+// Makes a task as the script takes it out of its options. Throws Refused.
+// With keys, taskSeal must follow. contextOf(options) returns its context.
+function taskMake(options, index = 0, keys = null, contextOf = null) {
+    const {f, errors, form} = formRead(options);
+    if (contextOf !== null && Object.keys(errors).length === 0)
+        contextAdd(contextOf(options), f, errors);
+    const id = typeof options?.id === 'string' ? options.id : null;
+    if (Object.keys(errors).length > 0)
+        throw new Refused('INVALID', errors, index, id);
+    const key = uniqueKey(f, keys, jsonWrite(options[UNIQUE_ARGS]));
+    if (key !== null)
+        f.unique = key;
+    const text = textWrite(f, form.members), bytes = Buffer.byteLength(text);
+    if (bytes - f.function.length - 1 > ARGS_BYTES_MAX)
+        throw new Refused('INVALID', {args: `too big: with vars more than ${
+            ARGS_BYTES_MAX} bytes`}, index, id);
+    return {
+        id: f.id ?? (key === null ? idMake() : idJoin(idMake(), key)),
+        duplicate: null, // {word: KEPT or REPLACED, id}: who has its unique key
+        group: f.group_name ?? 'main',
+        function: f.function, start: f.start_time ?? '+0',
+        stop: f.stop_time ?? '', rules: key === null ? form.rules : rulesWrite(f), text, bytes,
+        options: f, depends: f.depends_on ?? [],
+        cronline: f.cronline ?? null, timezone: f.timezone ?? 'UTC',
+        isBroadcast: f.broadcast ?? false,
+        durability: form.durability, isSimple: form.isSimple,
+        watch: '', // who waits for it, if the Gatherer can tell Redis
+        mayExist: false, // it has been sent, perhaps with success
+        generation: 0, // above its parents' that are queued with it
+        index, // in the list as it was given
+    };
+}
+
+// Gives the task a traceparent, unless it has one or no room.
+function taskTrace(task, traceparent) {
+    const f = task.options;
+    if (f.traceparent || task.bytes + 2 * traceparent.length > ARGS_BYTES_MAX)
+        return;
+    f.traceparent = traceparent;
+    task.text = textWrite(f);
+    task.bytes = Buffer.byteLength(task.text);
+}
+
+// Encrypts args, vars and context, and returns the task. Throws Refused.
+function taskSeal(task, keys) {
+    const f = task.options;
+    f.sealed = seal(keys, f.function, task.id, `{${argumentsWrite(f).slice(1)}}`);
+    task.rules = `${task.rules} seal=${keys.id}`.trimStart();
+    task.text = textWrite(f);
+    task.bytes = Buffer.byteLength(task.text);
+    if (task.bytes - f.function.length - 1 > ARGS_BYTES_MAX)
+        throw new Refused('INVALID', {args: `too big: with vars more than ${
+            ARGS_BYTES_MAX} bytes, plain or encrypted`}, task.index, f.id);
+    return task;
+}
+
+// Takes the parents as GROUP/ID, in their order. A worker looks for an id alone
+// in the task's own group, so the text keeps the other groups.
+function dependOn(task, refs) {
+    const named = task.options.depends_on.map((name, i) =>
+        name.includes('/') || refs[i].startsWith(`${task.group}/`) ? name
+            : refs[i]);
+    task.text = textWrite({...task.options, depends_on: named});
+    task.bytes = Buffer.byteLength(task.text);
+    task.depends = refs;
+}
+
+// Sets start to the cronline's first match at or after start_time, which stays
+// as the rule `begin`.
+function cronStart(task, nowMs) {
+    const start = Number(task.start) + (/^[+-]/.test(task.start) ? nowMs : 0);
+    const first = cronNextMs(cronParse(task.cronline), task.timezone, start - 1);
+    if (first === null)
+        throw new Refused('INVALID', {cronline: 'it never matches'},
+                          task.index, task.id);
+    task.rules += ` begin=${start}`;
+    if (task.rules.startsWith('declare='))
+        task.rules += ` match=${cronNextMs(cronParse(task.cronline), task.timezone,
+                                           nowMs - 1) ?? first}`;
+    task.start = String(first);
+}
+
+module.exports = {cronStart, dependOn, taskMake, taskSeal, taskTrace, valueDigest};

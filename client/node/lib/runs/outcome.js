@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: MIT
+// Makes the frame "failed" of what a handler threw, and the JSON of what it returned.
+'use strict';
+const {inspect, types} = require('node:util');
+
+const {ChildFailed, StepFailed} = require('../base/errors.js');
+const {OWN_FOLDER} = require('../base/files.js');
+const {ERROR_BYTES_MAX, OUTPUT_BYTES_MAX, RESULT_BYTES_MAX} = require('../base/generated.js');
+const {isCircular, jsonWrite} = require('../base/json.js');
+const {CAUSES_MAX, cut, isError, SECRET} = require('../base/stored_error.js');
+
+const ADVICE = Symbol.for('stint.retry'); // see base/errors.js
+
+const ERRORS_MAX = 5; // of an AggregateError
+
+const finals = new WeakSet(), unruns = new WeakSet();
+
+/** Says that another try would end in the same error.
+ * @template {Error} E @param {E} err @returns {E} */
+function markFinal(err) {
+    finals.add(err);
+    return err;
+}
+
+/** Says that an error is the worker's, so that the task goes back.
+ * @param {Error} err */
+function markUnrun(err) {
+    unruns.add(err);
+    return err;
+}
+
+/** Is the error marked, or none of those that the function wants to retry?
+ * @param {any} thrown @param {Function[]} [retryOn] classes and predicates */
+function isFinal(thrown, retryOn) {
+    const fits = (one) => {
+        try {
+            return one === Error || one.prototype instanceof Error ? thrown instanceof one
+                                                                   : one(thrown);
+        } catch { // when in doubt, the task keeps its tries
+            return true;
+        }
+    };
+    return finals.has(thrown) || thrown instanceof StepFailed || // each replay throws it
+        (retryOn !== undefined && !retryOn.some(fits));
+}
+
+/** Returns a copy to print. That of an error lacks nested objects, because those of a client for
+ * HTTP or a database hold credentials.
+ * @param {any} thrown @param {number} nCauses @returns {unknown} */
+function shown(thrown, nCauses = CAUSES_MAX) {
+    const isFlat = (v) => Object(v) !== v || types.isDate(v);
+    const isPlain = (v) => isFlat(v) || (Array.isArray(v) && v.every(isFlat));
+    if (isPlain(thrown) || typeof thrown === 'function')
+        return thrown;
+    const copy = isError(thrown) ? new Error() : {};
+    const put = (name, value, enumerable = false) =>
+        Object.defineProperty(copy, name, {value, enumerable, configurable: true});
+    for (const name of Object.keys(thrown).filter((one) => !SECRET.test(one))) {
+        const {value} = Object.getOwnPropertyDescriptor(thrown, name);
+        if (isPlain(value) || (!isError(thrown) && nCauses > 0)) // it may wrap the message
+            put(name, shown(value, 0), true);
+    }
+    for (const name of ['stack', 'name', 'message'].filter((one) => one in thrown))
+        put(name, isFlat(thrown[name]) ? thrown[name] : '', !isError(thrown));
+    if (!isError(thrown))
+        return copy;
+    if (nCauses > 0 && thrown.cause !== undefined)
+        put('cause', shown(thrown.cause, nCauses - 1));
+    if (nCauses > 0 && Array.isArray(thrown.errors) && thrown.errors.every(isError))
+        put('errors', thrown.errors.slice(0, ERRORS_MAX).map((one) => shown(one, nCauses - 1)));
+    return Object.setPrototypeOf(copy, Object.getPrototypeOf(thrown));
+}
+
+function errorText(thrown) {
+    if (thrown?.[ADVICE] !== undefined || thrown instanceof StepFailed)
+        return thrown.message;
+    if (isError(thrown))
+        return thrown.message ? `${thrown.name}: ${thrown.message}`
+                              : String(thrown.name);
+    return typeof thrown === 'string' && thrown !== '' ? thrown
+        : `thrown: ${inspect(shown(thrown), {depth: 1, breakLength: Infinity})}`;
+}
+
+// Returns the stack with the causes and the plain fields of the error, without the frames of
+// this package and of Node.js.
+function traceback(thrown) {
+    const text = inspect(shown(thrown), {depth: CAUSES_MAX + 1, maxArrayLength: 20,
+                                         maxStringLength: 10000, customInspect: false});
+    const isHidden = (line) => (OWN_FOLDER !== null && line.includes(OWN_FOLDER)) ||
+        /node:(internal\/|async_hooks)/.test(line);
+    // The brace before the members of an error stands behind its last frame.
+    return text.replace(/\n +at .*?(?=( \{)?$)/gm, (line) => isHidden(line) ? '' : line);
+}
+
+// Returns the frame without its run.
+function failureFrame(thrown) {
+    const frame = {type: 'failed'};
+    try {
+        frame.error = cut(errorText(thrown), ERROR_BYTES_MAX);
+        if (thrown?.[ADVICE] !== undefined) {
+            frame.retry = thrown[ADVICE];
+        } else if (isError(thrown)) {
+            frame.traceback = cut(traceback(thrown), OUTPUT_BYTES_MAX);
+            frame.error_class = thrown instanceof StepFailed && thrown.errorClass ||
+                cut(String(thrown.constructor?.name || thrown.name), ERROR_BYTES_MAX);
+            if (unruns.has(thrown))
+                frame.unrun = true;
+            if (thrown instanceof StepFailed && !(thrown instanceof ChildFailed) &&
+                thrown.status === 'TIMEOUT')
+                frame.timeout = true;
+        }
+    } catch (err) { // a getter of the error threw
+        frame.error = `an error that cannot be shown: ${err?.name}`;
+    }
+    return frame;
+}
+
+// ---- Results ----------------------------------------------------------------
+// Writes what a handler or a step has returned.
+
+/** Returns the JSON, or undefined. What JSON drops is only worth a warning: the work is done, and
+ * many functions return a value by accident. Errors are final: another try would repeat the work.
+ * @param {unknown} value @param {(loss: string) => void} warn gets what follows "it" */
+function resultText(value, warn) {
+    let text, loss;
+    if (isError(value))
+        loss = `is an error (${value}). To fail the run, throw it`;
+    try {
+        text = jsonWrite(value, (found) => { loss ??= found; });
+        if (text === undefined && value !== undefined)
+            loss = `is a ${typeof value}`;
+    } catch (err) {
+        if (!isCircular(value))
+            throw markFinal(new TypeError(`the result ${err.message}`, {cause: err}));
+        loss = 'refers to itself, as a timer or a connection does';
+    }
+    const bytes = Buffer.byteLength(text ?? '');
+    if (bytes > RESULT_BYTES_MAX)
+        throw markFinal(new RangeError(`the result has ${bytes} bytes, more than ${
+            RESULT_BYTES_MAX}`));
+    if (loss !== undefined)
+        warn(loss);
+    return text;
+}
+
+module.exports = {failureFrame, isFinal, markFinal, markUnrun, resultText, traceback};

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: MIT
+// Makes OpenTelemetry spans for queueing and running, if the program has set it
+// up. The task's traceparent links the two.
+//
+// This file loads no package. Each copy of @opentelemetry/api 1 keeps the program's provider in
+// one global registry, also in a bundle, and all copies share the key and the numbers below.
+'use strict';
+
+const REGISTRY = Symbol.for('opentelemetry.js.api.1');
+const SPAN_KEY = Symbol.for('OpenTelemetry Context Key SPAN');
+const PRODUCER = 3, CONSUMER = 4; // kinds of spans
+const ERROR = 2; // a span's status
+
+// A Context of OpenTelemetry.
+class Context {
+    #values;
+
+    constructor(values = []) {
+        this.#values = new Map(values);
+    }
+
+    getValue(key) {
+        return this.#values.get(key);
+    }
+
+    setValue(key, value) {
+        return new Context([...this.#values, [key, value]]);
+    }
+
+    deleteValue(key) {
+        return new Context([...this.#values].filter(([one]) => one !== key));
+    }
+}
+
+const ROOT = new Context();
+
+/** Returns a Span that stands for one of another process, and records nothing.
+ * @param {object} context its SpanContext */
+function remoteSpan(context) {
+    const span = {spanContext: () => context, isRecording: () => false};
+    for (const name of ['setAttribute', 'setAttributes', 'addEvent', 'addLink', 'addLinks',
+                        'setStatus', 'updateName', 'recordException', 'end'])
+        span[name] = () => span;
+    return span;
+}
+
+function isTracing() {
+    return globalThis[REGISTRY]?.trace !== undefined;
+}
+
+// Calls body(span) in a new span about tasks: [{function, group}, …].
+function within(operation, tasks, {parent, ...options}, body) {
+    const shared = (key) => tasks.every((task) => task[key] === tasks[0][key])
+        ? tasks[0][key] : undefined;
+    const attributes = {
+        'messaging.system': 'stint', 'messaging.operation.type': operation,
+        'messaging.destination.name': shared('group'),
+        'messaging.batch.message_count': tasks.length > 1 ? tasks.length : undefined};
+    return globalThis[REGISTRY].trace.getTracer('stint').startActiveSpan(
+        `${operation === 'send' ? 'queue' : 'run'} ${shared('function') ?? 'tasks'}`,
+        {...options, attributes}, parent, async (span) => {
+            try {
+                return await body(span);
+            } catch (err) {
+                span.recordException(err instanceof Error ? err : 'no Error was thrown');
+                span.setStatus({code: ERROR, message: err?.message});
+                throw err;
+            } finally {
+                span.end();
+            }
+        });
+}
+
+/** Calls send(traceparent) in a span; without one the traceparent is undefined.
+ * @param {{function: string, group: string}[]} tasks
+ * @param {(traceparent?: string) => Promise<string[]>} send returns the ids */
+function traceQueue(tasks, send) {
+    if (!isTracing() || tasks.length === 0)
+        return send();
+    const options = {kind: PRODUCER, parent: globalThis[REGISTRY].context?.active() ?? ROOT};
+    return within('send', tasks, options, async (span) => {
+        const {traceId, spanId, traceFlags} = span.spanContext();
+        const traceparent = `00-${traceId}-${spanId}-0${traceFlags & 1}`;
+        const isValid = /^00-(?!0+-)[\da-f]{32}-(?!0+-)[\da-f]{16}-/i.test(traceparent);
+        const ids = await send(isValid ? traceparent : undefined);
+        if (ids.length === 1)
+            span.setAttribute('messaging.message.id', ids[0]);
+        return ids;
+    });
+}
+
+function linksOf(run) {
+    const [, traceId, spanId, flags] = String(run.task.traceparent).split('-');
+    return flags === undefined ? [] : [{context: {
+        traceId, spanId, traceFlags: Number.parseInt(flags, 16), isRemote: true}}];
+}
+
+/** Calls body() in a span, linked to those that queued the tasks of the runs. The
+ * span of a single run is also a child of that span.
+ * @param {import('../worker/run.js').Run[]} runs @param {() => Promise<unknown>} body */
+function traceRun(runs, body) {
+    if (!isTracing())
+        return body();
+    const links = runs.flatMap(linksOf);
+    const parent = runs.length === 1 && links.length === 1
+        ? ROOT.setValue(SPAN_KEY, remoteSpan(links[0].context)) : ROOT;
+    const tasks = runs.map((run) => ({function: run.function, group: run.groupName}));
+    return within('process', tasks, {kind: CONSUMER, links, parent}, (span) => {
+        if (runs.length === 1)
+            span.setAttributes({'messaging.message.id': runs[0].id,
+                                'stint.attempt': runs[0].attempt});
+        return body();
+    });
+}
+
+module.exports = {isTracing, traceQueue, traceRun};

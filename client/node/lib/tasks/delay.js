@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: MIT
+// What task() returns: the handler with delay(), options(), schedule() and direct().
+'use strict';
+const {setImmediate} = require('node:timers/promises');
+
+const {Refused} = require('../base/errors.js');
+const {CALLEE, GROUPS, QUEUE_AWAITED, UNIQUE_ARGS} = require('../base/option_names.js');
+const {Job, YOUNG_MS} = require('../client/job.js');
+const {argsRead, argsShorten, argsWrite, Mismatch} = require('../functions/typed_values.js');
+const {directRun} = require('./direct_call.js');
+const {optionsJoin} = require('./settings.js');
+
+/** @typedef {import('./settings.js').Definition} Definition */
+
+// As null, a last argument that is undefined would hide its parameter's default.
+function argsTrim(args) {
+    return args.at(-1) !== undefined ? args
+        : args.slice(0, args.findLastIndex((arg) => arg !== undefined) + 1);
+}
+
+/** Throws Refused for arguments that do not fit their schemas.
+ * @param {unknown} err @returns {never} */
+function refuse(err) {
+    throw err instanceof Mismatch ? new Refused('INVALID', {args: err.message}) : err;
+}
+
+/** @type {Promise<unknown> | undefined} settles when the latest delay() has its arguments */
+let checking;
+
+/** Returns the arguments of a delay() after those of the earlier calls, although schemas take
+ * different times. A schema that waits for an event holds up nobody: it may call delay() itself.
+ * @template T @param {T | Promise<T>} args @returns {Promise<T>} */
+function inOrder(args) {
+    const ready = Promise.allSettled([checking, args]).then(() => args);
+    const mine = checking = Promise.race([Promise.allSettled([ready]), setImmediate()]).then(() => {
+        if (checking === mine)
+            checking = undefined;
+    });
+    return ready;
+}
+
+/** @param {Definition} definition @param {Record<string, any>} options
+ * @param {() => any} clientGet @param {object} chosen what was passed to options() */
+function methodsMake(definition, options, clientGet, chosen = {}) {
+    const isScheduled = copiesSchedule(definition, chosen);
+    const {name, handler, collect, schemas, result} = definition;
+    const checked = (args) => argsWrite(schemas, argsTrim(args)).catch(refuse);
+    const habit = {isAwaited: false};
+    const callHere = (args) => handler(directRun(name, args, options), ...args);
+    const direct = collect ? undefined : (...args) => schemas
+        ? checked(args).then((json) => argsRead(schemas, json)).then(callHere) : callHere(args);
+    const isShortened = schemas && (options.unique || options.unique_for);
+    const withKey = async (args) =>
+        ({...options, [UNIQUE_ARGS]: argsTrim(await argsShorten(schemas, args))});
+    const prepared = async (given) => {
+        const args = schemas ? await checked(given) : argsTrim(given);
+        return [args, isShortened ? await withKey(args) : options];
+    };
+    return {
+        [CALLEE]: {options, result, direct, async task(given) {
+            const [args, keyed] = await prepared(given);
+            return {...keyed, function: name, args};
+        }},
+        options: (more) =>
+            methodsMake(definition, optionsJoin(options, more), clientGet,
+                        optionsJoin(chosen, more)),
+        job: (id) => new Job(clientGet(), id, options.group, result),
+        async delay(...given) {
+            const client = clientGet();
+            const [args, keyed] = schemas || checking ? await inOrder(prepared(given))
+                                                      : [argsTrim(given), options];
+            const all = isScheduled ? await singleRun(client, definition, keyed, chosen) : keyed;
+            // A program that has waited for the last job will wait for this one.
+            const isAwaited = habit.isAwaited && QUEUE_AWAITED in client;
+            habit.isAwaited = false;
+            const {id, ended} = isAwaited
+                ? await client[QUEUE_AWAITED](name, args, all, YOUNG_MS)
+                : {id: await client.queueTask(name, args, all), ended: undefined};
+            // A wake-up for an earlier task with a given id may still be on its way.
+            return new Job(client, id, options.group ?? 'main', result,
+                           all.id ? undefined : {atMs: performance.now(), habit, ended});
+        },
+        async schedule(id, cronline, ...given) {
+            if (typeof cronline !== 'string')
+                throw new TypeError('schedule: pass an id and a cronline');
+            const args = schemas ? await checked(given) : argsTrim(given);
+            return clientGet().schedule(id, name, {...options, cronline, args});
+        },
+        ...direct && {direct}};
+}
+
+/** Returns the handler with delay() and the others. It is a copy, since a
+ * handler may serve several names.
+ * @param {Definition} definition
+ * @param {() => object} clientGet */
+function callableMake(definition, clientGet) {
+    /** @this {unknown} */
+    function callable(...args) {
+        return definition.handler.apply(this, args);
+    }
+    Object.defineProperty(callable, 'name', {value: definition.name});
+    return Object.assign(callable,
+                         methodsMake(definition, definition.defaults, clientGet));
+}
+
+// ---- One run of a schedule --------------------------------------------------
+// Lets delay() queue one run of a function whose options declare a schedule.
+
+// The options that belong to a function's schedule, and not to its other tasks.
+const OF_THE_SCHEDULE = ['id', 'cronline', 'timezone', 'missed', 'repeats', 'prevent_drift',
+                         'on_failure', 'start_time', 'stop_time'];
+
+/** Returns whether a task with the function's defaults would be a copy of its schedule.
+ * @param {Definition} definition @param {object} given the options that the caller has set */
+function copiesSchedule({defaults: {cronline, period, repeats, id}}, given) {
+    if (['cronline', 'period', 'repeats'].some((name) => name in given))
+        return false;
+    return Boolean(cronline) || ((period ?? null) !== null && (repeats ?? (id ? 0 : 1)) === 0);
+}
+
+/** Returns the options for such a call. If the schedule has been synchronized, they queue one run.
+ * Otherwise they stay, because the call is then how the program creates its schedule.
+ * @param {any} client @param {Definition} definition @param {Record<string, any>} options
+ * @param {object} given */
+async function singleRun(client, {name, defaults}, options, given) {
+    const group = defaults.group ?? 'main', id = defaults.id ?? name.replaceAll('/', '.');
+    const groups = (await client[GROUPS]()).timed();
+    await groups.refresh(group);
+    const [, record] = await groups.caller.call('task_status', groups.route(group, id), ['1', id]);
+    if (record.includes(' owner=')) {
+        const single = {...options};
+        for (const option of OF_THE_SCHEDULE.filter((one) => !(one in given)))
+            delete single[option];
+        return single;
+    }
+    if (!options.id)
+        process.emitWarning(`${name} has not been synchronized, so this call creates one more ` +
+            'schedule. For a single run, call syncSchedules() first', 'StintWarning');
+    return options;
+}
+
+module.exports = {callableMake};

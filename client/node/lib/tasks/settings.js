@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: MIT
+// Reads the arguments of task(), and sorts its options into those of the function,
+// those of the worker, and the defaults of its tasks.
+'use strict';
+const {groupOf, inSnakeCase} = require('../base/option_names.js');
+const {nameMake} = require('../functions/registry.js');
+const {schemaCheck} = require('../functions/typed_values.js');
+
+/** @typedef {object} Definition
+ * @property {string} name
+ * @property {string} file where it is defined
+ * @property {Function} handler
+ * @property {Function} source what the user wrote, if the handler wraps that
+ * @property {boolean} collect
+ * @property {boolean} concurrent its runs may overlap others
+ * @property {import('../functions/typed_values.js').Schema[]} [schemas] one for each argument
+ * @property {import('../functions/typed_values.js').Schema} [result]
+ * @property {Function[]} [retryOn]
+ * @property {Record<string, unknown>} settings keys of worker.json; the worker checks them
+ * @property {Record<string, any>} defaults */
+
+const SETTINGS = ['max_rss', 'max_tasks', 'grace'];
+
+/** An option that is undefined or null leaves the default as it is.
+ * @param {object} defaults @param {object} options @returns {Record<string, any>} */
+function optionsJoin(defaults, options) {
+    if (options === null || typeof options !== 'object')
+        throw new TypeError('pass the options as an object');
+    const read = inSnakeCase(options);
+    const given = {...read, group: groupOf(read), group_name: undefined};
+    return {...defaults, ...Object.fromEntries(
+        Object.entries(given).filter(([, value]) => value !== undefined))};
+}
+
+/** @param {string} name @param {unknown} handler */
+function handlerCheck(name, handler) {
+    if (typeof name !== 'string' || !/^[A-Za-z0-9_.:/-]{1,128}$/.test(name))
+        throw new TypeError('task: the name must be 1 to 128 of A-Za-z0-9_.:/-');
+    if (typeof handler !== 'function')
+        throw new TypeError(`task ${name}: pass a function`);
+    if (/GeneratorFunction$/.test(handler[Symbol.toStringTag]))
+        throw new TypeError(`task ${name}: the body of a generator would never run`);
+}
+
+/** The options come before or after the handler.
+ * @param {string} file @param {string} given the name
+ * @returns {Definition} */
+function definitionRead(file, given, second, third) {
+    const [handler, options] = typeof second === 'function' ? [second, third]
+                                                            : [third, second];
+    const name = nameMake(given, file);
+    handlerCheck(name, handler);
+    const {collect = false, concurrent = true, schema, result, retry_on: retried,
+           ...defaults} = optionsJoin({}, options ?? {});
+    const settings = collect && typeof collect === 'object' ? {collect} : {};
+    for (const key of SETTINGS.filter((one) => one in defaults)) {
+        settings[key] = defaults[key];
+        delete defaults[key];
+    }
+    const [schemas, retryOn] = [schema, retried].map((one) =>
+        one === undefined ? undefined : [one].flat());
+    schemas?.forEach((one) => schemaCheck(`task ${name}: schema`, one));
+    if (result !== undefined)
+        schemaCheck(`task ${name}: result`, result);
+    if (typeof concurrent !== 'boolean')
+        throw new TypeError(`task ${name}: concurrent: must be true or false`);
+    if (retryOn?.some((one) => typeof one !== 'function'))
+        throw new TypeError(
+            `task ${name}: retry_on: must be classes of errors, or functions`);
+    return {name, file, handler, source: handler, collect: Boolean(collect), concurrent,
+            schemas, result, retryOn, settings, defaults};
+}
+
+module.exports = {definitionRead, optionsJoin};

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: MIT
+// The server of testing(): the rules and testing/lua/, run by Lua 5.1 in
+// WebAssembly.
+'use strict';
+const {createHash} = require('node:crypto');
+
+const {StintError} = require('../base/errors.js');
+const {luaText, optionalPackage} = require('../base/files.js');
+const {cronNextMs, cronParse} = require('../queueing/cron.js');
+
+class ReplyError extends Error {}
+
+/** @param {string} text */
+function sha1hex(text) {
+    return createHash('sha1').update(text).digest('hex');
+}
+
+/** @param {string} json @param {string} afterMs */
+function cronNext(json, afterMs) {
+    const {cronline, timezone = 'UTC'} = JSON.parse(json);
+    return String(cronNextMs(cronParse(cronline), timezone, Number(afterMs)) ?? '');
+}
+
+/** @typedef {(...words: (string | number)[]) => any} Call */
+
+/** @returns {Promise<{call: Call, close: () => void}>} */
+async function serverMake() {
+    const wasmoon = optionalPackage('wasmoon-lua5.1');
+    if (wasmoon === null)
+        throw new StintError('INVALID', 'testing() needs a package: ' +
+                             'npm install --save-dev wasmoon-lua5.1');
+    const text = luaText('testing'), rules = luaText('library');
+    if (text === null || rules === null)
+        throw new StintError('INVALID', 'this package has come without its Lua ' +
+                             'files: let npm run its script `prepare`');
+    const lua = await wasmoon.Lua.create();
+    for (const [name, value] of Object.entries({text, rules, sha1hex, cronNext}))
+        lua.global.set(name, value);
+    lua.doStringSync('serve = assert(loadstring(text))(rules, sha1hex, cronNext)');
+    const serve = lua.global.get('serve');
+    let isClosed = false;
+    return {
+        call(...words) {
+            if (isClosed)
+                throw new StintError('STATE', 'this test has ended');
+            const [why, reply] = JSON.parse(serve(words.map((word) =>
+                `${String(word).replace(/[%\0\n]/g, encodeURIComponent)}\n`).join('')));
+            if (why !== null)
+                throw new ReplyError(why);
+            return reply;
+        },
+        close() {
+            isClosed = true;
+            lua.global.close();
+        }};
+}
+
+module.exports = {serverMake};

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: MIT
+// A run in the hands of testing(). It gets the frame that a worker would send,
+// and its frames become commands of testing/lua/worker.lua.
+'use strict';
+const {OUTPUT_BYTES_MAX} = require('../base/generated.js');
+const {idTime} = require('../base/ids.js');
+const {jsonRead, jsonWrite} = require('../base/json.js');
+const {timeWrite} = require('../base/time.js');
+const {objectRead, stateRead, stepRead} = require('../control/status.js');
+const {keysLoad, seal} = require('../queueing/encryption.js');
+const {answerFrame} = require('../worker/invoke.js');
+const {Run} = require('../worker/run.js');
+
+const STATUSES = {done: 'COMPLETED', failed: 'FAILED', again: 'CONTINUED',
+                  timeout: 'TIMEOUT', stopped: 'STOPPED'};
+
+class Held {
+    #call;
+    #name;
+    #output = '';
+    #isOver = false;
+    #payload; // as it was queued
+    #deadline;
+    #timeout; // of what is due first, in seconds
+
+    /** @param {import('./fake_redis.js').Call} call @param {string[]} taken
+     * @param {boolean} steps */
+    constructor(call, taken, steps) {
+        const [name, group, id, record, fn, text, state, signal] = taken;
+        this.#call = call;
+        this.#name = name;
+        const {fence, next, start, rules} = stateRead(record);
+        const {failed = 0, past = 0, retry = 0, run = 0, begin = next} = rules;
+        const task = {
+            args: [], vars: {}, task_name: fn, timeout: 60, ...objectRead(text, fn),
+            function: fn, id, group_name: group, fence: Number(fence),
+            attempt: failed - past + 1, is_last_attempt: retry !== -1 && failed - past >= retry,
+            run_id: `${id}@${fence}`, times_run: run,
+            times_failed: failed, start_time: timeWrite(begin)};
+        if (rules.planned || rules.cron || 'repeats' in rules)
+            task.scheduled_time = timeWrite(rules.planned ?? next);
+        if (idTime(id) === 0)
+            task.queued_time = timeWrite(rules.queued ?? begin);
+        if (rules.gen || rules.steps || rules.unsched)
+            task.workflow = {generation: rules.gen ?? 0, steps: rules.steps ?? 0};
+        if (rules.unsched)
+            task.workflow.unscheduled = true;
+        if (task.depends_on)
+            task.parents = this.#parents(task.depends_on);
+        if (state || signal)
+            task.step = {...objectRead(state), ...objectRead(signal)};
+        this.#payload = objectRead(text, fn);
+        [this.#timeout, this.#deadline] = [task.timeout, start + task.timeout * 1000];
+        this.run = new Run(
+            {run: task.run_id, task, steps, workflows: steps, step_clock: steps,
+             timeout: task.timeout, deadline: this.#deadline},
+            (_, frame) => this.#hear(typeof frame === 'string' ? jsonRead(frame) : frame),
+            (run, value) => this.end(jsonRead(answerFrame(run, value))));
+        // The run would move its deadline by the real clock.
+        Object.defineProperty(this.run, 'deadline', {get: () => this.#deadline, set() {}});
+    }
+
+    /** @param {string[]} names */
+    #parents(names) {
+        const parents = [];
+        for (const name of names) {
+            const [status, payload] = this.#call('PARENT', this.#name, name);
+            if (payload === null)
+                return `there is no result of ${name}: it is ${status}`;
+            parents.push([name, {status, result: objectRead(payload).result ?? null}]);
+        }
+        return Object.fromEntries(parents);
+    }
+
+    /** Writes each member by itself, since it may have the greatest depth.
+     * @param {object} members */
+    #encode(members) {
+        const text = `{${Object.entries(members).map(([name, value]) =>
+            `"${name}":${jsonWrite(value ?? null)}`).join(',')}}`;
+        const keys = keysLoad();
+        return keys ? `{"sealed":"${seal(keys, '', this.run.id, text)}"}` : text;
+    }
+
+    /** @param {string} text */
+    #log(text) {
+        this.#output = Buffer.from((this.#output + text).split('!clear!').at(-1))
+            .subarray(-OUTPUT_BYTES_MAX).toString();
+    }
+
+    /** Moves the timeout of the run.
+     * @param {Record<string, any>} asked */
+    #tick({op, name = '', detail = '', timeout_ms: own = Math.ceil(this.run.timeout * 1000)}) {
+        const [deadline, ms] = this.#call('TICK', this.#name, op, name, detail, own);
+        [this.#timeout, this.#deadline] = [ms / 1000, deadline];
+    }
+
+    /** Returns the JSON of the task with other arguments.
+     * @param {{args: unknown[], vars: object}} given */
+    #payloadWith(given) {
+        const {run} = this, keys = keysLoad();
+        const rest = Object.entries(this.#payload)
+            .filter(([key]) => !['args', 'vars', 'context', 'sealed'].includes(key));
+        const own = Object.fromEntries(Object.entries({...given, context: run.context})
+            .filter(([, value]) => Object.keys(value).length > 0));
+        return jsonWrite({...keys ? {sealed: seal(keys, run.function, run.id, jsonWrite(own))} : own,
+                          ...Object.fromEntries(rest)});
+    }
+
+    /** Returns the members of the frame "stepped".
+     * @param {Record<string, any>} asked */
+    #step({op, name = '', detail, value, children = []}) {
+        let reply;
+        try {
+            reply = this.#call('STEP', this.#name, op, name, detail,
+                               value ? this.#encode(value) : '', ...children);
+        } catch (err) {
+            return {code: err.message.split(' ', 1)[0], error: err.message.replace(/^\S+ /, '')};
+        }
+        const read = (at) => stepRead(reply.slice(at, at + 3));
+        return op !== 'load' ? {step: read(2), caller: reply[5]}
+            : {steps: Array.from({length: reply.length / 3 - 1}, (_, i) => read(3 + 3 * i)),
+               next: reply[2] || undefined};
+    }
+
+    /** @param {Record<string, any>} frame */
+    #hear(frame) {
+        const {type, text = '', percent = null, state} = frame;
+        if (type === 'step') {
+            this.#tick(frame);
+            if (!frame.op.startsWith('begin'))
+                Run.stepped(this.run, {n: frame.n, ...this.#step(frame)});
+        } else if (type === 'output') {
+            this.#log(text);
+        } else if (type === 'progress') {
+            this.#call('PROGRESS', this.#name, this.#encode({progress: {percent, text}}));
+        } else {
+            this.#call('SAVE', this.#name, this.#encode({state}));
+            Promise.resolve().then(() => Run.saved(this.run, Infinity, true));
+        }
+    }
+
+    // Cancels the run if its time is up, or somebody has stopped it.
+    check() {
+        if (this.#isOver || this.run.isCancelled)
+            return;
+        if (this.#call('STOPPING', this.#name))
+            Run.cancel(this.run, 'stopped');
+        else if (this.#call('CLOCK') >= this.run.deadline)
+            Run.cancel(this.run, 'timeout');
+    }
+
+    /** Reports the last frame of the run, once.
+     * @param {Record<string, any>} frame */
+    end(frame) {
+        if (this.#isOver)
+            return;
+        this.#isOver = true;
+        Run.close(this.run);
+        this.#log(frame.traceback ?? '');
+        const reason = this.run.signal.reason?.reason;
+        if (reason !== undefined)
+            frame = {type: reason, error: reason === 'stopped' ? reason
+                : `timeout after ${this.#timeout} s`};
+        else if (frame.timeout)
+            frame = {type: 'timeout', error: frame.error, retry: 'never'};
+        else if ('after' in frame && !(typeof frame.after === 'number' && frame.after >= 0))
+            frame = {type: 'failed', error: 'again: after must be a number of seconds'};
+        const {type, result, error, retry, after, signal, state, start_over: given} = frame;
+        this.#call('END', this.#name, STATUSES[type],
+                   this.#encode({result, error, output: this.#output || null,
+                                 ...frame.error_class && {error_class: frame.error_class}}),
+                   error ?? '', retry ?? after ?? '',
+                   given ? 'over' : frame.workflow ? 'flow' : signal ? 'signal' : '',
+                   type === 'timeout' ? this.#encode({error, timeout: true})
+                   : given ? this.#payloadWith(given)
+                   : state === undefined ? '' : this.#encode({state}));
+    }
+}
+
+module.exports = {Held};

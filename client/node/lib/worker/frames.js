@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: MIT
+// Reads and writes frames: a length of four bytes and a JSON object
+// (worker/PROTOCOL.md).
+'use strict';
+const {FRAME_BYTES_MAX} = require('../base/generated.js');
+const {jsonRead} = require('../base/json.js');
+
+// Makes a frame of the text of a JSON object.
+function frameBytes(json) {
+    const length = Buffer.byteLength(json);
+    if (length > FRAME_BYTES_MAX)
+        throw new RangeError(`a frame of ${length} bytes`);
+    const bytes = Buffer.allocUnsafe(4 + length);
+    bytes.writeUInt32BE(length, 0);
+    bytes.write(json, 4);
+    return bytes;
+}
+
+// The bytes are no frame. kind: length, json or type.
+class FrameError extends Error {
+    name = 'FrameError';
+
+    constructor(kind, text) {
+        super(text);
+        this.kind = kind;
+    }
+}
+
+const strict = new TextDecoder('utf-8', {fatal: true, ignoreBOM: true});
+
+/** @param {Buffer} bytes @param {number} start @param {number} end */
+function frameRead(bytes, start, end) {
+    let frame;
+    try {
+        const text = bytes.toString('utf8', start, end); // it replaces what is no UTF-8
+        frame = jsonRead(text.includes('\ufffd') ? strict.decode(bytes.subarray(start, end))
+                                                 : text);
+    } catch (err) {
+        throw new FrameError('json', `a frame that is not JSON: ${
+            err.message}`);
+    }
+    if (frame === null || typeof frame !== 'object' || Array.isArray(frame))
+        throw new FrameError('json', 'a frame that is not an object');
+    if (typeof frame.type !== 'string')
+        throw new FrameError('type', 'a frame without a type');
+    return frame;
+}
+
+// Puts frames together from pieces.
+class FrameReader {
+    #chunks = [];
+    #length = 0;
+    #needed = 4; // bytes, before it is worth joining the chunks
+
+    // Yields the frames that are complete. Throws FrameError.
+    *push(chunk) {
+        this.#chunks.push(chunk);
+        this.#length += chunk.length;
+        if (this.#length < this.#needed)
+            return;
+        const all = this.rest;
+        let at = 0;
+        try {
+            for (this.#needed = 4; all.length - at >= 4; this.#needed = 4) {
+                const size = all.readUInt32BE(at);
+                if (size === 0 || size > FRAME_BYTES_MAX)
+                    throw new FrameError('length', `a frame of ${size} bytes`);
+                this.#needed += size;
+                if (all.length - at < this.#needed)
+                    break;
+                at += 4 + size;
+                yield frameRead(all, at - size, at);
+            }
+        } finally {
+            this.#chunks = at < all.length ? [all.subarray(at)] : [];
+            this.#length = all.length - at;
+        }
+    }
+
+    // The beginning of an incomplete frame.
+    get rest() {
+        return this.#chunks.length === 1 ? this.#chunks[0]
+                                         : Buffer.concat(this.#chunks);
+    }
+}
+
+module.exports = {FrameReader, frameBytes};

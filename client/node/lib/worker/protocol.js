@@ -1,0 +1,458 @@
+// SPDX-License-Identifier: MIT
+// Speaks the child's side of worker/PROTOCOL.md on a socket. What becomes of the
+// process is its host's matter: process.js has a process of its own, and in_application.js
+// is a guest in an application.
+'use strict';
+const fs = require('node:fs');
+
+const {Roster} = require('../base/churn_map.js');
+const {moduleName, sourceChecksum} = require('../functions/origin.js');
+const {registry} = require('../functions/registry.js');
+const {current} = require('../runs/current.js');
+const {programsEnd, programsGone, programsMark} = require('../runs/leftovers.js');
+const {failureFrame, traceback} = require('../runs/outcome.js');
+const {sharedUseForget, sharedWatch} = require('../runs/shared_callbacks.js');
+const {frameBytes, FrameReader} = require('./frames.js');
+const {answerFrame, bareFrame, failedFrame, invoke, invokeBare, Outcomes} = require('./invoke.js');
+const {flushed, outputFlushed, outputTap, outputUntap, outputWatch} = require('./output.js');
+const {Run} = require('./run.js');
+const {siblingsEnd, siblingsWatch} = require('./sibling_promises.js');
+
+const {writeSync} = fs; // before output.js watches it
+const PROTOCOL = 1;
+const FAILED = '{"type":"failed"'; // how that frame begins
+const GRACE_S = 5; // unless the worker has been given another
+// A handler usually goes on after an error that it has not caught. Nobody can end it in an
+// application's process, where its next try would run beside it, so it has this long.
+const GUEST_FAULT_MS = 30000;
+const FAULT_MS = 1000; // elsewhere, or the grace while other runs keep the process busy anyway
+const BLOCK_MS = 1000; // a handler that keeps other runs waiting so long is logged
+const ROOM_MS = 0.2; // between two tries to write to a full socket
+const NEVER_SET = new Int32Array(new SharedArrayBuffer(4)); // to sleep on
+
+/** @typedef {object} Host
+ * @property {boolean} isGuest the process is an application's, and nobody replaces it
+ * @property {number} graceMs
+ * @property {number} [fd] of the socket
+ * @property {(fault?: string) => void} onEnd the worker is done, or breaks the protocol
+ * @property {() => import('../client/client.js').Client} [clientGet] for the children of workflows
+ * @property {() => void} [onReady]
+ * @property {() => unknown} [onDeclare] Redis has lost its data
+ * @property {() => void} [onIdle] the last run has ended */
+
+/** @typedef {object} Going a run that has not been answered
+ * @property {Run} run
+ * @property {boolean} isSole
+ * @property {boolean} hasDrafts the worker takes a draft of its answer
+ * @property {string} [early] its last frame, by its own answer()
+ * @property {{error: unknown}} [fault] what it threw where nobody caught it
+ * @property {{error: unknown}} [disturbance] an error that no run under way explained
+ * @property {boolean} [isExcused] the worker has heard of that
+ * @property {(error: unknown) => void} [giveUp] ends the wait for its handler; it
+ *     is there as long as the handler goes on
+ * @property {NodeJS.Timeout} [timer] calls giveUp */
+
+/** @param {boolean} isGuest a guest has told its worker which Redis to serve */
+function helloFrame(isGuest) {
+    const modules = new Map();
+    const settings = [...registry.tasks.values()].map(({name, file, settings: own}) => {
+        if (!modules.has(file))
+            modules.set(file, {module: moduleName(file), source: sourceChecksum(file)});
+        return [name, {...modules.get(file), ...own}];
+    });
+    const functions = [...registry.tasks.keys()];
+    const concurrent = functions.filter((name) => registry.tasks.get(name).concurrent);
+    return {type: 'hello', protocol: PROTOCOL, collect: true, functions,
+            concurrent: concurrent.length === functions.length || concurrent,
+            settings: Object.fromEntries(settings),
+            ...!isGuest && process.env.STINT_URL && {url: process.env.STINT_URL},
+            name: `node ${process.versions.node}`};
+}
+
+/** Writes to the process's log, and to the output of no run.
+ * @param {string} text */
+function say(text) {
+    current.storage.run(undefined, () => process.stderr.write(`stint: ${text}\n`));
+}
+
+/** Logs an error that nobody caught.
+ * @param {unknown} err @param {string} whose */
+function uncaughtLog(err, whose) {
+    say(`uncaught: ${traceback(err)}\nstint: ${whose}`);
+}
+
+class Child {
+    #socket;
+    #host;
+    #reader = new FrameReader();
+    /** @type {Roster<string, Going>} by runId */
+    #runs = new Roster();
+    #outcomes = new Outcomes();
+    /** @type {Set<string>} functions that were logged for blocking */
+    #blockers = new Set();
+    #isOver = false;
+    #nTaken = 0; // runs
+    #nBegun = 0; // their handlers
+    /** @type {{error: unknown} | undefined} the last error that nobody caught */
+    #erred;
+
+    /** @param {import('node:stream').Duplex} socket @param {Host} host */
+    constructor(socket, host) {
+        const hello = helloFrame(host.isGuest);
+        this.#socket = socket;
+        this.#host = host;
+        outputWatch();
+        programsMark(host.isGuest);
+        sharedWatch(socket);
+        siblingsWatch();
+        socket.on('data', (chunk) => this.#hear(chunk));
+        socket.on('end', () => this.end(this.#reader.rest.length > 0
+            ? 'the socket ended within a frame' : undefined));
+        socket.on('error', (err) => this.end(err.message));
+        registry.nAnnounced++;
+        this.send(hello);
+    }
+
+    get isIdle() {
+        return this.#runs.size === 0;
+    }
+
+    /** Is the run under way here?
+     * @param {Run | undefined} run */
+    has(run) {
+        return this.#going(run) !== undefined;
+    }
+
+    /** @param {object | string} frame */
+    send(frame) {
+        if (!this.#isOver)
+            this.#write(frameBytes(typeof frame === 'string' ? frame : JSON.stringify(frame)));
+    }
+
+    /** @param {Buffer} bytes */
+    #write(bytes) {
+        const n = this.#writeAtOnce(bytes);
+        if (n < bytes.length)
+            this.#socket.write(bytes.subarray(n));
+    }
+
+    /** Passes by the stream, which costs as much as an empty run. It blocks while the socket
+     * is full, because a crash would lose what waits in the stream. Returns how many bytes
+     * have gone. The stream reports errors.
+     * @param {Buffer} bytes */
+    #writeAtOnce(bytes) {
+        const {fd} = this.#host;
+        if (fd === undefined || this.#socket.writableLength > 0 || !this.#socket.writable)
+            return 0;
+        let n = 0;
+        while (n < bytes.length) {
+            try {
+                n += writeSync(fd, bytes, n);
+            } catch (err) {
+                if (err.code !== 'EAGAIN')
+                    break;
+                Atomics.wait(NEVER_SET, 0, 0, ROOM_MS);
+            }
+        }
+        return n;
+    }
+
+    flushed() {
+        return flushed(this.#socket);
+    }
+
+    /** Stops serving, and cancels the runs that are left.
+     * @param {string} [fault] */
+    end(fault) {
+        if (this.#isOver)
+            return;
+        this.#isOver = true;
+        registry.nAnnounced--;
+        for (const {run} of this.#runs.values()) {
+            outputUntap(run);
+            current.storage.run(run, Run.cancel, run, 'shutdown');
+        }
+        this.#host.onEnd(fault);
+    }
+
+    /** @param {Buffer} chunk */
+    #hear(chunk) {
+        if (this.#isOver)
+            return;
+        try {
+            for (const frame of this.#reader.push(chunk))
+                this.#take(frame);
+        } catch (err) {
+            this.end(err.message);
+        }
+    }
+
+    /** @param {Record<string, any>} frame */
+    #take(frame) {
+        if (this.#isOver)
+            return;
+        switch (frame.type) {
+        case 'run':
+            this.#begin(frame);
+            break;
+        case 'cancel':
+            this.#cancel(frame.run, String(frame.reason));
+            break;
+        case 'saved':
+            if (this.#runs.get(frame.run) !== undefined)
+                Run.saved(this.#runs.get(frame.run).run, frame.n, true);
+            break;
+        case 'stepped':
+            if (this.#runs.get(frame.run) !== undefined)
+                Run.stepped(this.#runs.get(frame.run).run, frame);
+            break;
+        case 'leave':
+            if (this.#runs.get(frame.run) !== undefined)
+                Run.leave(this.#runs.get(frame.run).run);
+            break;
+        case 'ping':
+            if (this.#nBegun === this.#nTaken)
+                this.send({type: 'pong', n: frame.n});
+            else // the worker wants to know whether those handlers block
+                setImmediate(() => this.send({type: 'pong', n: frame.n}));
+            break;
+        case 'declare':
+            this.#host.onDeclare?.();
+            break;
+        case 'ready':
+            this.#host.onReady?.();
+            break;
+        case 'exit':
+            this.end();
+        }
+    }
+
+    // ---- Runs ---------------------------------------------------------------
+
+    /** @param {Run} run @returns {Going | undefined} */
+    #going(run) {
+        const going = this.#runs.get(run?.runId);
+        return going?.run === run ? going : undefined;
+    }
+
+    /** The frame may have crossed with the end of its run.
+     * @param {string} runId @param {string} reason */
+    #cancel(runId, reason) {
+        const named = this.#runs.get(runId);
+        if (named && reason === 'timeout' && !named.fault) {
+            named.disturbance ??= this.#erred; // it may have ended a loop that runs wait for
+            this.#excuse(named);
+        }
+        if (named?.disturbance) // the callback that its handler waits for may never come
+            this.#giveUpAfter(named, named.disturbance.error, this.#host.graceMs / 2);
+        if (named)
+            programsEnd(named.run, this.#host.graceMs / 2);
+        for (const {run: owner} of named ? [named] : this.#runs.values())
+            for (const run of [owner, ...owner.runs].filter((one) => one.runId === runId))
+                current.storage.run(owner, Run.cancel, run, reason);
+    }
+
+    /** @param {Record<string, any>} frame */
+    #begin(frame) {
+        const {isGuest} = this.#host, isSole = frame.concurrent !== true && !isGuest;
+        if (isSole ? !this.isIdle : current.sole !== null)
+            throw new Error('a second run at once');
+        if (typeof frame.run !== 'string' || frame.task === null ||
+            typeof frame.task !== 'object' ||
+            !Array.isArray(frame.task.args ?? []))
+            throw new Error('a run without its task');
+        const run = new Run(
+            frame, (one, more) => this.send(
+                typeof more === 'string' ? more : {...more, run: one.runId}),
+            (one, value) => this.#answer(one, value), this.#host.clientGet);
+        const going = {run, isSole, hasDrafts: frame.drafts === true && !isGuest,
+                       giveUp: undefined};
+        this.#runs.set(run.runId, going);
+        if (isSole)
+            current.sole = run;
+        else
+            outputTap(run, isGuest);
+        this.#nTaken++;
+        this.#performSoon(going); // frames that came with this one are read first
+    }
+
+    /** Each handler begins in a callback of its own, and not while the socket is full. So
+     * the answers before it have left, should it block or crash.
+     * @param {Going} going */
+    #performSoon(going) {
+        setImmediate(() => {
+            if (this.#socket.writableLength > 0 && this.#socket.writable && !this.#isOver)
+                this.flushed().then(() => this.#performSoon(going));
+            else
+                current.storage.run(going.run, () => this.#perform(going));
+        });
+    }
+
+    /** @param {Going} going */
+    #perform(going) {
+        this.#outcomes.release();
+        const {run} = going, startMs = performance.now();
+        this.#nBegun++;
+        sharedUseForget();
+        const bare = invokeBare(run);
+        if (bare === undefined) {
+            invoke(run, (working) => new Promise((resolve, reject) =>
+                this.#watch(going, working, resolve, reject)))
+                .then((frame) => this.#settle(going, frame));
+        } else {
+            this.#watch(going, bare, (frame) => this.#settle(going, frame),
+                        (err) => this.#settle(going, failedFrame(run, err)),
+                        (value) => this.#draft(going, bareFrame(run, value)));
+        }
+        this.#blockingLog(run.function, performance.now() - startMs);
+    }
+
+    /** While the answer is held, another handler may go on, and crash or block. So the
+     * worker gets a draft of the answer at once. Returns the frame.
+     * @param {Going} going @param {string} frame */
+    #draft(going, frame) {
+        const nUnderWay = this.#runs.size - (this.#nTaken - this.#nBegun);
+        if (nUnderWay > 1 && going.hasDrafts && !going.fault && this.has(going.run))
+            this.#sendLast(going.run, `{"draft":true,${(going.early ?? frame).slice(1)}`);
+        return frame;
+    }
+
+    /** Finishes a run when its output has left, and its programs have ended.
+     * @param {Going} going @param {string} frame */
+    #settle(going, frame) {
+        clearTimeout(going.timer);
+        const waiting = going.isSole ? outputFlushed() : programsGone(going.run);
+        if (waiting === undefined)
+            this.#finish(going, frame);
+        else
+            waiting.then(() => this.#finish(going, frame));
+    }
+
+    /** Sends the last frame of a run, unless the run has had one.
+     * @param {Going} going @param {string} frame */
+    #finish(going, frame) {
+        const {run} = going;
+        if (this.#going(run) === undefined)
+            return;
+        outputUntap(run);
+        Run.close(run);
+        this.#runs.delete(run.runId);
+        if (going.isSole)
+            current.sole = null;
+        let last = going.early ?? frame;
+        if (last.startsWith(FAILED)) {
+            if (!going.fault)
+                this.#excuse(going);
+            const readMs = Run.readLastMs(run);
+            if (readMs !== undefined)
+                last = `{"last":${Math.floor(performance.now() - readMs)},${last.slice(1)}`;
+        }
+        this.#sendLast(run, last, going.giveUp !== undefined);
+        if (this.isIdle)
+            this.#host.onIdle?.();
+    }
+
+    /** @param {string} name @param {number} ms before its handler's first await */
+    #blockingLog(name, ms) {
+        if (ms < BLOCK_MS || this.#runs.size === 1 || this.#blockers.has(name))
+            return;
+        this.#blockers.add(name);
+        say(`${name} blocked the event loop for ${Math.round(ms)} ms while the timeouts ` +
+            'of other runs went on: give it {concurrent: false}');
+    }
+
+    /** Passes on the outcome of a handler, or rejects with what nobody caught meanwhile.
+     * @param {Going} going @param {Promise<unknown>} working
+     * @param {(value: any) => void} resolve @param {(error: unknown) => void} reject
+     * @param {(value: unknown) => unknown} [prepare] gets the handler's value at once, and
+     *     returns that for resolve */
+    #watch(going, working, resolve, reject, prepare) {
+        const settle = (how, outcome) => this.#outcomes.hold(() => {
+            going.giveUp = undefined;
+            if (going.fault)
+                reject(going.fault.error);
+            else
+                how(outcome);
+        });
+        const fail = (err) => {
+            const ending = siblingsEnd(going.run);
+            if (ending === undefined)
+                return settle(reject, err);
+            this.#giveUpAfter(going, err, this.#host.graceMs);
+            return void ending.then(() => settle(reject, err));
+        };
+        going.giveUp = reject;
+        Run.follow(going.run, working,
+                   (value) => settle(resolve, prepare ? prepare(value) : value), fail);
+    }
+
+    // ---- Errors that nobody caught ------------------------------------------
+
+    /** Notes such an error. If no run explains it, it disturbs the runs under way.
+     * @param {unknown} error @param {boolean} isExplained */
+    errorNote(error, isExplained) {
+        if (!isExplained || !this.#host.isGuest) // only a new process would mend a dead loop
+            this.#erred = {error};
+        for (const going of isExplained ? [] : this.#runs.values())
+            going.disturbance ??= this.#erred;
+    }
+
+    /** Tells the worker of a disturbance once a run has failed or timed out after it.
+     * @param {Going} going */
+    #excuse(going) {
+        if (going.disturbance === undefined || going.isExcused)
+            return;
+        going.isExcused = true;
+        this.#erred = undefined;
+        this.send({type: 'retire', broken: true, reason: 'an error that nobody caught: ' +
+                   failureFrame(going.disturbance.error).error});
+    }
+
+    /** Fails a run by such an error. Returns false if its handler has ended, or if it is no
+     * run of ours.
+     * @param {Run | undefined} run @param {unknown} error @param {boolean} isRejection */
+    blame(run, error, isRejection) {
+        const going = this.#going(run);
+        if (going?.giveUp === undefined)
+            return false;
+        if (going.fault) {
+            uncaughtLog(error, `task ${going.run.id} fails because of an earlier error`);
+            return true;
+        }
+        going.fault = {error}; // the last frame of the run has the stack
+        say(`uncaught: ${failureFrame(error).error}: that fails task ${going.run.id}`);
+        current.storage.run(run, Run.abort, run, error);
+        const {isGuest, graceMs} = this.#host;
+        this.#giveUpAfter(going, error, Math.max(isGuest && isRejection ? GUEST_FAULT_MS : FAULT_MS,
+                                                 this.#runs.size > 1 ? graceMs : 0));
+        return true;
+    }
+
+    /** Returns the run that is under way, if there is only one. */
+    get onlyRun() {
+        return this.#runs.size === 1 ? [...this.#runs.values()][0].run : undefined;
+    }
+
+    /** Ends the run with that error unless its handler settles in time.
+     * @param {Going} going @param {unknown} error @param {number} ms */
+    #giveUpAfter(going, error, ms) {
+        going.timer ??= setTimeout(() => going.giveUp?.(error), ms).unref();
+    }
+
+    /** @param {Run} run @param {unknown} value */
+    #answer(run, value) {
+        const going = this.#going(run);
+        if (going !== undefined) // that frame frees the process: it must wait
+            going.early ??= answerFrame(run, value);
+        else
+            this.#sendLast(run, answerFrame(run, value));
+    }
+
+    /** @param {Run} run @param {string} frame without its run */
+    #sendLast(run, frame, lingers = false) {
+        this.send(`{"run":${JSON.stringify(run.runId)},${
+            lingers ? '"lingers":true,' : ''}${frame.slice(1)}`);
+    }
+}
+
+module.exports = {Child, GRACE_S, uncaughtLog};

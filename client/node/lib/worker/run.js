@@ -1,0 +1,356 @@
+// SPDX-License-Identifier: MIT
+// The run that a handler gets.
+'use strict';
+const {Cancelled} = require('../base/errors.js');
+const {textClean} = require('../base/json.js');
+const {stateFrame} = require('../control/state_and_signals.js');
+const {markFinal, markUnrun} = require('../runs/outcome.js');
+const {endNote, restartNote, workflowNote} = require('../workflows/branches.js');
+const {Journal} = require('../workflows/journal.js');
+const {Replay} = require('../workflows/replay.js');
+const {Steps} = require('../workflows/steps.js');
+const {Workflow} = require('../workflows/workflow.js');
+
+const PROGRESS_MS = 100; // people do not read faster
+const TEXT_CHARS = 256 * 1024; // of a frame: all escaped, 1.5 MiB
+
+/** Like a result, a state that cannot be stored is not worth another try.
+ * @param {object} frame @param {unknown} state */
+function stateText(frame, state) {
+    try {
+        return stateFrame(frame, state);
+    } catch (err) {
+        throw markFinal(err);
+    }
+}
+
+// send(run, frame) sends a frame about a run, or its text; answer(run, value) its
+// end. Nothing is sent once the run is over. clientGet returns the client for the children
+// of a workflow, unless that is the default one.
+class Run {
+    #send;
+    #answer;
+    /** @type {AbortController | undefined} it is dear, and few handlers ask for it */
+    #abort;
+    #progress = null; // to be sent when the timer fires
+    #timer = null;
+    #isOver = false;
+    #isLast;
+    /** @type {number | undefined} when isLastAttempt was last read as true */
+    #readLastMs;
+    #hasSteps;
+    #again = null; // the text of that frame
+    #saves = []; // of each that waits: its number, and what answers it
+    #nSaves = 0;
+    #hasWorkflows;
+    /** @type {number | undefined} Redis's clock less ours, if the worker moves the timeout */
+    #clockOffsetMs;
+    #mustLeave;
+    /** @type {Replay | undefined} if earlier runs have stored steps */
+    #replay;
+    /** @type {(() => boolean) | undefined} */
+    #isInHook;
+    #clientGet;
+    /** @type {Steps | undefined} from its first step on */
+    #steps;
+    #resolve; // and #reject take the outcome of its handler
+    #reject;
+
+    constructor(frame, send, answer, clientGet = undefined) {
+        const task = frame.task;
+        this.#send = (more) => send(this, more);
+        this.#answer = answer;
+        this.id = task.id;
+        this.runId = frame.run;
+        this.fence = task.fence;
+        this.attempt = task.attempt;
+        this.#isLast = task.is_last_attempt ?? false;
+        this.scheduledTime = task.scheduled_time ? new Date(task.scheduled_time) : null;
+        this.function = task.function;
+        this.groupName = task.group_name;
+        this.args = task.args ?? [];
+        this.vars = task.vars ?? {};
+        this.context = task.context ?? {};
+        this.error = undefined; // what its answer() has failed it with
+        this.#hasSteps = frame.steps === true;
+        this.#hasWorkflows = frame.workflows === true;
+        if (frame.step_clock === true)
+            this.#clockOffsetMs = frame.deadline - frame.timeout * 1000 - performance.now();
+        this.#mustLeave = frame.leave === true;
+        if (task.workflow?.steps > 0)
+            this.#replay = new Replay();
+        this.#clientGet = clientGet;
+        this.state = task.step?.state ?? null;
+        this.signalData = task.step?.signal ?? null;
+        this.parents = task.parents ?? {};
+        if (typeof this.parents === 'string') // why there are no results
+            Object.defineProperty(this, 'parents', {get() {
+                throw new Error(task.parents);
+            }});
+        this.timeout = frame.timeout;
+        this.deadline = frame.deadline;
+        this.task = task;
+        // Of a call for many tasks: their runs.
+        this.runs = (frame.runs ?? []).map((one) => new Run(one, send, answer));
+    }
+
+    // Ends one run of a handler that collects: with a result, or failed with an
+    // Error. The first answer stands, whatever the handler does later.
+    answer(value) {
+        if (!this.#isOver)
+            this.#answer(this, value);
+    }
+
+    // Aborted when the run has to end: with a Cancelled, or with an error of the
+    // run that nobody caught.
+    get signal() {
+        return (this.#abort ??= new AbortController()).signal;
+    }
+
+    get isCancelled() {
+        return this.#abort?.signal.aborted ?? false;
+    }
+
+    // Tells people how far the task is. Of several calls within 100 ms the last
+    // one is sent.
+    progress(percent, text) {
+        if (percent != null && !Number.isFinite(percent))
+            throw new TypeError('progress: percent must be a number');
+        if (this.#replay?.holds('progress', () => this.progress(percent, text)))
+            return;
+        this.#progress = {type: 'progress'};
+        if (percent != null)
+            this.#progress.percent = percent;
+        if (text != null)
+            this.#progress.text = textClean(String(text).slice(0, TEXT_CHARS));
+        if (this.#timer === null)
+            this.#progressSend();
+    }
+
+    // Adds text to the run's output.
+    log(text) {
+        const all = textClean(String(text));
+        for (let at = 0, end; at < all.length && !this.#isOver; at = end) {
+            end = Math.min(at + TEXT_CHARS, all.length);
+            end -= Number(/[\ud800-\udbff]/.test(all[end - 1])); // no pair is parted
+            this.#send({type: 'output', text: all.slice(at, end)});
+        }
+    }
+
+    // Saves a state for later runs. The promise brings true when Redis has it,
+    // false if the run is cancelled or over.
+    save(state) {
+        this.#stepsCheck();
+        const text = stateText({type: 'save', run: this.runId}, state);
+        if (this.#replay?.holds('save', () => this.#saveSend(text)))
+            return Promise.resolve(!this.#isOver && !this.isCancelled);
+        return this.#saveSend(text);
+    }
+
+    /** @param {string} text of the frame */
+    #saveSend(text) {
+        if (!this.#isOver)
+            this.#send(text);
+        if (this.#isOver || this.isCancelled)
+            return Promise.resolve(false);
+        return new Promise((answer) =>
+            this.#saves.push({n: ++this.#nSaves, answer}));
+    }
+
+    // When the handler returns, the run is CONTINUED.
+    again(options = {}) {
+        this.#stepsCheck();
+        const {after, signal, state, ...rest} = Object(options);
+        if (typeof options !== 'object' || Object.keys(rest).length > 0)
+            throw new TypeError('again: takes {after, signal, state}');
+        if (typeof after === 'number' && !Number.isFinite(after))
+            throw new RangeError('again: after must be a number of seconds');
+        const frame = {type: 'again', after, signal};
+        this.#again = state === undefined ? JSON.stringify(frame)
+                                          : stateText(frame, state);
+    }
+
+    // ---- Workflows: see index.d.cts -----------------------------------------
+
+    step(name, fn, options) {
+        return this.#stepsGet().step(name, fn, options);
+    }
+
+    sleep(name, until) {
+        return this.#stepsGet().sleep(name, until);
+    }
+
+    waitFor(name, options) {
+        return this.#stepsGet().waitFor(name, options);
+    }
+
+    waitAny(names, options) {
+        return this.#stepsGet().waitAny(names, options);
+    }
+
+    startOver(...args) {
+        return this.#stepsGet().startOver(...args);
+    }
+
+    call(name, task, ...args) {
+        return this.#stepsGet().call(name, task, ...args);
+    }
+
+    map(name, task, items) {
+        return this.#stepsGet().map(name, task, items);
+    }
+
+    #stepsGet() {
+        if (this.#isInHook?.())
+            throw markFinal(new Error('a hook of around() cannot have steps'));
+        if (this.#steps !== undefined)
+            return this.#steps;
+        this.#stepsCheck();
+        if (!this.#isOver)
+            workflowNote(this);
+        const journal = new Journal(this.runId, (text) => this.#isOver || this.#send(text));
+        const flow = new Workflow(this, journal, (outcome) => this.#end(outcome));
+        flow.replay = this.#replay;
+        journal.mustLeave = this.#mustLeave;
+        if (this.#clockOffsetMs !== undefined)
+            journal.restartClock = (ms = this.timeout * 1000) => {
+                this.deadline = Math.round(performance.now() + this.#clockOffsetMs + ms);
+                restartNote(this);
+            };
+        if (this.isCancelled)
+            journal.hangUp(this.signal.reason);
+        if (!this.#hasWorkflows)
+            journal.hangUp(markUnrun(
+                new Error(`${this.function} is a workflow, and needs a newer worker`)));
+        return this.#steps = new Steps(flow, this.#clientGet);
+    }
+
+    /** @param {import('../workflows/workflow.js').Outcome} outcome */
+    #end(outcome) {
+        if ('error' in outcome)
+            return this.#reject?.(outcome.error);
+        const journal = this.#steps?.flow.journal;
+        if (outcome.again !== undefined)
+            this.#again = outcome.again;
+        else if (this.#again !== null && journal?.steps.size > 0 && !journal.isChanged)
+            this.log(`stint: ${this.function} has only replayed its steps, and calls again() ` +
+                     'once more. again() keeps the steps, so they do not run again. To poll, ' +
+                     'loop with run.sleep, or use run.startOver.\n');
+        if ('value' in outcome)
+            this.#replay?.end();
+        return this.#resolve?.(outcome.value);
+    }
+
+    /** For this package: passes on the outcome of the handler. A workflow's run may end
+     * before its handler does, or after it.
+     * @param {Run} run @param {Promise<unknown>} working
+     * @param {(value: unknown) => void} resolve @param {(error: unknown) => void} reject */
+    static follow(run, working, resolve, reject) {
+        run.#resolve = resolve;
+        run.#reject = reject;
+        working.then(
+            (value) => run.#steps ? run.#steps.flow.handlerEnded({value}) : run.#end({value}),
+            (error) => run.#steps ? run.#steps.flow.handlerEnded({error}) : reject(error));
+    }
+
+    /** For this package.
+     * @param {Run} run */
+    static isWorkflow(run) {
+        return run.#steps !== undefined;
+    }
+
+    /** For this package: refuses the steps of hooks, at which a run could not pause.
+     * @param {Run} run @param {() => boolean} isInHook */
+    static guardSteps(run, isInHook) {
+        run.#isInHook = isInHook;
+    }
+
+    /** For this package: takes a frame "stepped".
+     * @param {Run} run @param {Record<string, any>} frame */
+    static stepped(run, frame) {
+        // When a step has ended, the task has all its retries again.
+        if (run.task.attempt > 1 && ['COMPLETED', 'FAILED'].includes(frame.step?.status))
+            [run.attempt, run.isLastAttempt] = [1, false];
+        run.#steps?.flow.journal.hear(frame);
+    }
+
+    /** For this package: takes a frame "leave".
+     * @param {Run} run */
+    static leave(run) {
+        run.#mustLeave = true;
+        if (run.#steps !== undefined)
+            run.#steps.flow.journal.mustLeave = true;
+    }
+
+    #stepsCheck() {
+        if (!this.#hasSteps)
+            throw new Error(
+                'steps need a newer worker, or a function without collect');
+    }
+
+    #progressSend() {
+        if (this.#progress !== null && !this.#isOver) {
+            this.#send(this.#progress);
+            this.#progress = null;
+            this.#timer = setTimeout(() => {
+                this.#timer = null;
+                this.#progressSend();
+            }, PROGRESS_MS).unref();
+        }
+    }
+
+    /** For this package: the frame "again" without its run, or null.
+     * @param {Run} run */
+    static againFrame(run) {
+        return run.#again;
+    }
+
+    // For this package: answers the saves up to the n-th.
+    static saved(run, n, isSaved) {
+        while (run.#saves[0]?.n <= n)
+            run.#saves.shift().answer(isSaved);
+    }
+
+    // For this package: asks the handler to end.
+    static cancel(run, reason) {
+        Run.abort(run, new Cancelled(reason));
+    }
+
+    /** For this package: the same, for any reason.
+     * @param {Run} run @param {unknown} why */
+    static abort(run, why) {
+        (run.#abort ??= new AbortController()).abort(why);
+        for (const one of run.runs)
+            Run.abort(one, why);
+        Run.saved(run, Infinity, false);
+        run.#steps?.flow.journal.hangUp(why);
+    }
+
+    get isLastAttempt() {
+        if (this.#isLast && this.#steps === undefined)
+            this.#readLastMs = performance.now();
+        return this.#isLast;
+    }
+
+    set isLastAttempt(isLast) {
+        this.#isLast = isLast;
+    }
+
+    /** For this package: returns when the handler last saw that no run will follow.
+     * @param {Run} run */
+    static readLastMs(run) {
+        return run.#readLastMs;
+    }
+
+    // For this package: sends no more frames of the run.
+    static close(run) {
+        run.runs.forEach(Run.close);
+        run.#progressSend();
+        run.#isOver = true;
+        endNote(run);
+        clearTimeout(run.#timer);
+        Run.saved(run, Infinity, false);
+    }
+}
+
+module.exports = {Run};

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: MIT
+// Decides whose an error is that nobody has caught. It is the error of the run in whose
+// context it comes, unless it comes from a callback that may serve any run. A run that has its
+// process to itself also answers for its intervals, and for the connections used during it.
+// An error that no run explains disturbs the process.
+'use strict';
+const {current} = require('../runs/current.js');
+const {sharedCaller} = require('../runs/shared_callbacks.js');
+const {uncaughtLog} = require('./protocol.js');
+
+/** @typedef {import('./protocol.js').Child} Child */
+
+/** Returns the run that explains the error, if there is one. It may have ended.
+ * @param {Child[]} children */
+function ownerFind(children) {
+    const run = current.storage.getStore(), shared = sharedCaller();
+    if (shared === undefined)
+        return run;
+    const busy = children.filter((child) => !child.isIdle);
+    const only = busy.length === 1 ? busy[0].onlyRun : undefined;
+    return shared.isUsedLately || only === run ? only : undefined;
+}
+
+/** Fails the run whose error it is, and else logs the error. Returns whether a run fails. The
+ * caller must still be in the context of the error.
+ * @param {Child[]} children all of this process
+ * @param {unknown} err @param {boolean} isRejection */
+function uncaughtJudge(children, err, isRejection) {
+    const run = ownerFind(children), isShared = sharedCaller() !== undefined;
+    const isBlamed = children.some((child) => child.blame(run, err, isRejection && !isShared));
+    children.forEach((child) => child.errorNote(err, run !== undefined));
+    if (!isBlamed)
+        uncaughtLog(err, run !== undefined
+            ? `no task fails for this error: it comes from task ${run.id}, which has ended`
+            : isShared ? 'it may come from any run, so it disturbs this process'
+                       : 'it comes from outside all runs, and disturbs this process');
+    return isBlamed;
+}
+
+/** A listener for unhandledRejection, such as Sentry's, keeps a rejection from failing a run.
+ * But the rejection may have cut off a callback that runs wait for.
+ * @param {Iterable<Child>} children all of this process, now and later */
+function handledWatch(children) {
+    process.emit = new Proxy(process.emit, {apply(emit, self, args) {
+        const isHandled = Reflect.apply(emit, self, args);
+        if (isHandled && args[0] === 'unhandledRejection')
+            for (const child of children)
+                child.errorNote(args[1], sharedCaller() === undefined);
+        return isHandled;
+    }});
+}
+
+module.exports = {handledWatch, uncaughtJudge};

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: MIT
+// The steps of a workflow that is called by direct(), without a worker. Steps and children
+// run here and now, once, and nothing is stored.
+'use strict';
+const {idMake} = require('../base/ids.js');
+const {jsonRead} = require('../base/json.js');
+const {failureFrame} = require('../runs/outcome.js');
+const {failureMake} = require('./child_tasks.js');
+const {returned} = require('./children.js');
+const {Journal, Trouble} = require('./journal.js');
+const {Steps} = require('./steps.js');
+const {storedText, Workflow} = require('./workflow.js');
+
+/** @param {string} name @param {string} what */
+function workerNeeded(name, what) {
+    return new Error(`step ${name} cannot ${what} in a direct call: queue the task with ` +
+                     'delay(), and test it within testing()');
+}
+
+class Forgetful extends Journal {
+    /** @param {string} op @param {string} name */
+    async ask(op, name) {
+        if (op === 'sleep' || op === 'signal')
+            throw workerNeeded(name, op === 'sleep' ? op : 'wait');
+        return {status: op === 'complete' ? 'COMPLETED' : 'FAILED'};
+    }
+}
+
+class DirectWorkflow extends Workflow {
+    workerCheck() {}
+
+    /** @returns {Promise<never>} */
+    startOver() {
+        throw workerNeeded('startOver', 'start over');
+    }
+
+    /** @param {string} kind @param {string} given
+     * @param {(name: string) => Promise<unknown>} work */
+    async begin(kind, given, work) {
+        return work(this.counted(given)).catch((err) => {
+            throw err instanceof Trouble ? err.error : err;
+        });
+    }
+}
+
+class DirectSteps extends Steps {
+    /** @param {any} run */
+    constructor(run) {
+        // Each call has other keys for its steps.
+        super(new DirectWorkflow({...run, task: {...run.task, id: idMake()}},
+                                 new Forgetful('', () => {}), () => {}));
+    }
+
+    /** @param {string} name @param {import('./children.js').Callee} callee
+     * @param {unknown[][]} calls @param {boolean} isMap */
+    async childrenDo(name, callee, calls, isMap) {
+        if (callee.direct === undefined)
+            throw workerNeeded(name, 'call that function');
+        const outcomes = [];
+        for (const args of calls) {
+            try {
+                outcomes.push([jsonRead(
+                    await storedText(callee.result, await callee.direct(...args), () => {}))]);
+            } catch (err) {
+                const {error, error_class: errorClass} = failureFrame(err);
+                outcomes.push(failureMake(idMake(), callee.options.group ?? 'main', 'FAILED',
+                                          error, errorClass));
+            }
+        }
+        return returned(name, callee, outcomes, isMap);
+    }
+}
+
+module.exports = {DirectSteps};

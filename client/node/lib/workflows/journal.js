@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: MIT
+// The stored steps of a workflow as one run sees them, and the frames that read and
+// change them (worker/PROTOCOL.md, Workflows).
+'use strict';
+const {StintError} = require('../base/errors.js');
+const {markFinal} = require('../runs/outcome.js');
+
+/** A step as frames have it, with the members of its value.
+ * @typedef {Record<string, any>} Step */
+
+// A step cannot go on, for a reason that is not its function's. The run fails with `error`.
+// The workflow must not catch that: it would undo work because of something that a later
+// run does not see.
+class Trouble {
+    /** @param {unknown} error */
+    constructor(error) {
+        this.error = error;
+    }
+}
+
+// A step throws this if it must not begin, because the worker shuts down.
+const LEAVES = Symbol('the run leaves');
+
+// A step throws this if it cannot end in this run.
+const WAITS = Symbol('the step waits');
+
+class Journal {
+    /** @type {Map<string, Step>} the steps that earlier runs have stored */
+    steps = new Map();
+    /** For each call of this run, the option `caller` of its children.
+     * @type {Map<string, string>} */
+    callers = new Map();
+    /** @type {Map<string, number>} the index of each FAILED step */
+    failed = new Map();
+    /** For each step under way, 1 + the highest index of the failures that the handler had
+     * seen when the step began. A requeue keeps these.
+     * @type {Map<string, number>} */
+    seen = new Map();
+    /** @type {Set<string>} the steps whose work the worker takes to be under way */
+    open = new Set();
+    isChanged = false; // this run has sent a step, and has not only replayed some
+    mustLeave = false; // no new step may begin
+    /** Is told that the run's timeout begins anew, with so many ms or else the task's. Workers of
+     * earlier releases have no such clock.
+     * @type {((ms?: number) => void) | undefined} */
+    restartClock;
+    #runId;
+    #send;
+    #n = 0;
+    /** @type {Map<number, {resolve: (answer: any) => void, reject: (why: Trouble) => void}>} */
+    #asked = new Map();
+    /** @type {Trouble | undefined} */
+    #end;
+
+    /** @param {string} runId @param {(frame: string) => void} send */
+    constructor(runId, send) {
+        this.#runId = JSON.stringify(runId);
+        this.#send = send;
+    }
+
+    /** Takes a frame "stepped".
+     * @param {Record<string, any>} answer */
+    hear(answer) {
+        const asked = this.#asked.get(answer.n);
+        this.#asked.delete(answer.n);
+        if (this.open.size === 0)
+            this.restartClock?.();
+        if (answer.code === undefined) {
+            asked?.resolve(answer);
+            return;
+        }
+        const err = new StintError(answer.code, answer.error);
+        asked?.reject(new Trouble(['INVALID', 'TOOBIG'].includes(err.code) ? markFinal(err) : err));
+    }
+
+    /** Ends all waits for an answer, since the run is cancelled or over.
+     * @param {unknown} why */
+    hangUp(why) {
+        this.#end ??= new Trouble(why);
+        this.#asked.forEach(({reject}) => reject(this.#end));
+        this.#asked.clear();
+    }
+
+    // Throws if the run is cancelled or over.
+    check() {
+        if (this.#end !== undefined)
+            throw this.#end;
+    }
+
+    /** Tells the worker that the work of a step begins. Throws LEAVES.
+     * @param {string} name @param {string} op @param {number} [timeoutMs] */
+    begin(name, op, detail = '', timeoutMs = undefined) {
+        this.check();
+        if (this.mustLeave)
+            throw LEAVES;
+        if (this.restartClock === undefined)
+            return;
+        this.open.add(name);
+        this.restartClock(timeoutMs);
+        this.#send(`{"type":"step","run":${this.#runId},"n":${this.#n++},"op":"${op}","name":${
+            JSON.stringify(name)},"detail":"${detail} seen=${this.seen.get(name)}"${
+            timeoutMs ? `,"timeout_ms":${timeoutMs}` : ''}}`);
+    }
+
+    /** @param {string} members @returns {Promise<Record<string, any>>} */
+    #exchange(members) {
+        return new Promise((resolve, reject) => {
+            const n = this.#n++;
+            this.#asked.set(n, {resolve, reject});
+            // Even a cancelled run stores what it has done, but it does not wait.
+            this.#send(`{"type":"step","run":${this.#runId},"n":${n},${members}}`);
+            this.check();
+        });
+    }
+
+    async load() {
+        for (let from = '0'; from !== undefined;) {
+            const {steps, next} = await this.#exchange(`"op":"load","detail":"${from}"`);
+            for (const step of steps) {
+                this.steps.set(step.name, step);
+                if (step.status === 'FAILED')
+                    this.failed.set(step.name, step.index);
+            }
+            from = next;
+        }
+    }
+
+    /** Returns the step as it stands after the operation. It may lack the value just sent.
+     * @param {string} op @param {string} name @param {string} detail
+     * @param {string} value the JSON of an object, or nothing
+     * @param {string[]} [children] @returns {Promise<Step>} */
+    async ask(op, name, detail = '', value = '', children = undefined) {
+        this.isChanged = true;
+        if (op === 'complete' || op === 'fail' || op === 'join')
+            this.open.delete(name);
+        const seen = this.seen.has(name) ? ` seen=${this.seen.get(name)}` : '';
+        const {step, caller} = await this.#exchange(
+            `"op":"${op}","name":${JSON.stringify(name)},"detail":"${detail}${seen}"${
+                value && `,"value":${value}`}${
+                children ? `,"children":${JSON.stringify(children)}` : ''}`);
+        if (op === 'call')
+            this.callers.set(name, caller);
+        if (step.status === 'FAILED')
+            this.failed.set(name, step.index);
+        return step;
+    }
+}
+
+module.exports = {Journal, LEAVES, Trouble, WAITS};

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: MIT
+// Keeps a replay from reporting an old progress, and from saving an old state.
+//
+// Code that stands before a stored step has run before. So while a run replays, its last progress
+// and state are held back. They are dropped if a stored step follows, and sent if something new does.
+'use strict';
+
+/** @typedef {import('./journal.js').Step} Step */
+
+/** Returns the step that the earlier runs have dealt with last.
+ * @param {Map<string, Step>} steps */
+function lastOf(steps) {
+    const time = (step) => step.stop || step.start;
+    let last;
+    for (const step of steps.values())
+        if ((step.kind ?? 'part') !== 'part' && !(last && time(step) < time(last)))
+            last = step;
+    return last;
+}
+
+class Replay {
+    goesOn = true;
+    /** @type {Map<string, () => void>} what sends a frame, by its type */
+    #held = new Map();
+    /** @type {Step | undefined} */
+    #last;
+
+    /** Takes what would send a frame "progress" or "save", unless the replay is over.
+     * @param {string} type @param {() => void} send */
+    holds(type, send) {
+        if (this.goesOn)
+            this.#held.set(type, send);
+        return this.goesOn;
+    }
+
+    /** Is told that a step begins its work, or that the handler gets its outcome.
+     * @param {string} name @param {Map<string, Step>} steps */
+    stepNote(name, steps) {
+        if (!this.goesOn)
+            return;
+        const stored = steps.get(name);
+        this.#last ??= lastOf(steps);
+        if (stored !== undefined)
+            this.#held.clear();
+        if (stored === this.#last || !['COMPLETED', 'FAILED'].includes(stored?.status))
+            this.end();
+    }
+
+    end() {
+        this.goesOn = false;
+        this.#held.forEach((send) => send());
+        this.#held.clear();
+    }
+}
+
+// ---- The order of outcomes --------------------------------------------------
+// Hands the outcomes of steps to the branches of a workflow one by one, in the order in which
+// the steps have ended. Each branch acts before the next outcome comes, so a race of steps has
+// the same winner in a replay.
+
+const {nextTick} = process; // before a test fakes it
+
+class Turns {
+    /** @type {{stop: number, index: number, give: () => void}[]} the next one is the last */
+    #waiting = [];
+    #n = 0;
+
+    /** Calls `give` in its turn.
+     * @param {import('./journal.js').Step | undefined} stored the step as the run has loaded it
+     * @param {() => void} give */
+    take(stored, give) {
+        const {stop, index} = ['COMPLETED', 'FAILED'].includes(stored?.status) ? stored
+            : {stop: Infinity, index: this.#n++};
+        let low = 0;
+        for (let high = this.#waiting.length; low < high;) {
+            const middle = (low + high) >> 1, other = this.#waiting[middle];
+            if (other.stop === stop ? other.index > index : other.stop > stop)
+                low = middle + 1;
+            else
+                high = middle;
+        }
+        this.#waiting.splice(low, 0, {stop, index, give});
+        if (this.#waiting.length === 1)
+            this.#giveSoon();
+    }
+
+    /** Waits until all stored outcomes have had their turns.
+     * @returns {Promise<void>} */
+    next() {
+        return new Promise((give) => this.take(undefined, give));
+    }
+
+    // A tick that a microtask has asked for comes when no microtask is left.
+    #giveSoon() {
+        Promise.resolve().then(() => nextTick(() => {
+            const {give} = this.#waiting.pop();
+            if (this.#waiting.length > 0)
+                this.#giveSoon();
+            give();
+        }));
+    }
+}
+
+module.exports = {Replay, Turns};

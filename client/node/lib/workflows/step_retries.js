@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: MIT
+// Reads the timeout and the retries that a step has of its own.
+'use strict';
+const {valueRead} = require('../queueing/options.js');
+
+const RETRY_OPTIONS = ['retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay'];
+
+const RULE_OPTIONS = ['timeout', 'retry_on', ...RETRY_OPTIONS];
+
+/** @typedef {object} Rules
+ * @property {string} detail follows in the detail of a failure
+ * @property {number} [timeoutMs]
+ * @property {number} [retries]
+ * @property {Function[]} [retryOn] */
+
+/** @type {Rules} */
+const NO_RULES = {detail: ''};
+
+/** @param {unknown} seconds */
+function msOf(seconds) {
+    return seconds === undefined ? undefined : Math.ceil(Math.round(Number(seconds) * 1e6) / 1e3);
+}
+
+/** @param {string} name of the step @param {Record<string, any>} options @returns {Rules} */
+function rulesRead(name, options) {
+    /** @type {Record<string, any>} */
+    const own = {}, errors = {};
+    for (const key of ['timeout', ...RETRY_OPTIONS])
+        valueRead(key, options[key] ?? undefined, own, errors);
+    const retryOn = options.retry_on == null ? undefined : [options.retry_on].flat();
+    if (retryOn?.some((one) => typeof one !== 'function'))
+        errors.retry_on = 'must be classes of errors, or functions';
+    for (const [key, text] of Object.entries(errors))
+        throw new TypeError(`step ${name}: ${key}: ${text}`);
+    const detail = ` retry=${[own.retry_failed && Math.min(own.retry_failed, 1e14),
+        msOf(own.retry_delay), own.retry_backoff, msOf(own.retry_max_delay)].join(',')}`;
+    return {detail: retryOn !== undefined || detail !== ' retry=,,,' ? detail : '',
+            timeoutMs: msOf(own.timeout), retries: own.retry_failed, retryOn};
+}
+
+module.exports = {NO_RULES, RULE_OPTIONS, rulesRead};

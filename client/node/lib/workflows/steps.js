@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: MIT
+// Checks the arguments of run.step, run.sleep, run.waitFor, run.waitAny, run.call and run.map,
+// and hands each step to the run's Workflow.
+'use strict';
+const {MAP_CHILDREN_MAX, TEN_YEARS_S} = require('../base/generated.js');
+const {namesCheck} = require('../base/option_names.js');
+const {defaultClient} = require('../client/default_client.js');
+const {schemaCheck} = require('../functions/typed_values.js');
+const {markFinal} = require('../runs/outcome.js');
+const {calleeRead, Children} = require('./children.js');
+const {NO_RULES, RULE_OPTIONS, rulesRead} = require('./step_retries.js');
+
+/** Returns +MS. A span that is over already counts as none.
+ * @param {unknown} seconds @param {string} what */
+function spanWrite(seconds, what) {
+    if (typeof seconds !== 'number' || !(seconds <= TEN_YEARS_S))
+        throw new RangeError(`${what} must be seconds, at most ten years, not ${String(seconds)}`);
+    return `+${Math.round(Math.max(0, seconds) * 1000)}`;
+}
+
+/** Returns the detail of a wait for a signal.
+ * @param {{timeout?: number}} options */
+function deadlineWrite(options) {
+    namesCheck(options, ['timeout']);
+    return (options.timeout ?? Infinity) === Infinity ? ''
+        : spanWrite(options.timeout, 'the timeout');
+}
+
+/** @param {Date} at */
+function momentWrite(at) {
+    if (!(at.getTime() >= 0 && at.getUTCFullYear() <= 9999))
+        throw new RangeError('the end of a sleep must be a time in the years 1970 to 9999');
+    return String(at.getTime());
+}
+
+/** A wrong argument rejects the step's promise, and is not worth another try.
+ * @param {() => Promise<any>} begin */
+function checked(begin) {
+    try {
+        return begin();
+    } catch (err) {
+        return Promise.reject(markFinal(err));
+    }
+}
+
+class Steps {
+    /** @param {import('./workflow.js').Workflow} flow
+     * @param {() => import('../client/client.js').Client} clientGet */
+    constructor(flow, clientGet = defaultClient) {
+        this.flow = flow;
+        this.clientGet = clientGet;
+    }
+
+    /** @param {string} name @param {(step: {key: string}) => unknown} fn
+     * @param {{result?: import('../functions/typed_values.js').Schema}} [options] */
+    step(name, fn, options) {
+        return checked(() => {
+            if (typeof fn !== 'function')
+                throw new TypeError(`step ${name} needs a function, not its result: ` +
+                                    'write run.step(name, () => …)');
+            if (options !== undefined)
+                namesCheck(options, ['result', ...RULE_OPTIONS]);
+            if (options?.result !== undefined)
+                schemaCheck(`step ${name}: result`, options.result);
+            const rules = options === undefined ? NO_RULES : rulesRead(name, options);
+            this.flow.functionNote(name, fn);
+            return this.flow.begin('step', name, (counted) =>
+                this.flow.step(counted, fn, options?.result, rules));
+        });
+    }
+
+    /** @param {string} kind @param {string} name @param {string} detail */
+    #wait(kind, name, detail) {
+        return this.flow.begin(kind, name, (counted) => this.flow.wait(counted, kind, detail));
+    }
+
+    /** @param {string} name @param {number | Date} until */
+    sleep(name, until) {
+        return checked(() => this.#wait('sleep', name, typeof until === 'object' && until?.getTime
+            ? momentWrite(until) : spanWrite(until, 'a sleep')));
+    }
+
+    /** @param {string} name @param {{timeout?: number}} options */
+    waitFor(name, options = {}) {
+        return checked(() => this.#wait('signal', name, deadlineWrite(options)));
+    }
+
+    /** @param {string[]} names @param {{timeout?: number}} options */
+    waitAny(names, options = {}) {
+        return checked(() => {
+            if (!Array.isArray(names) || names.length === 0 ||
+                !names.every((one) => typeof one === 'string' && /^[^|]+$/.test(one)))
+                throw new TypeError('waitAny takes an array of one or more names without |');
+            const detail = deadlineWrite(options);
+            return this.flow.begin('signal', [...new Set(names)].sort().join('|'),
+                                   (counted) => this.flow.waitAny(counted, detail));
+        });
+    }
+
+    /** @param {unknown[]} args */
+    startOver(...args) {
+        return checked(() => this.flow.startOver(args));
+    }
+
+    /** @param {string} name @param {import('./children.js').Callee} callee
+     * @param {unknown[][]} calls @param {boolean} isMap */
+    childrenDo(name, callee, calls, isMap) {
+        return new Children(this.flow, name, callee, calls, isMap).do(this.clientGet);
+    }
+
+    /** @param {string} name @param {unknown} task @param {unknown[][]} calls
+     * @param {boolean} isMap */
+    #children(name, task, calls, isMap) {
+        const callee = calleeRead(task);
+        if (calls.length > MAP_CHILDREN_MAX)
+            throw new RangeError(
+                `a map has at most ${MAP_CHILDREN_MAX} items, not ${calls.length}`);
+        return this.flow.begin('call', name,
+                               (counted) => this.childrenDo(counted, callee, calls, isMap));
+    }
+
+    /** @param {string} name @param {unknown} task @param {unknown[]} args */
+    call(name, task, ...args) {
+        return checked(() => this.#children(name, task, [args], false));
+    }
+
+    /** @param {string} name @param {unknown} task @param {Iterable<unknown>} items */
+    map(name, task, items) {
+        return checked(() => this.#children(name, task, [...items].map((one) => [one]), true));
+    }
+}
+
+module.exports = {Steps};

@@ -1,0 +1,541 @@
+// SPDX-License-Identifier: MIT
+// Does the steps of one run of a workflow (docs/guides/workflows.md). Redis decides what
+// becomes of a step. This file counts names, replays what is stored, and ends the run when
+// a step has to wait. A run gets its Workflow at its first step.
+//
+// When the run ends at a step, the promise of that step never settles. So no `catch` and no
+// `finally` of the handler sees a pause.
+'use strict';
+const {createHash} = require('node:crypto');
+
+const {StepFailed, StintError} = require('../base/errors.js');
+const {ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX} = require('../base/generated.js');
+const {HALVES, isCircular, jsonRead, jsonWrite} = require('../base/json.js');
+const {causeBuilt, causeStored} = require('../base/stored_error.js');
+const {registry} = require('../functions/registry.js');
+const {argsWrite, valueRead, valueWrite} = require('../functions/typed_values.js');
+const {failureFrame, isFinal, markFinal, markUnrun, resultText} = require('../runs/outcome.js');
+const {hasTime, inside, isFileBusy, isOutside, LOOK_MS, outcomeNote, PATIENCE_MS, timerFire,
+       timerFirst, timersOf} = require('./branches.js');
+const {LEAVES, Trouble, WAITS} = require('./journal.js');
+const {Overlaps, TIMER} = require('./racing_waits.js');
+const {Turns} = require('./replay.js');
+
+/** @typedef {import('../functions/typed_values.js').Schema} Schema */
+/** @typedef {{error?: unknown, value?: unknown, again?: string}} Outcome of a handler, or the
+ *     frame with which its run ends at a step */
+/** @typedef {import('./step_retries.js').Rules} Rules */
+
+const METHODS = {step: 'run.step', sleep: 'run.sleep', signal: 'run.waitFor',
+                 call: 'run.call or run.map'};
+const {nextTick} = process, {setTimeout, clearTimeout} = globalThis; // before a test fakes them
+const FILE_LOOKS = 200; // how long a pause waits for files
+const STRAYS_MIN = 3;
+const PAUSE = '{"type":"again","workflow":true}';
+const LEFT = '{"type":"again","workflow":true,"left":true}';
+
+/** tests/vectors/step_keys.json has examples.
+ * @param {Record<string, any>} task @param {string} name */
+function stepKey(task, name) {
+    const scheduled = task.workflow?.unscheduled ? '' : task.scheduled_time ?? '';
+    return createHash('sha256').update(
+        `${task.group_name ?? 'main'}/${task.id} ${task.queued_time ?? ''} ${
+            scheduled} ${task.workflow?.generation ?? 0} ${name}`)
+        .digest('hex').slice(0, 32);
+}
+
+/** Returns a stored value as the handler gets it.
+ * @param {Schema | undefined} schema @param {string} name @param {unknown} json */
+function decoded(schema, name, json) {
+    return schema === undefined ? json
+        : valueRead(schema, `the stored value of step ${name}`, json).catch((err) => {
+            throw new Trouble(markFinal(new TypeError(err.message)));
+        });
+}
+
+/** Returns the JSON of a step's value, by the rules for the result of a task. But the workflow
+ * would go on without the content of a Map or a Set, so these are refused.
+ * @param {Schema | undefined} schema @param {unknown} value @param {(loss: string) => void} warn */
+async function storedText(schema, value, warn) {
+    const json = schema === undefined ? value : await valueWrite(schema, 'it', value).catch((err) => {
+        throw markFinal(new TypeError(`the result ${
+            err.name === 'Mismatch' ? 'does not fit its schema: ' : ''}${err.message}`));
+    });
+    return resultText(json, (loss) => {
+        try {
+            jsonWrite(json);
+        } catch (err) {
+            if (!isCircular(json))
+                throw markFinal(new TypeError(`the result ${err.message}`));
+        }
+        warn(loss);
+    }) ?? 'null';
+}
+
+/** Returns the frame with which a run starts over. Its named arguments stay.
+ * @param {import('../worker/run.js').Run} run @param {unknown[]} given */
+async function startOverFrame(run, given) {
+    if (run.scheduledTime !== null)
+        throw new Error('startOver: a schedule cannot start over');
+    const {schemas} = registry.tasks.get(run.function) ?? {};
+    const args = [...given];
+    while (args.length > 0 && args.at(-1) === undefined) // as null, it would hide a default
+        args.pop();
+    const text = jsonWrite({args: schemas ? await argsWrite(schemas, args) : args,
+                            vars: run.task.vars ?? {}});
+    if (Buffer.byteLength(text) > ARGS_BYTES_MAX)
+        throw new RangeError('startOver: the arguments are too big for a task');
+    return `{"type":"again","workflow":true,"start_over":${text}}`;
+}
+
+/** @param {string} wait */
+function timerName(wait) {
+    return TIMER + Buffer.from(wait.replace('#', ' ')).subarray(-80).toString();
+}
+
+/** @param {string} name @param {import('./journal.js').Step} step a FAILED one */
+function failureOf(name, {error, error_class: errorClass, timeout, cause}) {
+    return new StepFailed(name, error, errorClass, {
+        status: timeout ? 'TIMEOUT' : 'FAILED', errorClasses: cause?.classes,
+        ...cause && {cause: causeBuilt(cause)}});
+}
+
+// The promise of a step. It notes whether the handler has awaited it.
+class StepPromise extends Promise {
+    isAwaited = false;
+
+    static get [Symbol.species]() {
+        return Promise;
+    }
+
+    then(onValue, onError) {
+        this.isAwaited = true;
+        return super.then(onValue, onError);
+    }
+
+    // The handler may await it after other steps, so its rejection is not unhandled yet.
+    putOff() {
+        super.then(undefined, () => {});
+    }
+}
+
+class Workflow {
+    /** @type {Map<string, number>} */
+    #counts = new Map();
+    #nBusy = 0; // steps under way
+    /** @type {Promise<void> | undefined} */
+    #loading;
+    /** @type {string | undefined} the first step that waits */
+    #wait;
+    #overlaps;
+    /** @type {Map<string, any[]>} the timers that each open call or wait for a signal began with */
+    #timers = new Map();
+    /** @type {object | undefined} the timer for which a sleep stands */
+    #kept;
+    /** @type {Set<string>} each run.step whose turn has not come */
+    #working = new Set();
+    /** @type {{name: string, give: () => void}[]} the failures that wait for those, in order */
+    #held = [];
+    #isReleasing = false; // the first of them waits for a turn
+    /** @type {Trouble | undefined} */
+    #trouble;
+    /** @type {Outcome | undefined} the run leaves, or starts over */
+    #ending;
+    /** @type {import('./replay.js').Replay | undefined} if earlier runs have stored steps */
+    replay;
+    /** @type {Map<string, Function | null>} the first of each name; null after a warning */
+    #functions = new Map();
+    /** @type {Map<StepFailed, unknown>} what the functions of FAILED steps have thrown */
+    #thrown = new Map();
+    /** @type {Outcome | undefined} how the handler has ended */
+    #outcome;
+    #end;
+    #isOver = false;
+    #warnsIfLate = false; // the run has paused, and the handler has not gone on since
+    /** @type {Map<StepPromise, StepFailed>} the steps that have failed */
+    #failures = new Map();
+    #lookTimer;
+    #turns = new Turns();
+    #seen = 0; // see Journal.seen
+
+    /** @param {import('../worker/run.js').Run} run @param {import('./journal.js').Journal} journal
+     * @param {(outcome: Outcome) => void} end ends the run */
+    constructor(run, journal, end) {
+        this.run = run;
+        this.journal = journal;
+        this.#end = end;
+        this.#overlaps = new Overlaps(run);
+    }
+
+    // ---- What all kinds of steps share --------------------------------------
+
+    /** Checks a name, and returns it with its count.
+     * @param {string} name */
+    counted(name) {
+        const count = (this.#counts.get(name) ?? 0) + 1;
+        if (count === 1 && !(typeof name === 'string' && /^[ -"$-~\x80-\uffff]+$/.test(name) &&
+                             name.search(HALVES) < 0 &&
+                             Buffer.byteLength(name) <= STEP_NAME_BYTES_MAX))
+            throw markFinal(new TypeError(`the name of a step must be 1 to ${
+                STEP_NAME_BYTES_MAX} bytes of text without # and control characters, not ${
+                String(name).slice(0, 120)}`));
+        this.#outsideCheck(name);
+        this.#counts.set(name, count);
+        return count === 1 ? name : `${name}#${count}`;
+    }
+
+    /** @param {string} name */
+    #outsideCheck(name) {
+        const outer = inside.getStore();
+        if (outer?.flow === this)
+            throw markFinal(new Error(`step ${name} is inside step ${outer.name}: a replay ` +
+                'would skip it. Move it out, or make the outer one a task for run.call'));
+    }
+
+    /** @param {string} name of a run.step @param {Function} fn */
+    functionNote(name, fn) {
+        const first = this.#functions.get(name);
+        if (first === undefined) {
+            this.#functions.set(name, fn);
+        } else if (first !== null && String(first) !== String(fn)) {
+            this.#functions.set(name, null);
+            this.run.log(`stint: steps at two places have the name ${name}. If a deployment ` +
+                'removes the first, workflows under way skip the second. Give each a name of ' +
+                'its own.\n');
+        }
+    }
+
+    // For what the first workers with workflows do not know.
+    workerCheck() {
+        if (this.journal.restartClock === undefined)
+            throw new Trouble(markUnrun(
+                new Error(`${this.run.function} is a workflow, and needs a newer worker`)));
+    }
+
+    /** What ends the run, so that no more steps begin.
+     * @returns {Outcome | undefined} */
+    get #stop() {
+        return this.#trouble ?? this.#ending;
+    }
+
+    /** Does a step.
+     * @param {string} kind @param {string} given its name
+     * @param {(name: string) => Promise<unknown>} work gets the name with its count
+     * @returns {Promise<unknown>} */
+    begin(kind, given, work) {
+        const promise = new StepPromise((resolve, reject) => {
+            const name = this.counted(given);
+            if (this.#stop !== undefined || this.#isOver)
+                return this.#lateNote();
+            const give = (how, what) => {
+                this.#nBusy--;
+                this.journal.seen.delete(name);
+                this.#outcomeNote(name);
+                if (this.#stop === undefined) {
+                    this.replay?.stepNote(name, this.journal.steps);
+                    outcomeNote(this.run);
+                    if (how !== undefined && kind !== 'step') {
+                        this.#overlaps.end(kind, name, what);
+                        this.#timers.delete(name);
+                    }
+                    how?.(what);
+                }
+                this.#endSoon();
+            };
+            const leave = (how, what) => this.#turns.take(this.journal.steps.get(name), () => {
+                this.#working.delete(name);
+                if (what instanceof StepFailed)
+                    this.#held.push({name, give: () => give(how, what)});
+                else
+                    give(how, what);
+                this.#releaseSoon();
+            });
+            if (kind === 'step')
+                this.#working.add(name);
+            else
+                this.#overlaps.begin(kind, name);
+            if (kind === 'signal' || kind === 'call')
+                this.#timers.set(name, timersOf(this.run));
+            this.journal.seen.set(name, this.#seen);
+            this.#nBusy++;
+            this.#do(kind, name, work).then((value) => leave(resolve, value), (err) => {
+                if (err === WAITS)
+                    this.#wait ??= name;
+                else if (err === LEAVES)
+                    this.#ending ??= {again: LEFT};
+                else if (err instanceof Trouble)
+                    this.#trouble ??= err;
+                else if (err instanceof StepFailed) {
+                    this.#failures.set(promise, err);
+                    promise.putOff();
+                }
+                leave(err === WAITS ? undefined : reject, err);
+            });
+        });
+        return promise;
+    }
+
+    // Gives the handler a failure when no run.step is under way, so that it cannot undo what is
+    // still being done. The turn lets the other branches begin their next steps first.
+    #releaseSoon() {
+        if (this.#held.length === 0 || this.#working.size > 0 || this.#isReleasing)
+            return;
+        this.#isReleasing = true;
+        this.#turns.take(this.journal.steps.get(this.#held[0].name), () => {
+            this.#isReleasing = false;
+            if (this.#working.size === 0)
+                this.#held.shift().give();
+            this.#releaseSoon();
+        });
+    }
+
+    /** @param {string} kind @param {string} name
+     * @param {(name: string) => Promise<unknown>} work */
+    async #do(kind, name, work) {
+        if (this.run.task.workflow?.steps > 0)
+            await (this.#loading ??= this.journal.load());
+        this.journal.check();
+        const stored = this.journal.steps.get(name);
+        if (stored !== undefined && stored.kind !== kind)
+            throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
+                METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
+        // A timer that has fired does so again, before its wait can end.
+        if (this.#timers.has(name) && this.journal.steps.get(timerName(name))?.status === 'COMPLETED')
+            this.#timerKeep(name);
+        if (stored === undefined || stored.status === 'RETRYING')
+            this.replay?.stepNote(name, this.journal.steps);
+        return kind === 'call' ? inside.run({flow: this, name}, work, name) : work(name);
+    }
+
+    /** Is told that the handler gets the outcome of a step. After the handler has ended, a
+     * branch that goes on can only be acting on that one outcome.
+     * @param {string} name */
+    #outcomeNote(name) {
+        this.#seen = Math.max(this.#outcome === undefined ? this.#seen : 0,
+                              (this.journal.failed.get(name) ?? -1) + 1);
+    }
+
+    // ---- The end of the run -------------------------------------------------
+
+    /** Returns a promise that never settles.
+     * @param {unknown[]} args @returns {Promise<never>} */
+    startOver(args) {
+        this.#outsideCheck('startOver');
+        if (this.#stop === undefined && !this.#isOver) {
+            const ending = this.#ending = {again: ''};
+            this.#nBusy++;
+            (async () => {
+                this.journal.check();
+                this.workerCheck();
+                ending.again = await startOverFrame(this.run, args);
+            })().catch((err) => {
+                this.#trouble ??= err instanceof Trouble ? err : new Trouble(markFinal(err));
+            }).then(() => {
+                this.#nBusy--;
+                this.#endSoon();
+            });
+        }
+        return new Promise(() => {});
+    }
+
+    /** Is told that the handler has ended. The steps that are under way are stored first.
+     * @param {Outcome} outcome */
+    handlerEnded(outcome) {
+        this.#outcome = outcome;
+        this.#lateNote();
+        if (this.#nBusy === 0)
+            this.#endNow();
+    }
+
+    // Is told that the handler goes on. After a pause, the run's output is closed.
+    #lateNote() {
+        if (this.#warnsIfLate)
+            process.stderr.write(
+                `stint: ${this.run.function} (task ${this.run.id}) went on after it had paused ` +
+                `at step ${this.#wait}, and that does not count. It has awaited ` +
+                'something outside a step: move that into a step.\n');
+        this.#warnsIfLate = false;
+    }
+
+    // The other branches of a Promise.all go on until they wait, too. A tick that a
+    // microtask has asked for comes when no microtask is left.
+    #endSoon() {
+        if (this.#nBusy === 0 && (this.#wait ?? this.#stop ?? this.#outcome) !== undefined)
+            Promise.resolve().then(() => nextTick(() => this.#endIfIdle(0)));
+    }
+
+    /** @param {number} nLooks how often it has waited for branches since the last step */
+    #endIfIdle(nLooks) {
+        clearTimeout(this.#lookTimer);
+        if (this.#nBusy > 0 || this.#isOver)
+            return;
+        if ((this.#stop ?? this.#outcome) !== undefined || this.run.isCancelled)
+            return this.#endNow();
+        const [wait, timers] = [...this.#timers].reverse().find(([, all]) => timerFirst(all)) ?? [];
+        // The look must not count as something that the handler has started.
+        if (this.#mayGoOn(nLooks, timers ? timerFirst(timers) : this.#kept))
+            this.#lookTimer = inside.run({flow: this, name: this.#wait}, setTimeout,
+                                         () => this.#endIfIdle(nLooks + 1), LOOK_MS);
+        else if (wait !== undefined)
+            inside.run(undefined, () => this.#timerKeep(wait));
+        else
+            this.#endNow();
+    }
+
+    /** A timer would end with the run, so a sleep stands for it. This fires the timer when that
+     * sleep has ended.
+     * @param {string} wait */
+    #timerKeep(wait) {
+        const timers = this.#timers.get(wait);
+        for (const [name, some] of this.#timers) // Waits that began together have one sleep.
+            if (some === timers)
+                this.#timers.delete(name);
+        this.#kept = timerFirst(timers);
+        this.begin('sleep', timerName(wait), (name) =>
+            this.wait(name, 'sleep', `+${Math.round(this.#kept?._idleTimeout ?? 0)}`))
+            .then(() => timerFirst(timers) && timerFire(timerFirst(timers)));
+    }
+
+    /** Tells whether the pause has to wait for a branch that may be outside a step.
+     * @param {number} nLooks @param {object} [kept] a timer that goes on as a sleep */
+    #mayGoOn(nLooks, kept) {
+        const {run} = this;
+        if (!isOutside(run, hasTime(run) ? kept : undefined))
+            return nLooks < FILE_LOOKS && isFileBusy();
+        if (nLooks * LOOK_MS < PATIENCE_MS && hasTime(run))
+            return true;
+        run.log(`stint: ${run.function} pauses although something that it has started outside ` +
+                'a step is still under way. Move that into a step.\n');
+        return false;
+    }
+
+    /** Returns what counts for a handler that has ended. A failure that it has not awaited
+     * fails the run, unless it has caught another one and left that step behind on purpose.
+     * @param {Outcome | undefined} outcome */
+    #withFailures(outcome) {
+        if (this.#failures.size === 0 || outcome === undefined || 'error' in outcome)
+            return outcome;
+        const missed = [...this.#failures].flatMap(([step, err]) => step.isAwaited ? [] : [err]);
+        if (missed.length === this.#failures.size)
+            return {error: missed[0]};
+        for (const err of missed)
+            this.run.log(`stint: nobody has awaited this: ${err.message}\n`);
+        return outcome;
+    }
+
+    // Warns if the run has begun new steps instead of the stored ones. A deployment may have
+    // removed one or two.
+    #straysNote() {
+        if (this.journal.steps.size < STRAYS_MIN || this.#stop !== undefined)
+            return;
+        const stored = [...this.journal.steps.values()]
+            .filter(({kind, name}) => kind in METHODS && !name.startsWith(TIMER));
+        const strays = stored.filter(({name}) => {
+            const [given, count = 1] = name.split('#');
+            return (this.#counts.get(given) ?? 0) < Number(count);
+        });
+        const nBegun = [...this.#counts.values()].reduce((sum, n) => sum + n, 0);
+        if (strays.length >= STRAYS_MIN && nBegun > stored.length - strays.length)
+            this.run.log(`stint: this run has begun a new step, and has not come to ${
+                strays.length} stored steps, such as ${
+                strays.at(-1).name}. Does a name differ from run to run?\n`);
+    }
+
+    #endNow() {
+        if (this.#isOver)
+            return;
+        this.#isOver = true;
+        this.#straysNote();
+        for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
+            Object.defineProperty(failure, 'cause', {value: cause});
+        const outcome = this.#stop ?? this.#withFailures(this.#outcome);
+        this.#warnsIfLate = outcome === undefined && this.#kept === undefined;
+        if (outcome !== undefined && this.#wait !== undefined && 'value' in outcome)
+            this.run.log(`stint: ${this.run.function} has returned while step ${
+                this.#wait} waits, and ends without it. Is an await missing?\n`);
+        this.#end(outcome ?? {again: PAUSE});
+    }
+
+    // ---- run.step, and the waits --------------------------------------------
+
+    /** @param {string} name @param {(step: {key: string}) => unknown} fn
+     * @param {Schema | undefined} schema @param {Rules} rules */
+    async step(name, fn, schema, rules) {
+        let step = this.journal.steps.get(name), cause;
+        if (step === undefined || step.status === 'RETRYING') {
+            this.journal.begin(name, 'begin', rules.detail, rules.timeoutMs);
+            const startMs = performance.now(), {run} = this, wasLast = run.isLastAttempt;
+            if (rules.retries !== undefined) // A requeue counts anew.
+                run.isLastAttempt = rules.retries >= 0 &&
+                    rules.retries <= Math.min(step?.attempts ?? 0, (run.task.attempt ?? 1) - 1);
+            const took = () => String(Math.floor(performance.now() - startMs));
+            let text;
+            try {
+                text = await storedText(schema, await inside.run({flow: this, name}, fn, {
+                    get key() { return stepKey(run.task, name); }}), (loss) => run.log(
+                    `stint: warning: the value of step ${name} could not be kept: it ${loss}\n`));
+            } catch (err) {
+                cause = {cause: err};
+            }
+            if (rules.retries !== undefined)
+                run.isLastAttempt = wasLast;
+            step = cause ? await this.#fail(name, took(), cause.cause, rules)
+                         : await this.journal.ask('complete', name, took(), `{"result":${text}}`);
+            if (step.status === 'COMPLETED' && !('result' in step))
+                step.result = jsonRead(text ?? 'null');
+        }
+        if (step.status !== 'FAILED')
+            return decoded(schema, name, step.result ?? null);
+        const failure = failureOf(name, step);
+        if (cause)
+            this.#thrown.set(failure, cause.cause);
+        throw failure;
+    }
+
+    /** @param {string} name @param {string} took @param {unknown} err @param {Rules} rules */
+    async #fail(name, took, err, rules) {
+        this.journal.check(); // the cancel may have caused the error
+        const {error, error_class, retry} = failureFrame(err);
+        const value = {error, error_class, cause: causeStored(err)};
+        const retryOn = rules.retryOn ?? registry.tasks.get(this.run.function)?.retryOn;
+        const isLast = retry === undefined ? isFinal(err, retryOn) : retry === 'never';
+        const own = this.journal.restartClock === undefined ? '' : rules.detail;
+        const step = await this.journal.ask('fail', name, took + (isLast ? ' never' : own),
+                                            jsonWrite(value));
+        if (step.status === 'RETRYING')
+            throw new Trouble(err);
+        return 'error' in step ? step : {...value, ...step};
+    }
+
+    /** @param {string} name @param {string} op @param {string} detail */
+    async #waited(name, op, detail) {
+        let step = this.journal.steps.get(name);
+        if (step?.status !== 'COMPLETED') {
+            if (this.journal.steps.size > 0) // The stored outcomes tell which waits have lost.
+                await this.#turns.next();
+            if (this.#overlaps.yielding.has(name))
+                await this.#turns.next();
+            step = await this.journal.ask(op, name, detail);
+        }
+        if (step.status !== 'COMPLETED')
+            throw WAITS;
+        return step;
+    }
+
+    /** Does a sleep, or a wait for a signal.
+     * @param {string} name @param {string} op @param {string} detail */
+    async wait(name, op, detail) {
+        const {result = null} = await this.#waited(name, op, detail);
+        return op === 'sleep' ? undefined : result;
+    }
+
+    /** @param {string} name @param {string} detail */
+    async waitAny(name, detail) {
+        this.workerCheck();
+        const step = await this.#waited(name, 'signal', `${detail} any`);
+        return 'result' in step ? {name: step.signal_name ?? name.split('#')[0], data: step.result}
+                                : null;
+    }
+}
+
+module.exports = {Workflow, decoded, stepKey, storedText};
