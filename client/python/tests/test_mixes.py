@@ -196,8 +196,8 @@ class Mixes(test_serve.Tools):
                         (status, status != "COMPLETED"), one + self.log())
                     self.assertLessEqual(len(task["runs"]), 2, task)
                 self.assertIn(f" processes={len(CORES)} ", self.log())
-                self.assertLessEqual(most, len(CORES) + names.count("exclusive"),
-                                     self.log())
+                self.assertLessEqual(
+                    most, len(CORES) + names.count("exclusive"), self.log())
                 self.assertGreaterEqual(most, len(CORES))
 
     def test_a_run_that_knows_that_it_is_the_last_stays_so(self):
