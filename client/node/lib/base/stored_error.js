@@ -8,7 +8,7 @@ const {jsonRead, jsonWrite, textClean} = require('./json.js');
 
 const CAUSES_MAX = 4; // behind the error itself
 
-// The names of fields that may hold credentials. client/python/stint/_base/stored_error.py has the same.
+// The names of fields that may hold credentials, as in the file of this name for Python.
 const SECRET = new RegExp('(headers?|hdrs|cookies?|config|configuration|options|request|' +
     '^_?req|auth|authorization|password|secret|token|api[-_]?key|credentials?)$', 'i');
 

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Does the steps of one run of a workflow (docs/guides/workflows.md). Redis decides what
-// becomes of a step. This file counts names, replays what is stored, and ends the run when
-// a step has to wait. A run gets its Workflow at its first step.
-//
-// When the run ends at a step, the promise of that step never settles. So no `catch` and no
-// `finally` of the handler sees a pause.
+// becomes of a step. This file counts names and replays what is stored, and pause.js ends the
+// run when a step has to wait. A run gets its Workflow at its first step.
 'use strict';
 const {createHash} = require('node:crypto');
 
@@ -15,9 +12,9 @@ const {causeBuilt, causeStored} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
 const {argsWrite, valueRead, valueWrite} = require('../functions/typed_values.js');
 const {failureFrame, isFinal, markFinal, markUnrun, resultText} = require('../runs/outcome.js');
-const {hasTime, inside, isFileBusy, isOutside, LOOK_MS, outcomeNote, PATIENCE_MS, timerFire,
-       timerFirst, timersOf} = require('./branches.js');
+const {inside, outcomeNote, timersOf} = require('./branches.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
+const {Pause, timerName} = require('./pause.js');
 const {Overlaps, TIMER} = require('./racing_waits.js');
 const {Turns} = require('./replay.js');
 
@@ -28,10 +25,7 @@ const {Turns} = require('./replay.js');
 
 const METHODS = {step: 'run.step', sleep: 'run.sleep', signal: 'run.waitFor',
                  call: 'run.call or run.map'};
-const {nextTick} = process, {setTimeout, clearTimeout} = globalThis; // before a test fakes them
-const FILE_LOOKS = 200; // how long a pause waits for files
 const STRAYS_MIN = 3;
-const PAUSE = '{"type":"again","workflow":true}';
 const LEFT = '{"type":"again","workflow":true,"left":true}';
 
 /** tests/vectors/step_keys.json has examples.
@@ -88,11 +82,6 @@ async function startOverFrame(run, given) {
     return `{"type":"again","workflow":true,"start_over":${text}}`;
 }
 
-/** @param {string} wait */
-function timerName(wait) {
-    return TIMER + Buffer.from(wait.replace('#', ' ')).subarray(-80).toString();
-}
-
 /** @param {string} name @param {import('./journal.js').Step} step a FAILED one */
 function failureOf(name, {error, error_class: errorClass, timeout, cause}) {
     return new StepFailed(name, error, errorClass, {
@@ -125,13 +114,8 @@ class Workflow {
     #nBusy = 0; // steps under way
     /** @type {Promise<void> | undefined} */
     #loading;
-    /** @type {string | undefined} the first step that waits */
-    #wait;
+    #pause;
     #overlaps;
-    /** @type {Map<string, any[]>} the timers that each open call or wait for a signal began with */
-    #timers = new Map();
-    /** @type {object | undefined} the timer for which a sleep stands */
-    #kept;
     /** @type {Set<string>} each run.step whose turn has not come */
     #working = new Set();
     /** @type {{name: string, give: () => void}[]} the failures that wait for those, in order */
@@ -151,10 +135,8 @@ class Workflow {
     #outcome;
     #end;
     #isOver = false;
-    #warnsIfLate = false; // the run has paused, and the handler has not gone on since
     /** @type {Map<StepPromise, StepFailed>} the steps that have failed */
     #failures = new Map();
-    #lookTimer;
     #turns = new Turns();
     #seen = 0; // see Journal.seen
 
@@ -165,6 +147,10 @@ class Workflow {
         this.journal = journal;
         this.#end = end;
         this.#overlaps = new Overlaps(run);
+        this.#pause = new Pause(this, {
+            isIdle: () => this.#nBusy === 0 && !this.#isOver,
+            hasOutcome: () => (this.#stop ?? this.#outcome) !== undefined,
+            end: () => this.#endNow()});
     }
 
     // ---- What all kinds of steps share --------------------------------------
@@ -226,7 +212,7 @@ class Workflow {
         const promise = new StepPromise((resolve, reject) => {
             const name = this.counted(given);
             if (this.#stop !== undefined || this.#isOver)
-                return this.#lateNote();
+                return this.#pause.lateNote();
             const give = (how, what) => {
                 this.#nBusy--;
                 this.journal.seen.delete(name);
@@ -236,7 +222,7 @@ class Workflow {
                     outcomeNote(this.run);
                     if (how !== undefined && kind !== 'step') {
                         this.#overlaps.end(kind, name, what);
-                        this.#timers.delete(name);
+                        this.#pause.timers.delete(name);
                     }
                     how?.(what);
                 }
@@ -255,12 +241,12 @@ class Workflow {
             else
                 this.#overlaps.begin(kind, name);
             if (kind === 'signal' || kind === 'call')
-                this.#timers.set(name, timersOf(this.run));
+                this.#pause.timers.set(name, timersOf(this.run));
             this.journal.seen.set(name, this.#seen);
             this.#nBusy++;
             this.#do(kind, name, work).then((value) => leave(resolve, value), (err) => {
                 if (err === WAITS)
-                    this.#wait ??= name;
+                    this.#pause.wait ??= name;
                 else if (err === LEAVES)
                     this.#ending ??= {again: LEFT};
                 else if (err instanceof Trouble)
@@ -300,8 +286,9 @@ class Workflow {
             throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
                 METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
         // A timer that has fired does so again, before its wait can end.
-        if (this.#timers.has(name) && this.journal.steps.get(timerName(name))?.status === 'COMPLETED')
-            this.#timerKeep(name);
+        if (this.#pause.timers.has(name) &&
+            this.journal.steps.get(timerName(name))?.status === 'COMPLETED')
+            this.#pause.timerKeep(name);
         if (stored === undefined || stored.status === 'RETRYING')
             this.replay?.stepNote(name, this.journal.steps);
         return kind === 'call' ? inside.run({flow: this, name}, work, name) : work(name);
@@ -342,71 +329,14 @@ class Workflow {
      * @param {Outcome} outcome */
     handlerEnded(outcome) {
         this.#outcome = outcome;
-        this.#lateNote();
+        this.#pause.lateNote();
         if (this.#nBusy === 0)
             this.#endNow();
     }
 
-    // Is told that the handler goes on. After a pause, the run's output is closed.
-    #lateNote() {
-        if (this.#warnsIfLate)
-            process.stderr.write(
-                `stint: ${this.run.function} (task ${this.run.id}) went on after it had paused ` +
-                `at step ${this.#wait}, and that does not count. It has awaited ` +
-                'something outside a step: move that into a step.\n');
-        this.#warnsIfLate = false;
-    }
-
-    // The other branches of a Promise.all go on until they wait, too. A tick that a
-    // microtask has asked for comes when no microtask is left.
     #endSoon() {
-        if (this.#nBusy === 0 && (this.#wait ?? this.#stop ?? this.#outcome) !== undefined)
-            Promise.resolve().then(() => nextTick(() => this.#endIfIdle(0)));
-    }
-
-    /** @param {number} nLooks how often it has waited for branches since the last step */
-    #endIfIdle(nLooks) {
-        clearTimeout(this.#lookTimer);
-        if (this.#nBusy > 0 || this.#isOver)
-            return;
-        if ((this.#stop ?? this.#outcome) !== undefined || this.run.isCancelled)
-            return this.#endNow();
-        const [wait, timers] = [...this.#timers].reverse().find(([, all]) => timerFirst(all)) ?? [];
-        // The look must not count as something that the handler has started.
-        if (this.#mayGoOn(nLooks, timers ? timerFirst(timers) : this.#kept))
-            this.#lookTimer = inside.run({flow: this, name: this.#wait}, setTimeout,
-                                         () => this.#endIfIdle(nLooks + 1), LOOK_MS);
-        else if (wait !== undefined)
-            inside.run(undefined, () => this.#timerKeep(wait));
-        else
-            this.#endNow();
-    }
-
-    /** A timer would end with the run, so a sleep stands for it. This fires the timer when that
-     * sleep has ended.
-     * @param {string} wait */
-    #timerKeep(wait) {
-        const timers = this.#timers.get(wait);
-        for (const [name, some] of this.#timers) // Waits that began together have one sleep.
-            if (some === timers)
-                this.#timers.delete(name);
-        this.#kept = timerFirst(timers);
-        this.begin('sleep', timerName(wait), (name) =>
-            this.wait(name, 'sleep', `+${Math.round(this.#kept?._idleTimeout ?? 0)}`))
-            .then(() => timerFirst(timers) && timerFire(timerFirst(timers)));
-    }
-
-    /** Tells whether the pause has to wait for a branch that may be outside a step.
-     * @param {number} nLooks @param {object} [kept] a timer that goes on as a sleep */
-    #mayGoOn(nLooks, kept) {
-        const {run} = this;
-        if (!isOutside(run, hasTime(run) ? kept : undefined))
-            return nLooks < FILE_LOOKS && isFileBusy();
-        if (nLooks * LOOK_MS < PATIENCE_MS && hasTime(run))
-            return true;
-        run.log(`stint: ${run.function} pauses although something that it has started outside ` +
-                'a step is still under way. Move that into a step.\n');
-        return false;
+        if (this.#nBusy === 0 && (this.#pause.wait ?? this.#stop ?? this.#outcome) !== undefined)
+            this.#pause.soon();
     }
 
     /** Returns what counts for a handler that has ended. A failure that it has not awaited
@@ -449,11 +379,10 @@ class Workflow {
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});
         const outcome = this.#stop ?? this.#withFailures(this.#outcome);
-        this.#warnsIfLate = outcome === undefined && this.#kept === undefined;
-        if (outcome !== undefined && this.#wait !== undefined && 'value' in outcome)
+        if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome)
             this.run.log(`stint: ${this.run.function} has returned while step ${
-                this.#wait} waits, and ends without it. Is an await missing?\n`);
-        this.#end(outcome ?? {again: PAUSE});
+                this.#pause.wait} waits, and ends without it. Is an await missing?\n`);
+        this.#end(outcome ?? this.#pause.begin());
     }
 
     // ---- run.step, and the waits --------------------------------------------
