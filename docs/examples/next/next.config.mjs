@@ -5,5 +5,5 @@
 //     stint worker --node ./tasks.mjs &
 //     npx next build && npx next start --hostname 127.0.0.1
 
-// Stint reads files of its package, so Next must not bundle it.
+// Only the embedded Redis needs this: a bundle lacks the program that starts it.
 export default {serverExternalPackages: ['stint']};
