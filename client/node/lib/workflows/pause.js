@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: MIT
+// Ends the run of a workflow when a step has to wait, and no other branch can go on.
+//
+// The promise of that step never settles. So no `catch` and no `finally` of the handler sees
+// a pause.
+'use strict';
+const {hasTime, inside, isFileBusy, isOutside, LOOK_MS, PATIENCE_MS, timerFire,
+       timerFirst} = require('./branches.js');
+const {TIMER} = require('./racing_waits.js');
+
+const {nextTick} = process, {setTimeout, clearTimeout} = globalThis; // before a test fakes them
+const FILE_LOOKS = 200; // how long a pause waits for files
+const PAUSE = '{"type":"again","workflow":true}';
+
+/** @param {string} wait */
+function timerName(wait) {
+    return TIMER + Buffer.from(wait.replace('#', ' ')).subarray(-80).toString();
+}
+
+class Pause {
+    /** @type {string | undefined} the first step that waits */
+    wait;
+    /** @type {Map<string, any[]>} the timers that each open call or wait for a signal began with */
+    timers = new Map();
+    /** @type {object | undefined} the timer for which a sleep stands */
+    #kept;
+    #warnsIfLate = false; // the run has paused, and the handler has not gone on since
+    #lookTimer;
+    #flow;
+    #run;
+    #host;
+
+    /** @param {import('./workflow.js').Workflow} flow
+     * @param {object} host
+     * @param {() => boolean} host.isIdle the run goes on, and no step is under way
+     * @param {() => boolean} host.hasOutcome the run ends with something else than a pause
+     * @param {() => void} host.end ends the run */
+    constructor(flow, host) {
+        this.#flow = flow;
+        this.#run = flow.run;
+        this.#host = host;
+    }
+
+    /** Returns the outcome of a run that pauses.
+     * @returns {import('./workflow.js').Outcome} */
+    begin() {
+        this.#warnsIfLate = this.#kept === undefined;
+        return {again: PAUSE};
+    }
+
+    // Is told that the handler goes on. After a pause, the run's output is closed.
+    lateNote() {
+        if (this.#warnsIfLate)
+            process.stderr.write(
+                `stint: ${this.#run.function} (task ${this.#run.id}) went on after it had paused ` +
+                `at step ${this.wait}, and that does not count. It has awaited ` +
+                'something outside a step: move that into a step.\n');
+        this.#warnsIfLate = false;
+    }
+
+    // The other branches of a Promise.all go on until they wait, too. A tick that a
+    // microtask has asked for comes when no microtask is left.
+    soon() {
+        Promise.resolve().then(() => nextTick(() => this.#endIfIdle(0)));
+    }
+
+    /** @param {number} nLooks how often it has waited for branches since the last step */
+    #endIfIdle(nLooks) {
+        clearTimeout(this.#lookTimer);
+        if (!this.#host.isIdle())
+            return;
+        if (this.#host.hasOutcome() || this.#run.isCancelled)
+            return this.#host.end();
+        const [wait, timers] = [...this.timers].reverse().find(([, all]) => timerFirst(all)) ?? [];
+        // The look must not count as something that the handler has started.
+        if (this.#mayGoOn(nLooks, timers ? timerFirst(timers) : this.#kept))
+            this.#lookTimer = inside.run({flow: this.#flow, name: this.wait}, setTimeout,
+                                         () => this.#endIfIdle(nLooks + 1), LOOK_MS);
+        else if (wait !== undefined)
+            inside.run(undefined, () => this.timerKeep(wait));
+        else
+            this.#host.end();
+    }
+
+    /** A timer would end with the run, so a sleep stands for it. This fires the timer when that
+     * sleep has ended.
+     * @param {string} wait */
+    timerKeep(wait) {
+        const timers = this.timers.get(wait);
+        for (const [name, some] of this.timers) // Waits that began together have one sleep.
+            if (some === timers)
+                this.timers.delete(name);
+        this.#kept = timerFirst(timers);
+        this.#flow.begin('sleep', timerName(wait), (name) =>
+            this.#flow.wait(name, 'sleep', `+${Math.round(this.#kept?._idleTimeout ?? 0)}`))
+            .then(() => timerFirst(timers) && timerFire(timerFirst(timers)));
+    }
+
+    /** Tells whether the pause has to wait for a branch that may be outside a step.
+     * @param {number} nLooks @param {object} [kept] a timer that goes on as a sleep */
+    #mayGoOn(nLooks, kept) {
+        const run = this.#run;
+        if (!isOutside(run, hasTime(run) ? kept : undefined))
+            return nLooks < FILE_LOOKS && isFileBusy();
+        if (nLooks * LOOK_MS < PATIENCE_MS && hasTime(run))
+            return true;
+        run.log(`stint: ${run.function} pauses although something that it has started outside ` +
+                'a step is still under way. Move that into a step.\n');
+        return false;
+    }
+}
+
+module.exports = {Pause, timerName};
