@@ -4,8 +4,8 @@
 #include "sim_client.h"
 
 /* The names first. */
-static const char *const limits[] = {"one",   "two",   "fast",
-                                     "one/a", "one/b", "fast/x"};
+static const char *const limits[] = {"one",   "two",         "fast",
+                                     "one/a", SIM_KEY_GIVEN, "fast/x"};
 #define LIMITS (sizeof(limits) / sizeof(*limits))
 
 /* In all groups. o NULL: deletes it. */

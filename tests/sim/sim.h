@@ -856,6 +856,9 @@ int64_t sim_progress_extra_ms(const struct sim *s);
 int sim_progress_is_tidy(struct sim *s);
 
 /* sim_limits.c */
+/* A limit whose key has the separators of a record, as a user and Redis write it. */
+#define SIM_KEY_GIVEN  "one/b +!ü"
+#define SIM_KEY_STORED "one/b%20%2B%21%C3%BC"
 extern const char *const sim_limit_names[SIM_LIMITS];
 /* A bit for each that the task names; 0: it does not live in this group. */
 unsigned sim_limits_named(const struct sim_task *t, int group);

@@ -124,7 +124,17 @@ static void draw_nobody(const struct draw *d, struct sim_kind *k)
     k->options.priority = (int)dice_between(dice, -3, 3);
 }
 
-/* The key is the function, so that what replaces a task is of the same. In a group
+/* Returns a key for each function. One of them is so long that its stored form
+ * goes on in a further field of the record. */
+static const char *unique_of(const char *function)
+{
+    if (strcmp(function, "alpha") == 0)
+        return "Müller & Söhne, Großhändler für Öle, Käse und Gewürze in "
+               "Köln-Mülheim, Düsseldorf und Tübingen";
+    return strcmp(function, "beta") == 0 ? "a b=%" : function;
+}
+
+/* The key follows from the function, so that what replaces a task is of the same. In a group
  * with parts the simulator's ids would not fit to the keys: main may have some. */
 static void draw_unique(const struct draw *d, const struct sim_task *t,
                         struct sim_kind *k)
@@ -134,7 +144,7 @@ static void draw_unique(const struct draw *d, const struct sim_task *t,
     if (dice == NULL || !dice_chance(dice, 600) || is_back || t->named == 0 ||
         k->n_parents > 0 || k->options.broadcast || k->cronline != NULL)
         return;
-    k->options.unique = k->function;
+    k->options.unique = unique_of(k->function);
     k->options.on_duplicate = dice_chance(dice, 600) ? "replace" : NULL;
 }
 

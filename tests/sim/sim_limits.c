@@ -11,7 +11,7 @@
 #include "err.h"
 #include "sim.h"
 
-const char *const sim_limit_names[SIM_LIMITS] = {"one/a", "one/b", "two",
+const char *const sim_limit_names[SIM_LIMITS] = {"one/a", SIM_KEY_STORED, "two",
                                                  "fast/x"};
 
 int sim_limits_are_crowded(const struct sim *s)
@@ -32,10 +32,11 @@ const char *sim_limits_draw(const struct sim *s, uint64_t *dice)
                                         "[\"fast/x\"]",
                                         "[\"fast/x\",\"two\"]",
                                         "[\"one/a\"]",
-                                        "[\"one/b\"]",
+                                        "[\"" SIM_KEY_GIVEN "\"]",
                                         "[\"two\",\"one/a\"]",
-                                        "[\"fast/x\",\"one/b\",\"two\"]",
-                                        "[\"one/a\",\"one/b\"]"};
+                                        "[\"fast/x\",\"" SIM_KEY_GIVEN
+                                        "\",\"two\"]",
+                                        "[\"one/a\",\"" SIM_KEY_GIVEN "\"]"};
     if (sim_limits_are_crowded(s))
         return texts[dice_random(dice, 3)];
     return texts[dice_random(dice, sizeof(texts) / sizeof(*texts))];
