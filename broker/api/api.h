@@ -22,19 +22,18 @@ enum {
  * handler then has no more to do and returns 0. Names are one string, with a
  * blank between. */
 
-/* The query holds these names only. */
-bool query_allows(struct http_call *c, const char *names);
-/* The same for the query and the members of the body. */
-bool body_allows(struct http_call *c, const char *query, const char *body);
+/* The query and the body have only these names. A `body` of NULL allows any.
+ * The server checks this before it calls a handler, by schema/calls.toml. */
+bool request_allows(struct http_call *c, const char *query, const char *body);
+/* The object has only these names. */
+bool object_allows(struct http_call *c, const json_t *o, const char *names);
 /* Reads a number of the query; *n is `otherwise` if it is not there. */
 bool query_number(struct http_call *c, const char *name, int64_t least,
                   int64_t most, int64_t otherwise, int64_t *n);
-/* Reads 1, true, 0 or false; *on is 0 if it is not there. */
 /* Reads the parameter limit. 0 means `most`. */
 bool query_limit(struct http_call *c, int64_t most, int64_t otherwise,
                  int64_t *n);
-/* Like body_allows, for an object within the body. */
-bool object_allows(struct http_call *c, const json_t *o, const char *names);
+/* Reads 1, true, 0 or false; *on is 0 if it is not there. */
 bool query_flag(struct http_call *c, const char *name, int *on);
 /* Read members of `o`. *text is borrowed, and NULL if there is none or it is
  * null. */

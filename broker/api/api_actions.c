@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "api.h"
 #include "api_filter.h"
@@ -116,12 +117,18 @@ static void named_hear(const struct stint_requeued *t, void *arg)
     task_hear(t->group_name, t->id, t->why, &n->step);
 }
 
-static bool ids_check(struct http_call *c, const json_t *ids)
+/* Also turns integers into their texts. */
+static bool ids_check(struct http_call *c, json_t *ids)
 {
     size_t n = json_array_size(ids);
     bool valid = n > 0 && n <= IDS_MAX;
     for (size_t i = 0; valid && i < n; i++) {
         const json_t *id = json_array_get(ids, i);
+        if (json_is_integer(id))
+            json_array_set_new(
+                ids, i,
+                json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(id)));
+        id = json_array_get(ids, i);
         valid = json_is_string(id) &&
                 strlen(json_string_value(id)) == json_string_length(id);
     }
@@ -146,7 +153,7 @@ static int changed_hear(const char *id, int is_stopping,
 static int named_run(stint *s, struct http_call *c,
                      const struct stint_act_options *o, struct stint_err *err)
 {
-    const json_t *given = json_object_get(call_body(c), "ids");
+    json_t *given = json_object_get(call_body(c), "ids");
     struct named named = {.sum = STINT_ACTED_INIT};
     if (!ids_check(c, given))
         return 0;
@@ -179,8 +186,7 @@ int api_requeue(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct stint_act_options o = {.action = "requeue"};
     int dependents;
-    if (!body_allows(c, "", "ids reset dependents") ||
-        !member_flag(c, call_body(c), "reset", &o.reset) ||
+    if (!member_flag(c, call_body(c), "reset", &o.reset) ||
         !member_flag(c, call_body(c), "dependents", &dependents))
         return 0;
     o.dependents = dependents;
@@ -221,10 +227,8 @@ int api_actions(stint *s, struct http_call *c, struct stint_err *err)
     struct step st;
     int dependents;
     step_init(&st);
-    if (!body_allows(c, "",
-                     has_ids ? "action ids priority reset dependents"
-                             : "action filter priority reset dependents "
-                               "dry_run cursor") ||
+    if ((has_ids && !object_allows(c, call_body(c),
+                                   "action ids priority reset dependents")) ||
         !member_flag(c, call_body(c), "dependents", &dependents) ||
         !action_read(c, &st) || !priority_read(c, &st) ||
         !member_flag(c, call_body(c), "reset", &st.o.reset) ||
@@ -261,8 +265,7 @@ int api_group_purge(stint *s, struct http_call *c, struct stint_err *err)
     struct step st;
     bool known = false;
     step_init(&st);
-    if (!body_allows(c, "", "status kind function dry_run cursor") ||
-        !narrowing_read(c, "kind", &st.filter.kind) ||
+    if (!narrowing_read(c, "kind", &st.filter.kind) ||
         !narrowing_read(c, "function", &st.filter.function) ||
         !member_text(c, call_body(c), "status", &st.filter.status) ||
         !step_read(c, &st))
@@ -270,7 +273,7 @@ int api_group_purge(stint *s, struct http_call *c, struct stint_err *err)
     if (!json_object_get(call_body(c), "status"))
         st.filter.status = "QUEUED";
     for (size_t i = 0; i < sizeof states / sizeof *states; i++)
-        known |= st.filter.status && !strcmp(states[i], st.filter.status);
+        known |= st.filter.status && !strcasecmp(states[i], st.filter.status);
     if (!known) {
         input_refuse(c, "status", "must be QUEUED or an end state");
         return 0;

@@ -16,8 +16,6 @@ static int row_add(const struct stint_late *l, void *arg)
 
 int api_backlog(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, "group_name"))
-        return 0;
     const char *group = call_query(c, "group_name");
     json_t *rows = json_new_array(), *missing = NULL;
     if (stint_backlog(s, group, row_add, rows, err) &&

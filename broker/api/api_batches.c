@@ -18,8 +18,6 @@ static int batch_answer(const struct stint_batch *b, void *arg)
 
 int api_batches(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, ""))
-        return 0;
     json_t *o = json_new_object(), *batches = json_new_array();
     json_put(o, "batches", batches);
     if (stint_batches(s, NULL, batch_add, batches, err)) {
@@ -32,16 +30,12 @@ int api_batches(stint *s, struct http_call *c, struct stint_err *err)
 
 int api_batch(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, ""))
-        return 0;
     return stint_batches(s, call_segment(c, "batch"), batch_answer, c, err);
 }
 
 static int batch_change(stint *s, struct http_call *c, const char *action,
                         struct stint_err *err)
 {
-    if (!body_allows(c, "", ""))
-        return 0;
     if (stint_change_batch(s, call_segment(c, "batch"), action, err))
         return -1;
     return api_batch(s, c, err);
@@ -65,8 +59,6 @@ int api_batch_requeue(stint *s, struct http_call *c, struct stint_err *err)
 int api_batch_delete(stint *s, struct http_call *c, struct stint_err *err)
 {
     const char *name = call_segment(c, "batch");
-    if (!query_allows(c, ""))
-        return 0;
     if (stint_change_batch(s, name, "delete", err))
         return -1;
     call_json(c, 200, batch_deleted_json(name));

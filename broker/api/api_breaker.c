@@ -8,8 +8,6 @@ int api_breaker(stint *s, struct http_call *c, struct stint_err *err)
 {
     int64_t failures;
     double window_s;
-    if (!query_allows(c, ""))
-        return 0;
     json_t *functions = json_new_array();
     if (stint_breakers(s, call_segment(c, "group"), &failures, &window_s,
                        breaker_json_add, functions, err)) {
@@ -24,8 +22,7 @@ int api_breaker_set(stint *s, struct http_call *c, struct stint_err *err)
 {
     const json_t *body = call_body(c);
     int64_t failures;
-    if (!body_allows(c, "", "failures window") ||
-        !member_number(c, body, "failures", 0, 1000, -1, &failures))
+    if (!member_number(c, body, "failures", 0, 1000, -1, &failures))
         return 0;
     double window_s = json_number_value(json_object_get(body, "window"));
     if (failures < 0)
@@ -40,8 +37,7 @@ int api_breaker_set(stint *s, struct http_call *c, struct stint_err *err)
 int api_breaker_close(stint *s, struct http_call *c, struct stint_err *err)
 {
     const char *function;
-    if (!body_allows(c, "", "function") ||
-        !member_text(c, call_body(c), "function", &function))
+    if (!member_text(c, call_body(c), "function", &function))
         return 0;
     if (function == NULL)
         return input_refuse(c, "function", "is required"), 0;

@@ -147,8 +147,6 @@ static int copy_queue(stint *s, struct http_call *c,
 int api_task_copy(stint *s, struct http_call *c, struct stint_err *err)
 {
     int rc = 0;
-    if (!query_allows(c, "group_name"))
-        return 0;
     struct stint_status *t = stint_task_status(s, call_query(c, "group_name"),
                                                call_segment(c, "id"), 0, err);
     if (!t)

@@ -32,8 +32,7 @@ int api_cron_next(stint *s, struct http_call *c, struct stint_err *err)
     (void)s;
     struct stint_cron_options o = STINT_CRON_OPTIONS_INIT;
     int64_t count;
-    if (!query_allows(c, "expression timezone from count") ||
-        !query_number(c, "count", 1, API_TIMES_MAX, 10, &count))
+    if (!query_number(c, "count", 1, API_TIMES_MAX, 10, &count))
         return 0;
     o.expression = call_query(c, "expression");
     o.time_zone = call_query(c, "timezone");

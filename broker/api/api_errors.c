@@ -36,8 +36,7 @@ static int64_t errors_cost(stint *s, const char *group)
 int api_errors(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
-    if (!query_allows(c, "group_name function tag batch error from until") ||
-        !api_filter_query(c, &o))
+    if (!api_filter_query(c, &o))
         return 0;
     struct rows r = {json_new_array(), call_hides(c, "error")};
     json_t *missing = NULL;

@@ -36,14 +36,10 @@ static int events_answer(stint *s, struct http_call *c, const char *after,
 
 int api_events(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, "group_name after id limit"))
-        return 0;
     return events_answer(s, c, call_query(c, "after"), err);
 }
 
 int api_events_newest(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, "group_name limit"))
-        return 0;
     return events_answer(s, c, "newest", err);
 }

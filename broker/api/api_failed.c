@@ -15,8 +15,6 @@ int api_group_failed(stint *s, struct http_call *c, struct stint_err *err)
     int64_t count = 0, scanned = 0;
     char *cursor = NULL, *next;
     int rc;
-    if (!query_allows(c, ""))
-        return 0;
     filter.group = call_segment(c, "group");
     filter.status = "FAILED,TIMEOUT";
     /* Unlike a search, a dry run does not read the output of the tasks. */

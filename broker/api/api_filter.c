@@ -52,14 +52,17 @@ static bool filter_check(struct http_call *c, const json_t *filter,
 {
     const char *name;
     json_t *v;
+    size_t n_empty = 0;
     if (!object_allows(c, filter, API_FILTER))
         return false;
     if (destroys && !json_object_size(filter))
         return input_refuse(c, "filter",
                             "is empty, and would match every task");
     json_object_foreach ((json_t *)(uintptr_t)filter, name, v) {
-        if (destroys && (json_is_null(v) || json_is_false(v) ||
-                         (json_is_string(v) && !json_string_length(v))))
+        bool is_empty = json_is_null(v) || json_is_false(v) ||
+                        (json_is_string(v) && !json_string_length(v));
+        n_empty += is_empty;
+        if (is_empty && (destroys || n_empty == json_object_size(filter)))
             return input_refuse(c, name,
                                 "has no value, and would match every task");
     }
@@ -90,7 +93,7 @@ static void filter_spell(json_t *filter)
     json_object_foreach (filter, name, v) {
         bool is_time = !strcmp(name, "from") || !strcmp(name, "until");
         json_t *text = NULL;
-        if (json_is_integer(v) && (is_time || !strcmp(name, "id")))
+        if (json_is_integer(v) && is_time)
             text = json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(v));
         else if (json_is_real(v) && is_time)
             text = json_sprintf("%.3f", json_real_value(v));
@@ -111,6 +114,10 @@ bool api_filter_body(struct http_call *c, const json_t *filter, bool destroys,
         return input_refuse(c, "filter", "must be an object");
     if (!filter_check(c, filter, destroys))
         return false;
+    if (json_is_integer(json_object_get(filter, "id")))
+        return input_refuse(
+            c, "id",
+            "also matches the beginning of ids: pass ids instead, or a text");
     filter_spell((json_t *)(uintptr_t)filter);
     for (size_t i = 0; i < TEXTS; i++) {
         const char *text;

@@ -5,7 +5,7 @@
 
 #include "http/call.h"
 
-/* The names, for api_takes. */
+/* The names, with blanks between them. */
 /* begin generated: filter */
 /* clang-format off */
 #define API_FILTER "status kind group_name function id task_name tag batch error text from until scheduled limit_key waits_for error_digest"
@@ -14,7 +14,8 @@
 
 /* Read a filter into *o; its strings are borrowed from the request. Return
  * true, or answer with a problem and return false. The library checks the rest
- * later. destroys: refuse empty values, which match every task. */
+ * later. An empty value matches every task, so a filter of only such values is
+ * refused. With `destroys`, so are the filter {} and any empty value. */
 bool api_filter_query(struct http_call *c, struct stint_search_options *o);
 bool api_filter_body(struct http_call *c, const json_t *filter, bool destroys,
                      struct stint_search_options *o);

@@ -126,8 +126,6 @@ void api_groups_free(struct api_groups *g)
 int api_groups(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct api_groups g;
-    if (!query_allows(c, ""))
-        return 0;
     if (api_groups_look(s, NULL, &g, err))
         return -1;
     json_t *o = json_new_object();
@@ -169,8 +167,6 @@ int api_group(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct api_groups g;
     const char *name = call_segment(c, "group");
-    if (!query_allows(c, ""))
-        return 0;
     if (api_groups_look(s, name, &g, err))
         return -1;
     int rc = group_known(s, name, &g, err);
@@ -193,8 +189,6 @@ static int group_answer(struct http_call *c, const char *key, json_t *v)
 
 int api_group_pause(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!body_allows(c, "", ""))
-        return 0;
     if (stint_pause_group(s, call_segment(c, "group"), err))
         return -1;
     return group_answer(c, "paused", json_boolean(true));
@@ -202,8 +196,6 @@ int api_group_pause(stint *s, struct http_call *c, struct stint_err *err)
 
 int api_group_resume(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!body_allows(c, "", ""))
-        return 0;
     if (stint_resume_group(s, call_segment(c, "group"), err))
         return -1;
     return group_answer(c, "paused", json_boolean(false));
@@ -212,8 +204,7 @@ int api_group_resume(stint *s, struct http_call *c, struct stint_err *err)
 int api_group_events(stint *s, struct http_call *c, struct stint_err *err)
 {
     int64_t keep;
-    if (!body_allows(c, "", "keep") ||
-        !member_number(c, call_body(c), "keep", 0, EVENTS_MOST, -1, &keep))
+    if (!member_number(c, call_body(c), "keep", 0, EVENTS_MOST, -1, &keep))
         return 0;
     if (keep < 0) {
         input_refuse(c, "keep", "is required");
@@ -227,8 +218,7 @@ int api_group_events(stint *s, struct http_call *c, struct stint_err *err)
 int api_group_parts(stint *s, struct http_call *c, struct stint_err *err)
 {
     int64_t parts;
-    if (!body_allows(c, "", "parts") ||
-        !member_number(c, call_body(c), "parts", 1, PARTS_MOST, 0, &parts))
+    if (!member_number(c, call_body(c), "parts", 1, PARTS_MOST, 0, &parts))
         return 0;
     if (parts == 0) {
         input_refuse(c, "parts", "is required");

@@ -45,8 +45,6 @@ int api_group_history(stint *s, struct http_call *c, struct stint_err *err)
 {
     static const char *const words[] = {
         [STINT_HOUR] = "hour", [STINT_DAY] = "day", [STINT_MONTH] = "month"};
-    if (!query_allows(c, "span"))
-        return 0;
     const char *word = call_query(c, "span");
     size_t span = 0, n = sizeof words / sizeof *words;
     while (word && span < n && strcmp(words[span], word))
@@ -92,8 +90,6 @@ static int measure_add(const struct stint_measure *m, void *arg)
 
 int api_group_functions(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, ""))
-        return 0;
     json_t *functions = json_new_array();
     int rc = stint_measures(s, call_segment(c, "group"), measure_add, functions,
                             err);

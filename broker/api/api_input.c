@@ -28,70 +28,87 @@ static bool words_have(const char *words, const char *word)
     return false;
 }
 
-static bool errors_answer(struct http_call *c, const char *detail,
-                          json_t *errors)
+static bool errors_answer(struct http_call *c, json_t *errors)
 {
-    if (!json_object_size(errors)) {
+    char detail[STINT_ERROR_LEN + 64];
+    void *first = json_object_iter(errors);
+    if (!first) {
         json_decref(errors);
         return true;
     }
+    snprintf(detail, sizeof detail, "%.60s: %s", json_object_iter_key(first),
+             json_string_value(json_object_iter_value(first)));
     call_problem(c, 400, "invalid", detail, errors);
     return false;
 }
 
-/* `words` are the names that would be right, with blanks between them. */
-static void wrong_add(json_t *errors, const char *name, const char *text,
-                      const char *words)
+static void words_offer(struct word_nearest *near, const char *words)
 {
-    char whole[STINT_ERROR_LEN];
-    struct word_nearest near = {.word = name};
-    if (json_object_size(errors) >= WRONG_MAX || json_object_get(errors, name))
-        return;
     for (const char *at = words; *at; at += strspn(at, " ")) {
-        word_offer(&near, at, strcspn(at, " "));
+        word_offer(near, at, strcspn(at, " "));
         at += strcspn(at, " ");
     }
-    snprintf(whole, sizeof whole, "%s%s%s", text,
-             *near.best ? "; the nearest is " : "", near.best);
-    json_object_set_new(errors, name, json_of_text(whole));
 }
 
-static void query_look(struct http_call *c, const char *names, json_t *errors)
+/* The names that one place of a request takes, with blanks between them. */
+struct place {
+    const char *names;
+    const char *unknown, *belongs; /* what is said of a name */
+};
+
+static void name_look(json_t *errors, const char *name, struct place own,
+                      struct place other)
+{
+    char text[STINT_ERROR_LEN];
+    struct word_nearest near = {.word = name};
+    if (words_have(own.names, name) || json_object_size(errors) >= WRONG_MAX)
+        return;
+    words_offer(&near, own.names);
+    words_offer(&near, other.names);
+    snprintf(text, sizeof text, "%s%s%s", own.unknown, word_hint(&near),
+             near.best);
+    json_object_set_new(
+        errors, name,
+        json_of_text(words_have(other.names, name) ? other.belongs : text));
+}
+
+static struct place in_query(const char *names)
+{
+    return (struct place){names, "is not a parameter of this route",
+                          "belongs in the query"};
+}
+
+static struct place in_body(const char *names)
+{
+    return (struct place){names ? names : "", "is not a field of this request",
+                          "belongs in the body"};
+}
+
+static void members_look(json_t *errors, const json_t *o, const char *names,
+                         const char *query)
 {
     const char *name;
-    for (size_t i = 0; (name = call_query_name(c, i)); i++)
-        if (!words_have(names, name))
-            wrong_add(errors, name, "is not a parameter of this route", names);
+    json_t *v;
+    json_object_foreach ((json_t *)(uintptr_t)o, name, v)
+        name_look(errors, name, in_body(names), in_query(query));
 }
 
-bool query_allows(struct http_call *c, const char *names)
+bool request_allows(struct http_call *c, const char *query, const char *body)
 {
     json_t *errors = json_new_object();
-    query_look(c, names, errors);
-    return errors_answer(c, "unknown parameters", errors);
-}
-
-bool body_allows(struct http_call *c, const char *query, const char *body)
-{
-    json_t *errors = json_new_object(), *v;
     const char *name;
-    query_look(c, query, errors);
-    json_object_foreach (call_body(c), name, v) {
-        if (!words_have(body, name))
-            wrong_add(errors, name, "is not a field of this request", body);
-    }
-    return errors_answer(c, "unknown fields", errors);
+    for (size_t i = 0; (name = call_query_name(c, i)); i++)
+        name_look(errors, name, in_query(query), in_body(body));
+    if (body)
+        members_look(errors, call_body(c), body, query);
+    return errors_answer(c, errors);
 }
 
 bool object_allows(struct http_call *c, const json_t *o, const char *names)
 {
-    json_t *errors = json_new_object(), *v;
-    const char *name;
-    json_object_foreach ((json_t *)(uintptr_t)o, name, v) {
-        if (!words_have(names, name))
-            wrong_add(errors, name, "is not a field of this object", names);
-    }
-    return errors_answer(c, "unknown fields", errors);
+    json_t *errors = json_new_object();
+    members_look(errors, o, names, "");
+    return errors_answer(c, errors);
 }
 
 bool input_refuse(struct http_call *c, const char *name, const char *format,

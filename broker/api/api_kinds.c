@@ -9,8 +9,6 @@ enum { SCAN_MAX = 100000 };
 
 int api_kinds(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, "group_name"))
-        return 0;
     const char *group = call_query(c, "group_name"), *name;
     json_t *kinds = kinds_json(), *missing = NULL, *n;
     int64_t tasks = 0;

@@ -30,8 +30,6 @@ static int limits_answer(stint *s, struct http_call *c, const char *limit,
 
 int api_limits(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, "limit"))
-        return 0;
     return limits_answer(s, c, call_query(c, "limit"), err);
 }
 
@@ -40,8 +38,7 @@ int api_limit_set(stint *s, struct http_call *c, struct stint_err *err)
     struct stint_limit_options o = STINT_LIMIT_OPTIONS_INIT;
     const json_t *body = call_body(c);
     const char *limit = NULL;
-    if (!body_allows(c, "", "limit running rate per burst waiting") ||
-        !member_text(c, body, "limit", &limit) ||
+    if (!member_text(c, body, "limit", &limit) ||
         !member_number(c, body, "running", 0, 1000000, -1, &o.running) ||
         !member_number(c, body, "rate", 0, 100000, -1, &o.rate) ||
         !member_number(c, body, "burst", 0, 100000, -1, &o.burst) ||
@@ -62,8 +59,6 @@ int api_limit_set(stint *s, struct http_call *c, struct stint_err *err)
 int api_limit_delete(stint *s, struct http_call *c, struct stint_err *err)
 {
     const char *limit = call_query(c, "limit");
-    if (!query_allows(c, "limit"))
-        return 0;
     if (limit == NULL)
         return input_refuse(c, "limit", "is required"), 0;
     if (stint_set_limit(s, call_segment(c, "group"), limit, NULL, err))

@@ -27,8 +27,7 @@ int api_list(stint *s, struct http_call *c, struct stint_err *err)
     char *cursor = NULL;
     uint64_t scanned = 0;
     json_t *missing = NULL;
-    if (!query_allows(c, API_FILTER " limit cursor") ||
-        !api_filter_query(c, &o) ||
+    if (!api_filter_query(c, &o) ||
         !query_limit(c, API_LIMIT_MAX, API_LIMIT, &limit))
         return 0;
     o.limit = (size_t)limit;

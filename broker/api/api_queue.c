@@ -184,9 +184,7 @@ int api_queue_object(stint *s, struct http_call *c, const json_t *o,
 
 int api_queue(stint *s, struct http_call *c, struct stint_err *err)
 {
-    return query_allows(c, "")
-               ? api_queue_object(s, c, call_body(c), false, err)
-               : 0;
+    return api_queue_object(s, c, call_body(c), false, err);
 }
 
 /* Adds what the URL names, if anything. The body may repeat it. */
@@ -211,8 +209,7 @@ int api_declare(stint *s, struct http_call *c, struct stint_err *err)
         err->code = STINT_NOMEM;
         return -1;
     }
-    if (query_allows(c, "group_name") &&
-        name_add(c, o, "id", call_segment(c, "id")) &&
+    if (name_add(c, o, "id", call_segment(c, "id")) &&
         name_add(c, o, "group_name", call_query(c, "group_name")))
         rc = api_queue_object(s, c, o, true, err);
     json_decref(o);
@@ -223,7 +220,7 @@ int api_edit(stint *s, struct http_call *c, struct stint_err *err)
 {
     const char *id = call_segment(c, "id");
     struct stint_errors errors = {0};
-    if (!query_allows(c, "group_name") || !times_check(c, call_body(c)))
+    if (!times_check(c, call_body(c)))
         return 0;
     char *json = json_dumps(call_body(c), JSON_COMPACT);
     if (!json) {
@@ -501,8 +498,6 @@ static int bulk_run(struct bulk *b, struct stint_err *err)
 
 int api_queue_lines(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, ""))
-        return 0;
     struct bulk *b = calloc(1, sizeof *b);
     if (!b) {
         err->code = STINT_NOMEM;

@@ -32,8 +32,7 @@ int api_schedules(stint *s, struct http_call *c, struct stint_err *err)
     const char *group = call_query(c, "group_name");
     int only_trouble = 0, complete = 0;
     int64_t limit = 0;
-    if (!query_allows(c, "group_name trouble limit") ||
-        !query_flag(c, "trouble", &only_trouble) ||
+    if (!query_flag(c, "trouble", &only_trouble) ||
         !query_limit(c, API_SCHEDULES_MAX, STINT_FEW_MAX, &limit))
         return 0;
     struct rows r = {c, json_new_array(), (size_t)limit, false};
@@ -125,8 +124,7 @@ static bool options_read(struct http_call *c, struct stint_sync_options *o)
 {
     const json_t *body = call_body(c);
     const json_t *list = json_object_get(body, "schedules");
-    if (!body_allows(c, "", "schedules release rollback allow_empty dry_run") ||
-        !member_text(c, body, "release", &o->release) ||
+    if (!member_text(c, body, "release", &o->release) ||
         !member_flag(c, body, "rollback", &o->rollback) ||
         !member_flag(c, body, "allow_empty", &o->allow_empty) ||
         !member_flag(c, body, "dry_run", &o->dry_run))
@@ -164,8 +162,6 @@ int api_owner_sync(stint *s, struct http_call *c, struct stint_err *err)
 
 int api_owner_forget(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!body_allows(c, "", ""))
-        return 0;
     if (stint_forget_owner(s, call_segment(c, "owner"), err))
         return -1;
     json_t *answer = json_new_object();

@@ -18,8 +18,6 @@ int api_openapi(stint *s, struct http_call *c, struct stint_err *err)
 {
     (void)s, (void)err;
     const struct asset *a = &openapi[0];
-    if (!query_allows(c, ""))
-        return 0;
     if (*call_base_path(c) == '\0') {
         call_bytes(c, 200, a->type, (const char *)a->bytes, a->len);
         return 0;
@@ -54,8 +52,6 @@ int api_overview(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct fleet f = {0};
     struct api_groups g;
-    if (!query_allows(c, ""))
-        return 0;
     if (stint_workers(s, fleet_add, &f, err) ||
         api_groups_look(s, NULL, &g, err))
         return -1;
@@ -88,8 +84,7 @@ int api_doctor(stint *s, struct http_call *c, struct stint_err *err)
     int64_t durability;
     int level = 0;
     size_t faults = 0;
-    if (!query_allows(c, "durability") ||
-        !query_number(c, "durability", 0, 3, 0, &durability))
+    if (!query_number(c, "durability", 0, 3, 0, &durability))
         return 0;
     json_t *findings = json_new_array();
     if (stint_doctor(s, (int)durability, finding_add, findings, &level, &faults,
@@ -131,8 +126,6 @@ int api_fsck(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct fsck f = {0};
     uint64_t checked = 0, faults = 0;
-    if (!query_allows(c, ""))
-        return 0;
     f.faults = json_new_array();
     if (stint_fsck(s, fault_add, &f, &checked, &faults, err)) {
         json_decref(f.faults);
@@ -166,8 +159,6 @@ static int entry_add(const char *group, const char *name, const char *what,
 
 int api_quarantine(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, ""))
-        return 0;
     json_t *entries = json_new_array();
     int rc = stint_quarantine(s, entry_add, entries, err);
     return api_answer_list(c, rc, "entries", entries);

@@ -25,8 +25,6 @@ static int step_add(const struct stint_step *step, void *arg)
 
 int api_task_steps(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, "group_name"))
-        return 0;
     struct answer a = {.call = c, .steps = json_new_array()};
     int rc = stint_task_steps(s, call_query(c, "group_name"),
                               call_segment(c, "id"), step_add, &a, err);

@@ -27,12 +27,23 @@ static int task_answer(stint *s, struct http_call *c, unsigned flags,
 int api_task(stint *s, struct http_call *c, struct stint_err *err)
 {
     int output, runs;
-    if (!query_allows(c, "group_name output runs") ||
-        !query_flag(c, "output", &output) || !query_flag(c, "runs", &runs))
+    if (!query_flag(c, "output", &output) || !query_flag(c, "runs", &runs))
         return 0;
     return task_answer(
         s, c, (output ? STINT_WITH_OUTPUT : 0u) | (runs ? STINT_WITH_RUNS : 0u),
         err);
+}
+
+static bool timeout_read(struct http_call *c, double *seconds)
+{
+    const char *text = call_query(c, "timeout");
+    if (!text)
+        return true;
+    json_t *v = json_loads(text, JSON_DECODE_ANY, NULL);
+    *seconds = json_is_number(v) ? json_number_value(v) : -1;
+    json_decref(v);
+    return (*seconds >= 0 && *seconds <= API_WAIT_MAX) ||
+           input_refuse(c, "timeout", "must be 0 to %d seconds", API_WAIT_MAX);
 }
 
 /* Returns 200 and the task, whether it has ended or the time is over; "status"
@@ -40,11 +51,10 @@ int api_task(stint *s, struct http_call *c, struct stint_err *err)
  * rest is as before. */
 int api_task_wait(stint *s, struct http_call *c, struct stint_err *err)
 {
-    int64_t timeout_s;
+    double timeout_s = 30;
     int output, runs;
-    if (!query_allows(c, "group_name timeout output runs") ||
-        !query_number(c, "timeout", 0, API_WAIT_MAX, 30, &timeout_s) ||
-        !query_flag(c, "output", &output) || !query_flag(c, "runs", &runs))
+    if (!timeout_read(c, &timeout_s) || !query_flag(c, "output", &output) ||
+        !query_flag(c, "runs", &runs))
         return 0;
     const char *id = call_segment(c, "id");
     const char *group = call_query(c, "group_name");
@@ -54,8 +64,8 @@ int api_task_wait(stint *s, struct http_call *c, struct stint_err *err)
     struct stint_status *before = stint_task_status(s, group, id, flags, err);
     if (!before)
         return -1;
-    int rc = stint_wait(s, before->group_name, &id, 1, (double)timeout_s, NULL,
-                        NULL, &other, err);
+    int rc = stint_wait(s, before->group_name, &id, 1, timeout_s, NULL, NULL,
+                        &other, err);
     if (!rc || err->code == STINT_TIMEOUT) {
         *err = (struct stint_err){0};
         rc = task_answer(s, c, flags, err);
@@ -75,8 +85,6 @@ int api_task_wait(stint *s, struct http_call *c, struct stint_err *err)
 int api_task_why(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct stint_why why;
-    if (!query_allows(c, "group_name"))
-        return 0;
     const char *id = call_segment(c, "id");
     if (stint_why(s, call_query(c, "group_name"), id, &why, err))
         return -1;
@@ -110,8 +118,7 @@ static int node_add(const struct stint_graph_node *node, void *arg)
 int api_task_graph(stint *s, struct http_call *c, struct stint_err *err)
 {
     int64_t limit;
-    if (!query_allows(c, "group_name limit") ||
-        !query_limit(c, API_GRAPH_MAX, API_GRAPH_MAX, &limit))
+    if (!query_limit(c, API_GRAPH_MAX, API_GRAPH_MAX, &limit))
         return 0;
     json_t *nodes = json_new_array();
     if (stint_graph(s, call_query(c, "group_name"), call_segment(c, "id"),
@@ -159,11 +166,6 @@ static json_t *skipped_put(json_t *o, int64_t since_ms)
 static int task_change(stint *s, struct http_call *c, change_fn change,
                        struct stint_err *err)
 {
-    bool known = call_body(c) /* DELETE has none */
-                     ? body_allows(c, "group_name", "")
-                     : query_allows(c, "group_name");
-    if (!known)
-        return 0;
     int64_t since_ms = change == stint_resume_task ? skipped_since(s, c) : 0;
     int rc = change(s, call_query(c, "group_name"), call_segment(c, "id"), err);
     if (rc >= 0) /* 1: stint_stop_task has told its worker */
@@ -237,8 +239,7 @@ int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
     struct requeued r = {0};
     const char *step, *id = call_segment(c, "id");
     const char *group = call_query(c, "group_name");
-    if (!body_allows(c, "group_name dependents dry_run", "reset from_step") ||
-        !member_text(c, call_body(c), "from_step", &step) ||
+    if (!member_text(c, call_body(c), "from_step", &step) ||
         !member_flag(c, call_body(c), "reset", &reset) ||
         !query_flag(c, "dependents", &dependents) ||
         !query_flag(c, "dry_run", &dry_run))
@@ -270,8 +271,7 @@ int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
 int api_task_priority(stint *s, struct http_call *c, struct stint_err *err)
 {
     int64_t priority;
-    if (!body_allows(c, "group_name", "priority") ||
-        !member_number(c, call_body(c), "priority", -100, 100, INT64_MIN,
+    if (!member_number(c, call_body(c), "priority", -100, 100, INT64_MIN,
                        &priority))
         return 0;
     if (priority == INT64_MIN) {
@@ -289,8 +289,12 @@ int api_task_signal(stint *s, struct http_call *c, struct stint_err *err)
 {
     const char *key, *name, *id = call_segment(c, "id");
     char awaited[STINT_STEP_NAME_LEN + 1];
-    if (!body_allows(c, "group_name", "name data key") ||
-        !member_text(c, call_body(c), "name", &name) ||
+    const json_t *given = json_object_get(call_body(c), "key");
+    if (json_is_integer(given))
+        json_put(
+            call_body(c), "key",
+            json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(given)));
+    if (!member_text(c, call_body(c), "name", &name) ||
         !member_text(c, call_body(c), "key", &key))
         return 0;
     const json_t *data = json_object_get(call_body(c), "data");

@@ -202,8 +202,6 @@ static json_t *timeline_json(struct timeline *t)
 
 int api_task_timeline(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, "group_name"))
-        return 0;
     struct stint_status *task =
         stint_task_status(s, call_query(c, "group_name"), call_segment(c, "id"),
                           STINT_WITH_OUTPUT | STINT_WITH_RUNS, err);

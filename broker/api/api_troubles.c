@@ -18,8 +18,6 @@ static int row_add(const struct stint_trouble *t, void *arg)
 
 int api_troubles(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, ""))
-        return 0;
     struct rows r = {json_new_array(), call_hides(c, "error")};
     if (stint_troubles(s, NULL, row_add, &r, err)) {
         json_decref(r.array);

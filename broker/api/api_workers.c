@@ -15,8 +15,6 @@ static int worker_add(const struct stint_worker_status *w, void *arg)
 
 int api_workers(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, ""))
-        return 0;
     json_t *workers = json_new_array();
     int rc = stint_workers(s, worker_add, workers, err);
     return api_answer_list(c, rc, "workers", workers);
@@ -30,8 +28,6 @@ static int release_add(const struct stint_release *r, void *arg)
 
 int api_releases(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (!query_allows(c, ""))
-        return 0;
     json_t *releases = json_new_array();
     int rc = stint_releases(s, release_add, releases, err);
     return api_answer_list(c, rc, "releases", releases);
@@ -53,10 +49,9 @@ static int workers_tell(stint *s, struct http_call *c, const char *verb,
     const json_t *body = call_body(c);
     int64_t limit;
     int all;
-    if (!body_allows(c, "", "worker group_name limit all") ||
-        !member_text(c, body, "worker", &o.worker) ||
+    if (!member_text(c, body, "worker", &o.worker) ||
         !member_text(c, body, "group_name", &o.group) ||
-        !member_number(c, body, "limit", 1, API_WORKERS_MAX, 0, &limit) ||
+        !member_number(c, body, "limit", 0, API_WORKERS_MAX, 0, &limit) ||
         !member_flag(c, body, "all", &all))
         return 0;
     if (!o.worker && !o.group && !limit && !all) {

@@ -32,8 +32,8 @@ static int text_is_clean(const char *text, size_t len, int blanks)
 
 /* Decodes `len` bytes at `from` to *to, which moves behind the NUL it adds.
  * NULL: bad. */
-static const char *text_decode(char **to, const char *from, size_t len,
-                               int plus_is_blank)
+static char *text_decode(char **to, const char *from, size_t len,
+                         int plus_is_blank)
 {
     char *start = *to, *p = start;
     for (size_t i = 0; i < len; i++) {
@@ -62,6 +62,19 @@ static int segment_is_plain(const char *s)
            strpbrk(s, "/\\") == NULL;
 }
 
+/* Takes GROUP%2FID as the id of a task, and as if the query had the group. */
+static const char *id_split(struct target *t, char *s)
+{
+    char *slash = strchr(s, '/');
+    if (slash == NULL || t->n_segments != 3 ||
+        strcmp(t->segment[2], "tasks") != 0)
+        return s;
+    *slash = '\0';
+    t->pair[0].name = "group_name";
+    t->pair[t->n_pairs++].value = s;
+    return segment_is_plain(s) ? slash + 1 : "";
+}
+
 static int path_parse(struct target *t, char **to, const char *path, size_t len)
 {
     for (size_t i = 1; len > 1;) { /* "/" alone has none */
@@ -69,8 +82,9 @@ static int path_parse(struct target *t, char **to, const char *path, size_t len)
         size_t end = slash != NULL ? (size_t)(slash - path) : len;
         if (t->n_segments == HTTP_SEGMENTS_MAX)
             return 414;
-        const char *s = text_decode(to, path + i, end - i, 0);
-        if (s == NULL || !segment_is_plain(s))
+        char *decoded = text_decode(to, path + i, end - i, 0);
+        const char *s = decoded != NULL ? id_split(t, decoded) : "";
+        if (!segment_is_plain(s))
             return 400;
         t->segment[t->n_segments++] = s;
         if (slash == NULL)

@@ -10,7 +10,7 @@
 #include "http_limits.h"
 
 struct target {
-    char text[2 * HTTP_TARGET_MAX + 2]; /* all strings below lie in it */
+    char text[2 * HTTP_TARGET_MAX + 2]; /* holds the strings below */
     size_t n_segments;
     const char *segment[HTTP_SEGMENTS_MAX]; /* "/a/b%20c": "a", "b c" */
     size_t n_pairs;
@@ -21,7 +21,8 @@ struct target {
 
 /* "/path?query". 0; or the status to refuse it with: 400 (no path, bad
  * escapes, bytes that are no UTF-8, control bytes, "." and ".." and empty
- * segments, "/" or "\" in one, a fragment), 414 (too long, too many). */
+ * segments, "/" or "\" in one, a fragment), 414 (too long, too many).
+ * Only the id of a task may be GROUP%2FID, which adds the pair group_name. */
 int target_parse(struct target *t, const char *text);
 /* The first of that name; NULL: none. */
 const char *target_query(const struct target *t, const char *name);

@@ -12,6 +12,7 @@ target_sources(stinthttp PRIVATE
   http_call.c
   proxy.c
   request.c
+  route_arguments.c
   routes.c
   service_manager.c
   shared_answers.c

@@ -280,8 +280,7 @@ static int page_add(const char *text, int64_t at_us, void *arg)
 int handle_audit(stint *s, struct http_call *c, struct stint_err *err)
 {
     int64_t before_us;
-    if (!query_allows(c, "cursor") ||
-        !query_number(c, "cursor", 1, INT64_C(1) << 53, 0, &before_us))
+    if (!query_number(c, "cursor", 1, INT64_C(1) << 53, 0, &before_us))
         return 0;
     struct page page = {.entries = json_array()};
     int rc = stint_audit(s, before_us, page_add, &page, err);

@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "admit.h"
+#include "api/api.h"
 #include "audit.h"
 #include "cors.h"
 #include "handle.h"
@@ -393,6 +394,13 @@ static void request_route(struct http_call *c)
         request_miss(c, "GET, HEAD, OPTIONS");
 }
 
+static void request_arguments(struct http_call *c)
+{
+    const struct route_arguments *a = route_arguments_of(c->route);
+    if (a != NULL)
+        request_allows(c, a->query, a->body);
+}
+
 static void request_limits(struct http_call *c)
 {
     const struct server *s = c->server;
@@ -411,9 +419,9 @@ static void request_limits(struct http_call *c)
 void server_on_request(struct evhttp_request *req, void *arg)
 {
     static void (*const checks[])(struct http_call *c) = {
-        admit_client,   cors_check,    admit_rate,
-        request_target, request_query, request_route,
-        request_limits, request_body,  request_start};
+        admit_client,      cors_check,    admit_rate,     request_target,
+        request_query,     request_route, request_limits, request_body,
+        request_arguments, request_start};
     struct server *s = arg;
     struct conn *conn = conn_of(&s->conns, req);
     const char *detail = "";

@@ -158,3 +158,11 @@ const struct route *route_find(const char *method, const struct target *t,
         allow_add(allow, "OPTIONS");
     return NULL;
 }
+
+const struct route_arguments *route_arguments_of(const struct route *r)
+{
+    for (const struct route_arguments *a = route_arguments; a->method; a++)
+        if (strcmp(a->method, r->method) == 0 && strcmp(a->path, r->path) == 0)
+            return a;
+    return NULL;
+}

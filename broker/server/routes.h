@@ -14,4 +14,15 @@ const struct route *route_at(size_t i);
 const struct route *route_find(const char *method, const struct target *t,
                                char allow[static 64]);
 
+/* The names that a route of the API takes, with blanks between them. */
+struct route_arguments {
+    const char *method, *path;
+    const char *query;
+    const char *body; /* NULL: it has none, or the body is a task */
+};
+/* They come from schema/calls.toml. The last row has no method. */
+extern const struct route_arguments route_arguments[];
+/* Returns NULL if the route is not of the API. */
+const struct route_arguments *route_arguments_of(const struct route *r);
+
 #endif

@@ -106,6 +106,10 @@ void words_free(struct words *w);
 /* Adds copies of "a", "b" and "c" for the words "a,b" and "c". */
 void words_split(const struct words *given, struct words *copies);
 void words_free_copies(struct words *copies);
+/* Returns the length of the first item of a list, whose items have characters
+ * of `between` between them. The key of a limit may have these, too, so it ends
+ * only where the name of another limit follows. */
+size_t item_len(const char *list, const char *between, bool is_limit);
 
 enum option_kind {
     OPTION_FLAG,   /* int */

@@ -944,8 +944,13 @@ export interface OfGroup {
 /** The settings of a limit. At most `running` tasks run at once, `rate` start within
  * `per` seconds, `burst` of those start at once, and `waiting` wait. 0 means no
  * restriction, and null means not set. */
-export type LimitValues =
-    Record<'running' | 'rate' | 'per' | 'burst' | 'waiting', number | null>;
+export interface LimitValues {
+    running: number | null;
+    rate: number | null;
+    per: number | null;
+    burst: number | null;
+    waiting: number | null;
+}
 
 /** A limit, with its settings and its present counts. */
 export interface Limit extends LimitValues {
@@ -972,11 +977,15 @@ export interface QueueHooks {
 
 /** The filters of `stint list`. A task must fit all. */
 export interface Filter extends OfGroup {
+    // begin generated: filter
     /** The task has one of these statuses. */
     status?: Status | Lowercase<Status> | (Status | Lowercase<Status>)[];
+    /** The task is QUEUED, and of one of these kinds. */
+    kind?: Kind | Kind[] | `${Kind},${string}`;
     /** The name of its function. */
     function?: string;
-    /** The id of a task, or else the beginning of ids. */
+    /** The id of a task, or else the beginning of ids. It names no group, and an action
+     * takes it only as a text. */
     id?: Id;
     /** Text in its label. */
     task_name?: string;
@@ -984,24 +993,24 @@ export interface Filter extends OfGroup {
     tag?: string;
     /** The name of its batch. */
     batch?: string;
-    /** Text in its error. */
+    /** Text in the error of its last run. */
     error?: string;
+    /** Text in its id, function, label, error, arguments or unique key. */
+    text?: string;
+    /** It is due, has begun to run or has ended at this time or later. */
+    from?: Time;
+    /** The same, at this time or earlier. */
+    until?: Time;
+    /** It has a cronline, or repeats. */
+    scheduled?: boolean;
+    /** It names this limit: NAME/KEY, or NAME with any key. */
+    limit_key?: string;
+    /** It is QUEUED, and waits for this. `function` is a worker that can run it, and
+     * `worker` a free one. */
+    waits_for?: 'limit' | 'parent' | 'signal' | 'breaker' | 'function' | 'worker';
     /** The digest of its error, as `stint errors` prints it. */
     error_digest?: string;
-    /** Text in the id, function, label, error, arguments or unique key. */
-    text?: string;
-    /** The earliest time, as for `stint list --from`. */
-    from?: Time;
-    /** The latest time, as for `stint list --until`. */
-    until?: Time;
-    /** Only tasks with a cronline or repeats. */
-    scheduled?: boolean;
-    /** Only QUEUED tasks of this kind, or of one of several. */
-    kind?: Kind | Kind[] | `${Kind},${string}`;
-    /** Only tasks that name this limit: NAME/KEY, or NAME with any key. */
-    limit_key?: string;
-    /** Only QUEUED tasks that wait for this. 'function' is a worker that can run them. */
-    waits_for?: 'limit' | 'parent' | 'signal' | 'breaker' | 'function' | 'worker';
+    // end generated: filter
 }
 
 /** What QUEUED means for a task. */
@@ -1220,7 +1229,7 @@ export class Client {
      * runs in steps takes signals without a `name`. Returns 'WOKEN' if the task was
      * waiting for it, 'KEPT' if the task keeps it for its next wait, or 'AGAIN' if the
      * task has already had a signal with this `key`. */
-    signalTask(id: Id, data?: unknown, options?: OfGroup & {name?: string; key?: string}):
+    signalTask(id: Id, data?: unknown, options?: OfGroup & {name?: string; key?: Id}):
         Promise<'WOKEN' | 'KEPT' | 'AGAIN'>;
     /** Closes the connection, unless you have passed it in. It does not wait for calls that
      * are under way: they may throw CLOSED, whether or not Redis has carried them out. So

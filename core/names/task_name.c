@@ -96,3 +96,15 @@ void task_id_make(char id[static STINT_ID_LEN + 1])
     }
     id[26] = '\0';
 }
+
+void task_ref_split(const char **group, const char **id,
+                    char room[static STINT_NAME_LEN + 1])
+{
+    size_t len = strcspn(*id, "/");
+    if ((*id)[len] != '/' || !task_ref_is_valid(*id, strlen(*id)))
+        return;
+    memcpy(room, *id, len);
+    room[len] = '\0';
+    *group = room;
+    *id += len + 1;
+}

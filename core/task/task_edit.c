@@ -13,6 +13,7 @@
 #include "seal.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
+#include "text/word_distance.h"
 
 static int is_editable(const char *name)
 {
@@ -30,6 +31,16 @@ static int no_memory(struct stint_err *err)
     return err_set(err, STINT_NOMEM, "out of memory");
 }
 
+static void name_refuse(struct stint_errors *errors, const char *name)
+{
+    struct word_nearest near = {.word = name};
+    for (size_t i = 0; i < FIELDS_N && task_field_find(name) == NULL; i++)
+        if (is_editable(option_table[i].name))
+            word_offer(&near, option_table[i].name, sizeof near.best);
+    errors_add(errors, name, "is no option that can be edited%s%s",
+               word_hint(&near), near.best);
+}
+
 json_t *task_edit_read(const char *json, struct stint_errors *errors,
                        struct stint_err *err)
 {
@@ -44,7 +55,7 @@ json_t *task_edit_read(const char *json, struct stint_errors *errors,
         errors_add(errors, "changes", "must be a JSON object");
     json_object_foreach (o, name, v)
         if (!is_editable(name))
-            errors_add(errors, name, "is no option that can be edited");
+            name_refuse(errors, name);
     if (errors->n == 0)
         return o;
     err_set(err, STINT_INVALID, "%s: %s", errors->at[0].field,

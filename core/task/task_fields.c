@@ -377,7 +377,8 @@ static int field_take(struct task_fields *f, const json_t *object,
         struct word_nearest near = {.word = key};
         for (size_t i = 0; i < FIELDS_N; i++)
             word_offer(&near, option_table[i].name, sizeof near.best);
-        errors_add(errors, key, "unknown option; the nearest is %s", near.best);
+        errors_add(errors, key, "unknown option%s%s", word_hint(&near),
+                   near.best);
     } else if (field_read(f, d, v, &why)) {
         if (why.code == STINT_NOMEM)
             return -1;

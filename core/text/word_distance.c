@@ -40,9 +40,18 @@ void word_offer(struct word_nearest *n, const char *known, size_t len)
     for (char *at = word; *at != '\0'; at++)
         if (*at >= 'A' && *at <= 'Z')
             *at = (char)(*at - 'A' + 'a');
-    size_t distance = word_distance(word, name);
-    if (n->best[0] == '\0' || distance < n->distance) {
+    size_t n_word = strlen(word);
+    size_t distance = n_word >= 3 && strncmp(word, name, n_word) == 0
+                          ? 0
+                          : word_distance(word, name);
+    if (distance <= (n_word + 2) / 3 &&
+        (n->best[0] == '\0' || distance < n->distance)) {
         memcpy(n->best, name, strlen(name) + 1);
         n->distance = distance;
     }
+}
+
+const char *word_hint(const struct word_nearest *n)
+{
+    return n->best[0] != '\0' ? "; the nearest is " : "";
 }

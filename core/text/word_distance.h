@@ -9,13 +9,17 @@
 size_t word_distance(const char *a, const char *b);
 
 /* Looks for the known name that is nearest to an unknown one. Set `word`, zero
- * the rest, and offer each known name. Of equally near ones, the first wins. */
+ * the rest, and offer each known name. A name is near if it begins with the word,
+ * or differs in about a third of it. Of equally near ones, the first wins. A name
+ * that is not near would mislead: "repeats" does not mean "retries". */
 struct word_nearest {
     const char *word; /* borrowed */
-    char best[64];    /* "": none was offered */
+    char best[64];    /* "": none is near */
     size_t distance;
 };
 /* `known` has `len` bytes, or ends earlier with a NUL. */
 void word_offer(struct word_nearest *n, const char *known, size_t len);
+/* Returns the words that stand before `best` in a message, or "". */
+const char *word_hint(const struct word_nearest *n);
 
 #endif

@@ -47,8 +47,9 @@ function place.part_of(here, name)
     return here.parts > 1 and partition.finder(here.parts)(name) or 0
 end
 
--- Returns an error reply that names the right key, or nil if the call has that key.
-function place.refusal(here, group, part)
+-- Returns an error reply that names the key of the task, or nil if the call has that key.
+function place.refusal(here, group, id)
+    local part = group == here.group and place.part_of(here, id) or 0
     if group ~= here.group or part ~= here.part then
         return redis.error_reply(format('KEY {%s:%s%s} is the key of this task: call again with it',
                                         here.prefix, group, part > 0 and format('~%d', part) or ''))

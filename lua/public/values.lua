@@ -170,15 +170,17 @@ local function distance(a, b)
     return row[#b]
 end
 
+-- Returns the end of the sentence that refuses an unknown name. core/text/word_distance.h says
+-- which names are near.
 local function nearest(name)
-    local best, least = nil, math.huge
+    local lower, best, least = string.lower(name), nil, floor((#name + 2) / 3) + 1
     for _, known in ipairs(options.NAMES) do
-        local d = distance(string.lower(name), known)
+        local d = #name >= 3 and sub(known, 1, #name) == lower and 0 or distance(lower, known)
         if d < least then
             best, least = known, d
         end
     end
-    return best
+    return best and format('; the nearest is %s', best) or ''
 end
 
 -- Refuses values that are right alone, but not together. queue_task refuses the other such pairs.
@@ -233,7 +235,7 @@ function values.read(text)
         elseif not option and not has_unknown then
             local shown = string.gsub(sub(name, 1, 32), '[^ -~]', '?')
             has_unknown = true
-            refuse(shown, 'unknown option; the nearest is ' .. nearest(shown))
+            refuse(shown, 'unknown option' .. nearest(shown))
         end
     end
     compare(task, given, refuse)

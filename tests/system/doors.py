@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Sends the calls of tests/vectors/calls.json through each door that has them,
 as they are and with a misspelt argument. Run: doors.py URL_OF_THE_BROKER."""
-import inspect
 import json
 import os
 import pathlib
@@ -19,11 +18,13 @@ import stint
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools/generate"))
+import actions  # noqa: E402
 import calls  # noqa: E402
 from source import Source  # noqa: E402
 
 BROKER = sys.argv.pop().rstrip("/") + "/api/v1"
 CALLS = {call.name: call for call in calls.load(Source(ROOT))}
+COMMANDS = {one.name: one.command for one in actions.load(Source(ROOT))}
 VECTORS = json.loads((ROOT / "tests/vectors/calls.json").read_text())
 client, server = stint.Client(), redis.from_url(os.environ["STINT_URL"])
 node = subprocess.Popen(["node", ROOT / "tests/system/doors.mjs"], text=True,
@@ -38,26 +39,32 @@ class Failed(Exception):
 
 def as_text(value):
     if isinstance(value, list):
-        return ",".join(value)
+        return ",".join(map(as_text, value))
     return value if isinstance(value, str) else json.dumps(value)
 
 
-def fill(template, given):
-    """Takes the values of the template's {names} out of `given`."""
-    return re.sub(r"\{(\w+)\}", lambda m: as_text(given.pop(m[1])), template)
+def as_lines(tasks):
+    return "".join(json.dumps(task) + "\n" for task in tasks)
+
+
+def by_name(call, first, named):
+    given = {**dict(zip(call.first, first)), **named}
+    return {**given.pop("options", {}), **given}
 
 
 # ---- The doors return the result, or raise Failed ---------------------------
 
 
 def by_python(call, first, named):
-    if call.name == "act":
-        first, named = first[:1], {**first[1], **named}
+    if "options" in call.first:
+        first, named = [], by_name(call, first, named)
     try:
         result = getattr(client, call.name)(*first, **named)
         return [*result] if hasattr(result, "__next__") else result
     except stint.Error as why:
         raise Failed(why.code == "INVALID", str(why)) from None
+    except TypeError as why:  # Python itself refuses a name of queue_tasks.
+        raise Failed(True, str(why)) from None
 
 
 def by_node(call, first, named):
@@ -71,42 +78,57 @@ def by_node(call, first, named):
 
 
 def by_command(call, first, named):
-    given = {**dict(zip(call.first, first)), **named}
-    given.update(given.pop("filter", {}))
-    words = [fill(word, given) for word in call.command.split()]
+    given, stdin = by_name(call, first, named), ""
+    if call.name == "act":
+        given["action"] = COMMANDS[given["action"]]
+        given.update(given.pop("filter") or {"all": True})
+    for name in {"tasks", "schedules"} & {*given}:
+        given[name], stdin = "-", as_lines(given[name])
+    if "{ids}" in call.command and not isinstance(given["ids"], list):
+        given["ids"] = [given["ids"]]
+    words = []
+    for word in call.command.split():
+        words += map(as_text, given.pop("ids")) if word == "{ids}" else [
+            re.sub(r"{(\w+)}", lambda m: as_text(given.pop(m[1])), word)]
     for name, value in given.items():
         if value is not None:
             words += ["--" + name.replace("_", "-")]
-            words += [] if value is True else [as_text(value)]
+            words += [] if value is True else [
+                json.dumps(value) if name == "args" else as_text(value)]
     run = subprocess.run([os.environ["STINT"], *words, "--json"], text=True,
-                         capture_output=True, check=False)
-    if run.returncode and call.name != "wait" or run.returncode == 2:
+                         input=stdin, capture_output=True, check=False)
+    # These commands also exit with 1 if they find something amiss.
+    if run.returncode > (call.name in ("wait", "doctor") and bool(run.stdout)):
         raise Failed(run.returncode == 2, run.stderr.replace("-", "_"))
     return [json.loads(line) for line in run.stdout.splitlines()]
 
 
 def by_http(call, first, named):
     def renamed(members):
-        return {"group_name" if name == "group" else name: value
-                for name, value in members.items()}
+        return {calls.over_http(name): value for name, value in members.items()}
 
-    given = {**dict(zip(call.first, first)), **named}
-    method, path = fill(call.route, given).split()
-    body, query = renamed(given), {}
+    given = by_name(call, first, named)
+    method, _, path = call.route.format(**{
+        segment: urllib.parse.quote(as_text(given.pop(name)), safe="")
+        for segment, name in call.segments().items()}).partition(" ")
+    query = urllib.parse.urlencode({
+        calls.over_http(name): as_text(value) for name, value in given.items()
+        if (call.is_in_query(name) or "tasks" in given and name != "tasks")
+        and value is not None})
+    body = renamed({name: value for name, value in given.items()
+                    if not call.is_in_query(name)})
     if "filter" in body:
         body["filter"] = renamed(body["filter"])
         if "ids" in body["filter"]:
             body.update(body.pop("filter"))
-    if method in ("GET", "DELETE"):
-        body, query = None, body
-    elif "{id}" in call.route and "group_name" in body:
-        query["group_name"] = body.pop("group_name")
-    query = urllib.parse.urlencode({name: as_text(value) for name, value
-                                    in query.items() if value is not None})
+    text, type = json.dumps(body), "application/json"
+    if "tasks" in body:
+        text, type = as_lines(body["tasks"]), "application/x-ndjson"
     request = urllib.request.Request(
-        f"{BROKER}{path}?{query}", method=method,
-        data=None if body is None else json.dumps(body).encode(),
-        headers={"Content-Type": "application/json"})
+        f"{BROKER}{path}?{query}", headers={"Content-Type": type},
+        method="HEAD" if call.name == "stream" and not named.keys() - {"group"}
+        else method,
+        data=None if method in ("GET", "DELETE") else text.encode())
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
         with opener.open(request) as answer:
@@ -116,7 +138,8 @@ def by_http(call, first, named):
 
 
 def doors_of(call):
-    doors = {"python": call.only != "node" and by_python, "node": by_node,
+    doors = {"python": "python" in call.packages and by_python,
+             "node": "node" in call.packages and by_node,
              "command": call.command and by_command,
              "http": call.route and by_http}
     return {name: door for name, door in doors.items() if door}
@@ -140,7 +163,11 @@ def prepare():
         {"function": "f", "id": "first", "limits": limits},
         {"function": "f", "id": "second", "limits": limits},
         {"function": "f", "id": "nightly", "cronline": "0 0 29 2 *"},
-        {"function": "f", "id": "old", "repeats": 0}])
+        {"function": "f", "id": "old", "repeats": 0},
+        {"function": "h", "id": "orphan", "depends_on": ["ended"]},
+        {"function": "h", "id": "twin"},
+        {"function": "h", "id": "twin", "group": "side", "disabled": True}])
+    client.stop_task("side/twin")
     client.stop_task("ended")
     client.stop_task("old")
     return data()
@@ -170,6 +197,13 @@ def ids_in(result):
     return [result["id"]] if rows is None else ids_in(rows)
 
 
+def is_named(call, name, door):
+    """Returns True if the door knows this argument by its name."""
+    where = {"command": call.command, "http": call.route}.get(door, "")
+    return (name in call.named_at(door) and "{%s}" % name not in where
+            and not (call.takes_tasks() and door == "http"))
+
+
 class Doors(unittest.TestCase):
     def failure_of(self, door, call, first, named):
         with self.assertRaises(Failed) as caught:
@@ -196,6 +230,8 @@ class Doors(unittest.TestCase):
                         result = door(*given)
                         if "ids" in v:
                             self.assertEqual(ids_in(result), v["ids"])
+                    for member, value in v.get("has", {}).items():
+                        self.assertEqual(client.task_status("n")[member], value)
                     then = v.get("then", {})
                     self.assertEqual({id: status_of(id) for id in then}, then)
 
@@ -205,30 +241,32 @@ class Doors(unittest.TestCase):
         for call in CALLS.values():
             v = next(v for v in VECTORS if v["call"] == call.name)
             meant = next(iter(v.get("named", call.named[-1:])), "")
-            named = {**v.get("named", {}), meant + "x": 1}
             for name, door in doors_of(call).items():
+                typo = calls.over_http(meant) if name == "http" else meant
+                named = {**v.get("named", {}), typo + "x": 1}
                 with self.subTest(call.name, door=name):
                     why = self.failure_of(door, call, v.get("first", []), named)
                     self.assertTrue(why.is_refusal, why)
-                    if meant and name != "http" and "{%s}" % meant not in \
-                            call.command:
+                    if meant and is_named(call, meant, name):
                         self.assertRegex(str(why), "nearest is _*" + meant)
         self.assertEqual([(t["id"], t["status"]) for t in client.list(limit=0)],
                          [(t["id"], t["status"]) for t in before])
-        self.assertIn("the nearest is status", str(self.failure_of(
-            by_http, CALLS["list"], [], {"stauts": "QUEUED"})))
 
-    def test_the_schema_has_the_methods_of_python(self):
-        own = {"close", "queue_task", "queue_tasks", "queue_and_wait",
-               "schedule"}
-        methods = inspect.getmembers(stint.Client, inspect.isfunction)
-        for name, method in methods:
-            if name[0] != "_" and name not in own:
-                call = CALLS[name]
-                declared = {"self", "filter", "named", "ids", *call.first,
-                            *call.named, *call.python}
-                self.assertLessEqual(
-                    set(inspect.signature(method).parameters), declared, name)
+    def test_the_digest_of_an_error_finds_its_tasks(self):
+        restore()
+        row, = by_command(CALLS["errors"], [], {})
+        found = {row["error_digest"]: ["orphan"], "0" * 12: []}
+        for name, door in doors_of(CALLS["search"]).items():
+            for digest, ids in found.items():
+                self.assertEqual(ids_in(door(
+                    CALLS["search"], [], {"error_digest": digest})), ids, name)
+
+    def test_python_takes_filters_by_name(self):
+        restore()
+        for filter in {}, {"function": None}:
+            self.assertRaises(stint.Refused, client.act, "requeue", **filter)
+        self.assertEqual(client.act("delete", function="g", status="stopped",
+                                    id="ended")["done"], 1)
 
     def test_a_graph_is_the_same(self):
         restore()
@@ -249,8 +287,7 @@ class Doors(unittest.TestCase):
             return {client.queue_tasks([task])[0],
                     server.fcall("stint_add", 1, "{stint:main}",
                                  json.dumps(task)).decode(),
-                    by_http(calls.Call("", route="POST /tasks"), [],
-                            task)["id"]}
+                    by_http(CALLS["queue_task"], [], task)["id"]}
 
         restore()
         id = by_node(CALLS["queue_task"],

@@ -253,6 +253,7 @@ class Show(unittest.TestCase):
 
     def test_refusals(self):
         self.assertRegex(refusal(show, "nothing"), "^NOTFOUND")
+        self.assertRegex(refusal(show, "s/a"), "^KEY {stint:s} ")
         id = stint("queue-task", "f", "--group", "s", "--args",
                    json.dumps([""] * 7000))
         self.assertRegex(refusal(show, id, "s"), "^TOOBIG")

@@ -364,7 +364,7 @@ def changes():
     for word in ("KEPT", "AGAIN"):
         same("signal", word, c.post(f"{API}/tasks/c/signal",
                                     {"data": [1], "key": "k"})["signal"])
-    c.refused("POST", f"{API}/tasks/c/signal", {"key": 1}, "key")
+    c.refused("POST", f"{API}/tasks/c/signal", {"key": 1.5}, "key")
     c.post(f"{API}/tasks/no-such/signal", wanted=404)
     c.post(f"{API}/tasks/c/run-now", wanted=409)
     c.post(f"{API}/tasks/c/enable", "{}")
@@ -450,7 +450,7 @@ def copied_and_requeued():
          [r["start_time"] for r in c.get(f"{API}/tasks/heir?runs=1")["runs"]])
     same("refusals", 3, c.post(f"{API}/tasks/requeue",
                                {"ids": ["orig", "side/orig", "/"]})["failed"])
-    for ids in [], [1], "orig":
+    for ids in [], [1.5], "orig":
         c.refused("POST", f"{API}/tasks/requeue", {"ids": ids}, "ids")
     c.refused("POST", f"{path}/copy", {"vars": {"moved": "(hidden)"}}, "task")
     for id in "heir", "twin", "orig":
@@ -931,7 +931,8 @@ def workers():
     for verb in ("disable", "resume", "terminate", "kill"):
         url = f"{API}/workers/{verb}"
         c.refused("POST", url, {}, "worker")
-        c.refused("POST", url, {"limit": 0}, "limit")
+        c.refused("POST", url, {"limit": 0}, "worker")
+        c.refused("POST", url, {"limit": -1}, "limit")
         c.refused("POST", url, {"worker": 1}, "worker")
         c.refused("POST", url, {"all": "yes"}, "all")
         c.post(url, {"worker": "nobody"}, 404)

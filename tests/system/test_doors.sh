@@ -9,7 +9,9 @@ STINT_URL=$("$STINT" embedded url)
 STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
 export STINT_URL STINT_LIBRARY NODE_PATH=/usr/share/nodejs:${NODE_PATH:-}
 broker b
-PYTHONPATH=$here/../../client/python "${PYTHON:-/usr/bin/python3}" -B "$here/doors.py" "$url" ||
-    fail "the calls"
+python() { PYTHONPATH=$here/../../client/python "${PYTHON:-/usr/bin/python3}" -B "$@"; }
+python "$here/doors_declared.py" || fail "the doors and the schema"
+ok "the doors have the arguments of the schema"
+python "$here/doors.py" "$url" || fail "the calls"
 ok "the calls"
 passed

@@ -45,6 +45,18 @@ names_cause() { # WHAT, the file, the exit status, a part of the message
 }
 names_cause "addresses without a header" 'ann@example.org\nbob@example.org\n' 0 "looks like data"
 names_cause "numbers without a header" 'Ann,4711\nBob,4712\n' 0 "looks like data"
+names_cause "UUIDs without a header" '0b9e6a52-7f3c-4d1e-9a55-c0ffee123456\n' 0 "looks like data"
+names_cause "the header of a file of tasks" 'id,args.0\na,1\n' 0 "also those named args."
+task_is() { # WHAT, the cell limits, the cell start_time, a part of the task
+    printf 'function,limits,start_time\nsay,"%s",%s\n' "$2" "$3" >row.csv
+    exits "$1" 0 "$STINT" queue-task --file row.csv --dry-run
+    contains "is read" "$4" "$out"
+}
+task_is "a key with blanks" 'db api/Müller & Söhne, mail/a' now '["db","api/Müller & Söhne","mail/a"]'
+equal "without a doubt" "" "$(grep warning <<<"$errout")"
+task_is "a name behind a key" 'api/Acme Corp' 46450.39583 '["api/Acme","Corp"]'
+contains "is named" "names two limits" "$errout"
+contains "and so is a spreadsheet's number for a date" "seconds since 1970" "$errout"
 names_cause "a title" 'Customers\nName,Town\nAnn,Rome\n' 2 "is a title"
 names_cause "a title above semicolons" 'Customers\nName;Town\nAnn;Rome\n' 0 "is a title"
 names_cause "a decimal comma between commas" 'Name,Sum\nAnn,1,50\n' 2 "decimal comma"

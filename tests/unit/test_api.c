@@ -14,7 +14,7 @@ TEST(names_that_are_not_known_are_named)
     fake_call_init(&c, "{\"reset\":true,\"rest\":1,\"<b>\":2}");
     c.query[0][0] = "group_name", c.query[0][1] = "main";
     c.query[1][0] = "group", c.query[1][1] = "main";
-    assert_false(body_allows(&c, "group_name limit", "reset"));
+    assert_false(request_allows(&c, "group_name limit", "reset"));
     assert_int_equal(c.status, 400);
     assert_string_equal(c.type, "invalid");
     assert_non_null(fake_call_error(&c, "group"));
@@ -34,7 +34,7 @@ TEST(only_whole_names_are_known)
         struct http_call c;
         fake_call_init(&c, "");
         c.query[0][0] = names[i], c.query[0][1] = "1";
-        assert_false(query_allows(&c, "limit cursor"));
+        assert_false(request_allows(&c, "limit cursor", NULL));
         assert_int_equal(c.status, 400);
         fake_call_close(&c);
     }
@@ -42,7 +42,7 @@ TEST(only_whole_names_are_known)
     fake_call_init(&c, "");
     c.query[0][0] = "limit", c.query[0][1] = "1";
     c.query[1][0] = "cursor", c.query[1][1] = "";
-    assert_true(query_allows(&c, "limit cursor"));
+    assert_true(request_allows(&c, "limit cursor", NULL));
     assert_int_equal(c.status, 0);
     fake_call_close(&c);
 }

@@ -47,8 +47,7 @@ TEST(test_all_at_once)
     assert_int_equal(errors.n, 6);
     assert_string_equal(errors.at[0].field, "function");
     assert_string_equal(errors.at[4].field, "wat");
-    assert_string_equal(errors.at[4].text,
-                        "unknown option; the nearest is vars");
+    assert_string_equal(errors.at[4].text, "unknown option");
     assert_null(read_task("[1]", &errors));
     assert_null(read_task("{", &errors));
     assert_null(read_task("{\"function\":\"f\",\"function\":\"g\"}", &errors));

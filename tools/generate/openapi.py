@@ -7,6 +7,7 @@ generator also gives the whole document one layout."""
 import json
 from typing import Any
 
+import filters
 import openapi_actions
 import openapi_task
 import queued
@@ -38,6 +39,7 @@ def lay_out(value: Any, depth: int = 0, used: int = 0) -> str:
 def write(source: Source) -> str:
     document = json.loads(source.text(PATH))
     openapi_actions.update(source, document, MARK)
+    filters.openapi_update(source, document, MARK)
     for name, schema in openapi_task.schemas(source).items():
         document['components']['schemas'][name] = {
             MARK: 'schema/options.toml', **schema}

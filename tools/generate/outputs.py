@@ -113,6 +113,8 @@ OUTPUTS: list[Output] = [
     Output('client/node/lib/client/methods.js', commonjs(calls.for_node)),
     Output('client/python/stint/_control/search.py',
            filters.for_python, 'filter'),
+    Output('client/node/index.d.cts', filters.typescript, 'filter'),
+    Output('broker/server/route_arguments.c', calls.for_broker),
     Output('client/lib/look/search_filter.c', filters.texts, 'filter'),
     Output('client/cli/input/filter.h', filters.cli_count, 'filter'),
     Output('client/cli/input/filter.c', filters.cli_rows, 'filter'),

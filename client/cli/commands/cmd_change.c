@@ -13,6 +13,7 @@
 struct plan {
     struct matching m; /* its change, priority and --reset are for IDs, too */
     const char *group; /* NULL: look it up */
+    int all;           /* the empty filter is meant */
     int dependents;
     const char *from_step; /* NULL: none */
 };
@@ -223,8 +224,10 @@ static int matching_read(const struct command *c, struct plan *p,
                 c, "--%s has no value, and would match every task", empty);
         message("--%s has no value, so it matches every task", empty);
     }
-    if (!filter_is_given(&p->m.filter))
-        return usage_fail(c, "--matching needs at least one filter");
+    bool may_be_empty = !change_destroys(p->m.change);
+    if (!filter_is_given(&p->m.filter) && !(p->all && may_be_empty))
+        return usage_fail(c, "--matching needs at least one filter%s",
+                          may_be_empty ? ", or --all" : "");
     return matching_check(c, &p->m);
 }
 
@@ -234,7 +237,7 @@ static int ids_check(const struct command *c, struct plan *p,
     if (!p->group)
         p->group = p->m.filter.group;
     p->m.filter.group = NULL;
-    if (filter_is_given(&p->m.filter) || p->m.dry_run || p->m.yes)
+    if (filter_is_given(&p->m.filter) || p->all || p->m.dry_run || p->m.yes)
         return usage_fail(c, "add --matching to choose tasks by filters");
     return ids->n ? -1 : usage_fail(c, "%s needs an ID", c->name);
 }
@@ -246,13 +249,14 @@ int cmd_change_run(const struct command *c, int argc, char **argv)
                            .act = STINT_ACT_OPTIONS_INIT,
                            .filter = STINT_SEARCH_OPTIONS_INIT}};
     int matches = 0;
-    struct option_row rows[7 + FILTER_ROWS] = {
+    struct option_row rows[8 + FILTER_ROWS] = {
         {"group-name", OPTION_TEXT, &p.group},
         {"matching", OPTION_FLAG, &matches},
+        {"all", OPTION_FLAG, &p.all},
         {"dry-run", OPTION_FLAG, &p.m.dry_run},
         {"yes", OPTION_FLAG, &p.m.yes},
     };
-    size_t n = 4;
+    size_t n = 5;
     if (c->change == CHANGE_REQUEUE) {
         rows[n++] =
             (struct option_row){"dependents", OPTION_FLAG, &p.dependents};

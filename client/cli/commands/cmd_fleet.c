@@ -66,7 +66,7 @@ static int fleet_run(const struct command *c, int argc, char **argv)
 {
     struct common common = {0};
     struct stint_command_options o = STINT_COMMAND_OPTIONS_INIT;
-    int64_t limit = INT64_MAX; /* not given */
+    int64_t limit = 0;
     int all = 0;
     const struct option_row rows[] = {
         {"worker", OPTION_TEXT, &o.worker},
@@ -80,9 +80,8 @@ static int fleet_run(const struct command *c, int argc, char **argv)
         o.worker = common.words.at[0];
     else if (status < 0 && common.words.n)
         status = usage_fail(c, "name either one worker or a --group, not both");
-    if (status < 0 && limit < 1)
-        status = usage_fail(c, "--limit: must be 1 or more");
-    limit = limit == INT64_MAX ? 0 : limit;
+    if (status < 0 && limit < 0)
+        status = usage_fail(c, "--limit: must be 0 or more");
     if (status < 0 && !o.worker && !o.group && !limit && !all)
         status = usage_fail(c, "which workers? a name, --group G, "
                                "--limit N, or --all");

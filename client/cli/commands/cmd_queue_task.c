@@ -140,13 +140,13 @@ static char *list_write(const char *name, const struct words *words,
         return NULL;
     json_t *list = json_array();
     for (size_t i = 0; i < words->n; i++) {
-        /* Only a JSON array can have a comma in the key of a limit. */
+        /* A JSON array can have any key of a limit. */
         json_t *items =
             *words->at[i] == '[' ? json_loads(words->at[i], 0, NULL) : NULL;
         bool is_array = json_array_extend(list, items) == 0;
         json_decref(items);
         for (const char *p = words->at[i]; !is_array; p++) {
-            size_t len = strcspn(p, ",");
+            size_t len = item_len(p, ",", !strcmp(name, "limits"));
             json_t *word = json_stringn(p, len);
             if (word)
                 json_array_append_new(list, word);

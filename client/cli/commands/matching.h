@@ -18,6 +18,8 @@ struct matching {
 #define MATCHING_USAGE                                                         \
     "  --matching        Change all tasks that fit these filters, instead\n"   \
     "                    of the IDs.\n" FILTER_USAGE                           \
+    "  --all             With --matching, no filter is needed. The commands\n" \
+    "                    that stop or delete need one all the same.\n"         \
     "  --dry-run         Only count the tasks.\n"                              \
     "  --yes             Do not ask. Without it, stdin must be a terminal.\n"
 

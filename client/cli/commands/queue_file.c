@@ -15,6 +15,7 @@
 
 #include "input/entries.h"
 #include "schedules.h"
+#include "text/time_text.h"
 #include "unused.h"
 
 #define MIB ((size_t)1024 * 1024)
@@ -50,6 +51,7 @@ struct bulk {
     size_t bytes; /* of these */
     bool family;  /* some depend on others */
     bool is_away; /* Redis: no more questions */
+    bool has_warned_of_time;
     size_t bad, last_bad;
     size_t spooled;    /* tasks */
     size_t duplicates; /* tasks whose unique key was taken */
@@ -207,6 +209,22 @@ static void total_warn(const struct bulk *b)
                     b->name, b->in.number, b->in.csv.text);
 }
 
+/* A spreadsheet saves a date without a format as a number of days. */
+static void time_warn(struct bulk *b, const json_t *task, const char *name)
+{
+    const json_t *v = json_object_get(task, name);
+    double seconds = json_number_value(v);
+    if (json_is_string(v) && time_text_is_seconds(json_string_value(v)))
+        number_parse(json_string_value(v), &seconds);
+    if (b->has_warned_of_time || seconds <= 1 || seconds >= 1e9)
+        return;
+    message(
+        "%s:%zu: warning: %s: %.10g means seconds since 1970, which is long "
+        "ago; write a date, or a distance such as +300s",
+        b->name, b->in.number, name, seconds);
+    b->has_warned_of_time = true;
+}
+
 /* Notes the function of this line, and whether it depends on others. Returns
  * true if it has an id of its own. */
 static bool line_look(struct bulk *b, size_t len, const stint_task *task)
@@ -222,6 +240,8 @@ static bool line_look(struct bulk *b, size_t len, const stint_task *task)
         function_note(b->functions, stint_task_group(task), function,
                       b->in.number);
     total_warn(b);
+    time_warn(b, o, "start_time");
+    time_warn(b, o, "stop_time");
     json_decref(o);
     return has;
 }

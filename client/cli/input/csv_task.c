@@ -74,7 +74,7 @@ static const char *unknown_write(char text[static STINT_ERROR_LEN],
     struct word_nearest near = {.word = name};
     for (size_t i = 0; i < FIELDS_N; i++)
         word_offer(&near, option_table[i].name, sizeof near.best);
-    snprintf(text, STINT_ERROR_LEN, "unknown option; the nearest is %s",
+    snprintf(text, STINT_ERROR_LEN, "unknown option%s%s", word_hint(&near),
              near.best);
     return text;
 }
@@ -172,12 +172,13 @@ bool csv_head_is(const struct csv *row)
     return false;
 }
 
-/* An address, a URL, a path, a number, a date or a telephone number. */
+/* An address, a URL, a path, a UUID, a number, a date or a telephone number. */
 static bool is_like_data(const char *cell)
 {
     const char *at = strchr(cell, '@');
     return (at && at > cell && strchr(at, '.')) || strstr(cell, "://") ||
            (*cell == '/' && cell[1]) ||
+           strspn(cell, DIGITS "abcdefABCDEF-") >= 32 ||
            (strpbrk(cell, DIGITS) &&
             !cell[strspn(cell, DIGITS " +-./:,()TZ")] && *cell != 'T' &&
             *cell != 'Z');
@@ -188,6 +189,15 @@ bool csv_head_is_like_data(const struct csv *row)
     const char *cell = row->text;
     for (size_t i = 0; i < row->cells; i++, cell += strlen(cell) + 1)
         if (is_like_data(cell))
+            return true;
+    return false;
+}
+
+bool csv_head_has_arguments(const struct csv *row)
+{
+    const char *cell = row->text;
+    for (size_t i = 0; i < row->cells; i++, cell += strlen(cell) + 1)
+        if (!strncmp(cell, "args.", 5) || !strncmp(cell, "vars.", 5))
             return true;
     return false;
 }
@@ -254,17 +264,23 @@ static json_t *flag_value(const char *text)
     return json_string(text);
 }
 
-/* No id and no tag holds a separator. The key of a limit may, and then the cell
- * must be a JSON array. */
-static json_t *list_value(const char *text)
+/* Sets *doubt if a key of a limit may have been cut. */
+static json_t *list_value(const char *text, bool is_limit, const char **doubt)
 {
     static const char between[] = ",; \t\n";
     json_t *list = *text == '[' ? json_loads(text, 0, NULL) : NULL;
     if (list)
         return list;
     list = json_array();
+    bool follows_key = false;
     for (text += strspn(text, between); *text; text += strspn(text, between)) {
-        size_t len = strcspn(text, between);
+        size_t len = item_len(text, between, is_limit);
+        bool has_key = is_limit && memchr(text, '/', len);
+        if (follows_key && !has_key)
+            *doubt = "a cell such as api/Acme Corp names two limits, api/Acme "
+                     "and Corp; to have one key, write the cell as JSON: "
+                     "[\"api/Acme Corp\"]";
+        follows_key = has_key;
         json_t *word = json_stringn(text, len);
         if (!word) {
             json_decref(list);
@@ -279,7 +295,7 @@ static json_t *list_value(const char *text)
 /* What is wrong for its option stays text, which the library refuses by name.
  * NULL: *why. */
 static json_t *cell_value(const struct csv_column *col, const char *cell,
-                          char why[static STINT_ERROR_LEN])
+                          const char **doubt, char why[static STINT_ERROR_LEN])
 {
     json_error_t error;
     json_t *value = NULL;
@@ -301,7 +317,9 @@ static json_t *cell_value(const struct csv_column *col, const char *cell,
     case FORM_COUNT:
     case FORM_NUMBER: value = number_value(text); break;
     case FORM_FLAG: value = flag_value(text); break;
-    case FORM_LIST: value = list_value(text); break;
+    case FORM_LIST:
+        value = list_value(text, !strcmp(col->key, "limits"), doubt);
+        break;
     case FORM_KEY: /* 1 and 0 are keys */
         value = text[0] >= '0' && text[0] <= '9' ? json_string(text)
                                                  : flag_value(text);
@@ -386,7 +404,7 @@ static const char *nameless_cause(const struct csv_head *h,
 }
 
 char *csv_task(const struct csv_head *h, const struct csv *row,
-               struct stint_errors *errors)
+               const char **doubt, struct stint_errors *errors)
 {
     char why[STINT_ERROR_LEN];
     const char *cell = row->text;
@@ -402,7 +420,7 @@ char *csv_task(const struct csv_head *h, const struct csv *row,
             fault_add_cell(errors, i + 1, nameless_cause(h, row));
             continue;
         }
-        json_t *value = cell_value(&h->columns[i], cell, why);
+        json_t *value = cell_value(&h->columns[i], cell, doubt, why);
         if (value)
             value_put(task, &h->columns[i], value);
         else

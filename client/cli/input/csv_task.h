@@ -18,6 +18,8 @@ struct csv_head {
 
 /* Does the row name a column "function"? */
 bool csv_head_is(const struct csv *row);
+/* Does it name a column such as args.0 or vars.NAME? */
+bool csv_head_has_arguments(const struct csv *row);
 /* Does a cell look like a value, and not like the name of a column? */
 bool csv_head_is_like_data(const struct csv *row);
 /* Does the first column lack a name? It is left out then, because pandas and R
@@ -28,8 +30,9 @@ int csv_head_read(struct csv_head *h, const struct csv *row,
                   struct stint_errors *errors);
 void csv_head_free(struct csv_head *h);
 /* Returns the row as the JSON of a task, or of the vars in an export. The caller
- * frees it. NULL: the row is empty, or *errors tells what is wrong with it. */
+ * frees it. NULL: the row is empty, or *errors tells what is wrong with it.
+ * Sets *doubt to a sentence if a cell may be meant in another way. */
 char *csv_task(const struct csv_head *h, const struct csv *row,
-               struct stint_errors *errors);
+               const char **doubt, struct stint_errors *errors);
 
 #endif

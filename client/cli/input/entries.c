@@ -224,7 +224,7 @@ static ssize_t csv_entry(struct entries *e)
         if (row_read(e, c) < 0)
             return -1;
         free(e->text);
-        e->text = csv_task(&e->head, &e->csv, &e->errors);
+        e->text = csv_task(&e->head, &e->csv, &e->doubt, &e->errors);
         e->len = e->text ? strlen(e->text) : 0;
         e->room = e->len;
         if (e->text || e->errors.n)
@@ -243,6 +243,9 @@ static const char *doubt_find(const struct csv *head, bool is_told)
     if (csv_head_is(head))
         return "all columns become vars, also the column function; for a file "
                "of tasks, name no FUNCTION on the command line";
+    if (csv_head_has_arguments(head))
+        return "all columns become vars, also those named args. or vars.; for "
+               "a file of tasks, add a column function instead of FUNCTION";
     if (csv_head_is_like_data(head))
         return "the first row names the columns and is no task, but it looks "
                "like data; if it is, add a row of names above it";

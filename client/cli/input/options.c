@@ -50,6 +50,21 @@ void words_free_copies(struct words *copies)
     words_free(copies);
 }
 
+size_t item_len(const char *list, const char *between, bool is_limit)
+{
+    static const char name[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+                               "abcdefghijklmnopqrstuvwxyz_.-";
+    size_t len = strcspn(list, between);
+    while (is_limit && list[len] && memchr(list, '/', len)) {
+        const char *next = list + len + strspn(list + len, between);
+        char after = next[strspn(next, name)];
+        if (!after || (after == '/' && *next != '/') || strchr(between, after))
+            break;
+        len = (size_t)(next - list) + strcspn(next, between);
+    }
+    return len;
+}
+
 bool number_parse(const char *text, double *number)
 {
     if (!*text || strspn(text, "+-.0123456789eE") != strlen(text))
@@ -247,8 +262,8 @@ static int unknown_fail(const struct command *c, const char *given,
                    sizeof near.best);
     if (option_synonym(rows, n_rows, "group", strlen("group")))
         word_offer(&near, "group", sizeof near.best);
-    return usage_fail(c, "unknown option --%s; the nearest is --%s", name,
-                      near.best);
+    return usage_fail(c, "unknown option --%s%s%s%s", name, word_hint(&near),
+                      *near.best ? "--" : "", near.best);
 }
 
 int options_parse(const struct command *c, const struct option_row *rows,

@@ -12,23 +12,19 @@
 #include "handle/client.h"
 #include "handle/parts.h"
 #include "look/status.h"
+#include "names/task_name.h"
 
 struct named {
     const char *group; /* NULL: look the task up in every group */
     const char *id;
-    char own_group[STINT_NAME_LEN + 1];
+    group_name own_group;
 };
 
 /* Reads ID or GROUP/ID. `group` applies to an id that names no group. */
 static void named_read(struct named *t, const char *group, const char *name)
 {
-    const char *slash = strchr(name, '/');
     *t = (struct named){.group = group, .id = name};
-    if (slash == NULL || slash - name > STINT_NAME_LEN)
-        return;
-    memcpy(t->own_group, name, (size_t)(slash - name));
-    t->group = t->own_group;
-    t->id = slash + 1;
+    task_ref_split(&t->group, &t->id, t->own_group);
 }
 
 /* Fails with STATE if the task waits for nothing. */

@@ -11,6 +11,7 @@
 #include "err.h"
 #include "handle/parts.h"
 #include "look/status.h"
+#include "names/task_name.h"
 #include "time/clock.h"
 
 /* Does `text` end in one of the states? Each has a blank before it. */
@@ -99,7 +100,7 @@ int change_order(struct stint *s, const struct change_order *order,
     if (s == NULL || id == NULL)
         return err_null(err, "s, id");
     group_name named;
-    status_split_ref(&group, &id, named);
+    task_ref_split(&group, &id, named);
     int rc = change_once(s, order, group, id, word, err);
     if (rc && parts_look_again(s, group, err))
         rc = change_once(s, order, group, id, word, err);

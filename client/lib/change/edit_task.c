@@ -7,6 +7,7 @@
 #include "err.h"
 #include "handle/parts.h"
 #include "look/status.h"
+#include "names/task_name.h"
 #include "task/task_edit.h"
 #include "task/unique_key.h"
 #include "time/clock.h"
@@ -129,7 +130,7 @@ int stint_edit_task(stint *s, const char *group, const char *id,
     if (s == NULL || id == NULL || json == NULL)
         return err_null(err, "s, id, json");
     group_name named;
-    status_split_ref(&group, &e.id, named);
+    task_ref_split(&group, &e.id, named);
     e.changes = task_edit_read(json, e.errors, err);
     if (e.changes == NULL)
         return -1;

@@ -9,6 +9,7 @@
 
 #include "array.h"
 #include "err.h"
+#include "names/task_name.h"
 #include "task/journal.h"
 #include "task/task.h"
 
@@ -29,10 +30,7 @@ static int id_choose(struct requeueing *q, const char *group, const char *id,
     struct stint_err why = {0};
     if (id == NULL)
         return err_null(err, "ids");
-    if (strchr(id, '/') != NULL && task_ref_is_valid(id, strlen(id))) {
-        id = requeue_split(id, part, named);
-        group = named;
-    }
+    task_ref_split(&group, &id, named);
     if (status_find(q->s, group, id, part, &why) == 0) {
         requeue_join(ref, part, id);
         return task_choose(q, ref, 0, err);

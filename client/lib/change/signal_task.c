@@ -10,6 +10,7 @@
 #include "err.h"
 #include "handle/parts.h"
 #include "look/status.h"
+#include "names/task_name.h"
 #include "task/journal.h"
 #include "task/step_value.h"
 
@@ -63,7 +64,7 @@ int stint_signal_named(stint *s, const char *group, const char *id,
     if (s == NULL || id == NULL)
         return err_null(err, "s, id");
     group_name named;
-    status_split_ref(&group, &id, named);
+    task_ref_split(&group, &id, named);
     if (name != NULL &&
         (!journal_name_is_valid(name, strlen(name)) ||
          strlen(name) > STEP_NAME_BYTES_MAX || strchr(name, '#')))

@@ -13,6 +13,7 @@
 #include "handle/parts.h"
 #include "look/first_cause.h"
 #include "look/status.h"
+#include "names/task_name.h"
 #include "redis/part.h"
 #include "sentence.h"
 
@@ -357,7 +358,7 @@ int stint_why(stint *s, const char *group, const char *id,
     if (s == NULL || id == NULL || why == NULL)
         return err_null(err, "s, id, why");
     group_name named;
-    status_split_ref(&group, &id, named);
+    task_ref_split(&group, &id, named);
     int rc = why_look(s, group, id, why, err);
     if (rc && parts_look_again(s, group, err))
         rc = why_look(s, group, id, why, err);

@@ -11,6 +11,7 @@
 #include "err.h"
 #include "event_page.h"
 #include "handle/parts.h"
+#include "names/task_name.h"
 #include "redis/part.h"
 #include "sized.h"
 #include "task/task.h"
@@ -287,9 +288,12 @@ int stint_events(stint *s, const struct stint_events_options *o,
         return err_null(err, "s, cursor");
     struct stint_events_options full = STINT_EVENTS_OPTIONS_INIT;
     struct reading g;
+    group_name named;
     size_t n;
     if (sized_read(&full, o, "stint_events_options", err))
         return -1;
+    if (full.task_id != NULL)
+        task_ref_split(&full.group, &full.task_id, named);
     if (options_read(&g, &full, err))
         return -1;
     g.s = s;

@@ -6,6 +6,7 @@
 
 #include "err.h"
 #include "handle/parts.h"
+#include "names/task_name.h"
 #include "status.h"
 #include "watch.h"
 
@@ -25,7 +26,8 @@ int stint_follow_task(stint *s, const char *group, const char *id,
     if (s == NULL || id == NULL || fn == NULL)
         return err_null(err, "s, id, fn");
     struct watch w;
-    group_name in;
+    group_name in, named;
+    task_ref_split(&group, &id, named);
     watch_init(&w, s);
     w.follows = 1;
     w.ids[w.n++] = id;

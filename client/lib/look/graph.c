@@ -15,6 +15,7 @@
 #include "err.h"
 #include "first_cause.h"
 #include "handle/parts.h"
+#include "names/task_name.h"
 #include "redis/part.h"
 #include "status.h"
 #include "task/task.h"
@@ -326,7 +327,7 @@ static int graph_look(stint *s, const char *group, const char *id, size_t limit,
     if (g.limit > NODES_MAX)
         g.limit = NODES_MAX;
     group_name named;
-    status_split_ref(&group, &id, named);
+    task_ref_split(&group, &id, named);
     if (!task_id_is_valid(id, strlen(id)))
         return err_set(err, STINT_NOT_FOUND, "there is no task %.128s", id);
     group_name *all = client_groups(s, &n_all, err); /* and their parts */

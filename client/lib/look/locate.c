@@ -174,13 +174,3 @@ int status_find(struct stint *s, const char *group, const char *id,
         rc = task_find(s, group, id, part, err);
     return rc;
 }
-
-void status_split_ref(const char **group, const char **id, group_name room)
-{
-    size_t len = strcspn(*id, "/");
-    if ((*id)[len] != '/' || !task_ref_is_valid(*id, strlen(*id)))
-        return;
-    snprintf(room, sizeof(group_name), "%.*s", (int)len, *id);
-    *group = room;
-    *id += len + 1;
-}

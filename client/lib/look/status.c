@@ -720,7 +720,7 @@ struct stint_status *stint_task_status(stint *s, const char *group,
         return NULL;
     }
     group_name named;
-    status_split_ref(&group, &id, named);
+    task_ref_split(&group, &id, named);
     struct stint_status *t = status_look(s, group, id, flags, err);
     if (t == NULL && parts_look_again(s, group, err))
         t = status_look(s, group, id, flags, err);

@@ -46,10 +46,6 @@ struct stint_status *status_of_reply(struct stint *s, const char *in,
 /* Is the task at element i of a reply there (and not pruned)? */
 int status_is_there(const struct redisReply *r, size_t i);
 
-/* If *id is GROUP/ID, copies the group to `room`, and points *group and *id to
- * the two names. */
-void status_split_ref(const char **group, const char **id, group_name room);
-
 /* Finds the part of `group` that would have the task. If group is NULL, finds
  * the one group that has it. In locate.c. Errors: NOT_FOUND; call
  * parts_look_again then. INVALID: several groups have the id, and the text

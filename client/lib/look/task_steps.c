@@ -9,6 +9,7 @@
 #include "array.h"
 #include "bounds.h"
 #include "err.h"
+#include "names/task_name.h"
 #include "status.h"
 #include "task/journal.h"
 #include "text/json_text.h"
@@ -209,7 +210,7 @@ int stint_task_steps(stint *s, const char *group, const char *id,
         return err_null(err, "s, id, fn");
     struct journal j = {.fn = fn, .arg = arg};
     group_name named, part;
-    status_split_ref(&group, &id, named);
+    task_ref_split(&group, &id, named);
     int rc = status_find(s, group, id, part, err);
     if (rc == 0)
         rc = pages_read(s, part, id, &j, err);

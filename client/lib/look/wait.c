@@ -16,6 +16,7 @@
 #include "err.h"
 #include "handle/missing.h"
 #include "handle/parts.h"
+#include "names/task_name.h"
 #include "redis/part.h"
 #include "status.h"
 #include "time/clock.h"
@@ -40,6 +41,8 @@ struct waiting {
     unsigned short *slots; /* part_slot of each */
     group_name *groups;
     size_t n_groups;
+    size_t n_common; /* the first groups, in which a plain ID is looked for */
+    int *named;      /* index of the GROUP of GROUP/ID, or -1 */
     stint_end_fn on_end; /* may be NULL */
     void *arg;
     int64_t limit_ms; /* of looking at them, see client_limit */
@@ -91,7 +94,9 @@ static int wait_ask_part(struct waiting *w, int group, int part, int parts,
     for (size_t i = 0; i < w->n; i++) {
         int is_asked =
             w->where[i] == from || (from == WAIT_LOST && w->holder != NULL);
-        if (is_asked && w->slots[i] % parts == part) {
+        int may_be_here = w->named[i] < 0 ? (size_t)group < w->n_common
+                                          : w->named[i] == group;
+        if (is_asked && may_be_here && w->slots[i] % parts == part) {
             ids[n] = w->ids[i];
             which[n++] = i;
         }
@@ -239,6 +244,50 @@ static int wait_in_vain(const struct waiting *w, int64_t until_ms,
                    w->n - w->ended, w->n, why.text);
 }
 
+/* Returns the index of the group, which it adds if need be. -1: err. */
+static int wait_group(struct waiting *w, const char *group,
+                      struct stint_err *err)
+{
+    size_t n;
+    for (size_t g = 0; g < w->n_groups; g++)
+        if (strcmp(w->groups[g], group) == 0)
+            return (int)g;
+    group_name *all = realloc(w->groups, (w->n_groups + 1) * sizeof(*all));
+    if (all == NULL)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    w->groups = all;
+    group_name *one = client_groups_wanted(w->s, group, &n, err);
+    if (one == NULL)
+        return -1;
+    memcpy(all[w->n_groups], one, sizeof(*one));
+    free(one);
+    return (int)w->n_groups++;
+}
+
+/* Finds the groups to look in, and turns each GROUP/ID of `ids` into ID. */
+static int wait_read(struct waiting *w, const char *group, const char **ids,
+                     struct stint_err *err)
+{
+    w->groups = client_groups_wanted(w->s, group, &w->n_groups, err);
+    w->n_common = w->n_groups;
+    for (size_t i = 0; w->groups != NULL && i < w->n; i++) {
+        const char *own = NULL;
+        group_name room;
+        task_ref_split(&own, &ids[i], room);
+        w->named[i] = own != NULL ? wait_group(w, own, err) : -1;
+        if (own != NULL && w->named[i] < 0)
+            return -1;
+        w->where[i] = WAIT_LOST;
+        w->slots[i] = (unsigned short)part_slot(ids[i]);
+    }
+    if (w->groups == NULL || w->n > BATCH_TASKS_MAX || w->n_groups < 2)
+        return w->groups != NULL ? 0 : -1;
+    w->holder = calloc(w->n + 1, sizeof(*w->holder));
+    for (size_t i = 0; w->holder != NULL && i < w->n; i++)
+        w->holder[i] = WAIT_LOST;
+    return w->holder != NULL ? 0 : err_set(err, STINT_NOMEM, "out of memory");
+}
+
 static int wait_all(stint *s, const char *group, const char *const *ids,
                     size_t n, double timeout_s, stint_end_fn on_end,
                     stint_progress_fn fn, void *arg, size_t *n_not_completed,
@@ -249,39 +298,33 @@ static int wait_all(stint *s, const char *group, const char *const *ids,
         return err_null(err, "s, ids");
     struct watch watch;
     watch_init(&watch, s);
-    struct waiting w = {.s = s,
-                        .watch = &watch,
-                        .ids = ids,
-                        .n = n,
-                        .on_end = on_end,
-                        .arg = arg};
-    int rc = -1;
+    struct waiting w = {
+        .s = s, .watch = &watch, .n = n, .on_end = on_end, .arg = arg};
     if (isnan(timeout_s))
         return err_set(err, STINT_INVALID, "timeout_s is not a number");
     int64_t until_ms = wait_until(s, timeout_s);
     w.limit_ms = wait_limit(until_ms);
-    client_limit(s, w.limit_ms);
-    w.groups = client_groups_wanted(s, group, &w.n_groups, err);
-    client_limit(s, 0);
+    const char **bare = calloc(n + 1, sizeof(*bare));
+    w.ids = bare;
     w.where = calloc(n + 1, sizeof(*w.where));
+    w.named = calloc(n + 1, sizeof(*w.named));
     w.slots = calloc(n + 1, sizeof(*w.slots));
-    int is_few = n <= BATCH_TASKS_MAX && w.n_groups > 1;
-    w.holder = is_few ? calloc(n + 1, sizeof(*w.holder)) : NULL;
-    for (size_t i = 0; w.holder != NULL && i < n; i++)
-        w.holder[i] = WAIT_LOST;
-    for (size_t i = 0; w.where != NULL && w.slots != NULL && i < n; i++) {
-        w.where[i] = WAIT_LOST;
-        w.slots[i] = (unsigned short)part_slot(ids[i]);
-    }
-    if (w.where == NULL || w.slots == NULL || (is_few && w.holder == NULL))
-        err_set(err, STINT_NOMEM, "out of memory");
-    else if (w.groups != NULL)
+    for (size_t i = 0; bare != NULL && i < n; i++)
+        bare[i] = ids[i];
+    client_limit(s, w.limit_ms);
+    int rc = bare && w.where && w.named && w.slots
+                 ? wait_read(&w, group, bare, err)
+                 : err_set(err, STINT_NOMEM, "out of memory");
+    client_limit(s, 0);
+    if (rc == 0)
         rc = wait_loop(&w, until_ms, fn, err);
     if (rc)
         rc = wait_in_vain(&w, until_ms, err);
     if (n_not_completed != NULL)
         *n_not_completed = w.not_completed;
+    free(bare);
     free(w.groups);
+    free(w.named);
     free(w.where);
     free(w.holder);
     free(w.slots);
@@ -292,7 +335,7 @@ int wait_queued(struct watch *watch, const char *group, const char *id,
                 double timeout_s, struct stint_err *err)
 {
     group_name in;
-    int where = WAIT_LOST;
+    int where = WAIT_LOST, named = 0;
     unsigned short slot = (unsigned short)part_slot(id);
     int64_t until_ms = wait_until(watch->s, timeout_s);
     struct waiting w = {.s = watch->s,
@@ -300,6 +343,7 @@ int wait_queued(struct watch *watch, const char *group, const char *id,
                         .ids = &id,
                         .n = 1,
                         .where = &where,
+                        .named = &named,
                         .slots = &slot,
                         .groups = &in,
                         .n_groups = 1,

@@ -125,7 +125,7 @@ test(`with ${name}`, async (t) => {
                 assert.deepEqual(err.errors, {
                     timeout: 'must be a number of seconds > 0, at most ten ' +
                         'years',
-                    wat: 'unknown option; the nearest is vars',
+                    wat: 'unknown option',
                     function: 'must be 1 to 128 of A-Za-z0-9_.:/-',
                     args: 'must be a JSON array'});
                 return true;

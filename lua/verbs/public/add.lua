@@ -92,8 +92,7 @@ return function(KEYS, ARGV)
             and canonical.key(task['function'], task.args, task.vars, true)
     end
     task.id = task.id or place.new_id(here, ARGV[1], task.unique)
-    local group = task.group_name or here.group
-    refusal = place.refusal(here, group, group == here.group and place.part_of(here, task.id) or 0)
+    refusal = place.refusal(here, task.group_name or here.group, task.id)
     local parents = parents_of(here, task)
     if refusal or not parents then
         return refusal or invalid('depends_on: a parent in another group or part needs a client: '

@@ -15,11 +15,13 @@ local task_status = require 'verbs.look.task_status'
 local BYTES_MAX = 524288 -- A script needs too long to copy more.
 
 return function(KEYS, ARGV)
-    local here, id = place.enter(KEYS), ARGV[1]
-    if #ARGV ~= 1 or #id > 128 or not string.find(id, '^[%w_.:@-]+$') then
+    local here = place.enter(KEYS)
+    local group, id = string.match(ARGV[1] or '', '^([%w_.-]+)/(.*)$')
+    group, id = group or here.group, id or ARGV[1]
+    if #ARGV ~= 1 or #group > 128 or #id > 128 or not string.find(id, '^[%w_.:@-]+$') then
         return redis.error_reply('INVALID pass the id of one task')
     end
-    local refusal = place.refusal(here, here.group, place.part_of(here, id))
+    local refusal = place.refusal(here, group, id)
     if refusal then
         return refusal
     end

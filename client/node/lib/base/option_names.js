@@ -32,12 +32,16 @@ function distance(a, b) {
     return row[b.length];
 }
 
-/** Returns the sentence that refuses an unknown option.
+/** Returns the sentence that refuses an unknown option. core/text/word_distance.h says which
+ * names are near.
  * @param {string} name @param {string[]} known */
 function unknownName(name, known) {
-    const all = known.map((one) => distance(name.slice(0, 32).toLowerCase(), one));
-    return known.length === 0 ? 'unknown option; the call has none'
-        : `unknown option; the nearest is ${known[all.indexOf(Math.min(...all))]}`;
+    const word = name.slice(0, 32).toLowerCase();
+    const far = known.map((one) =>
+        word.length >= 3 && one.startsWith(word) ? 0 : distance(word, one));
+    const least = Math.min(...far);
+    return least <= (word.length + 2) / 3
+        ? `unknown option; the nearest is ${known[far.indexOf(least)]}` : 'unknown option';
 }
 
 /** @param {string} name */

@@ -20,7 +20,7 @@ const isList = (v) => typeof v === 'object' && v !== null && Symbol.iterator in 
 /** @param {any} v @param {string} name */
 function words(v, name) {
     const all = isList(v) ? [...v] : [v];
-    return all.length > 0 && all.every((word) => typeof word === 'string') ? all.join(',')
+    return all.every((word) => typeof word === 'string') ? all.join(',')
         : refuse(name, 'must be a word, or a list of words');
 }
 
@@ -42,13 +42,18 @@ const READERS = {
     tasks: (v) => isList(v) ? Array.from(v, (task) => inSnakeCase(task)) : v,
     // A Map or a promise has no fields, and would match every task. act() must see a filter
     // without a value, to refuse it.
-    filter: (v, name) => Object.prototype.toString.call(v) === '[object Object]'
-        ? refSplit(namedRead(v, FILTER, true)) : refuse(name, 'must be a plain object'),
+    filter(v, name) {
+        if (Object.prototype.toString.call(v) !== '[object Object]')
+            refuse(name, 'must be a plain object');
+        if (['number', 'bigint'].includes(typeof v.id))
+            refuse('id', 'also matches the beginning of ids: pass ids instead, or a text');
+        return namedRead(v, FILTER, true);
+    },
 };
 
 /** Moves the GROUP of GROUP/ID from `id` to `group`.
  * @param {Record<string, unknown>} read */
-function refSplit(read) {
+function groupMoved(read) {
     const [, group, id] = typeof read.id === 'string' && /^([^/]+)\/(.*)$/.exec(read.id) || [];
     return group ? {...read, group, id} : read;
 }
@@ -85,13 +90,14 @@ function namedRead(given, kinds, keepsEmpty = false) {
 function argumentsRead(args, {first, named}) {
     const read = first.map((kind, i) => (args[i] ?? null) !== null
         ? READERS[kind]?.(args[i], kind) ?? args[i] : undefined);
-    const given = args[first.length] ?? 0;
-    if (!['object', 'number'].includes(typeof given)) // map() and forEach() pass an index
+    const given = args[first.length] ?? {};
+    // map() and forEach() pass an index and their array.
+    if (typeof given !== 'object' && !isList(args.at(-1)))
         throw new TypeError('pass the options as an object');
-    const options = typeof given === 'object' ? refSplit(namedRead(given, named)) : {};
+    const options = typeof given === 'object' ? namedRead(given, named) : {};
     if (first[0] !== 'id' || !named.group)
         return [...read, options];
-    const {id, ...others} = refSplit({...options, id: read[0]});
+    const {id, ...others} = groupMoved({...options, id: read[0]});
     return [id, ...read.slice(1), others];
 }
 
@@ -105,7 +111,9 @@ function checksAdd({prototype}) {
             ? /** @this {unknown} */ async function* (...args) {
                 const [options] = argumentsRead(args, call);
                 let left = options.limit || Infinity;
-                for await (const row of method.call(this, options)) {
+                // The id of a search is the beginning of ids, and names no group.
+                const read = name === 'search' ? options : groupMoved(options);
+                for await (const row of method.call(this, read)) {
                     yield row;
                     if (--left === 0)
                         return;

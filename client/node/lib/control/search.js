@@ -26,7 +26,8 @@ const lower = (text = '') => text.replace(/[A-Z]+/g, (s) => s.toLowerCase());
 /** Checks the filters limit_key and waits_for, and returns what they add to a filter.
  * @param {Record<string, any>} given
  * @param {string[]} states */
-function waitsRead({limit_key: limit, waits_for: waits}, states) {
+function waitsRead({limit_key: limit, waits_for: word}, states) {
+    const waits = word && String(word).toLowerCase();
     if (limit && !isLimit(limit))
         throw new StintError('INVALID', `limit_key: must be ${LIMIT_RULE}`);
     if (waits && !WAITS.includes(waits))
@@ -69,7 +70,7 @@ function digestRead({error_digest: digest, kind}, states) {
  * @param {Record<string, any>} given */
 async function filterRead(caller, given) {
     const states = given.status ? given.status.split(',') : STATUSES;
-    const filter = {states, group: given.group, scheduled: given.scheduled,
+    const filter = {states, group: given.group || undefined, scheduled: given.scheduled,
                     ...digestRead(given, states), ...waitsRead(given, states),
                     ...kindsRead(given, states)};
     for (const name of TEXTS) {

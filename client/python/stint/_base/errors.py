@@ -184,8 +184,12 @@ def _distance(a: str, b: str) -> int:
 
 
 def unknown_name(name: object, known: Iterable[str]) -> str:
-    """Returns the sentence that refuses an unknown option."""
+    """Returns the sentence that refuses an unknown option.
+    core/text/word_distance.h says which names are near."""
     word = str(name)[:32].lower()
-    nearest = min(known, key=lambda one: _distance(word, one), default=None)
-    return ("unknown option; the nearest is " + nearest if nearest
-            else "unknown option; the call has none")
+    far = {one: 0 if len(word) >= 3 and one.startswith(word)
+           else _distance(word, one) for one in known}
+    nearest = min(far, key=far.__getitem__, default="")
+    if nearest and far[nearest] <= (len(word) + 2) // 3:
+        return "unknown option; the nearest is " + nearest
+    return "unknown option"

@@ -34,7 +34,7 @@ def _ids(v: Any) -> Any:
 
 def _words(v: Any) -> str:
     words = [v] if isinstance(v, str) or not isinstance(v, Iterable) else [*v]
-    if not words or not all(isinstance(word, str) for word in words):
+    if not all(isinstance(word, str) for word in words):
         raise _Wrong("must be a word, or a list of words")
     return ",".join(words)
 
@@ -86,6 +86,9 @@ def _read(call: str, given: Iterable[tuple[str, Any]],
         if name not in kinds:
             raise WrongName({spelled: unknown_name(spelled, kinds)})
         try:
+            if call == "act" and name == "id" and isinstance(value, int):
+                raise _Wrong("also matches the beginning of ids: pass ids "
+                             "instead, or a text")
             if value is not None and kinds[name] in _READERS:
                 value = _READERS[kinds[name]](value)
         except _Wrong as why:
@@ -98,7 +101,9 @@ def _read(call: str, given: Iterable[tuple[str, Any]],
         if name in read and read[name] != value:
             raise WrongName({spelled: "is given twice"})
         read[name] = value
-    if isinstance(read.get("id"), str) and "/" in read["id"][1:]:
+    is_filter = call in ("search", "act")  # Its id is the beginning of ids.
+    if not is_filter and isinstance(read.get("id"), str) \
+            and "/" in read["id"][1:]:
         read["group"], _, read["id"] = read["id"].partition("/")
     return read
 

@@ -767,7 +767,7 @@ class Client:
         return once
 
     def signal_task(self, id: TaskId, data: Any = None, *,
-                    name: str | None = None, key: str | None = None,
+                    name: str | None = None, key: TaskId | None = None,
                     group: str | None = None) -> str:
         """Sends a signal to a task. A workflow takes it with `wait_for(name)`,
         and a task that runs in steps takes signals without a `name`. Returns
@@ -778,7 +778,8 @@ class Client:
         if name == "":
             raise Refused({"name": "must not be empty"})
         return self._change("signal_task", group, id, (),
-                            secrets.token_hex(8) if key is None else key,
+                            secrets.token_hex(8) if key is None
+                            else id_text(key),
                             signal_encode(id, data),
                             *(() if name is None else (name,)))
 

@@ -21,6 +21,9 @@ from .status import ENDED, State, _outcome, status_dict
 STEP = 150  # tasks that Redis looks at in a call
 STATES = {"QUEUED", "ASSIGNED", "RUNNING", *ENDED}
 WAITS = ("limit", "parent", "signal", "breaker", "function", "worker")
+# Filters that have the form of a task's option.
+_LIKE = {"function": "function", "id": "id", "batch": "batch",
+         "tag": "function", "since": "stop_time", "until": "stop_time"}
 
 
 class Filter(TypedDict, total=False):
@@ -59,18 +62,19 @@ def _has(v: Any, text: bytes) -> bool:
 
 
 def _read(link: Link, name: str, value: Any) -> Any:
-    if name in ("since", "until"):
-        if value == "0" or (type(value) in (int, float) and value == 0):
-            return 0  # the beginning, as over HTTP
+    option = _LIKE.get(name)
+    if option == "stop_time" and str(value) in ("0", "0.0"):
+        return 0  # the beginning, as over HTTP
+    if option:
         try:
-            ms = options_read({"function": "f", "stop_time": value},
-                              0)["stop_time"]
+            value = options_read({"function": "f", option: value}, 0)[option]
         except Refused as why:
-            raise Refused({name: why.errors["stop_time"]}) from None
-        return max(0, int(ms) + (link.now_ms() if ms[0] in "+-" else 0))
+            raise Refused({name: why.errors[option]}) from None
+    if option == "stop_time":
+        return max(0, int(value) + (link.now_ms() if value[0] in "+-" else 0))
     if name != "scheduled" and not isinstance(value, str):
         raise Refused({name: "must be text"})
-    if name == "waits_for" and value not in WAITS:
+    if name == "waits_for" and (value := value.lower()) not in WAITS:
         raise Refused({name: "must be one of " + ", ".join(WAITS)})
     if name == "limit_key" and not is_limit(value):
         raise Refused({name: "must be " + LIMIT_RULE})
