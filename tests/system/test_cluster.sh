@@ -215,6 +215,33 @@ ended "$wide" 20
 equal "its worker leaves" 0 "$ended_status"
 fsck_clean
 
+# ---- stint_add -----------------------------------------------------------------
+
+# add GROUP JSON: redis-cli follows a redirection, and this the error KEY.
+add() {
+    local key="{stint:$1}" reply
+    reply=$(node 0 -c FCALL stint_add 1 "$key" "$2")
+    [[ $reply = KEY* ]] && key=$(cut -d ' ' -f 2 <<<"$reply") &&
+        reply=$(node 0 -c FCALL stint_add 1 "$key" "$2")
+    echo "$1/$reply"
+}
+# No client has registered the new groups, of which some are on each node.
+new=()
+for i in 1 2 3 4 5 6; do
+    add "new$i" '{"function": "sleep_ms", "args": [0], "unique": "für Ann"}'
+    add wide "{\"function\": \"sleep_ms\", \"args\": [0], \"id\": \"added$i\"}"
+    new+=(--group "new$i")
+done >"$tmp/ids"
+exits "GROUP/ID finds a task that no worker has seen" 0 "$STINT" task-status "$(head -n 1 "$tmp/ids")"
+worker added "${new[@]}" --group wide
+all_done "each task of stint_add is run"
+listed() { [ "$("$STINT" list --text 'für Ann' --status COMPLETED --json | grep -c .)" = 6 ]; }
+until_true 60 "and is found without its group" listed
+contains "stint_show" '"status":"COMPLETED"' \
+    "$(node 0 -c FCALL_RO stint_show 1 '{stint:new1}' "$(head -n 1 "$tmp/ids")")"
+kill -TERM "$worker_pid"
+ended "$worker_pid" 20
+
 # ---- A workflow whose children are at other primaries -------------------------
 
 cat >"$tmp/flows.json" <<END
