@@ -9,9 +9,8 @@ import re
 import sys
 from collections.abc import Callable
 from datetime import date, datetime, timedelta
-from decimal import Decimal
 from enum import Enum
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 from types import ModuleType, SimpleNamespace
 from typing import Any, NoReturn
@@ -28,18 +27,23 @@ _TAG = "$stint"  # the only key of an object that stands for another type
 _SLOTS = ((OSError, ("errno", "strerror", "filename")),)
 # The names of fields that may hold credentials. client/node/lib/base/stored_error.js has
 # the same.
-_SECRET = re.compile(
-    "(headers?|hdrs|cookies?|config|configuration|options|request|^_?req|auth|"
-    "authorization|password|secret|token|api[-_]?key|credentials?)$", re.I)
-# For each type that JSON lacks, how to write it and how to read it.
-_TYPES: dict[type, tuple[Callable[[Any], Any], Callable[[Any], Any]]] = {
-    bytes: (lambda v: v.hex(), bytes.fromhex),
-    Decimal: (str, Decimal),
-    UUID: (str, UUID),
-    Path: (str, Path),
-    datetime: (datetime.isoformat, datetime.fromisoformat),
-    date: (date.isoformat, date.fromisoformat),
-    timedelta: (timedelta.total_seconds, lambda s: timedelta(seconds=s))}
+_SECRET = (
+    "(?i)(headers?|hdrs|cookies?|config|configuration|options|request|^_?req|"
+    "auth|authorization|password|secret|token|api[-_]?key|credentials?)$")
+
+
+@cache
+def _types() -> dict[type, tuple[Callable[[Any], Any], Callable[[Any], Any]]]:
+    """Returns how to write and how to read each type that JSON lacks."""
+    from decimal import Decimal  # importing it is slow
+    return {
+        bytes: (lambda v: v.hex(), bytes.fromhex),
+        Decimal: (str, Decimal),
+        UUID: (str, UUID),
+        Path: (str, Path),
+        datetime: (datetime.isoformat, datetime.fromisoformat),
+        date: (date.isoformat, date.fromisoformat),
+        timedelta: (timedelta.total_seconds, lambda s: timedelta(seconds=s))}
 
 
 def _text(e: BaseException) -> str | None:
@@ -61,14 +65,14 @@ def _plain(value: Any, depth: int = _DEPTH_MAX) -> Any:
     if isinstance(value, Enum):
         return {_TAG: ["enum", _path(type(value)),
                        _plain(value.value, depth - 1)]}
-    for kind, (write, _) in _TYPES.items():
+    for kind, (write, _) in _types().items():
         if isinstance(value, kind):
             return {_TAG: [kind.__name__, write(value)]}
     if isinstance(value, (list, tuple)):
         return [_plain(one, depth - 1) for one in value]
     if isinstance(value, dict) and _TAG not in value:
         return {key: _plain(one, depth - 1) for key, one in value.items()
-                if not _SECRET.search(str(key))}
+                if not re.search(_SECRET, str(key))}
     if value is None or isinstance(value, (str, int, float)):
         return value
     raise _json.Unfit
@@ -110,7 +114,7 @@ class _Writer:
         fields = {}
         if not callable(value) and not isinstance(value, ModuleType):
             for name, one in _attributes(value).items():
-                if not name.startswith("_") and not _SECRET.search(name):
+                if not name.startswith("_") and not re.search(_SECRET, name):
                     with contextlib.suppress(_json.Unfit):
                         fields.update(self._fitted({name: one}))
             with contextlib.suppress(Exception):
@@ -127,7 +131,7 @@ class _Writer:
         for name, value in _attributes(e).items():
             with contextlib.suppress(Exception):  # also of a strange object
                 found["dropped"].append(self._fitted(name))
-                if not _SECRET.search(name):
+                if not re.search(_SECRET, name):
                     found["fields"][name] = self._field(value)
                     found["dropped"].pop()
         with contextlib.suppress(_json.Unfit):
@@ -182,7 +186,7 @@ def _value(data: Any) -> Any:
     if tag == "enum":
         with contextlib.suppress(TypeError, ValueError):  # its class is gone
             return _class_of(data[_TAG][1], Enum)(value)
-    return next((read(value) for kind, (_, read) in _TYPES.items()
+    return next((read(value) for kind, (_, read) in _types().items()
                  if kind.__name__ == tag), value)
 
 

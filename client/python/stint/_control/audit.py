@@ -4,7 +4,6 @@ entries have the form of those of core/task/audit_entry.c."""
 from __future__ import annotations
 
 import contextlib
-import getpass
 import json
 import os
 import socket
@@ -45,6 +44,7 @@ def _shown(name: str, options: Options) -> Any:
 
 
 def _user() -> str:
+    import getpass  # few processes need it
     with contextlib.suppress(KeyError, OSError, ImportError):
         return getpass.getuser()
     return "unknown"

@@ -8,7 +8,6 @@ import contextlib
 import contextvars
 import functools
 import os
-import shutil
 import socket
 import subprocess
 import sys
@@ -41,6 +40,7 @@ if hasattr(os, "register_at_fork"):  # Windows has no fork
 
 
 def _program() -> str:
+    import shutil  # few processes need it, and importing it is slow
     found = str(_PROGRAM) if _PROGRAM.exists() else shutil.which("stint")
     if found is None:
         raise Error("stint.Worker needs the program stint: put it on PATH, or "
