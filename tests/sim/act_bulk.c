@@ -6,6 +6,7 @@
 
 #include "err.h"
 #include "sim_client.h"
+#include "task/task_kind.h"
 
 /* Step by step to the end. 1: each was done. */
 static int bulk_run(struct sim_client *c, struct stint_act_options *o)
@@ -48,6 +49,8 @@ void act_bulk(struct sim_client *c)
     f.scan = (size_t)dice_between(&c->dice, 1, 12);
     if (strcmp(o.action, "delete") == 0 && dice_chance(&c->dice, 500))
         f.status = "QUEUED"; /* as a purge does it */
+    else if (strcmp(o.action, "requeue") != 0 && dice_chance(&c->dice, 300))
+        f.kind = task_kinds[dice_random(&c->dice, TASK_KINDS)];
     c->removal = sim_removal_begin(s, named, &o);
     sim_removal_end(s, c->removal, bulk_run(c, &o));
     c->removal = NULL;

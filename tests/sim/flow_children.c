@@ -184,7 +184,8 @@ int flow_child_lingers(const struct sim *s, const struct sim_task *t)
 
 void flow_children_look(struct sim *s, const struct sim_call_view *c)
 {
-    int is_prune = strcmp(c->verb, "prune") == 0 && s->back_at_ms == 0;
+    int is_prune = (!strcmp(c->verb, "prune") || !strcmp(c->verb, "trim")) &&
+                   s->back_at_ms == 0;
     for (int i = 0; i < s->n_tasks && s->has_flows; i++) {
         struct sim_task *t = &s->tasks[i];
         flow_waits_look(s, t);

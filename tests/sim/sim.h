@@ -34,6 +34,7 @@
  *   sim_group.c     groups, their parts and pauses
  *   sim_removed.c   a change of many tasks misses none; what it removes does
  *                   not run
+ *   sim_kinds.c     the kinds of QUEUED tasks
  *   sim_declare.c   tasks get other options
  *   sim_unique.c    of unique tasks there is one at a time
  *   sim_steps.c     runs get the last state, and each signal once
@@ -781,6 +782,13 @@ void sim_removal_sends(struct sim *s, struct sim_removal *r, int argc,
 void sim_removal_look(struct sim *s); /* after the records were read */
 void sim_removal_end(struct sim *s, struct sim_removal *r, int is_done);
 void sim_removal_taken(struct sim *s, const struct sim_task *t);
+
+/* act_trim.c: this task was deleted, because nothing is said to need it. */
+void sim_trim_check(struct sim *s, const struct sim_task *gone);
+
+/* sim_kinds.c. A task that is not QUEUED has the kind "". */
+const char *sim_kind_of(const struct sim *s, const struct sim_task *t);
+void sim_kinds_check(struct sim *s, const struct sim_call_view *c);
 
 /* sim_declare.c. Follows edits and declarations; 1: it was a declaration. */
 int sim_declare_call(struct sim *s, const struct sim_call_view *c);

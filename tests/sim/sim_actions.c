@@ -45,6 +45,7 @@ static const struct action {
     {FLOWS, 150, 0, 0, 4000, act_stop},
     {FLOWS, 0, 250, 0, 0, act_requeue},
     {FEATURE_DECLARE_AT, 400, 0, 0, 4000, act_resume},
+    {FEATURE_DELETE_AT, 0, 0, 6000, WHOLE, act_trim},
 };
 #define ACTIONS (sizeof(actions) / sizeof(*actions))
 

@@ -319,6 +319,8 @@ static int check_is_here(struct sim *s, const struct sim_call_view *c,
     else if (t->ended == NULL)
         sim_fail(s, "%s is lost after %s; it was %s", t->id, c->verb,
                  t->rec.status);
+    else if (strcmp(c->verb, "trim") == 0)
+        sim_trim_check(s, t);
     t->pruned = 1;
     return 0;
 }
@@ -427,6 +429,8 @@ int sim_check_call(struct sim *s, const struct sim_call_view *c,
     sim_removal_look(s);
     if (strcmp(c->verb, "recover") == 0 && reply_n(c->reply) > 0)
         check_lapsed(s, c);
+    if (n > 0 && s->n_calls % 4 == 0)
+        sim_kinds_check(s, c);
     if (strcmp(c->verb, "queue_task") == 0)
         check_handed(s, c);
     if (strcmp(c->verb, "assign") == 0) {

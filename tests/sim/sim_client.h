@@ -64,6 +64,7 @@ void act_priority(struct sim_client *c);
 void act_command(struct sim_client *c);
 void act_close_batch(struct sim_client *c);
 void act_bulk(struct sim_client *c);
+void act_trim(struct sim_client *c);
 void act_pause(struct sim_client *c);
 void act_parts(struct sim_client *c);
 void act_set_breaker(struct sim_client *c);

@@ -32,11 +32,23 @@ static int is_action(const struct sim_removal *r, const char *action)
     return strcmp(r->o->action, action) == 0;
 }
 
+/* May a deletion by kind leave the task? */
+static int may_stay(const struct sim_task *t)
+{
+    return t->rec.has_children || t->rec.is_member || t->flow.caller != NULL ||
+           t->rec.parents > 0 || t->rec.queued_ms != 0;
+}
+
 /* Is the task in a state that the change is for, and not as that makes it? */
-static int is_due(const struct sim_removal *r, const struct sim_task *t)
+static int is_due(const struct sim *s, const struct sim_removal *r,
+                  const struct sim_task *t)
 {
     int is_live = t->ended == NULL;
     if (!t->exists || t->pruned)
+        return 0;
+    const char *kind = r->o->filter->kind;
+    if (kind != NULL && (strcmp(kind, sim_kind_of(s, t)) != 0 ||
+                         (is_action(r, "delete") && may_stay(t))))
         return 0;
     if (is_action(r, "delete"))
         return !sim_is_held(&t->rec) &&
@@ -61,7 +73,7 @@ struct sim_removal *sim_removal_begin(struct sim *s, int named,
     for (int i = 0; i < s->n_tasks; i++) {
         const struct sim_task *t = &s->tasks[i];
         struct removal_task *m = &r->tasks[i];
-        m->is_due = is_due(r, t) && (named < 0 || named == t->named) &&
+        m->is_due = is_due(s, r, t) && (named < 0 || named == t->named) &&
                     (function == NULL || strcmp(function, t->function) == 0);
         m->is_in = m->is_due && strcmp(t->rec.status, "QUEUED") == 0 &&
                    (is_action(r, "stop") || is_action(r, "delete"));
@@ -132,10 +144,10 @@ void sim_removal_sends(struct sim *s, struct sim_removal *r, int argc,
                                memcmp(s->tasks[i].id, argv[ID], len[ID]) == 0;
 }
 
-static void removal_follow(struct sim_removal *r, struct removal_task *m,
-                           const struct sim_task *t)
+static void removal_follow(const struct sim *s, struct sim_removal *r,
+                           struct removal_task *m, const struct sim_task *t)
 {
-    m->is_due = m->is_due && is_due(r, t);
+    m->is_due = m->is_due && is_due(s, r, t);
     m->is_ours = m->is_gone ? m->is_ours : m->is_sent;
     m->is_gone =
         t->deleted || (t->ended != NULL && strcmp(t->ended, "STOPPED") == 0);
@@ -145,7 +157,7 @@ void sim_removal_look(struct sim *s)
 {
     for (struct sim_removal *r = s->removals; r != NULL; r = r->next)
         for (int i = 0; i < s->n_tasks; i++)
-            removal_follow(r, &r->tasks[i], &s->tasks[i]);
+            removal_follow(s, r, &r->tasks[i], &s->tasks[i]);
     for (int i = 0; i < s->n_tasks; i++) {
         const struct sim_task *t = &s->tasks[i];
         if (t->changed == s->n_calls && t->before.waits > 0 &&

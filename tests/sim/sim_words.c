@@ -225,8 +225,14 @@ static void change_requeued(struct sim *s, const struct sim_call_view *c,
     }
 }
 
-static void change_deleted(struct sim *s, struct sim_task *t)
+static void change_deleted(struct sim *s, const struct sim_call_view *c,
+                           struct sim_task *t)
 {
+    size_t len;
+    if (strcmp(reply_str(c->reply, 1, &len), "OK") != 0)
+        return; /* a bulk deletion has left it */
+    if (c->argc > 1)
+        sim_trim_check(s, t);
     if (sim_is_held(&t->rec))
         sim_fail(s, "%s was deleted, but is %s", t->id, t->rec.status);
     t->exists = t->acked = 0;
@@ -253,5 +259,5 @@ void sim_words_change(struct sim *s, const struct sim_call_view *c)
     else if (strcmp(c->verb, "enable_task") == 0)
         t->disabled = 0;
     else if (strcmp(c->verb, "delete_task") == 0)
-        change_deleted(s, t);
+        change_deleted(s, c, t);
 }
