@@ -35,7 +35,6 @@ struct queuer {
     int64_t next;         /* the first never begun */
     unsigned char *known; /* of each: 1: has a clear answer */
     int64_t *now_ms;      /* of each: Redis's clock when it was made up */
-    int n_fences;         /* tasks of queuer_confirm */
     struct control *control;
     struct history history;
     int intent_fd; /* see intent_note */
@@ -151,12 +150,13 @@ static void queuer_confirm(struct queuer *q)
     o.function = "quick";
     o.args = "[0,0]";
     o.durability = "3";
-    o.result_ttl_s = 30 * 86400; /* pruned last: see dump_pruned */
+    o.result_ttl_s = 30 * 86400; /* the clock jumps */
     do {
         char id[32];
         struct stint_err err = {0};
         struct stint_errors errors;
-        snprintf(id, sizeof(id), "f%d.%d.%d", q->slot, getpid(), q->n_fences++);
+        snprintf(id, sizeof(id), "f%d",
+                 atomic_fetch_add(&q->control->n_confirming, 1));
         o.id = id;
         history_add(&q->history, HISTORY_SPEC, OUTCOME_NONE, id, 0, 0, 0, 0, 0,
                     1);

@@ -57,8 +57,9 @@ struct control {
     int64_t begun_us;        /* when the load began, as history_now_us counts */
     int n_rounds, n_clients; /* see rounds.h */
     _Atomic int round_steps[SLOTS_MAX]; /* a client has done: two a round */
-    _Atomic int n_changes;              /* of limits and the breaker */
-    _Atomic int is_mended;              /* 1: "flaky" fails no more */
+    _Atomic int n_confirming; /* tasks f0, f1...: see queuer_confirm */
+    _Atomic int n_changes;    /* of limits and the breaker */
+    _Atomic int is_mended;    /* 1: "flaky" fails no more */
     struct control_link links[SLOTS_MAX];
     struct control_shim redis[2];
     struct control_shim workers[SLOTS_MAX];

@@ -156,7 +156,16 @@ static int dump_pruned(stint *s, const struct history *h, struct dump *d)
             return -1;
         n %= ASKED;
     }
-    return dump_pruned_some(s, h, d, ids, n);
+    if (dump_pruned_some(s, h, d, ids, n))
+        return -1;
+    for (int i = 0; i < atomic_load(&d->control->n_confirming); i++) {
+        struct stint_err err = {0};
+        snprintf(ids[0], sizeof(ids[0]), "f%d", i);
+        stint_status_free(stint_task_status(s, "main", ids[0], 0, &err));
+        if (err.code == STINT_NOT_FOUND && dump_pruned_some(s, h, d, ids, 1))
+            return -1;
+    }
+    return 0;
 }
 
 static int key_is_among(const char *key, const char *const *patterns, size_t n)

@@ -56,10 +56,7 @@ int rounds_prepare(stint *s, const char *dir)
     pool.running = POOL_RUNNING;
     pace.rate = PACE_RATE;
     pace.per_s = PACE_MS / 1000.0;
-    /* The check reads every result at the end, so ended tasks must not give way
-     * when a fault makes memory short. */
-    if (stint_set_memory(s, 0, -1, &err) ||
-        stint_set_limit(s, ROUNDS_GROUP, "one", &one, &err) ||
+    if (stint_set_limit(s, ROUNDS_GROUP, "one", &one, &err) ||
         stint_set_limit(s, ROUNDS_GROUP, "pool", &pool, &err) ||
         stint_set_limit(s, ROUNDS_GROUP, "pace", &pace, &err) ||
         stint_set_breaker(s, ROUNDS_GROUP, 3, 86400, &err) ||

@@ -76,11 +76,12 @@ int rounds_declared_has_run(stint *s);
 struct rounds_judge {
     struct {
         int queued_at; /* number of its first event; 0: none */
-        int is_held, has_ended;
+        int is_held, has_ended, has_completed;
+        int has_given_way; /* it was deleted because memory was short */
         int n_reports;
     } tasks[ROUNDS_MAX * ROUND_TASKS];
     int n_tasks; /* the highest number, plus one */
-    int n_events, n_opened, n_violations;
+    int n_events, n_opened, n_given_way, n_violations;
 };
 
 void rounds_violation(struct rounds_judge *j, int task, const char *text);

@@ -52,13 +52,18 @@ static int64_t check_task(const struct rounds_check *c, struct rounds_judge *j,
     snprintf(id, sizeof(id), "%d", n);
     struct stint_status *t =
         stint_task_status(c->s, ROUNDS_GROUP, id, STINT_WITH_OUTPUT, &err);
+    int is_called = ROUND[n % ROUND_TASKS] == KIND_CALLED;
+    if (t == NULL && j->tasks[n].has_given_way) {
+        if (!j->tasks[n].has_completed && !(is_called && c->may_lose))
+            rounds_violation(j, n, "it has given way, but had not completed");
+        return 0;
+    }
     if (t == NULL) {
         if (j->tasks[n].queued_at != 0 || !(c->may_lose || is_unique))
             rounds_violation(j, n, err.text);
         return 0;
     }
     /* If Redis has lost a call, it stops the child that comes for it. */
-    int is_called = ROUND[n % ROUND_TASKS] == KIND_CALLED;
     if (is_called && c->may_lose && strcmp(t->status, "STOPPED") == 0)
         t->last_run_time_ms = 0;
     else if (strcmp(t->status, "COMPLETED") != 0)
@@ -69,7 +74,8 @@ static int64_t check_task(const struct rounds_check *c, struct rounds_judge *j,
              strstr(t->result, ROUNDS_SECRET) == NULL ||
              (!is_unique && strtol(t->result + 1, NULL, 10) != n))
         rounds_violation(j, n, "its result is not its arguments");
-    else if (is_called && !c->may_lose && !has_stamp(c->s, n - 1, t->args))
+    else if (is_called && !c->may_lose && !j->tasks[n - 1].has_given_way &&
+             !has_stamp(c->s, n - 1, t->args))
         rounds_violation(j, n, "its workflow has stored another value");
     int64_t start_ms = t->last_run_time_ms;
     stint_status_free(t);
@@ -141,10 +147,12 @@ int rounds_check(const struct rounds_check *c)
         rounds_violation(j, -1, "the last declaration has not run");
     check_secrecy(c->node, j);
     printf(
-        "%d rounds: %d tasks ran, %d of them unique; %d events; "
+        "%d rounds: %d tasks ran, %d of them unique; %d more gave way; %d "
+        "events; "
         "%d changes each of settings and of tasks; breakers opened: %d; rate "
         "%s; %d violations\n",
-        c->n_rounds, n_ran, n_unique, j->n_events, c->n_changes, j->n_opened,
+        c->n_rounds, n_ran, n_unique, j->n_given_way, j->n_events, c->n_changes,
+        j->n_opened,
         c->clock_went_back ? "not judged, the clock went back" : "judged",
         j->n_violations);
     int n_violations = j->n_violations;

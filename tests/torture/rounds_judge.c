@@ -58,6 +58,22 @@ static void judge_live(struct rounds_judge *j, int n)
         rounds_violation(j, n, "more run than the limit allows");
 }
 
+/* A member of a batch stays until all other members and the callback have ended. */
+static void judge_gone(struct rounds_judge *j, int n)
+{
+    int first = n - n % ROUND_TASKS, is_needed = 0;
+    char kind = ROUND[n - first];
+    for (int k = first; k < first + ROUND_TASKS; k++)
+        is_needed |= kind != KIND_UNIQUE && kind != KIND_CALLBACK &&
+                     (kind == KIND_CALLED ? k == n - 1
+                                          : ROUND[k - first] != KIND_UNIQUE) &&
+                     j->tasks[k].queued_at != 0 && !j->tasks[k].has_ended;
+    if (!j->tasks[n].has_ended || is_needed)
+        rounds_violation(j, n, "it is deleted while it is needed");
+    j->tasks[n].has_given_way = 1;
+    j->n_given_way++;
+}
+
 int rounds_on_event(const struct stint_event *e, void *judge)
 {
     struct rounds_judge *j = judge;
@@ -76,6 +92,10 @@ int rounds_on_event(const struct stint_event *e, void *judge)
             rounds_violation(j, n, "different errors opened a breaker");
         return 0;
     }
+    if (strcmp(e->status, "GONE") == 0 && strcmp(e->verb, "prune") == 0) {
+        judge_gone(j, n);
+        return 0;
+    }
     if (j->tasks[n].has_ended)
         rounds_violation(j, n, "it changes after its end");
     if (j->tasks[n].queued_at == 0)
@@ -83,6 +103,7 @@ int rounds_on_event(const struct stint_event *e, void *judge)
     j->n_tasks = n < j->n_tasks ? j->n_tasks : n + 1;
     j->tasks[n].is_held = status == HS_ASSIGNED || status == HS_RUNNING;
     j->tasks[n].has_ended = status >= HS_COMPLETED;
+    j->tasks[n].has_completed = status == HS_COMPLETED;
     j->tasks[n].n_reports += strcmp(e->verb, "report") == 0;
     if (!j->tasks[n].has_ended)
         judge_live(j, n);

@@ -35,12 +35,11 @@ static int plans_are_equal(const struct plan *a, const struct plan *b)
  * B: opens a breaker. Returns the violations. */
 static int rounds_replay(const char *text)
 {
-    static const char letters[] = "QRNCB";
-    static const char *const words[][2] = {{"queue_task", "QUEUED"},
-                                           {"assign", "RUNNING"},
-                                           {"report", "QUEUED"},
-                                           {"report", "COMPLETED"},
-                                           {"report", "BREAKER_OPEN"}};
+    static const char letters[] = "QRNCBG";
+    static const char *const words[][2] = {
+        {"queue_task", "QUEUED"},   {"assign", "RUNNING"},
+        {"report", "QUEUED"},       {"report", "COMPLETED"},
+        {"report", "BREAKER_OPEN"}, {"prune", "GONE"}};
     static struct rounds_judge j;
     char letter, id[8];
     memset(&j, 0, sizeof(j));
@@ -67,6 +66,8 @@ TEST(test_each_rule_of_the_rounds_can_be_broken)
         {"N16 N16 C16", "N16 C16"},         /* steps */
         {"Q14 Q15 C15 C14", "Q14 Q15 C14"}, /* a workflow waits */
         {"Q15 C15", "Q15 C15 Q15"}, /* for a child that is queued once */
+        {"Q9 Q20 C9 C20 G9", "Q9 Q20 C9 G9"}, /* what is needed stays */
+        {"Q14 Q15 C15 C14 G15", "Q14 Q15 C15 G15"},
         {"B17", "B0"}};
     for (size_t i = 0; i < sizeof(good_and_bad) / sizeof(*good_and_bad); i++) {
         assert_int_equal(rounds_replay(good_and_bad[i][0]), 0);

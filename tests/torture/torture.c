@@ -132,6 +132,17 @@ static int campaign_plan(struct campaign *c)
                                                                          : 0;
 }
 
+/* The check tells a task that has given way from a lost one by its id, which Redis
+ * keeps for an hour. Returns 1 if that hour may pass by Redis's clock. */
+static int campaign_outlasts_ids(const struct campaign *c)
+{
+    int64_t ms = c->size.length_ms + 600000; /* with the drain */
+    for (int i = 0; i < c->plan.n; i++)
+        if (c->plan.acts[i].fault == FAULT_REDIS_CLOCK)
+            ms += llabs(c->plan.acts[i].arg);
+    return ms >= 3600000;
+}
+
 /* Does the plan have that fault, with an argument below `below`? */
 static int campaign_has(const struct campaign *c, int fault, int64_t below)
 {
@@ -164,6 +175,11 @@ static int campaign_rounds(struct campaign *c)
         node_do(&c->nodes[i], "CONFIG SET appendfsync always");
     stint *s = campaign_connect(c, &err);
     int rc = s != NULL ? rounds_prepare(s, c->dir) : -1;
+    if (rc == 0 && campaign_outlasts_ids(c)) {
+        printf(
+            "torture: over an hour may pass, so ended tasks do not give way\n");
+        rc = stint_set_memory(s, 0, -1, &err);
+    }
     stint_close(s);
     if (rc < 0 || campaign_replicate(c) < 0) {
         fprintf(stderr, "torture: the rounds cannot be set up %s\n", err.text);
