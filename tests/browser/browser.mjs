@@ -138,8 +138,10 @@ export async function leave(name) {
     return visit(current, '#/between');
 }
 
-// After a test that failed: takes a picture, and discards the page.
+// After a test that failed: prints what went wrong in the page, takes a picture, and discards
+// the page.
 export async function discard(name) {
+    for (const text of wrong) console.error(`  in the page: ${text}`);
     await picture(current, `wrong-${name}`).catch(() => {});
     await current?.context().close();
     current = loaded = null;

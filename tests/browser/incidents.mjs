@@ -183,10 +183,13 @@ export const flood = incident(async (f) => {
     const areUnharmed = bystanders(f, 'mail');
     queue({function: 'mail'}, 4000, ...f.at);
     f.stint('queue-task', 'remind', '--id', 'behind');
+    f.stint('queue-task', 'mail', '--id', 'reminder', '--start-time', '+1s');
+    f.stint('queue-task', 'remind', '--id', 'parent', '--priority', '1');
+    f.stint('queue-task', 'mail', '--id', 'child', '--depends-on', 'parent');
     const notice = await allSay(f, 'workers_behind', 'mail has');
     await follow(f, notice, '--purge');
-    await until('the task behind the flood has run', () =>
-        f.stint('task-status', 'behind').includes('COMPLETED'));
+    for (const id of ['behind', 'reminder', 'child'])
+        await until(`the task ${id} has run`, () => f.stint('task-status', id).includes('COMPLETED'));
     await isOver(f, notice, 'workers_behind');
     areUnharmed();
 });
