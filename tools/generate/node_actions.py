@@ -35,8 +35,8 @@ def table(source: Source) -> str:
         for action in actions.load(source))
     return f'''\
 /** The actions by name. schema/actions.toml explains their members.
- * @type {{Record<string, {{verb: import('../connection/verbs.js').Verb, states: string[],
- *     doneIn: string[], skips: object, postpones?: string,
+ * @type {{Record<string, {{verb: import('../connection/verbs.js').Verb,
+ *     states: string[], doneIn: string[], skips: object, postpones?: string,
  *     busy?: string[]}}>}} */
 const ACTIONS = {{
 {entries}}};

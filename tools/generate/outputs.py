@@ -67,7 +67,8 @@ OUTPUTS: list[Output] = [
     Output('core/task/task_kind.c', queued.c_names, 'names'),
     Output('core/task/task_kind.c', queued.for_c, 'kind'),
     Output('client/python/stint/_control/queued_kinds.py', queued.for_python),
-    Output('client/node/lib/control/queued_kinds.js', commonjs(queued.for_node)),
+    Output('client/node/lib/control/queued_kinds.js',
+           commonjs(queued.for_node)),
     Output('client/node/index.d.cts', queued.typescript, 'kinds'),
     Output('broker/web/filter.js', queued.for_web, 'kinds'),
     Output('docs/guides/changing.md', queued.table, 'kinds'),
@@ -105,7 +106,8 @@ OUTPUTS: list[Output] = [
     Output('core/redis/script.h', c_verbs.positions, 'positions'),
     Output('client/lib/diagnose/sentences.c', reasons.for_c),
     Output('client/python/stint/_control/why_sentences.py', reasons.for_python),
-    Output('client/node/lib/control/why_sentences.js', commonjs(reasons.for_node)),
+    Output('client/node/lib/control/why_sentences.js',
+           commonjs(reasons.for_node)),
     Output(openapi.PATH, openapi.write),
 
     # From calls.toml:

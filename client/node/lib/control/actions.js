@@ -2,8 +2,8 @@
 // Generated from schema/ by tools/generate. Do not edit.
 'use strict';
 /** The actions by name. schema/actions.toml explains their members.
- * @type {Record<string, {verb: import('../connection/verbs.js').Verb, states: string[],
- *     doneIn: string[], skips: object, postpones?: string,
+ * @type {Record<string, {verb: import('../connection/verbs.js').Verb,
+ *     states: string[], doneIn: string[], skips: object, postpones?: string,
  *     busy?: string[]}>} */
 const ACTIONS = {
     'stop': {

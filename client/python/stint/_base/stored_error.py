@@ -25,8 +25,8 @@ _DEPTH_MAX = 8
 _TAG = "$stint"  # the only key of an object that stands for another type
 # Exceptions of Python itself keep these outside their __dict__.
 _SLOTS = ((OSError, ("errno", "strerror", "filename")),)
-# The names of fields that may hold credentials. client/node/lib/base/stored_error.js has
-# the same.
+# The names of fields that may hold credentials.
+# client/node/lib/base/stored_error.js has the same.
 _SECRET = (
     "(?i)(headers?|hdrs|cookies?|config|configuration|options|request|^_?req|"
     "auth|authorization|password|secret|token|api[-_]?key|credentials?)$")
