@@ -220,7 +220,7 @@ test('the manual\'s hooks and schema', async (t) => {
         import {z} from 'zod';
         const tenants = new AsyncLocalStorage(), seen = [];
         const durations = {observe: (name) => seen.push(name, tenants.getStore())};
-        const database = {connect: () => seen.push('connect'), end: () => seen.push('end')};
+        const connect = () => seen.push('connect') && {end: () => seen.push('end')};
         ${hooks}
         tenants.enterWith('acme');
         ${schemas}
