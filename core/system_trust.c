@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "system_trust.h"
 
+#include <dirent.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -11,17 +12,46 @@ static const char *const files[] = {
     "/etc/ssl/ca-bundle.pem",                            /* SUSE */
     "/etc/ssl/cert.pem"};
 
+static bool has_entries(const char *folder)
+{
+    DIR *dir = opendir(folder);
+    if (dir == NULL)
+        return access(folder, X_OK) == 0; /* OpenSSL need not list it */
+    const struct dirent *entry;
+    do
+        entry = readdir(dir);
+    while (entry != NULL && entry->d_name[0] == '.');
+    bool has = entry != NULL;
+    closedir(dir);
+    return has;
+}
+
+static bool openssl_finds_them(void)
+{
+    return getenv(X509_get_default_cert_file_env()) ||
+           getenv(X509_get_default_cert_dir_env()) ||
+           access(X509_get_default_cert_file(), R_OK) == 0 ||
+           has_entries(X509_get_default_cert_dir());
+}
+
+/* Returns NULL if there is none. */
+static const char *file_find(void)
+{
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+        if (access(files[i], R_OK) == 0)
+            return files[i];
+    return NULL;
+}
+
 int system_trust_load(SSL_CTX *ctx)
 {
     if (SSL_CTX_set_default_verify_paths(ctx) != 1)
         return -1;
-    if (getenv(X509_get_default_cert_file_env()) ||
-        getenv(X509_get_default_cert_dir_env()) ||
-        access(X509_get_default_cert_file(), R_OK) == 0 ||
-        access(X509_get_default_cert_dir(), X_OK) == 0)
-        return 0;
-    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
-        if (access(files[i], R_OK) == 0)
-            return SSL_CTX_load_verify_locations(ctx, files[i], NULL) ? 0 : -1;
-    return 0;
+    const char *file = openssl_finds_them() ? NULL : file_find();
+    return !file || SSL_CTX_load_verify_locations(ctx, file, NULL) ? 0 : -1;
+}
+
+bool system_trust_is_missing(void)
+{
+    return !openssl_finds_them() && file_find() == NULL;
 }

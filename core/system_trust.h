@@ -6,9 +6,13 @@
 #define STINT_SYSTEM_TRUST_H
 
 #include <openssl/ssl.h>
+#include <stdbool.h>
 
 /* Makes `ctx` trust them, or what SSL_CERT_FILE and SSL_CERT_DIR name. Returns
  * 0, or -1 with the reason in OpenSSL's queue of errors. */
 int system_trust_load(SSL_CTX *ctx);
+
+/* Returns true if the host has none, as a slim image of a container. */
+bool system_trust_is_missing(void);
 
 #endif

@@ -13,6 +13,7 @@
 
 #include "alerts.h"
 #include "alerts_away.h"
+#include "system_trust.h"
 #include "text/json_build.h"
 #include "text/log.h"
 #include "time/clock.h"
@@ -115,9 +116,16 @@ static void hook_on_sent(struct delivery *d, int code, void *arg)
 static void hook_on_retry(struct delivery *d, int code, void *arg)
 {
     struct hook *h = arg;
-    hook_say(h, STINT_LOG_WARN, log_text("delivery", delivery_id(d)),
-             log_n("status", code),
-             log_text("text", "not delivered, and will be tried again"));
+    bool trusts_none = h->c.is_https && system_trust_is_missing();
+    hook_say(
+        h, STINT_LOG_WARN, log_text("delivery", delivery_id(d)),
+        log_n("status", code),
+        log_text(
+            "text",
+            trusts_none
+                ? "not delivered, because this host trusts no certificate: "
+                  "install ca-certificates"
+                : "not delivered, and will be tried again"));
 }
 
 /* Sends as many events at once as allowed. After the last one the page is

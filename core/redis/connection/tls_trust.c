@@ -118,6 +118,12 @@ int tls_trust_refusal(const struct tls_trust *trust, const SSL *ssl,
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+        if (*trust->conf->tls_ca == '\0' && system_trust_is_missing())
+            return err_set(err, STINT_AUTH,
+                           "the certificate of Redis at %.60s is refused: this "
+                           "host trusts none; install ca-certificates, or set "
+                           "tls_ca in the URL",
+                           shown);
         return err_set(err, STINT_AUTH,
                        "the certificate of Redis at %.60s is refused: %.50s; "
                        "trust it by tls_ca or tls_fingerprint in the URL",

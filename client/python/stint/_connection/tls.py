@@ -55,6 +55,17 @@ def tls_files_check(url: Url) -> None:
                         % (parameter, own[parameter]), "INVALID")
 
 
+def _trust_host(context: ssl.SSLContext) -> None:
+    """Raises SSLError if the host has no certificates."""
+    context.load_default_certs()
+    folder = ssl.get_default_verify_paths().capath  # it is read when needed
+    if not context.cert_store_stats()["x509"] and not (folder and (
+            not os.access(folder, os.R_OK) or os.listdir(folder))):
+        raise ssl.SSLError(ssl.SSL_ERROR_SSL,
+                           "this host trusts no certificate: install "
+                           "ca-certificates, or set tls_ca in the URL")
+
+
 def tls_context(url: Url, name: str) -> ssl.SSLContext:
     """name: what connections of asyncio expect, whichever host they have."""
     class Named(ssl.SSLContext):
@@ -68,7 +79,7 @@ def tls_context(url: Url, name: str) -> ssl.SSLContext:
     if verify == "none":
         context.verify_mode = ssl.CERT_NONE
     elif not ca:
-        context.load_default_certs()
+        _trust_host(context)
     elif os.path.isdir(ca):
         context.load_verify_locations(capath=ca)
     else:
