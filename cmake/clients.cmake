@@ -50,7 +50,8 @@ function(stint_node folder)
                 ${PROJECT_BINARY_DIR}/lua/testing.lua
                 ${PROJECT_BINARY_DIR}/lua/lua.cjs
           DESTINATION ${folder} ${ARGN})
-  install(PROGRAMS client/node/bin/stint DESTINATION ${folder}/bin ${ARGN})
+  install(PROGRAMS client/node/bin/stint client/node/bin/stint.bin
+          DESTINATION ${folder}/bin ${ARGN})
   install(DIRECTORY client/node/lib DESTINATION ${folder} ${ARGN})
 endfunction()
 stint_node(${CMAKE_INSTALL_DATADIR}/stint/node COMPONENT node)

@@ -55,9 +55,8 @@ function programBuild() {
         if (!fs.existsSync(path.join(tree, 'cmake_install.cmake')))
             cmake('-S', ROOT, '-B', tree, '-DBUILD_TESTING=OFF');
         cmake('--build', tree, '--target', 'stint-bundled', '-j', `${os.cpus().length || 1}`);
-        for (const component of ['bundle', 'bundle-libraries'])
-            cmake('--install', tree, '--component', component, '--strip',
-                  '--prefix', path.join(PROGRAM, platformName()));
+        cmake('--install', tree, '--component', 'bundle', '--strip',
+              '--prefix', path.join(PROGRAM, platformName()));
         return '';
     } catch {
         fs.rmSync(PROGRAM, {recursive: true, force: true});

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Builds the package for pip. In a checkout on Linux, scikit-build-core builds
-the program into the wheel and auditwheel adds its libraries. If that is not
+the program into the wheel and auditwheel names its platform. If that is not
 possible, setuptools builds the client alone, with a note that says why.
 
 A copy of this folder is built, so the folder may belong to somebody else, and
@@ -15,6 +15,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import zipfile
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -88,8 +89,13 @@ def _wheel_with_program(directory: str, settings: dict[str, Any]) -> str:
         plain = build.build_wheel(str(copy / "plain"), {
             "cmake.source-dir": str(ROOT),
             "build-dir": str(ROOT / tree) if tree else "", **settings})
-        subprocess.run([sys.executable, "-m", "auditwheel", "repair", "-w",
-                        copy / "repaired", copy / "plain" / plain], check=True)
+        with zipfile.ZipFile(copy / "plain" / plain) as archive:
+            # auditwheel would add this host's libraries a second time.
+            own = ["--exclude=" + os.path.basename(name)
+                   for name in archive.namelist() if "/lib/lib" in name]
+        subprocess.run([sys.executable, "-m", "auditwheel", "repair", *own,
+                        "-w", copy / "repaired", copy / "plain" / plain],
+                       check=True)
         [wheel] = (copy / "repaired").iterdir()
         shutil.copy(wheel, directory)
         return wheel.name

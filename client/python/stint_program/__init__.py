@@ -36,6 +36,9 @@ def _absence() -> str:
         return ("the program runs only on Linux, so only the client is "
                 "installed.\nRun workers in a container, or on Windows in WSL "
                 "2. See docs/install.md.")
+    if os.path.exists("/etc/alpine-release"):
+        return ("the program needs glibc, which Alpine lacks, so run workers "
+                "in an image such as python:slim.")
     try:
         with open(os.path.join(_HERE, "absent.txt")) as f:
             why = f.read().strip()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-# Runs when a component of cmake/bundle.cmake is installed. Copies the libraries
-# that `program` needs, or their licences. A library whose licence cannot be
+# Runs when the component of cmake/bundle.cmake is installed. Copies the libraries
+# that `program` needs, and their licences. A library whose licence cannot be
 # found is an error.
 cmake_policy(VERSION 3.18)
 set(to "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}")
@@ -10,6 +10,10 @@ set(to "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}")
 function(library_copy path)
   get_filename_component(name "${path}" NAME)
   configure_file("${path}" "${to}/lib/${name}" COPYONLY)
+  execute_process(COMMAND "${glibc_lower}" "${to}/lib/${name}" RESULT_VARIABLE status)
+  if(NOT status EQUAL 0)
+    message(FATAL_ERROR "the copy of ${path} cannot be changed")
+  endif()
 endfunction()
 
 # lines(VARIABLE COMMAND...): what the command prints; nothing if it fails.
@@ -59,13 +63,6 @@ set(own ${libraries})
 list(FILTER own INCLUDE REGEX "/libstint\\.so[^/]*$")
 list(REMOVE_ITEM libraries ${own})
 
-if(component STREQUAL "bundle-libraries")
-  foreach(path IN LISTS libraries)
-    library_copy("${path}")
-  endforeach()
-  return()
-endif()
-
 library_copy("${own}")
 if(CMAKE_INSTALL_DO_STRIP)
   get_filename_component(name "${own}" NAME)
@@ -73,8 +70,10 @@ if(CMAKE_INSTALL_DO_STRIP)
 endif()
 set(index "The program comes with these libraries. Each line names the source\n"
           "package that the library was built from. Its licence is in the folder\n"
-          "that has the library's name.\n\n")
+          "that has the library's name. Where a library asked for glibc 2.36 only for\n"
+          "arc4random, its table of versions was changed to ask for an older one.\n\n")
 foreach(path IN LISTS libraries)
+  library_copy("${path}")
   get_filename_component(name "${path}" NAME)
   string(REGEX REPLACE "\\.so.*" "" folder "${name}")
   origin_find("${path}")
