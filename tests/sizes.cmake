@@ -69,7 +69,7 @@ list(APPEND unsanitized_tests "script/test_(calls|storm)" ".*_(long|many)"
 set(threads_tests "unit/test_(confine|thread)" "script/test_(async|async_threads|embed)")
 
 # tests/run --long runs these again with the newest versions of what they download.
-set(newest_tests ".*-new(/.*)?" "hosted/.*" "install/(build|test_pip|test_npm)"
+set(newest_tests ".*-new(/.*)?" "hosted/.*" "install/(build|test_pip|test_npm|test_tools)"
   "system/test_(brevity|nestjs|node_libraries|python_apps|recipes)")
 
 # ---- Other servers -----------------------------------------------------------------

@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash disable=SC2034,SC2154
-# What test_pip.sh and test_npm.sh check with each installation. With the argument
-# `all`, they also build from the folders of a checkout, which repeats the work for
-# a git URL.
+# What test_pip.sh, test_npm.sh and test_tools.sh check with each installation.
 . "$(dirname "$0")/lib.sh"
-ways=${1:-}
 
-builds_share
 packages_find
-checkout=$tmp/checkout
-quietly git clone "$dist/work/checkout" "$checkout"
+
+# checkout_make: sets $checkout to a clone of the source, for a test that builds it
+checkout_make() {
+    builds_share
+    checkout=$tmp/checkout
+    quietly git clone "$dist/work/checkout" "$checkout"
+}
 without_tools=(env PKG_CONFIG_LIBDIR=/nonexistent PKG_CONFIG_PATH=)
 
 # What the application may find in PATH: no other stint, and no python.
@@ -66,8 +67,7 @@ self_contained() {
     while read -r name _ path _; do
         name=${name%%[-.]*}
         case $name in libc | libm | libstint) continue ;; esac
-        # Every manylinux has zlib.
-        [[ $path == "$tmp"/* || $name == libz ]] || fail "$1 needs $path"
+        [[ $path == "$tmp"/* ]] || fail "$1 needs $path"
         compgen -G "$2/licenses/$name*/copyright" >/dev/null ||
             fail "$1 lacks the licence of $name"
         seen=$((seen + 1))
@@ -77,56 +77,11 @@ self_contained() {
     ok "$1 has its libraries and their licences"
 }
 
-# trust_check WHAT COMMAND: on a host that keeps its certificates where SUSE does
-trust_check() {
-    local url
-    if ! unshare -rm true 2>/dev/null; then
-        echo "# no mount namespaces: only test_bare_root.sh checks the certificates"
-        return
-    fi
-    service_start tls
-    # shellcheck disable=SC2016
-    local elsewhere=(env -u SSL_CERT_FILE -u SSL_CERT_DIR unshare -rm sh -c '
-        mount -t tmpfs none /usr/lib/ssl && mount -t tmpfs none /etc/ssl &&
-        { [ -z "$0" ] || cp "$0" /etc/ssl/ca-bundle.pem; } && exec "$@"')
-    exits "$1 trusts the host's certificates" 0 \
-        "${elsewhere[@]}" "$service/ca.crt" "$2" queue-task f --url "${url%%\?*}"
-    exits "$1 trusts no others" 3 \
-        "${elsewhere[@]}" "" "$2" queue-task f --url "${url%%\?*}"
-    contains "$1 says so" certificate "$errout"
-    service_stop
-}
-
-# hosted_check WHAT STREAM...
-hosted_check() {
-    service_start tls no-config no-function failover
-    stream=("${@:2}")
-    STINT_URL=$url failover_survive "$1" .
-    service_stop
-}
-
-# launcher_check WHAT COMMAND
-launcher_check() {
-    local pid
-    exits "$1 passes the exit status on" 2 "${plainly[@]}" "$2" no-such-command
-    redis_reset
-    exits "$1: a worker without redis-server" 1 "${no_redis[@]}" "${serve[@]}"
-    contains "$1: it says how to get one" "apt install redis-server" "$errout"
-    exits "$1: delay() without redis-server" 1 "${no_redis[@]}" "${main[@]}" queue
-    contains "$1: it says so, too" "apt install redis-server" "$errout"
-    worker_start "${serve[@]}"
-    equal "$1 becomes the worker, which gets all signals" "$pid" "$(worker_pid)"
-    kill_hard "$pid"
-}
-
-# worker_start COMMAND...: sets $pid, and $name to the name of the worker
-worker_start() {
-    name=w$checks
-    "${plainly[@]}" "$@" --name "$name" >"$tmp/worker.log" 2>&1 </dev/null &
-    pid=$!
-    pids+=("$pid")
-    until_true 30 "the worker has started" worker_pid >/dev/null
-}
-worker_pid() {
-    "$STINT" workers --json | grep "\"$name\"" | json_field pid
+# alpine_check WHAT COMMAND...
+alpine_check() {
+    unshare -rm true 2>/dev/null || return 0
+    exits "$1 on Alpine" 127 unshare -rm sh -c \
+        'mount -t tmpfs none /etc && touch /etc/alpine-release && exec "$@"' - \
+        "${plainly[@]}" "${@:2}" --version
+    contains "it says what to do" "run workers in an image such as" "$errout"
 }

@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # shellcheck disable=SC2034,SC2154
-# Installs Stint in every way that pip offers, and runs the application in app/ with
-# each installation.
+# Installs Stint from its source in every way that pip offers, and runs the application
+# in app/ with each installation. With the argument `all`, it also builds from a folder
+# of a checkout. test_tools.sh installs the wheel with the program.
 . "$(dirname "$0")/checks.sh"
+ways=${1:-}
+checkout_make
 
 python=/usr/bin/python3
 venv="$tmp/a venv"
@@ -21,14 +24,6 @@ by_pip() {
         --no-compile --no-cache-dir "$1"
 }
 
-by_pip "${wheel}[redis]"
-grep -q 'does not provide the extra' "$tmp/command.log" && fail "no extra [redis]"
-application_run "the wheel" own
-self_contained "the wheel" "$(echo "$venv"/lib/*/site-packages/stint_program)"
-trust_check "the wheel" "$venv/bin/stint"
-launcher_check "pip's stint" "$venv/bin/stint"
-hosted_check "the wheel" "$venv/bin/python" stream.py
-
 by_pip "git+file://$checkout"
 application_run "pip with a git URL" own
 self_contained "pip with a git URL" "$(echo "$venv"/lib/*/site-packages/stint_program)"
@@ -45,6 +40,7 @@ client_alone "pip without build tools" "$venv/bin/stint" hiredis
 
 by_pip "$(echo "$dist"/*-any.whl)"
 client_alone "the wheel for other systems" "$venv/bin/stint" "the client alone"
+alpine_check "pip's stint" "$venv/bin/stint"
 exits "pip's stint on macOS" 127 "${plainly[@]}" "$venv/bin/python" -c \
     'import sys, stint_program; sys.platform = "darwin"; sys.exit(stint_program.main())'
 contains "it says how to run a worker" "in a container" "$errout"
