@@ -116,25 +116,45 @@ static const char *value_skip(const char *s)
     return s;
 }
 
-/* The text is valid JSON: so no check for its end. */
+/* Reads the member that begins at `s`, and returns where the next one does. The
+ * text is valid JSON, so this need not check for its end. */
+static const char *member_read(const char *s, struct frame_text *key,
+                               struct frame_text *value)
+{
+    const char *end = string_skip(s);
+    *key = (struct frame_text){s + 1, (size_t)(end - s) - 2};
+    value->text = space_skip(space_skip(end) + 1);
+    end = value_skip(value->text);
+    value->len = (size_t)(end - value->text);
+    s = space_skip(end);
+    return *s == ',' ? space_skip(s + 1) : s;
+}
+
+void frame_values(const char *json, int n, const char *const keys[],
+                  struct frame_text found[])
+{
+    struct frame_text key, value;
+    const char *s = space_skip(space_skip(json) + 1);
+    memset(found, 0, (size_t)n * sizeof(*found));
+    for (int n_left = n; n_left > 0 && *s == '"';) {
+        s = member_read(s, &key, &value);
+        for (int i = 0; i < n; i++) {
+            if (found[i].text == NULL && *keys[i] == *key.text &&
+                strncmp(keys[i], key.text, key.len) == 0 &&
+                keys[i][key.len] == '\0') {
+                found[i] = value;
+                n_left--;
+            }
+        }
+    }
+}
+
 const char *frame_value(const char *json, const char *key, size_t *len)
 {
-    size_t key_len = strlen(key);
-    const char *s = space_skip(space_skip(json) + 1);
-    while (*s == '"') {
-        const char *name = s + 1;
-        s = space_skip(string_skip(s));
-        int is_it = strncmp(name, key, key_len) == 0 && name[key_len] == '"';
-        const char *value = space_skip(s + 1);
-        const char *end = value_skip(value);
-        *len = (size_t)(end - value);
-        if (is_it)
-            return value;
-        s = space_skip(end);
-        if (*s == ',')
-            s = space_skip(s + 1);
-    }
-    return NULL;
+    struct frame_text found;
+    frame_values(json, 1, &key, &found);
+    *len = found.len;
+    return found.text;
 }
 
 /* ---- Writing ------------------------------------------------------------- */

@@ -42,6 +42,15 @@ struct json_t *frame_parse(const char *json, size_t len, const char **type,
  * frame_parse. NULL: there is no such key. */
 const char *frame_value(const char *json, const char *key, size_t *len);
 
+struct frame_text {
+    const char *text; /* NULL: there is no such key */
+    size_t len;
+};
+
+/* Finds the values of n keys in one pass. */
+void frame_values(const char *json, int n, const char *const keys[],
+                  struct frame_text found[]);
+
 /* To write a frame, call frame_begin, which empties the buffer, add the text,
  * and call frame_end. The buffer needs room for FRAME_HEAD + FRAME_BYTES_MAX.
  * -1: it is too long, or out of memory. */

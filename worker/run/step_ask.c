@@ -24,15 +24,19 @@ static const char *const ops[STEP_OP_N] = {
     [STEP_OP_BEGIN] = "begin",       [STEP_OP_BEGIN_CALL] = "begin_call",
     [STEP_OP_ABANDON] = "abandon"};
 
+enum { N, OP, NAME, DETAIL, TIMEOUT_MS, BRIEF, VALUE, CHILDREN, N_MEMBERS };
+
+static const char *const keys[N_MEMBERS] = {
+    "n", "op", "name", "detail", "timeout_ms", "brief", "value", "children"};
+
 /* Returns -1 if the member is absent, or no whole number. */
-static int64_t whole_read(const char *json, const char *key)
+static int64_t whole_read(struct frame_text member)
 {
-    size_t len;
     int64_t n = 0;
-    const char *text = frame_value(json, key, &len);
-    if (text == NULL || len > N_DIGITS_MAX)
+    const char *text = member.text;
+    if (text == NULL || member.len > N_DIGITS_MAX)
         return -1;
-    for (size_t i = 0; i < len; i++) {
+    for (size_t i = 0; i < member.len; i++) {
         if (text[i] < '0' || text[i] > '9')
             return -1;
         n = n * 10 + (text[i] - '0');
@@ -42,10 +46,10 @@ static int64_t whole_read(const char *json, const char *key)
 
 /* Copies a string of the frame; an absent one is empty. Returns -1 if it is
  * something else, or too long. */
-static int string_read(const char *json, const char *key, char *to, size_t cap)
+static int string_read(struct frame_text member, char *to, size_t cap)
 {
-    size_t len;
-    const char *text = frame_value(json, key, &len);
+    size_t len = member.len;
+    const char *text = member.text;
     json_t *parsed = NULL;
     *to = '\0';
     if (text == NULL)
@@ -69,10 +73,10 @@ static int string_read(const char *json, const char *key, char *to, size_t cap)
     return fits ? 0 : -1;
 }
 
-static int op_read(struct step_ask *ask, const char *json)
+static int op_read(struct step_ask *ask, struct frame_text member)
 {
     char op[16];
-    if (string_read(json, "op", op, sizeof(op)) < 0)
+    if (string_read(member, op, sizeof(op)) < 0)
         return -1;
     for (ask->op = 0; ask->op < STEP_OP_PROGRESS; ask->op++)
         if (strcmp(op, ops[ask->op]) == 0)
@@ -95,15 +99,13 @@ static int children_join(struct buf *to, const json_t *list)
     return 0;
 }
 
-static int children_read(struct step_ask *ask, const char *json,
+static int children_read(struct step_ask *ask, struct frame_text member,
                          struct stint_err *err)
 {
     struct buf all;
-    size_t len;
-    const char *text = frame_value(json, "children", &len);
-    if (text == NULL)
+    if (member.text == NULL)
         return 0;
-    json_t *list = json_loadb(text, len, 0, NULL);
+    json_t *list = json_loadb(member.text, member.len, 0, NULL);
     buf_init(&all, FRAME_BYTES_MAX);
     int rc = children_join(&all, list);
     json_decref(list);
@@ -119,40 +121,40 @@ static int children_read(struct step_ask *ask, const char *json,
 
 int step_ask_read(struct step_ask *ask, const char *json, struct stint_err *err)
 {
+    struct frame_text all[N_MEMBERS];
+    frame_values(json, N_MEMBERS, keys, all);
     ask->children = NULL;
-    ask->n = whole_read(json, "n");
+    ask->n = whole_read(all[N]);
     if (ask->n < 0)
         return err_set(err, STINT_INVALID, "a step without a whole number n");
-    if (op_read(ask, json) < 0)
+    if (op_read(ask, all[OP]) < 0)
         return err_set(err, STINT_INVALID,
                        "step: op must be complete, fail, sleep, signal, call, "
                        "part, join, load, begin, begin_call or abandon");
-    if (string_read(json, "name", ask->name, sizeof(ask->name)) < 0 ||
+    if (string_read(all[NAME], ask->name, sizeof(ask->name)) < 0 ||
         (ask->op != STEP_OP_LOAD &&
          !journal_name_is_valid(ask->name, strlen(ask->name))))
         return err_set(err, STINT_INVALID,
                        "step: name must be a text of 1 to %d bytes without "
                        "control characters",
                        STINT_STEP_NAME_LEN);
-    if (string_read(json, "detail", ask->detail, sizeof(ask->detail)) < 0)
+    if (string_read(all[DETAIL], ask->detail, sizeof(ask->detail)) < 0)
         return err_set(err, STINT_INVALID,
                        "step: detail must be a text of at most %d bytes",
                        STEP_DETAIL_LEN);
-    size_t len;
     ask->timeout_ms = 0;
-    if (ask->op == STEP_OP_BEGIN && frame_value(json, "timeout_ms", &len) &&
-        (ask->timeout_ms = whole_read(json, "timeout_ms")) <= 0)
+    if (ask->op == STEP_OP_BEGIN && all[TIMEOUT_MS].text != NULL &&
+        (ask->timeout_ms = whole_read(all[TIMEOUT_MS])) <= 0)
         return err_set(err, STINT_INVALID,
                        "step: timeout_ms must be a whole number above 0");
-    const char *brief = frame_value(json, "brief", &len);
+    const char *brief = all[BRIEF].text;
     ask->is_brief =
         ask->op == STEP_OP_COMPLETE && brief != NULL && *brief == 't';
-    ask->value = frame_value(json, "value", &ask->value_len);
-    if (ask->value == NULL)
-        ask->value_len = 0;
-    else if (journal_value_check(ask->value, ask->value_len, err) < 0)
+    ask->value = all[VALUE].text;
+    ask->value_len = all[VALUE].len;
+    if (ask->value != NULL && journal_value_check(ask->value, ask->value_len, err) < 0)
         return -1;
-    return children_read(ask, json, err);
+    return children_read(ask, all[CHILDREN], err);
 }
 
 char *step_refusal_write(const char *code, const char *text)

@@ -16,6 +16,7 @@ from .generated import JSON_DEPTH_MAX
 _DIFFERENT = ("e+", "e-", "\\u")
 _TOKEN = re.compile(r'("(?:[^"\\]|\\.)*")|e[+-][0-9]+')
 _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
+_scan = vars(json.JSONDecoder())["scan_once"]
 _SCALARS: dict[type, Callable[[Any], str]] = {str: encode_basestring, int: repr}
 _SHORT = 8  # items of a list
 _ESCAPE = re.compile(r"\\(?:u(....)|.)")
@@ -93,9 +94,21 @@ def _write(v: Any) -> str:
     return _encode(v)
 
 
+def loads(text: str) -> Any:
+    """Does what json.loads does, but sooner for a text without blanks around
+    it."""
+    try:
+        value, end = _scan(text, 0)
+    except StopIteration:
+        end = -1
+    return value if end == len(text) else json.loads(text)
+
+
 def dumps(v: Any, depth: int = JSON_DEPTH_MAX) -> str:
     """Returns the JSON. depth: of arrays and objects within each other. Raises
     Unfit."""
+    if type(v) is int and -2**63 <= v < 2**63:
+        return repr(v)
     _check(v, depth)
     text = _write(v)
     for part in _DIFFERENT:

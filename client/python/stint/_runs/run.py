@@ -132,11 +132,6 @@ class Run:
         self._saving = threading.Lock()
         # True for each state that Redis has; False: no answer will come.
         self._saved: queue.SimpleQueue[bool] = queue.SimpleQueue()
-        #: When the run times out, in seconds since the epoch by Redis's clock.
-        #: In a workflow it moves whenever a step begins or ends.
-        self.deadline: float | None = None
-        if isinstance(frame.get("deadline"), (int, float)):
-            self.deadline = frame["deadline"] / 1000
         #: "timeout", "stopped" or "shutdown", once the run has to end.
         self.cancel_reason: str | None = None
         self._until: float | None = None
@@ -144,6 +139,8 @@ class Run:
         if isinstance(frame.get("timeout"), (int, float)):
             self._timeout_s = frame["timeout"]
             self._until = time.monotonic() + self._timeout_s
+        ms = frame.get("deadline")
+        self.deadline = ms / 1000 if isinstance(ms, (int, float)) else None
         self._send = send
         self._steps_of = steps_of  # makes what does the methods of workflows
         self._overlaps = False  # with other work of its process
@@ -194,11 +191,19 @@ class Run:
             return None
         return max(0.0, self._until - time.monotonic())
 
-    def _restart_clock(self, seconds: float | None = None) -> None:
-        if self._until is not None and self.deadline is not None:
-            until = time.monotonic() + (seconds or self._timeout_s)
-            self.deadline += until - self._until
-            self._until = until
+    @property
+    def deadline(self) -> float | None:
+        """When the run times out, in seconds since the epoch by Redis's clock.
+        In a workflow it moves whenever a step begins or ends."""
+        at, until = self._deadline
+        return at + (self._until - until) if at and until and self._until else at
+
+    @deadline.setter
+    def deadline(self, at: float | None) -> None:
+        self._deadline = at, self._until
+
+    def _restart_clock(self, ms: int | None = None) -> None:
+        self._until = time.monotonic() + (ms / 1000 if ms else self._timeout_s)
 
     def _is_replayed(self, frame: dict[str, Any]) -> bool:
         """Returns True if a replay holds the frame back."""

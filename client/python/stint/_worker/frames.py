@@ -3,16 +3,17 @@
 bytes and a JSON object (worker/PROTOCOL.md)."""
 from __future__ import annotations
 
-import json
 import os
 import socket
 import struct
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 from .._base.generated import FRAME_BYTES_MAX
+from .._base.json import loads
 
-_scan = json.JSONDecoder().raw_decode
+_HEAD = struct.Struct(">I")
 
 
 class BrokenFrame(Exception):
@@ -28,15 +29,12 @@ class BrokenFrame(Exception):
 def frame(text: str) -> bytes:
     """Makes a frame of the text of a JSON object."""
     data = text.encode("utf-8")
-    return struct.pack(">I", len(data)) + data
+    return _HEAD.pack(len(data)) + data
 
 
 def decode(data: bytes | bytearray) -> dict[str, Any]:
     try:
-        text = data.decode("utf-8")
-        o, end = _scan(text) if text[0] == "{" else (None, 0)
-        if end < len(text):  # it has blanks around it, or is broken
-            o = json.loads(text)
+        o = loads(data.decode("utf-8"))
     except (ValueError, RecursionError) as why:
         raise BrokenFrame("json", "is not JSON: %s" % why) from None
     if not isinstance(o, dict):
@@ -55,16 +53,18 @@ class Frames:
     def feed(self, data: bytes) -> list[dict[str, Any]]:
         """Returns the frames that are complete. Raises BrokenFrame."""
         found: list[dict[str, Any]] = []
-        self.rest += data
+        rest = self.rest
+        rest += data
         try:
-            while len(self.rest) >= 4:
-                (size,) = struct.unpack_from(">I", self.rest)
+            while len(rest) >= 4:
+                (size,) = _HEAD.unpack_from(rest)
                 if not 1 <= size <= FRAME_BYTES_MAX:
                     raise BrokenFrame("length", "has %d bytes" % size)
-                if len(self.rest) < 4 + size:
+                end = 4 + size
+                if len(rest) < end:
                     break
-                found.append(decode(self.rest[4:4 + size]))
-                del self.rest[:4 + size]
+                found.append(decode(rest[4:end]))
+                del rest[:end]
         except BrokenFrame as why:
             why.before = found
             raise
@@ -97,15 +97,13 @@ class Outlet:
     def __init__(self, sock: socket.socket, *, threads: bool) -> None:
         self._sock = sock
         self._send = _libc_send() if threads else None
-        self._identity = self._cookie
+        self._identity: Callable[[], object] = partial(
+            sock.getsockopt, socket.SOL_SOCKET, _SO_COOKIE, 8)
         try:
             self.adopt()
         except OSError:  # some sandboxes have no cookies
             self._identity = self._inode
             self.adopt()
-
-    def _cookie(self) -> object:
-        return self._sock.getsockopt(socket.SOL_SOCKET, _SO_COOKIE, 8)
 
     def _inode(self) -> object:
         s = os.fstat(self._sock.fileno())

@@ -149,7 +149,12 @@ class Session:
         if os.getpid() != self._pid:
             raise RuntimeError("a forked process is not part of the run")
         if o["type"] == "step":
-            self._send_step(run, frame(o["json"]), o["blocks"])
+            data = frame(o["json"])
+            if self._threads or not (o["blocks"] and self._is_served_here(run)):
+                self._send_data(data, run)
+            elif answer := self._ask_here(
+                    run, partial(self._send_data, data, run), _STEPPED):
+                self._on_stepped([decode(answer)])
             return
         if o["type"] == "answer":
             o = outcome.answered(o["value"], run, handlers[run.function])
@@ -164,13 +169,6 @@ class Session:
         elif self._ask_here(run, partial(self._send, o, run),
                             _SAVED % run.run_id.encode()):
             run._saved.put(True)
-
-    def _send_step(self, run: Run, data: bytes, blocks: bool) -> None:
-        if not blocks or not self._is_served_here(run):
-            self._send_data(data, run)
-        elif answer := self._ask_here(run, partial(self._send_data, data, run),
-                                      _STEPPED):
-            self._on_stepped([decode(answer)])
 
     def _is_served_here(self, run: Run) -> bool:
         return (self._has_epoll and self._threads is None and not run._overlaps
@@ -378,9 +376,13 @@ class Session:
         for o in answers:
             active = self._active.get(o["run"])
             flow = active.run._flow if active is not None else None
-            if flow is not None and (box := flow.journal.asked.get(o["n"])):
+            box = None if flow is None else flow.journal.asked.get(o["n"])
+            if isinstance(box, queue.SimpleQueue):
+                box.put(o)
+            elif box is not None:
                 awaited.append((box, o))
-        deliver(awaited)
+        if awaited:
+            deliver(awaited)
 
     def _on_end(self) -> None:
         """Ends the runs, since the worker is gone."""

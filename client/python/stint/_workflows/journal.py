@@ -38,9 +38,8 @@ class Manner:
     """How a step waits: by blocking its thread."""
 
     is_async = False
-
-    def box(self) -> Box:
-        return queue.SimpleQueue()
+    #: Returns a new box.
+    box: Callable[..., Box] = queue.SimpleQueue
 
     async def with_client(self, run: Run, fn: Callable[[Client], T]) -> T:
         return fn(_client_of(run))
@@ -136,10 +135,12 @@ class Journal:
         self.open: set[str] = set()
         #: This run has sent a step, and has not only replayed some.
         self.is_changed = False
-        self._numbers = itertools.count()
+        self._is_retry = run.task.get("attempt", 1) > 1
+        self._numbers = itertools.count(1)  # 0 is for frames without an answer
         #: The box for each answer that is due, by the number of its frame.
         self.asked: dict[int, Box] = {}
-        self._head = '{"type":"step","run":%s' % encode_basestring(run.run_id)
+        self._head = ('{"type":"step","run":%s,"n":'
+                      % encode_basestring(run.run_id))
 
     def hear(self, answer: dict[str, Any]) -> None:
         """Takes a frame "stepped"."""
@@ -160,48 +161,47 @@ class Journal:
               timeout_ms: int | None = None) -> None:
         """Tells the worker that the work of a step begins. Raises Leaves."""
         run = self._run
-        self.check()
-        if run._must_leave:
+        if run.cancel_reason or run._is_over or run._must_leave:
+            self.check()
             raise Leaves
         if run._has_step_clock:
             self.open.add(name)
-            run._restart_clock(timeout_ms and timeout_ms / 1000)
-            self._tell(op, name, f',"detail":"{detail} seen={self.seen[name]}"'
-                       + (f',"timeout_ms":{timeout_ms}' if timeout_ms else ""))
+            run._restart_clock(timeout_ms)
+            own = f',"timeout_ms":{timeout_ms}' if timeout_ms else ""
+            run._send(run, {"type": "step", "blocks": False, "json": (
+                f'{self._head}0,"op":"{op}","name":{encode_basestring(name)},'
+                f'"detail":"{detail} seen={self.seen[name]}"{own}}}')})
 
     def abandon(self, name: str) -> None:
         """Tells the worker that an open step has ended without an outcome."""
+        run = self._run
         self.open.discard(name)
-        if not self._run.is_cancelled():
-            self._tell("abandon", name, "")
-
-    def _tell(self, op: str, name: str, more: str) -> None:
-        self._run._send(self._run, {
-            "type": "step", "blocks": False,
-            "json": f'{self._head},"n":{next(self._numbers)},"op":"{op}",'
-                    f'"name":{encode_basestring(name)}{more}}}'})
+        if not run.is_cancelled():
+            run._send(run, {"type": "step", "blocks": False, "json": (
+                f'{self._head}0,"op":"abandon",'
+                f'"name":{encode_basestring(name)}}}')})
 
     async def _exchange(self, manner: Manner, members: str) -> dict[str, Any]:
         run, n = self._run, next(self._numbers)
-        box = self.asked[n] = manner.box()
+        box: Any = manner.box()
+        self.asked[n] = box
         try:
             # A cancelled run still stores what it has done, but does not wait.
-            run._send(run, {
-                "type": "step", "blocks": not manner.is_async,
-                "json": f'{self._head},"n":{n},{members}}}'})
-            self.check()
-            answer: dict[str, Any] = (
-                box.get() if isinstance(box, queue.SimpleQueue) else await box)
+            run._send(run, {"type": "step", "blocks": not manner.is_async,
+                            "json": f"{self._head}{n},{members}}}"})
+            answer: dict[str, Any] | None = (
+                None if run.cancel_reason or run._is_over
+                else await box if manner.is_async else box.get())
         finally:
             del self.asked[n]
         if answer is None:
-            self.check()
+            raise Cancelled(run.cancel_reason or "stopped")
         if run._has_step_clock and not self.open:
             run._restart_clock()
         if "code" in answer:
             raise Trouble(Error(answer["error"], answer["code"]),
                           is_final=answer["code"] in ("INVALID", "TOOBIG"))
-        if run.task.get("attempt", 1) > 1 and _has_ended(answer):
+        if self._is_retry and _has_ended(answer):
             # The task has all its retries again.
             run.attempt, run.is_last_attempt = 1, False
         return answer

@@ -6,6 +6,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterable
 from datetime import datetime, timedelta
+from functools import partial
 from typing import Any
 
 from .._base.generated import MAP_CHILDREN_MAX, TEN_YEARS_S
@@ -15,6 +16,8 @@ from .._runs.run import Run
 from .children import Call, Callee, Children
 from .journal import Manner
 from .workflow import Workflow
+
+_RUN_STEP = Run.step.__code__
 
 
 def _span(seconds: Any, what: str) -> str:
@@ -51,14 +54,11 @@ class Steps:
             raise outcome.final(TypeError(
                 "step %s needs a function, not its result: write "
                 "run.step(name, function, argument, ...)" % (name,)))
-        caller = sys._getframe(1)
-        if caller.f_code is Run.step.__code__:
+        flow, caller = self._flow, sys._getframe(1)
+        if caller.f_code is _RUN_STEP:
             caller = caller.f_back or caller
-        self._flow.note_place(name, (caller.f_code.co_filename,
-                                     caller.f_lineno))
-        return self._flow.begin(
-            "step", name, lambda manner, counted: self._flow.step(
-                manner, counted, fn, args, vars), self._is_async)
+        return flow.begin("step", name, partial(flow.step, fn, args, vars),
+                          self._is_async, (caller.f_code, caller.f_lineno))
 
     def _wait(self, kind: str, name: str, detail: str) -> Any:
         return self._flow.begin(

@@ -16,7 +16,8 @@ import time
 import typing
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextvars import ContextVar
-from functools import cached_property, partial
+from functools import cached_property, lru_cache, partial
+from types import CodeType
 from typing import Any
 
 from .._base import json as _json, stored_error
@@ -36,7 +37,7 @@ from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Manner, Step,
 from .pause import Pause, Paused
 from .racing_waits import ADVICE, TIMER, Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
-from .step_retries import Rules, rules_of
+from .step_retries import NONE, Rules, rules_of
 
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
 _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
@@ -46,6 +47,8 @@ _JOBS_DEPTH_MAX = 4  # within a step's value
 
 # Does a step. It gets its manner, and its name with the count.
 Work = Callable[[Manner, str], Awaitable[Any]]
+# The code and the line of a call of run.step.
+Place = tuple[CodeType, int]
 
 # The workflow and the name of the step whose function this code belongs to.
 _inside: ContextVar[tuple[Workflow, str] | None] = ContextVar(
@@ -74,6 +77,12 @@ def decoded(codec: Codec, name: str, data: Any) -> Any:
                                 % (name, why))) from None
 
 
+@lru_cache(maxsize=1024)
+def _is_name(name: str) -> bool:
+    return bool(_NAME.fullmatch(name)
+                and len(name.encode("utf-8")) <= STEP_NAME_BYTES_MAX)
+
+
 def _timer_name(wait: str) -> str:
     return TIMER + wait.replace("#", " ").encode()[-80:].decode(errors="ignore")
 
@@ -92,7 +101,7 @@ class Workflow:
         # No earlier run has stored a step, so there is nothing to replay.
         self._is_fresh = run._has_workflows and self.journal.is_loaded
         self._counts: dict[str, int] = {}
-        self._places: dict[str, object] = {}  # of run.step in the source
+        self._places: dict[str, Place] = {}  # the first with each name
         self._warnings: set[str] = set()
         # Each StepFailed of this run, with the exception as it was raised.
         self._raised: list[tuple[StepFailed, Exception]] = []
@@ -114,12 +123,26 @@ class Workflow:
     # ---- What all kinds of steps share --------------------------------------
 
     def begin(self, kind: str, given: str, work: Work,
-              is_async: bool | None) -> Any:
+              is_async: bool | None, place: Place | None = None) -> Any:
         """Does a step, or returns its coroutine. is_async None: as it suits the
         caller."""
         if self._pause is not None:
             self._pause.note_step()
-        name = self._counted(given)
+        if not (isinstance(given, str) and _is_name(given)):
+            raise outcome.final(ValueError(
+                "the name of a step must be 1 to %d bytes of text without # "
+                "and control characters, not %.120r"
+                % (STEP_NAME_BYTES_MAX, given)))
+        if _inside.get() is not None:
+            self._check_outside(given)
+        with self._lock:
+            count = self._counts[given] = self._counts.get(given, 0) + 1
+        name = given if count == 1 else f"{given}#{count}"
+        if place and self._places.setdefault(given, place) != place:
+            self._warn_once(
+                "steps at two places have the name %s. If a deployment removes "
+                "the first, workflows under way skip the second. Give each a "
+                "name of its own." % given)
         if hooks.transaction_checks and not self._has_noted_transaction:
             self._note_transaction(name)
         if not (self._is_async() if is_async is None else is_async):
@@ -132,14 +155,6 @@ class Workflow:
             self._warnings.add(text)
             self.run.log("stint: " + text)
 
-    def note_place(self, name: str, place: object) -> None:
-        if (isinstance(name, str)
-                and self._places.setdefault(name, place) != place):
-            self._warn_once(
-                "steps at two places have the name %s. If a deployment removes "
-                "the first, workflows under way skip the second. Give each a "
-                "name of its own." % name)
-
     def _note_transaction(self, name: str) -> None:
         if any(is_open() for is_open in hooks.transaction_checks):
             self._has_noted_transaction = True
@@ -151,20 +166,6 @@ class Workflow:
     def _is_async(self) -> bool:
         return asyncio._get_running_loop() is not None
 
-    def _counted(self, name: str) -> str:
-        count = self._counts.get(name) if isinstance(name, str) else None
-        if count is None and not (
-                isinstance(name, str) and _NAME.fullmatch(name)
-                and len(name.encode("utf-8")) <= STEP_NAME_BYTES_MAX):
-            raise outcome.final(ValueError(
-                "the name of a step must be 1 to %d bytes of text without # "
-                "and control characters, not %.120r"
-                % (STEP_NAME_BYTES_MAX, name)))
-        self._check_outside(name)
-        with self._lock:
-            count = self._counts[name] = self._counts.get(name, 0) + 1
-        return name if count == 1 else "%s#%d" % (name, count)
-
     def _check_outside(self, name: str) -> None:
         inside = _inside.get()
         if inside is not None and inside[0] is self:
@@ -175,7 +176,8 @@ class Workflow:
 
     async def _do(self, manner: Manner, kind: str, name: str,
                   work: Work) -> Any:
-        self._unbegun.pop(name, None)
+        if manner.is_async:
+            self._unbegun.pop(name, None)
         self.journal.check()
         if self._pause is None:
             with self._lock:
@@ -194,7 +196,8 @@ class Workflow:
                     work = partial(self._replayed, work)
                 value = await (self._in_turn(name, work) if manner.is_async
                                else work(manner, name))
-                self._note_outcome(name)
+                if self.journal.failed:
+                    self._note_outcome(name)
                 if kind != "step":
                     self._overlaps.end(kind, name, value)
                 return value
@@ -221,7 +224,7 @@ class Workflow:
                 with self._lock:
                     self._n_busy -= 1
                 self._working.discard(name)
-                if self._held or not self._n_busy:
+                if self._held or self._watchers and not self._n_busy:
                     self._tell()
         try:
             await self._settle(manner)
@@ -276,10 +279,9 @@ class Workflow:
     def _note_outcome(self, name: str) -> None:
         """Is told that the function gets the outcome of a step. After the
         function has ended, a branch that goes on can only be acting on that."""
-        if self.journal.failed:
-            with self._lock:
-                self._seen = max(0 if self._has_ended else self._seen,
-                                 self.journal.failed.get(name, -1) + 1)
+        with self._lock:
+            self._seen = max(0 if self._has_ended else self._seen,
+                             self.journal.failed.get(name, -1) + 1)
 
     async def _in_turn(self, name: str, work: Work) -> Any:
         loop, stored = asyncio.get_running_loop(), self.journal.steps.get(name)
@@ -559,13 +561,15 @@ class Workflow:
         finally:
             _inside.reset(token)
 
-    async def step(self, manner: Manner, name: str, fn: Callable[..., Any],
-                   args: Sequence[Any], vars: Mapping[str, Any]) -> Any:
-        codec, step = _codec_of(fn), self.journal.steps.get(name)
-        cause = None
+    async def step(self, fn: Callable[..., Any], args: Sequence[Any],
+                   vars: Mapping[str, Any], manner: Manner, name: str) -> Any:
+        journal, cause = self.journal, None
+        (codec, rules), step = _traits_of(fn), journal.steps.get(name)
         if step is None or step["status"] == "RETRYING":
-            rules, was_last = rules_of(fn), self.run.is_last_attempt
-            self._begin_work(name, rules, step)
+            journal.begin(name, "begin", rules.detail, rules.timeout_ms)
+            was_last = self.run._is_last
+            if rules is not NONE:
+                self._apply(name, rules, step)
             start = time.monotonic()
             try:
                 text, value = _stored_form(
@@ -582,7 +586,7 @@ class Workflow:
             if cause is not None:
                 step = await self._fail(manner, name, str(ms), cause, rules)
             else:
-                step = await self.journal.complete(manner, name, ms, text)
+                step = await journal.complete(manner, name, ms, text)
                 if step is None or (step["status"] == "COMPLETED"
                                     and "result" not in step):
                     return value
@@ -595,8 +599,7 @@ class Workflow:
             raise failure
         return decoded(codec, name, step.get("result"))
 
-    def _begin_work(self, name: str, rules: Rules, stored: Step | None) -> None:
-        self.journal.begin(name, "begin", rules.detail, rules.timeout_ms)
+    def _apply(self, name: str, rules: Rules, stored: Step | None) -> None:
         if rules.retries is not None:
             n_failed = min(  # a requeue counts anew
                 stored["attempts"] if stored else 0,
@@ -659,10 +662,12 @@ def _names_job(kind: Any) -> bool:
         map(_names_job, typing.get_args(kind)))
 
 
-def _codec_of(fn: Callable[..., Any]) -> Codec:
+def _traits_of(fn: Callable[..., Any]) -> tuple[Codec, Rules]:
     """A Job comes back as its id, whatever the annotation says."""
     codec = result_codec(fn)
-    return Codec() if not codec.is_plain and _names_job(codec._kind) else codec
+    if not codec.is_plain and _names_job(codec._kind):
+        codec = Codec()
+    return codec, rules_of(fn) if hasattr(fn, "options") else NONE
 
 
 def _with_ids(value: Any, room: int = _JOBS_DEPTH_MAX) -> Any:
@@ -688,13 +693,15 @@ def _stored_form(codec: Codec, value: Any) -> tuple[str, Any]:
     if value is None:
         return "null", None
     try:
+        if type(value) is int and codec.is_plain:
+            return _json.dumps(value), value
         text = (_plain_text(value) if codec.is_plain
                 else _json.dumps(codec.encode_result(value)))
         size = len(text.encode("utf-8"))
         if size > RESULT_BYTES_MAX:
             raise Unfit("has %d bytes of JSON, more than %d"
                         % (size, RESULT_BYTES_MAX))
-        return text, codec.decode(json.loads(text))
+        return text, codec.decode(_json.loads(text))
     except Unfit as why:  # another try would repeat what the step has done
         hint = (". To keep such a type, annotate what the step's function "
                 "returns" if codec.is_plain and "JSON cannot" in str(why)
