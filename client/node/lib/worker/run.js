@@ -214,8 +214,9 @@ class Run {
         journal.mustLeave = this.#mustLeave;
         if (this.#clockOffsetMs !== undefined)
             journal.restartClock = (ms = this.timeout * 1000) => {
-                this.deadline = Math.round(performance.now() + this.#clockOffsetMs + ms);
-                restartNote(this);
+                const nowMs = performance.now();
+                this.deadline = Math.round(nowMs + this.#clockOffsetMs + ms);
+                restartNote(this, nowMs);
             };
         if (this.isCancelled)
             journal.hangUp(this.signal.reason);
@@ -269,7 +270,8 @@ class Run {
      * @param {Run} run @param {Record<string, any>} frame */
     static stepped(run, frame) {
         // When a step has ended, the task has all its retries again.
-        if (run.task.attempt > 1 && ['COMPLETED', 'FAILED'].includes(frame.step?.status))
+        if (run.task.attempt > 1 &&
+            (frame.stored || ['COMPLETED', 'FAILED'].includes(frame.step?.status)))
             [run.attempt, run.isLastAttempt] = [1, false];
         run.#steps?.flow.journal.hear(frame);
     }

@@ -113,10 +113,11 @@ function workflowNote(run) {
 }
 
 /** Is told that the timeout of a run begins anew.
- * @param {Run} run */
-function restartNote(run) {
-    if (watched.has(run))
-        watched.get(run).sinceMs = performance.now();
+ * @param {Run} run @param {number} nowMs */
+function restartNote(run, nowMs) {
+    const noted = watched.get(run);
+    if (noted !== undefined)
+        noted.sinceMs = nowMs;
 }
 
 /** Is told that a run is over.

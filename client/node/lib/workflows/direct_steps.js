@@ -9,7 +9,7 @@ const {failureMake} = require('./child_tasks.js');
 const {returned} = require('./children.js');
 const {Journal, Trouble} = require('./journal.js');
 const {Steps} = require('./steps.js');
-const {storedText, Workflow} = require('./workflow.js');
+const {encoded, storedText, Workflow} = require('./workflow.js');
 
 /** @param {string} name @param {string} what */
 function workerNeeded(name, what) {
@@ -18,11 +18,15 @@ function workerNeeded(name, what) {
 }
 
 class Forgetful extends Journal {
+    async complete() {
+        return {};
+    }
+
     /** @param {string} op @param {string} name */
     async ask(op, name) {
         if (op === 'sleep' || op === 'signal')
             throw workerNeeded(name, op === 'sleep' ? op : 'wait');
-        return {status: op === 'complete' ? 'COMPLETED' : 'FAILED'};
+        return {status: 'FAILED'};
     }
 }
 
@@ -59,8 +63,8 @@ class DirectSteps extends Steps {
         const outcomes = [];
         for (const args of calls) {
             try {
-                outcomes.push([jsonRead(
-                    await storedText(callee.result, await callee.direct(...args), () => {}))]);
+                outcomes.push([jsonRead(storedText(
+                    await encoded(callee.result, await callee.direct(...args)), () => {}))]);
             } catch (err) {
                 const {error, error_class: errorClass} = failureFrame(err);
                 outcomes.push(failureMake(idMake(), callee.options.group ?? 'main', 'FAILED',

@@ -65,6 +65,8 @@ class Journal {
         this.#asked.delete(answer.n);
         if (this.open.size === 0)
             this.restartClock?.();
+        if (answer.step?.status === 'FAILED')
+            this.failed.set(answer.step.name, answer.step.index);
         if (answer.code === undefined) {
             asked?.resolve(answer);
             return;
@@ -125,6 +127,17 @@ class Journal {
         }
     }
 
+    /** Stores the JSON of a step's result. If the step has that result now, the answer may lack
+     * `step`.
+     * @param {string} name @param {number} ms @param {string} result
+     * @returns {Promise<{step?: Step}>} */
+    complete(name, ms, result) {
+        this.isChanged = true;
+        this.open.delete(name);
+        return this.#exchange(`"op":"complete","brief":true,"name":${JSON.stringify(name)
+            },"detail":"${ms} seen=${this.seen.get(name)}","value":{"result":${result}}`);
+    }
+
     /** Returns the step as it stands after the operation. It may lack the value just sent.
      * @param {string} op @param {string} name @param {string} detail
      * @param {string} value the JSON of an object, or nothing
@@ -140,8 +153,6 @@ class Journal {
                 children ? `,"children":${JSON.stringify(children)}` : ''}`);
         if (op === 'call')
             this.callers.set(name, caller);
-        if (step.status === 'FAILED')
-            this.failed.set(name, step.index);
         return step;
     }
 }

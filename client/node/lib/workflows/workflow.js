@@ -47,14 +47,19 @@ function decoded(schema, name, json) {
         });
 }
 
-/** Returns the JSON of a step's value, by the rules for the result of a task. But the workflow
- * would go on without the content of a Map or a Set, so these are refused.
- * @param {Schema | undefined} schema @param {unknown} value @param {(loss: string) => void} warn */
-async function storedText(schema, value, warn) {
-    const json = schema === undefined ? value : await valueWrite(schema, 'it', value).catch((err) => {
+/** Returns a value as it is to be stored.
+ * @param {Schema | undefined} schema @param {unknown} value */
+function encoded(schema, value) {
+    return schema === undefined ? value : valueWrite(schema, 'it', value).catch((err) => {
         throw markFinal(new TypeError(`the result ${
             err.name === 'Mismatch' ? 'does not fit its schema: ' : ''}${err.message}`));
     });
+}
+
+/** Returns the JSON of a step's value, by the rules for the result of a task. But the workflow
+ * would go on without the content of a Map or a Set, so these are refused.
+ * @param {unknown} json @param {(loss: string) => void} warn */
+function storedText(json, warn) {
     return resultText(json, (loss) => {
         try {
             jsonWrite(json);
@@ -87,6 +92,22 @@ function failureOf(name, {error, error_class: errorClass, timeout, cause}) {
     return new StepFailed(name, error, errorClass, {
         status: timeout ? 'TIMEOUT' : 'FAILED', errorClasses: cause?.classes,
         ...cause && {cause: causeBuilt(cause)}});
+}
+
+// The function of a step gets this. Few functions ask for the key.
+class StepArgument {
+    #task;
+    #name;
+
+    /** @param {Record<string, any>} task @param {string} name */
+    constructor(task, name) {
+        this.#task = task;
+        this.#name = name;
+    }
+
+    get key() {
+        return stepKey(this.#task, this.#name);
+    }
 }
 
 // The promise of a step. It notes whether the handler has awaited it.
@@ -228,14 +249,20 @@ class Workflow {
                 }
                 this.#endSoon();
             };
-            const leave = (how, what) => this.#turns.take(this.journal.steps.get(name), () => {
-                this.#working.delete(name);
-                if (what instanceof StepFailed)
-                    this.#held.push({name, give: () => give(how, what)});
+            const leave = (how, what) => {
+                const go = () => {
+                    this.#working.delete(name);
+                    if (what instanceof StepFailed)
+                        this.#held.push({name, give: () => give(how, what)});
+                    else
+                        give(how, what);
+                    this.#releaseSoon();
+                };
+                if (this.#nBusy === 1 && this.replay === undefined) // It has no rival.
+                    go();
                 else
-                    give(how, what);
-                this.#releaseSoon();
-            });
+                    this.#turns.take(this.journal.steps.get(name), go);
+            };
             if (kind === 'step')
                 this.#working.add(name);
             else
@@ -275,10 +302,18 @@ class Workflow {
         });
     }
 
+    /** Each promise costs much, so a run that has nothing to replay only does the work.
+     * @param {string} kind @param {string} name
+     * @param {(name: string) => Promise<unknown>} work */
+    #do(kind, name, work) {
+        return this.replay === undefined && kind === 'step' ? work(name)
+                                                            : this.#doChecked(kind, name, work);
+    }
+
     /** @param {string} kind @param {string} name
      * @param {(name: string) => Promise<unknown>} work */
-    async #do(kind, name, work) {
-        if (this.run.task.workflow?.steps > 0)
+    async #doChecked(kind, name, work) {
+        if (this.replay !== undefined)
             await (this.#loading ??= this.journal.load());
         this.journal.check();
         const stored = this.journal.steps.get(name);
@@ -397,21 +432,23 @@ class Workflow {
             if (rules.retries !== undefined) // A requeue counts anew.
                 run.isLastAttempt = rules.retries >= 0 &&
                     rules.retries <= Math.min(step?.attempts ?? 0, (run.task.attempt ?? 1) - 1);
-            const took = () => String(Math.floor(performance.now() - startMs));
             let text;
             try {
-                text = await storedText(schema, await inside.run({flow: this, name}, fn, {
-                    get key() { return stepKey(run.task, name); }}), (loss) => run.log(
+                let value = await inside.run({flow: this, name}, fn, new StepArgument(run.task, name));
+                if (schema !== undefined)
+                    value = await encoded(schema, value);
+                text = storedText(value, (loss) => run.log(
                     `stint: warning: the value of step ${name} could not be kept: it ${loss}\n`));
             } catch (err) {
                 cause = {cause: err};
             }
             if (rules.retries !== undefined)
                 run.isLastAttempt = wasLast;
-            step = cause ? await this.#fail(name, took(), cause.cause, rules)
-                         : await this.journal.ask('complete', name, took(), `{"result":${text}}`);
-            if (step.status === 'COMPLETED' && !('result' in step))
-                step.result = jsonRead(text ?? 'null');
+            const ms = Math.floor(performance.now() - startMs);
+            step = cause ? await this.#fail(name, String(ms), cause.cause, rules)
+                         : (await this.journal.complete(name, ms, text)).step;
+            if (step === undefined || (step.status === 'COMPLETED' && !('result' in step)))
+                return decoded(schema, name, jsonRead(text ?? 'null'));
         }
         if (step.status !== 'FAILED')
             return decoded(schema, name, step.result ?? null);
@@ -467,4 +504,4 @@ class Workflow {
     }
 }
 
-module.exports = {Workflow, decoded, stepKey, storedText};
+module.exports = {Workflow, decoded, encoded, stepKey, storedText};
