@@ -73,7 +73,7 @@ function(node_test name file)
             ${PROJECT_SOURCE_DIR}/client/node/test/${file}.test.mjs)
 endfunction()
 
-set(of_testing step_rules testing workflows)
+set(of_testing step_rules testing workflow_recipes workflows)
 stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} trace)
 foreach(name IN LISTS names)
   node_test(${name} ${name})
