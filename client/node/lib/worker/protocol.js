@@ -85,6 +85,8 @@ class Child {
     #socket;
     #host;
     #reader = new FrameReader();
+    /** @type {Buffer[]} */
+    #unsent = [];
     /** @type {Roster<string, Going>} by runId */
     #runs = new Roster();
     #outcomes = new Outcomes();
@@ -123,10 +125,22 @@ class Child {
         return this.#going(run) !== undefined;
     }
 
-    /** @param {object | string} frame */
-    send(frame) {
-        if (!this.#isOver)
-            this.#write(frameBytes(typeof frame === 'string' ? frame : JSON.stringify(frame)));
+    /** @param {object | string} frame
+     * @param {boolean} mayWait for one microtask, to share a write with other runs */
+    send(frame, mayWait = false) {
+        const n = this.#unsent.push(
+            frameBytes(typeof frame === 'string' ? frame : JSON.stringify(frame)));
+        if (!mayWait || this.#runs.size === 1)
+            this.#flush();
+        else if (n === 1)
+            Promise.resolve().then(() => this.#flush());
+    }
+
+    #flush() {
+        const all = this.#unsent;
+        this.#unsent = [];
+        if (!this.#isOver && all.length > 0)
+            this.#write(all.length === 1 ? all[0] : Buffer.concat(all));
     }
 
     /** @param {Buffer} bytes */
@@ -262,8 +276,8 @@ class Child {
             !Array.isArray(frame.task.args ?? []))
             throw new Error('a run without its task');
         const run = new Run(
-            frame, (one, more) => this.send(
-                typeof more === 'string' ? more : {...more, run: one.runId}),
+            frame, (one, more, mayWait) => this.send(
+                typeof more === 'string' ? more : {...more, run: one.runId}, mayWait),
             (one, value) => this.#answer(one, value), this.#host.clientGet);
         const going = {run, isSole, hasDrafts: frame.drafts === true && !isGuest,
                        giveUp: undefined};

@@ -58,7 +58,7 @@ class Run {
 
     constructor(frame, send, answer, clientGet = undefined) {
         const task = frame.task;
-        this.#send = (more) => send(this, more);
+        this.#send = (more, mayWait) => send(this, more, mayWait);
         this.#answer = answer;
         this.id = task.id;
         this.runId = frame.run;
@@ -208,7 +208,8 @@ class Run {
         this.#stepsCheck();
         if (!this.#isOver)
             workflowNote(this);
-        const journal = new Journal(this.runId, (text) => this.#isOver || this.#send(text));
+        const journal = new Journal(
+            this.runId, (text, mayWait) => this.#isOver || this.#send(text, mayWait));
         const flow = new Workflow(this, journal, (outcome) => this.#end(outcome));
         flow.replay = this.#replay;
         journal.mustLeave = this.#mustLeave;

@@ -52,7 +52,8 @@ class Journal {
     /** @type {Trouble | undefined} */
     #end;
 
-    /** @param {string} runId @param {(frame: string) => void} send */
+    /** @param {string} runId
+     * @param {(frame: string, mayWait?: boolean) => void} send */
     constructor(runId, send) {
         this.#runId = JSON.stringify(runId);
         this.#send = send;
@@ -110,7 +111,7 @@ class Journal {
             const n = this.#n++;
             this.#asked.set(n, {resolve, reject});
             // Even a cancelled run stores what it has done, but it does not wait.
-            this.#send(`{"type":"step","run":${this.#runId},"n":${n},${members}}`);
+            this.#send(`{"type":"step","run":${this.#runId},"n":${n},${members}}`, true);
             this.check();
         });
     }
