@@ -152,7 +152,8 @@ int step_ask_read(struct step_ask *ask, const char *json, struct stint_err *err)
         ask->op == STEP_OP_COMPLETE && brief != NULL && *brief == 't';
     ask->value = all[VALUE].text;
     ask->value_len = all[VALUE].len;
-    if (ask->value != NULL && journal_value_check(ask->value, ask->value_len, err) < 0)
+    if (ask->value != NULL &&
+        journal_value_check(ask->value, ask->value_len, err) < 0)
         return -1;
     return children_read(ask, all[CHILDREN], err);
 }

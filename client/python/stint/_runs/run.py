@@ -196,7 +196,9 @@ class Run:
         """When the run times out, in seconds since the epoch by Redis's clock.
         In a workflow it moves whenever a step begins or ends."""
         at, until = self._deadline
-        return at + (self._until - until) if at and until and self._until else at
+        if at is None or until is None or self._until is None:
+            return at
+        return at + (self._until - until)
 
     @deadline.setter
     def deadline(self, at: float | None) -> None:
