@@ -245,8 +245,9 @@ void reload_now(stint_worker *sw)
         reload_end(sw, NULL);
 }
 
-/* After Redis has lost its data, new processes repeat what the application
- * declares at its start, such as its schedules. An attached one is asked to. */
+/* New processes repeat what the application declares at its start, such as its
+ * schedules. An attached one is asked to. This follows a loss of Redis's data,
+ * and the end of the last worker that has declared newer schedules. */
 static void declarations_repeat(stint_worker *sw)
 {
     struct executor *children = sw->config->executors[EXECUTOR_CHILDREN];

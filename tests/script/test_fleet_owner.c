@@ -89,4 +89,61 @@ TEST(test_an_empty_set_removes_nothing_by_mistake)
     EXPECT_START("-NOTFOUND", "fleet_owner", "forget", "shop");
 }
 
+/* Returns the verdict for a set that a worker declares. */
+static const char *declare(const char *worker, const char *digest)
+{
+    const char *reply =
+        ASK("fleet_owner", "begin", "shop", digest, "", "", "x/main", worker);
+    return rules_text("%.*s", (int)strcspn(reply, " "), reply);
+}
+
+/* Returns 1 if the worker is told to declare again, and confirms that. */
+static int beat(const char *worker, const char *lease)
+{
+    ASK("fleet_heartbeat", worker, "{}", lease);
+    return strstr(ASK_ALL("fleet_heartbeat", worker, "{}", lease), "declare") &&
+           ASK("fleet_heartbeat", worker, "{}",
+               rules_text("%s 9000000000000000", lease));
+}
+
+TEST(test_the_newest_set_of_live_workers_is_in_force)
+{
+    assert_string_equal(declare("old", "a"), "OK");
+    assert_string_equal(declare("new", "b"), "OK");
+    assert_string_equal(declare("old", "a"), "SUPERSEDED");
+    assert_false(beat("new", "9000") || beat("old", "9000"));
+    rules_now += 8000;
+    assert_false(beat("new", "9000") || beat("old", "9000"));
+    rules_now += 8000;
+    assert_false(beat("old", "9000"));
+    rules_now += 8000; /* the lease of "new" has ended */
+    assert_true(beat("old", "9000"));
+    assert_false(beat("old", "9000"));
+    assert_string_equal(declare("old", "a"), "OK");
+    assert_string_equal(declare("old", "a"), "OK");
+    assert_true(beat("new", "9000")); /* it was only cut off */
+    assert_string_equal(declare("new", "b"), "OK");
+    assert_false(beat("old", "9000") || beat("new", "0"));
+    assert_true(beat("old", "9000"));
+    assert_string_equal(declare("another", "a"), "OK");
+}
+
+TEST(test_a_worker_whose_code_goes_back_does_not_hold_its_later_set)
+{
+    declare("w", "a");
+    declare("w", "b");
+    assert_string_equal(declare("w", "a"), "OK");
+}
+
+TEST(test_a_set_that_no_worker_declares_stays)
+{
+    declare("old", "a");
+    begin("b", "", "", "x/main");
+    rules_now += 100000;
+    assert_false(beat("old", "9000"));
+    assert_string_equal(declare("old", "a"), "SUPERSEDED");
+    beat("old", "0");
+    REDIS("0", "EXISTS {stint}:declares:old");
+}
+
 RULES_MAIN()

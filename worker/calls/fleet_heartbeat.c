@@ -40,6 +40,8 @@ static void worker_command(struct worker *w, const char *verb)
         w->stop.n_asked = w->stop.is_patient = 1;
     else if (strcmp(verb, "kill") == 0)
         w->stop.n_asked = 2;
+    else if (strcmp(verb, "declare") == 0)
+        w->fleet.must_declare = 1;
     worker_wake(w);
 }
 

@@ -290,7 +290,7 @@ struct worker_fleet {
     int64_t last_command; /* number of the last one that we obeyed */
     int64_t heard_redis_ms; /* Redis's clock in its last answer */
     int64_t data_lost_ms;   /* the same when it had forgotten us; 0: never */
-    int must_declare;       /* our processes have not started since then */
+    int must_declare;       /* our processes have to declare again */
 };
 
 /* A look for workers with our function names in other modules:

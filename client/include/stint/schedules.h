@@ -142,7 +142,8 @@ typedef void (*stint_sync_fn)(const struct stint_sync_change *c, void *arg);
  * and none runs in two groups. `o` and `fn` may be NULL.
  *
  * Returns 0, or 1 if it has given up because later schedules have replaced
- * these. So an old process that starts again undoes nothing.
+ * these. So an old process that starts again undoes nothing. Later schedules that
+ * workers have declared count only while one of those workers is alive.
  *
  * Errors: INVALID (the name of the owner; a task has no id, does not repeat, or
  * has the id of another; an empty list), STATE (some changes were refused, and

@@ -14,9 +14,9 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
+local commands = require 'features.commands'
 
 local COMMANDS = {disable = true, resume = true, terminate = true, kill = true}
-local COMMANDS_KEPT = 100 -- the most commands that one worker's queue keeps
 
 return function(KEYS, ARGV)
     local base, command = KEYS[1], ARGV[3]
@@ -24,24 +24,16 @@ return function(KEYS, ARGV)
     if not COMMANDS[command] then
         return redis.error_reply('INVALID no such command')
     end
-    -- A worker confirms all commands up to some number. So each command needs a higher number than
-    -- all before it, even if the clock has gone back.
-    local last = tonumber(redis.call('GET', base .. keys.COMMAND) or 0)
     local reply = {num(now_us)}
     for i = 4, #ARGV do
         local worker = ARGV[i]
         local lease = redis.call('ZSCORE', base .. keys.LEASES, worker)
         if lease and tonumber(lease) >= now then
-            last = math.max(last + 1, now_us)
-            local queue = base .. keys.COMMANDS_OF .. worker
-            redis.call('ZADD', queue, num(last), num(last) .. ' ' .. command)
-            redis.call('ZREMRANGEBYRANK', queue, 0, -COMMANDS_KEPT - 1)
-            redis.call('ZADD', base .. keys.SIGNAL_OF .. worker, '0', 's') -- Wake the worker.
+            commands.send(base, worker, command, now_us)
             reply[#reply + 1] = 'OK'
         else
             reply[#reply + 1] = 'GONE'
         end
     end
-    redis.call('SET', base .. keys.COMMAND, num(last))
     return reply
 end

@@ -25,6 +25,8 @@ local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
+local send_command = require('features.commands').send
+local declarers = require 'features.declarers'
 local registry = require 'features.registry'
 
 local match = string.match
@@ -83,6 +85,7 @@ local function open_commands(base, worker, done)
 end
 
 local function forget_worker(base, worker)
+    declarers.forget_worker(base, worker)
     redis.call('HDEL', base .. keys.WORKERS, worker)
     redis.call('ZREM', base .. keys.LEASES, worker)
     redis.call('UNLINK', base .. keys.COMMANDS_OF .. worker, base .. keys.SIGNAL_OF .. worker)
@@ -177,6 +180,9 @@ return function(KEYS, ARGV)
         local lease, done = match(ARGV[5], '^(%d+) ?(%d*)$')
         reply[3] = open_commands(base, worker, done)
         reply[2] = renew(base, worker, ARGV[4], tonumber(lease), now, reply[3]) and '1' or '0'
+        if ARGV[4] ~= '' and declarers.renew(base, worker, now + lease, now) then
+            send_command(base, worker, 'declare', now_us)
+        end
         forget_dead_workers(base, now)
     end
     add_groups(reply, base, ARGV, now)

@@ -8,6 +8,9 @@
 -- A place is noted before a schedule is written there, and forgotten only after the schedule is
 -- gone. So if a client dies, the next one finds all that is left.
 --
+-- A set that is older than the one in force is ignored, unless the workers that have declared that
+-- one are all gone (features/declarers.lua). A set keeps its age when it comes back in this way.
+--
 -- The hash :owners has two fields for each owner:
 --   NAME         "TOKEN SEEN...". TOKEN is that of the last synchronization. Each SEEN identifies a
 --                set of schedules and a release that the owner has had, the newest first. Each set
@@ -17,7 +20,7 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
--- Arguments: begin <owner> <digest> <release> <flags> <places>
+-- Arguments: begin <owner> <digest> <release> <flags> <places> [<worker>]
 --        or: end <owner> <token> <places>
 --        or: forget <owner>
 --   ARGV[4] owner    The name of the owner.
@@ -28,6 +31,9 @@
 --                    changes nothing.
 --   ARGV[6] places   `ID/GROUP` of schedules, with blanks between. For `begin` these are all that
 --                    the owner wants, and for `end` those that are gone.
+--   ARGV[9] worker   The name of the worker whose code declares the schedules, if any. When all
+--                    workers of a set are gone, older sets apply again, and the workers of those
+--                    get the command `declare`.
 --   ARGV[5] token    Identifies the synchronization.
 -- Reply: <now_us> <verdict:OK|SUPERSEDED> [<token> [<place>]...]
 --   verdict  SUPERSEDED means that a later set of schedules has replaced this one, and that
@@ -38,15 +44,17 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
+local declarers = require 'features.declarers'
 local owners = require 'features.owners'
 
 local concat, find, gmatch, match = table.concat, string.find, string.gmatch, string.match
+
+local identity_of = declarers.identity_of
 
 local OWNERS_MAX = 1000
 local SCHEDULES_MAX = 1000
 local PLACES_MAX = 3 * SCHEDULES_MAX
 local SEEN_MAX = 200 -- two for each of 100 sets
-local SEEN_DIGITS = 12
 
 local function words_of(text)
     local words = {}
@@ -60,8 +68,8 @@ local function read_owner(base, name)
     local key = base .. keys.OWNERS
     local found = redis.call('HMGET', key, name, name .. ' places')
     local generation, digest, seen = match(found[1] or '', '^(%d+)%.(%x+)(.*)$')
-    return {key = key, name = name, generation = generation, digest = digest, seen = seen or '',
-            places = found[2] or ''}
+    return {base = base, key = key, name = name, generation = generation, digest = digest,
+            seen = seen or '', places = found[2] or ''}
 end
 
 -- Returns the places of the owner that are not in the list `places`.
@@ -74,10 +82,6 @@ local function other_places(owner, places)
         others[#others + 1] = not is_listed[place] and place or nil
     end
     return others
-end
-
-local function identity_of(digest, release)
-    return ' ' .. string.sub(redis.sha1hex(digest .. ' ' .. release), 1, SEEN_DIGITS)
 end
 
 -- Returns the list `seen` with `identity` at its front, and nowhere else.
@@ -104,16 +108,22 @@ end
 
 local steps = {}
 
-function steps.begin(owner, argv, now_us)
+function steps.begin(owner, argv, now_us, now)
     local digest, release, flags, wanted = argv[5], argv[6], {}, words_of(argv[8])
-    if #argv ~= 8 or not owners.is_token('1.' .. digest) or find(argv[8], '[^%w_.:/ -]') then
+    if #argv < 8 or #argv > 9 or not owners.is_token('1.' .. digest)
+        or find(argv[8], '[^%w_.:/ -]') then
         return redis.error_reply('INVALID a digest or a place is malformed')
     end
     for flag in gmatch(argv[7], '%l+') do
         flags[flag] = true
     end
-    local identity = identity_of(digest, release)
-    if digest ~= owner.digest and find(owner.seen, identity, 1, true) and not flags.rollback then
+    local identity, worker = identity_of(digest, release), argv[9] or ''
+    local is_known = not flags.rollback and find(owner.seen, identity, 1, true)
+    if is_known and digest ~= owner.digest and not declarers.is_newer(identity, owner.digest, owner.seen)
+        and not declarers.are_gone(owner.base, owner.name, now, worker) then
+        if worker ~= '' and not flags.dry then
+            declarers.note(owner.base, owner.name, worker, digest .. identity, false, now)
+        end
         return {num(now_us), 'SUPERSEDED'}
     end
     local others = other_places(owner, wanted)
@@ -125,8 +135,15 @@ function steps.begin(owner, argv, now_us)
         or num(math.max(tonumber(owner.generation or 0) + 1, now_us))
     local token = generation .. '.' .. digest
     if not flags.dry then
-        local seen = with_first(identity, with_first(identity_of(digest, ''), owner.seen))
+        local seen = is_known and owner.seen
+            or with_first(identity, with_first(identity_of(digest, ''), owner.seen))
         write_owner(owner, token, seen, argv[8] .. '\n' .. concat(others, ' '))
+        if digest ~= owner.digest then
+            declarers.clear(owner.base, owner.name)
+        end
+        if worker ~= '' then
+            declarers.note(owner.base, owner.name, worker, digest .. identity, true, now)
+        end
     end
     return {num(now_us), 'OK', token, unpack(others)}
 end
@@ -147,22 +164,23 @@ function steps.forget(owner, _, now_us)
     if not owner.digest then
         return redis.error_reply('NOTFOUND no such owner')
     elseif find(owner.places, '%S') then
-        local newest = string.sub(owner.seen, 1, SEEN_DIGITS + 1)
+        local newest = match(owner.seen, '^ %x+')
         write_owner(owner, num(math.max(owner.generation + 1, now_us)) .. '.' .. owner.digest,
                     with_first(newest, identity_of(owner.digest, '')), owner.places)
     else
         redis.call('HDEL', owner.key, owner.name, owner.name .. ' places')
+        declarers.clear(owner.base, owner.name)
     end
     return {num(now_us), 'OK'}
 end
 
 return function(KEYS, ARGV)
-    local _, now_us = protocol.enter(ARGV, KEYS[1])
+    local now, now_us = protocol.enter(ARGV, KEYS[1])
     local step, name = steps[ARGV[3]], ARGV[4]
     if not step then
         return redis.error_reply('INVALID the step is begin, end or forget')
     elseif not owners.is_name(name) then
         return redis.error_reply('INVALID the name of an owner must be 1 to 64 of A-Za-z0-9_.:-')
     end
-    return step(read_owner(KEYS[1], name), ARGV, now_us)
+    return step(read_owner(KEYS[1], name), ARGV, now_us, now)
 end

@@ -217,6 +217,8 @@ void place_tell(struct place *p, const char *type, int64_t n)
     json_t *o = json_pack("{s:s}", "type", type);
     if (n > 0)
         json_object_set_new(o, "n", json_integer(n));
+    if (strcmp(type, "ready") == 0)
+        json_object_set_new(o, "worker", json_string(p->pool->pools->o.worker));
     check(frame_write(frame, o) == 0);
     resident_send(&p->resident, frame);
 }

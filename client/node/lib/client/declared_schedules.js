@@ -29,14 +29,12 @@ async function syncSchedules(owner, {more = [], ...options} = {}) {
         ({id: name.replaceAll('/', '.'), function: name, ...defaults}));
     const schedules = [...found, ...more], {release, dryRun} = options;
     const result = await defaultClient().syncSchedules(owner, schedules, options);
-    if (!dryRun && result.superseded)
-        synced.delete(owner);
-    else if (!dryRun)
+    if (!dryRun)
         synced.set(owner, () => defaultClient().syncSchedules(owner, schedules, {release}));
     return result;
 }
 
-// Repeats this process's syncSchedules after Redis has lost its data.
+// Repeats this process's syncSchedules when its worker asks for that.
 async function syncAgain() {
     for (const [owner, repeat] of synced)
         await repeat().catch((err) => process.emitWarning(

@@ -16,6 +16,9 @@ const {declaration, declared, meaningCompare, meaningDigest,
 /** @typedef {ReturnType<typeof declaration>} Task */
 /** @typedef {ReturnType<typeof changeMake>} Change */
 
+// The worker inside this process, while there is one.
+const ownWorker = {name: ''};
+
 // Later schedules of the owner have replaced these.
 class Superseded extends Error {}
 
@@ -86,7 +89,8 @@ class Sync {
     /** @param {Task[]} tasks @param {any} keys @param {string} release @param {string} flags */
     async run(tasks, keys, release, flags) {
         const [token, ...places] = await this.#step('begin', digestOf(tasks), release, flags,
-            tasks.map((task) => `${task.id}/${task.group}`).join(' '));
+            tasks.map((task) => `${task.id}/${task.group}`).join(' '),
+            ownWorker.name || process.env.STINT_WORKER || '');
         this.#token = token;
         /** @type {Map<string, string[]>} for each id, the groups in which it is not wanted */
         const unwanted = new Map();
@@ -230,8 +234,9 @@ async function schedulesSync(groups, owner, schedules, options, queue) {
     } catch (err) {
         if (!(err instanceof Superseded))
             throw err;
-        process.emitWarning(`later schedules of ${owner} have replaced these, and stay. To go ` +
-            `back, first run: stint schedules forget --owner ${owner}`, 'StintWarning');
+        process.emitWarning(`later schedules of ${owner} have replaced these. If workers have ` +
+            'declared them, they stay until the last of those has gone. To go back at once, ' +
+            `first run: stint schedules forget --owner ${owner}`, 'StintWarning');
         return {superseded: true, changes: sync.changes};
     }
     const refused = sync.changes.filter((c) => c.error).map((c) => `${c.id}: ${c.error}`);
@@ -241,4 +246,4 @@ async function schedulesSync(groups, owner, schedules, options, queue) {
     return {superseded: false, changes: sync.changes};
 }
 
-module.exports = {schedulesSync};
+module.exports = {ownWorker, schedulesSync};

@@ -10,6 +10,7 @@ const {groupOf, namesCheck} = require('../base/option_names.js');
 const {Client} = require('../client/client.js');
 const {syncAgain} = require('../client/declared_schedules.js');
 const {embeddedUrl} = require('../client/default_client.js');
+const {ownWorker} = require('../control/schedule_sync.js');
 const {registry} = require('../functions/registry.js');
 const {current} = require('../runs/current.js');
 const {hooksStart, hooksStop} = require('../runs/hooks.js');
@@ -120,12 +121,17 @@ async function serveAttached(options, onReady) {
         new Client(url ?? (process.env.STINT_URL || embeddedUrl()), {namespace, unref: true});
     const child = new Child(/** @type {any} */ (program.stdio[3]), {
         isGuest: true, graceMs: (Number(options.grace) || GRACE_S) * 1000, clientGet,
-        onReady: () => onReady(program),
+        onReady: (name) => {
+            ownWorker.name = name;
+            void syncAgain(); // in the worker's name
+            onReady(program);
+        },
         onDeclare: syncAgain,
         onIdle: () => program.stdio[3].destroyed && forget(),
         onEnd: () => program.stdio[3].destroy()});
     children.add(child);
     const why = await ended;
+    ownWorker.name = '';
     child.end();
     await forget();
     await client?.close();

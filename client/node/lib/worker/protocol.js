@@ -36,8 +36,8 @@ const NEVER_SET = new Int32Array(new SharedArrayBuffer(4)); // to sleep on
  * @property {number} [fd] of the socket
  * @property {(fault?: string) => void} onEnd the worker is done, or breaks the protocol
  * @property {() => import('../client/client.js').Client} [clientGet] for the children of workflows
- * @property {() => void} [onReady]
- * @property {() => unknown} [onDeclare] Redis has lost its data
+ * @property {(worker: string) => void} [onReady]
+ * @property {() => unknown} [onDeclare] declares the schedules again
  * @property {() => void} [onIdle] the last run has ended */
 
 /** @typedef {object} Going a run that has not been answered
@@ -234,7 +234,7 @@ class Child {
             this.#host.onDeclare?.();
             break;
         case 'ready':
-            this.#host.onReady?.();
+            this.#host.onReady?.(frame.worker ?? '');
             break;
         case 'exit':
             this.end();

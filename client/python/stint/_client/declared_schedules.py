@@ -93,14 +93,12 @@ def sync_schedules(owner: str, more: Iterable[Mapping[str, Any]] = (), *,
         owner, schedules, release=release, rollback=rollback,
         allow_empty=allow_empty, dry_run=dry_run)
     if not dry_run:
-        _synced.pop(owner, None)
-        if not result["superseded"]:
-            _synced[owner] = schedules, release
+        _synced[owner] = schedules, release
     return result
 
 
 def sync_again() -> None:
-    """Repeats this process's sync_schedules after Redis has lost its data."""
+    """Repeats this process's sync_schedules, when its worker asks for that."""
     for owner, (schedules, release) in list(_synced.items()):
         try:
             default_client().sync_schedules(owner, schedules, release=release)

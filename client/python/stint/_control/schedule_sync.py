@@ -21,6 +21,9 @@ from .schedules import (declaration, declared, log, meaning_compare,
 
 Change = dict[str, Any]
 
+#: The name of the worker inside this process, while there is one.
+own_worker = ""
+
 
 class _Superseded(Exception):
     """Later schedules of the owner have replaced these."""
@@ -88,9 +91,11 @@ class Sync:
         try:
             self._apply(tasks, self._begin(tasks, release))
         except _Superseded:
-            log.warning("later schedules of %s have replaced these, and stay. "
-                        "To go back, first run: stint schedules forget "
-                        "--owner %s", self._owner, self._owner)
+            log.warning("later schedules of %s have replaced these. If "
+                        "workers have declared them, they stay until the last "
+                        "of those has gone. To go back at once, first run: "
+                        "stint schedules forget --owner %s",
+                        self._owner, self._owner)
             return {"superseded": True, "changes": self._changes}
         refused = ["%(id)s: %(error)s" % c for c in self._changes if c["error"]]
         if refused:
@@ -113,7 +118,8 @@ class Sync:
         try:
             self._token, *places = self._step(
                 "begin", _digest(tasks.values()), release,
-                " ".join(self._flags), wanted)
+                " ".join(self._flags), wanted,
+                own_worker or os.environ.get("STINT_WORKER", ""))
         except Error as why:
             if why.code != "INVALID":
                 raise

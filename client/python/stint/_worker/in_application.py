@@ -21,6 +21,7 @@ from .._client.client import Client
 from .._client.declared_schedules import sync_again
 from .._client.default_client import _PROGRAM, _embedded_url
 from .._connection import testing_switch
+from .._control import schedule_sync
 from .._functions.registry import handlers
 from .event_loop import SIGNAL_S, Loop
 from .protocol import GRACE_S, Session
@@ -56,7 +57,9 @@ class _Guest(Session):
         super().__init__(sock, loop, threads=True, grace=grace)
         self._started = started
 
-    def _ready(self) -> None:
+    def _ready(self, worker: str) -> None:
+        schedule_sync.own_worker = worker
+        self._declare()  # in the worker's name
         self._started.set_result(None)
 
     def _declare(self) -> None:
@@ -154,6 +157,7 @@ class Worker:
                 raise
             started.set_exception(e)
         finally:
+            schedule_sync.own_worker = ""
             self._ended.set()
             _one.release()
 

@@ -112,11 +112,11 @@ class Session:
         """Is told that runs go on although the worker is gone."""
         raise NotImplementedError
 
-    def _ready(self) -> None:
-        """Is told that the worker has Redis."""
+    def _ready(self, worker: str) -> None:
+        """Is told that the worker has Redis, and its name."""
 
     def _declare(self) -> None:
-        """Is told that Redis has lost its data."""
+        """Is told to declare the schedules again."""
 
     # ---- Frames out ---------------------------------------------------------
 
@@ -574,7 +574,7 @@ _FRAMES: dict[str, Callable[[Session, Frame], None]] = {
     "ping": Session._on_ping, "run": Session._on_run,
     "cancel": Session._on_cancel, "saved": Session._on_saved,
     "leave": Session._on_leave,
-    "ready": lambda session, _: session._ready(),
+    "ready": lambda session, o: session._ready(o.get("worker", "")),
     "declare": lambda session, _: session._declare(),
     "exit": lambda session, _: session._hand_over(False),
 }
