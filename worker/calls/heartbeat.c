@@ -42,7 +42,8 @@ static void lease_renew(struct worker_group *g, int is_new, int was_listed)
         g->has_lease = 1;
 }
 
-/* Drops the tasks that are not ours any more: id and ticket, from i to end. */
+/* Drops the tasks that are not ours any more: id and ticket, from i to end. A run
+ * goes on if no other run can take its place. */
 static void stale_drop(struct worker_group *g, const struct redisReply *reply,
                        size_t i, size_t end)
 {
@@ -51,7 +52,8 @@ static void stale_drop(struct worker_group *g, const struct redisReply *reply,
     for (; i + 1 < end; i += 2) {
         struct held *h = held_find(&w->held, reply_str(reply, i, &len),
                                    reply_str(reply, i + 1, &len));
-        if (h == NULL || h->group != g || h->is_lost)
+        if (h == NULL || h->group != g || h->is_lost ||
+            (h->state == HELD_RUNNING && h->type->is_irreplaceable))
             continue;
         log_warn(w->log, log_event("stale"), log_text("id", h->run.id),
                  log_text("function", h->run.function),

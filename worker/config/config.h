@@ -28,6 +28,7 @@ struct task_type {
     struct run_settings settings;
     enum echo_mode log_output;
     char module[MODULE_BYTES_MAX + 1]; /* that defines it; "": not known */
+    int is_irreplaceable; /* no later run repeats the work of one that began */
     int64_t source; /* a checksum of that module's file; 0: not known */
     /* -- decide/rooms.c -- */
     int room;       /* runs that can start now; or ROOM_DOWN */

@@ -485,6 +485,8 @@ int config_read_reported(struct task_type *t, const struct json_t *settings,
     }
     t->settings.max_tasks = e.pool.max_tasks;
     t->settings.max_rss_bytes = e.pool.max_rss_bytes;
+    t->is_irreplaceable =
+        json_is_true(json_object_get(settings, "irreplaceable"));
     t->source = json_integer_value(json_object_get(settings, "source"));
     const json_t *module = json_object_get(settings, "module");
     return module != NULL ? module_take(t, module, err) : 0;
