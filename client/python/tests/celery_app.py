@@ -4,11 +4,13 @@ has more settings as Python. Tasks and signals leave notes in that Redis."""
 import json
 import os
 import signal
+import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import billiard
 import redis
-from celery import Celery, signals
+from celery import Celery, bootsteps, signals
 from celery.exceptions import Ignore, Reject, SoftTimeLimitExceeded
 from celery.schedules import crontab, solar  # noqa: F401
 from celery.utils.log import get_task_logger
@@ -66,6 +68,42 @@ for _name in ("celeryd_init celeryd_after_setup worker_init worker_ready "
 def _add_a_queue(instance, **_):
     if "OWN_QUEUE" in os.environ:
         instance.app.amqp.queues.select_add(os.environ["OWN_QUEUE"])
+
+
+class Connects(bootsteps.Step):
+    def __init__(self, parent, **options):
+        signals.task_prerun.connect(self.receive)
+
+    def receive(self, task, **_):
+        task.request.has_seen_the_step = True
+
+
+app.steps["worker"].add(Connects)
+
+
+@app.task(name="sees_the_step", bind=True)
+def sees_the_step(self):
+    return self.request.has_seen_the_step
+
+
+@app.task(name="noise")
+def noise(n_bytes):
+    return os.urandom(n_bytes).hex()
+
+
+@app.task(name="length")
+def length(texts):
+    return sum(map(len, texts))
+
+
+@app.task(name="leaves_threads", time_limit=1)
+def leaves_threads(joins):
+    note("pids", os.getpid())
+    threading.Thread(target=time.sleep, args=[999], daemon=True).start()
+    if joins:
+        with ThreadPoolExecutor() as pool:
+            pool.submit(time.sleep, 999).result()
+    time.sleep(999)
 
 
 @app.task(name="add")

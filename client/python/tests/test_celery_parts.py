@@ -82,6 +82,25 @@ class Urls(unittest.TestCase):
             url_of(connect(app_with(broker_url="amqp://h")))
 
 
+class Switch(unittest.TestCase):
+    def test_a_broker_in_memory_stays_there(self):
+        app = app_with(broker_url="memory://")
+        app.send_task("t", queue="in memory")
+        with app.connection() as connection:
+            self.assertEqual(connection.SimpleQueue("in memory").qsize(), 1)
+
+    def test_wrong_options_are_refused(self):
+        for options in {"stint_queues": "mail"}, {"stint_queue": ["mail"]}:
+            with self.assertRaisesRegex(ImproperlyConfigured, "stint_queues"):
+                app_with(broker_url="redis://", broker_transport_options=options
+                         ).send_task("t")
+
+    def test_a_worker_serves_the_chosen_queues_and_no_schedules(self):
+        app = app_with(broker_transport_options={"stint_queues": ["mail"]})
+        self.assertEqual(shares_of(app, []), ["mail", "beat.shop"])
+        self.assertFalse(_beat.is_wanted(app))
+
+
 class Beat(unittest.TestCase):
     def entry(self, when, **settings):
         self.app = app_with(result_expires=None, beat_schedule={
@@ -158,7 +177,7 @@ class Unheeded(unittest.TestCase):
 
     def test_the_guide_has_all_names(self):
         guide = (pathlib.Path(__file__).parent
-                 / "../../../docs/guides/from-celery.md").read_text()
+                 / "../../../docs/reference/celery.md").read_text()
         section = guide.partition("## What has no effect")[2].partition("##")[0]
         for name in (*" ".join(_unheeded.TABLE.values()).split(),
                      *_unheeded.HEEDED, *_unheeded.READ_EARLY):

@@ -8,9 +8,10 @@ import uuid
 import celery
 from celery import exceptions
 from celery_tools import WAIT_S, Case, Worker, client, flush, shop
-from kombu.exceptions import ContentDisallowed, EncodeError
+from kombu.exceptions import ContentDisallowed
 
 import stint
+from stint.celery import _bodies
 
 app = shop.app
 
@@ -61,9 +62,25 @@ class Sending(Case):
         self.assertEqual(
             self.get(shop.add.apply_async((1, 2), compression="zlib")), 3)
 
-    def test_a_message_that_is_too_big_is_refused(self):
-        with self.assertRaisesRegex(EncodeError, "too big"):
-            shop.shows.delay(os.urandom(1_000_000).hex())
+    def test_a_message_has_any_size(self):
+        text, broker = os.urandom(1_100_000).hex(), app.connection().channel().broker
+        later = shop.length.apply_async([[text]], countdown=3600)
+        chord = celery.chord([shop.noise.s(600_000)] * 2)(shop.length.s())
+        self.assertEqual(self.get(chord), 2_400_000)
+        self.ends(chord.id)
+        _bodies.sweep(broker, "celery", 2**40)
+        self.assertEqual(len(shop.notes.keys("stint-celery:body:*")), 1)
+        client.run_now(later.id)
+        self.assertEqual(self.get(later), len(text))
+        self.ends(later.id)
+        client.delete_task(later.id)
+        _bodies.sweep(broker, "celery", 2**41)
+        self.assertEqual(shop.notes.keys("stint-celery:bod*"), [])
+        client.requeue_task(chord.id)
+        self.assertIn("arguments are gone", self.ends(chord.id, "FAILED")["error"])
+
+    def test_a_bootstep_connects_its_signals(self):
+        self.assertIs(self.get(shop.sees_the_step.delay()), True)
 
     def test_pickle_needs_the_consent_of_the_application(self):
         class Trap:
@@ -156,6 +173,13 @@ class Options(Case):
             self.assertIn("TimeLimitExceeded",
                           self.ends(result.id, "FAILED")["error"])
             self.assertIn("task_failure", shop.noted(result.id))
+
+    def test_the_hard_time_limit_ends_the_process(self):
+        for result in map(shop.leaves_threads.delay, (False, True)):
+            self.assertRaises(exceptions.TimeLimitExceeded, self.get, result)
+            self.ends(result.id, "FAILED")
+        for pid in shop.noted("pids"):
+            self.until(lambda pid=pid: not os.path.exists("/proc/%d" % pid))
 
     def test_a_bare_except_does_not_hide_the_time_limit(self):
         for result in [task.apply_async([then], time_limit=1,
@@ -433,8 +457,9 @@ class Control(Case):
             due, later = (shop.add.apply_async([1], countdown=n)
                           for n in (0, 3600))
             channel = connection.default_channel
-            self.assertEqual(
-                channel.queue_declare("celery", passive=True).message_count, 1)
+            for passive in True, False:
+                self.assertEqual(
+                    channel.queue_declare("celery", passive).message_count, 1)
             self.assertEqual(channel.queue_purge("celery"), 1)
         self.assertRaises(stint.NotFound, self.task, due.id)
         self.assertEqual(self.task(later.id)["status"], "QUEUED")

@@ -48,6 +48,21 @@ class Workers(Case):
         client.requeue_task(early.id)
         self.assertEqual(self.ends(early.id)["result"], "2")
 
+    def test_a_run_of_a_worker_that_was_cut_off_stores_its_result(self):
+        first = self.start("--concurrency", "2", "--heartbeat", "1")
+        early, late = shop.holds.delay("go"), shop.holds_late.delay("go")
+        self.until(lambda: self.runs(early) and self.runs(late))
+        first.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(first.process.send_signal, signal.SIGCONT)
+        self.start("--concurrency", "2")
+        self.ends(early.id, "FAILED")
+        self.until(lambda: self.runs(late) == 2)
+        first.process.send_signal(signal.SIGCONT)
+        self.until(lambda: "event=stale id=" + late.id in first.log())
+        shop.note("go")
+        self.until(lambda: shop.app.AsyncResult(early.id).successful())
+        self.assertEqual([self.runs(early), self.get(late)], [1, 2])
+
     def test_the_switch_and_the_signals(self):
         old = celery.Celery(broker=URL, set_as_current=False)
         before = [old.send_task("marks", ["moved", n], priority=9 - n).id
@@ -97,13 +112,18 @@ class Workers(Case):
         self.assertEqual([name for name, _ in shop.noted("signals")].count(
             "worker_shutting_down"), 1)
 
-    def test_sigterm_for_all_processes(self):
+    def test_a_killed_listener_and_sigterm_for_all_processes(self):
         shop.notes.lpush("stint-celery:refused:celery", "no message")
         worker = self.start("--concurrency", "1")
         self.get(shop.add.delay(1))
         self.until(lambda: "could not take: 1" in worker.log())
+        listener = dict(shop.noted("signals"))["worker_ready"]
+        os.kill(listener, signal.SIGKILL)
+        self.until(lambda: "has ended by signal 9" in worker.log())
+        old = celery.Celery(broker=URL, set_as_current=False)
+        self.get(shop.app.AsyncResult(old.send_task("add", [1]).id))
         for pid in (worker.process.pid,
-                    *{pid for _, pid in shop.noted("signals")}):
+                    *{pid for _, pid in shop.noted("signals")} - {listener}):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGTERM)
         self.assertEqual(worker.process.wait(WAIT_S), 0)
@@ -121,10 +141,17 @@ class Workers(Case):
         client.run_now(night)
         self.until(lambda: shop.noted("night"))
         first.end()
-        self.start("--concurrency", "1", settings=BEAT % "")
+        second = self.start("--concurrency", "1", "--heartbeat", "1",
+                            settings=BEAT % "")
         self.until(lambda: list(schedules()) == [night])
         self.assertEqual(often, "beat.shop:often")
         self.until(lambda: often + " is removed" in self.worker.log())
+        self.start("--concurrency", "1", "--heartbeat", "1",
+                   settings=BEAT % OFTEN)  # a rolling rollback
+        self.until(lambda: "later schedules" in self.worker.log()
+                   or len(schedules()) == 3)  # if the second has lost its lease
+        second.end()
+        self.until(lambda: len(schedules()) == 3)
 
     def test_two_applications_with_one_name(self):
         for queue in "celery", "feeds":

@@ -69,6 +69,8 @@ before_forks: list[Callable[[], None]] = []
 #: True under Celery, whose applications rely on the fork, and drop inherited
 #: connections in worker_process_init.
 always_forks = False
+#: Functions that the template calls at least once a second, outside its forking.
+while_idle: list[Callable[[], None]] = []
 
 
 def _send(sock: socket.socket, **o: Any) -> None:
@@ -151,6 +153,8 @@ def fork_children(sock: socket.socket,
     poll = select.poll()
     poll.register(sock, select.POLLIN)
     while True:
+        for call in () if fds else while_idle:
+            call()
         if not poll.poll(SIGNAL_S * 1000):
             continue
         data, more, _, _ = socket.recv_fds(sock, 65536, _DESCRIPTORS)

@@ -4,8 +4,7 @@
     app.conf.broker_transport = "stint.celery:Transport"
     stint worker --celery proj.app
 
-docs/guides/from-celery.md is the manual. The adapter uses only the public names
-of the package `stint`."""
+docs/guides/from-celery.md is the manual."""
 from ._embedded import Worker
 from ._transport import Transport
 

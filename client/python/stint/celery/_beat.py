@@ -8,12 +8,17 @@ the entries that it knows.
 
 Two applications on one Redis may have the same name, but they differ in their
 queues. So the entries of each queue have an owner of their own, and a worker
-leaves those alone whose queue it neither serves nor has an entry for."""
+leaves those alone whose queue it neither serves nor has an entry for.
+
+`celery beat` leaves out the entries that are schedules of Stint. So it may run
+while the schedules move in either direction."""
 from __future__ import annotations
 
 import copy
+import functools
 import logging
 import os
+import sys
 import uuid
 from collections.abc import Mapping
 from datetime import datetime
@@ -23,8 +28,9 @@ from celery import beat, schedules
 from celery.app.routes import MapRoute
 from celery.exceptions import ImproperlyConfigured
 
-from .. import Client, Run
+from .. import Client, Error, Run
 from . import _names
+from ._switch import chosen_queues
 
 _DEFAULT_SCHEDULERS = ("celery.beat:PersistentScheduler",
                        "celery.beat.PersistentScheduler",
@@ -47,9 +53,22 @@ class _Scheduler(beat.Scheduler):  # type: ignore[misc]
 
 
 def is_wanted(app: Any) -> bool:
-    """Another scheduler, as that of django-celery-beat, needs `celery beat`."""
-    return bool(app.conf.get("stint_beat",
-                             app.conf.beat_scheduler in _DEFAULT_SCHEDULERS))
+    """Another scheduler, as that of django-celery-beat, needs `celery beat`.
+    So does an application that moves only some of its queues."""
+    conf = app.conf
+    return bool(conf.get("stint_beat", conf.beat_scheduler in _DEFAULT_SCHEDULERS
+                         and chosen_queues(conf.broker_transport_options) is None))
+
+
+def advice(app: Any) -> str | None:
+    """Returns why `celery beat` must go on, or None if it need not."""
+    if not is_wanted(app):
+        return "Stint leaves the schedules to `celery beat`, which must go on."
+    if "django_celery_beat.apps" in sys.modules:  # Django has installed it
+        return ("`celery beat` must go on, because django-celery-beat is "
+                "installed. Stint runs only the entries of beat_schedule, and "
+                "none of the periodic tasks in the database.")
+    return None
 
 
 def entries_of(app: Any) -> list[Any]:
@@ -120,10 +139,13 @@ def _times(entry: Any) -> dict[str, Any]:
         "*" if _needs_weekday_check(when) else _field(when.day_of_week, 7)))}
 
 
+def _id_of(app: Any, entry: Any) -> str:
+    return _names.id_of("%s:%s" % (owner_of(app, entry), entry.name))
+
+
 def declaration_of(app: Any, entry: Any) -> dict[str, Any]:
     """Raises ImproperlyConfigured."""
-    return {"id": _names.id_of("%s:%s" % (owner_of(app, entry), entry.name)),
-            "function": function_of(app, entry),
+    return {"id": _id_of(app, entry), "function": function_of(app, entry),
             "group_name": _names.beat_of(app),
             "retry_failed": 3, "retry_delay": 1, **_times(entry)}
 
@@ -163,12 +185,36 @@ def declare(app: Any, client: Client,
                              "this worker's beat_schedule.", change["id"])
 
 
-def withdraw(client: Client, owner: str) -> None:
-    for change in client.sync_schedules(owner, [], allow_empty=True,
-                                        rollback=True)["changes"]:
-        _log.warning("The schedule %s is removed, because the application does "
-                     "not use Stint's transport.", change["id"])
-    client.forget_owner(owner)  # the same schedules may come back later
+def _is_a_schedule(scheduler: Any, entry: Any) -> bool:
+    app = scheduler.app
+    if isinstance(scheduler, _Scheduler) or not hasattr(
+            scheduler.connection.transport, "takes"):
+        return False
+    try:
+        scheduler.connection.default_channel.broker.client.task_status(
+            _id_of(app, entry), group=_names.beat_of(app))
+    except Error:  # there is none, or the sending will say that Redis is away
+        return False
+    return True
+
+
+@functools.cache
+def leave_out_schedules() -> None:
+    """Changes the base class of all schedulers of `celery beat`."""
+    plain, told = beat.Scheduler.apply_async, set()
+
+    @functools.wraps(plain)
+    def apply_async(scheduler: Any, entry: Any, *args: Any, **more: Any) -> Any:
+        if not _is_a_schedule(scheduler, entry):
+            told.discard(entry.name)
+            return plain(scheduler, entry, *args, **more)
+        if entry.name not in told:
+            told.add(entry.name)
+            _log.warning("`celery beat` leaves out the entry %r, because the "
+                         "workers of Stint run it.", entry.name)
+        return scheduler.app.AsyncResult("left-out")  # beat logs its id
+
+    beat.Scheduler.apply_async = apply_async
 
 
 def send(app: Any, entry: Any, run: Run) -> str | None:

@@ -35,6 +35,7 @@ class Worker:
         app.finalize()
         app.set_default()  # for the threads
         node = Node(app, anon_nodename(), name, self._queues)
+        node.make_bootsteps()
         node.register()
         node.build_tracers()
         listener, ends = Listener(node), threading.Event()

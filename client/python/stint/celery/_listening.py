@@ -17,7 +17,7 @@ from typing import Any
 from celery import signals
 from celery.utils.collections import AttributeDict
 
-from . import _commands, _endings, _moving, _names
+from . import _bodies, _commands, _endings, _moving, _names
 from ._node import Node, connect
 from ._outages import close_databases
 from ._revoked_before import RevokedBefore
@@ -25,9 +25,15 @@ from ._revoked_before import RevokedBefore
 TICK_S = 1.0
 RESTORE_S = 10.0   # between looks for messages that Celery's dead workers held
 HEARTBEAT_S = 2.0  # between two signals heartbeat_sent, as in Celery
+SWEEP_S = 15.0     # between looks for big bodies that no task needs
 REMIND_S = 600.0   # between warnings about messages that were refused
 
 _log = logging.getLogger("stint.celery")
+
+
+def _listed(queues: list[Any]) -> list[Any]:
+    """Returns the queues that are lists in Redis: all but broadcasts."""
+    return [one for one in queues if _names.name_of_queue(one) == one.name]
 
 
 class Listener:
@@ -46,15 +52,10 @@ class Listener:
             key, uuid.uuid4().hex, nx=True).get(key).execute()
         if epoch != self._epoch:
             with connect(node.app) as connection:
-                for queue in self._listed():  # senders look up the bindings
+                for queue in _listed(node.queues):  # senders look up the bindings
                     queue(connection.default_channel).declare()
             node.declare()
             self._epoch = epoch
-
-    def _listed(self) -> list[Any]:
-        """Returns the queues that are lists in Redis: all but broadcasts."""
-        return [queue for queue in self._node.queues
-                if _names.group_of_queue(queue) == _names.group_of(queue.name)]
 
     def _is_due(self, interval_s: float) -> bool:
         now = time.monotonic()
@@ -68,9 +69,13 @@ class Listener:
         self.declare()
         if self._is_due(HEARTBEAT_S):
             signals.heartbeat_sent.send(sender=self._node)
-        if not self._node.is_switched:
+        if self._is_due(SWEEP_S):
+            broker = self._node.broker
+            for group in self._node.groups[:-1]:
+                _bodies.sweep(broker, group, broker.redis.time()[0])
+        queues = [queue.name for queue in _listed(self._node.moved)]
+        if not queues:
             return False
-        queues = [queue.name for queue in self._listed()]
         if self._is_due(REMIND_S):
             _moving.remind(channel, queues)
         if self._is_due(RESTORE_S):

@@ -5,7 +5,8 @@ A message is a dict as kombu's virtual channels have it, with its body not in
 base64. If the body is JSON, the task's `args` and `vars` are Celery's, so that
 people can read, search and edit them. All the rest is a text of JSON in the
 variable ENVELOPE. Any other body is in there too, and only a worker decodes it,
-with the serializers that the application accepts."""
+with the serializers that the application accepts. A body that is too big for a
+task is kept by _bodies.py."""
 from __future__ import annotations
 
 import base64
@@ -96,13 +97,22 @@ def readable(message: Message) -> Arguments | None:
     return args, {**kwargs, ENVELOPE: _envelope(message, canvas=canvas)}
 
 
+def compressed_body(message: Message) -> bytes:
+    body = message["body"]
+    return zlib.compress(body.encode() if isinstance(body, str) else body)
+
+
 def opaque(message: Message) -> Arguments:
     """Works for any body, and compresses it."""
-    body = message["body"]
-    data = zlib.compress(body.encode() if isinstance(body, str) else body)
     return [], {ENVELOPE: _envelope(
-        message, body=base64.b64encode(data).decode(),
+        message, body=base64.b64encode(compressed_body(message)).decode(),
         content={key: message[key] for key in _JSON})}
+
+
+def without_body(message: Message, stored: Any) -> Arguments:
+    """`stored` says where the body is. message_of returns it under that key."""
+    return [], {ENVELOPE: _envelope(
+        message, stored=stored, content={key: message[key] for key in _JSON})}
 
 
 def context_of(message: Message) -> Any:
@@ -133,6 +143,9 @@ def message_of(task: dict[str, Any], name: str | None = None) -> Message:
         envelope = (kombu_json if '"__type__"' in text else json).loads(text)
     message = {"headers": {**_USUAL_HEADERS, **envelope["headers"]},
                "properties": envelope["properties"]}
+    if "stored" in envelope:
+        return {**message, **envelope["content"], "body": None,
+                "stored": envelope["stored"]}
     if "body" in envelope:
         return {**message, **envelope["content"],
                 "body": zlib.decompress(base64.b64decode(envelope["body"]))}

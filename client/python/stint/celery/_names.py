@@ -32,10 +32,19 @@ def group_of(queue_name: str) -> str:
     return _fitted(queue_name, _NOT_OF_GROUPS, 128)
 
 
-def group_of_queue(queue: Any) -> str:
+def name_of_queue(queue: Any) -> str:
     """A Broadcast has another name in each process, so its exchange counts."""
     is_fanout = queue.exchange is not None and queue.exchange.type == "fanout"
-    return group_of(queue.exchange.name if is_fanout else queue.name)
+    return str(queue.exchange.name if is_fanout else queue.name)
+
+
+def group_of_queue(queue: Any) -> str:
+    return group_of(name_of_queue(queue))
+
+
+def option_for(queue: Any) -> str:
+    """Returns the name that --group takes. A Broadcast has it as its alias."""
+    return str(getattr(queue, "alias", None) or getattr(queue, "name", queue))
 
 
 def id_of(celery_id: object) -> str:

@@ -19,7 +19,17 @@ from celery.utils.time import RATE_MODIFIER_MAP, rate
 from celery.worker.request import Request
 
 from .. import NotFound, current_run, task
-from . import _beat, _names, _outages, _revoking, _sending, _unheeded
+from .._functions.registry import handlers
+from . import (
+    _beat,
+    _bootsteps,
+    _names,
+    _outages,
+    _revoking,
+    _sending,
+    _switch,
+    _unheeded,
+)
 from ._broker import Broker
 from ._running import Delivery, guard
 from ._transport import Transport
@@ -43,8 +53,9 @@ def connect(app: Any) -> Any:
 
 def queues_of(app: Any, names: Sequence[str]) -> list[Any]:
     """Returns the queues of these names, or those of the settings."""
+    chosen = _switch.chosen_queues(app.conf.broker_transport_options)
     try:
-        app.amqp.queues.select(names)
+        app.amqp.queues.select(names or chosen)
     except KeyError as why:
         raise ImproperlyConfigured(
             "task_queues has no queue %s, and task_create_missing_queues is "
@@ -65,13 +76,15 @@ def shares_of(app: Any, names: Sequence[str]) -> list[str]:
 
 
 def _serve(name: str, module: str, timeout: float,
-           perform: Callable[[], Any]) -> None:
+           perform: Callable[[], Any], *, runs_once: bool = False) -> None:
     def function(*_args: Any, **_vars: Any) -> Any:
         return _functions[name]()
 
     function.__module__ = module
     if name not in _functions:
         task(name=name, default_timeout=timeout)(function)
+    if runs_once:
+        handlers[name].settings["irreplaceable"] = True
     _functions[name] = perform
 
 
@@ -101,6 +114,8 @@ class Node:
         self._schedules: dict[str, list[dict[str, Any]]] = {}  # by owner
         self._broker: tuple[int, Any, Broker] | None = None
         self._lock = threading.Lock()
+        #: True once a run has passed its hard time limit in this process.
+        self.has_timed_out = False
 
     def __str__(self) -> str:
         return self.hostname
@@ -117,6 +132,9 @@ class Node:
             type(one).__module__ for one in app.tasks.values())})
         with app.connection_for_write() as own:
             self.is_switched = isinstance(own.transport, Transport)
+            #: The queues whose tasks the application sends to Stint.
+            self.moved = [queue for queue in self.queues
+                          if _switch.has_moved(own, queue)]
         for name, one in app.tasks.items():
             self._register_task(name, one)
         for group in self.groups[:-1]:
@@ -129,7 +147,8 @@ class Node:
         self.names[function] = name
         _serve(function, type(one).__module__,
                _sending.timeout_of(one.time_limit) or _sending.NO_TIMEOUT_S,
-               lambda: Delivery(self, one, current_run()).perform())
+               lambda: Delivery(self, one, current_run()).perform(),
+               runs_once=not (one.acks_late or self.reruns_lost))
 
     def _register_entry(self, entry: Any) -> None:
         own = self._schedules.setdefault(_beat.owner_of(self.app, entry), [])
@@ -137,6 +156,9 @@ class Node:
             own.append(_beat.declaration_of(self.app, entry))
             _serve(_beat.function_of(self.app, entry), "celery.beat", 60,
                    lambda: _beat.send(self.app, entry, current_run()))
+
+    def make_bootsteps(self) -> None:
+        self._steps = _bootsteps.make(self)
 
     def build_tracers(self) -> None:
         """Sentry replaces build_tracer, so it is looked up only now."""
@@ -221,11 +243,7 @@ class Node:
         """Tells Redis the rate limits and the schedules."""
         self._declare_rates()
         self._recall_owners()
-        if self.is_switched:
-            _beat.declare(self.app, self.broker.client, self._schedules)
-            return
-        for owner in self._schedules:
-            _beat.withdraw(self.broker.client, owner)
+        _beat.declare(self.app, self.broker.client, self._schedules)
 
     def warn_of_new_queues(self) -> None:
         """A reload loads the application again, but the worker keeps its
@@ -245,7 +263,12 @@ class Node:
                 " runs only those that Stint has already. To switch, set "
                 'broker_transport = "stint.celery:Transport", and write a '
                 "broker_url with redis+socket:// as socket://.")
-        elif not _beat.is_wanted(self.app):
-            _log.warning("Stint leaves the schedules to `celery beat`.")
+        elif left := [one for one in self.queues if one not in self.moved]:
+            _log.warning(
+                "stint_queues lacks %s, so the application sends those tasks to"
+                " `celery worker`. This worker runs only those that Stint has "
+                "already.", ", ".join(map(_names.name_of_queue, left)))
+        if self.is_switched and (advice := _beat.advice(self.app)):
+            _log.warning("%s", advice)
         if text := _unheeded.warning_for(self.app, early, self.queues):
             _log.warning("%s", text)

@@ -36,6 +36,9 @@ from ._outages import close_databases
 from ._unheeded import early_settings
 
 STOP_S = 4.0  # for the handlers of worker_shutdown; Stint waits five seconds
+PAUSE_S = 2.0  # before a listener that has died is replaced
+
+_log = logging.getLogger("stint.celery")
 
 
 def _after_fork() -> None:
@@ -64,6 +67,7 @@ def _load(app: Any, name: str | None, level: str,
     signals.worker_init.send(sender=node)
     app.log.setup(level, None, app.conf.worker_redirect_stdouts,
                   app.conf.worker_redirect_stdouts_level, hostname=hostname)
+    node.make_bootsteps()
     signals.celeryd_after_setup.send(sender=hostname, instance=node,
                                      conf=app.conf)
     node.register()
@@ -107,13 +111,16 @@ def _add_hooks(node: Node) -> None:
 
     @on_stop
     def stop() -> None:
+        if node.has_timed_out:  # Python would wait for the task's threads
+            os._exit(0)
         signals.worker_process_shutdown.send(sender=node.hostname,
                                              pid=os.getpid(), exitcode=0)
 
 
-def _listen(node: Node, listener: Listener, parent: int,
+def _listen(node: Node, listener: Listener, parent: int, channel: int,
             terminating: tuple[int, int]) -> NoReturn:
-    """A byte in the pipe `terminating` says that the worker shuts down."""
+    """`channel` is the parent's socket to the worker. A byte in the pipe
+    `terminating` says that the worker shuts down."""
     def end(*_: object) -> None:
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
         raise SystemExit
@@ -124,7 +131,7 @@ def _listen(node: Node, listener: Listener, parent: int,
                                           how="Warm", exitcode=0)
 
     try:
-        os.close(int(os.environ["STINT_CHILD_FD"]))
+        os.close(channel)
         _after_fork()
         teller = threading.Thread(target=tell_shutting_down, daemon=True)
         teller.start()
@@ -140,19 +147,56 @@ def _listen(node: Node, listener: Listener, parent: int,
         os._exit(0)
 
 
-def _end(pid: int) -> None:
-    with contextlib.suppress(OSError):
-        os.kill(pid, signal.SIGTERM)
-        until = time.monotonic() + STOP_S
-        while not os.waitpid(pid, os.WNOHANG)[0] and time.monotonic() < until:
-            time.sleep(0.01)
+class _ListenerProcess:
+    """Forks the listener, and forks it again if it dies."""
+
+    def __init__(self, node: Node, listener: Listener) -> None:
+        self._node, self._listener = node, listener
+        self._parent = os.getpid()
+        self._channel = int(os.environ["STINT_CHILD_FD"])
+        self._terminating = os.pipe()
+        self._is_terminating = False
+        self._pid = 0       # while there is none
+        self._due = 0.0     # when the next one starts
+
+    def keep_alive(self) -> None:
+        if self._is_terminating:
+            return
+        if self._pid == 0 and time.monotonic() >= self._due:
+            self._due = time.monotonic() + PAUSE_S
+            with contextlib.suppress(OSError):  # it tries again
+                self._pid = os.fork()
+                if self._pid == 0:
+                    _listen(self._node, self._listener, self._parent,
+                            self._channel, self._terminating)
+        elif self._pid != 0 and (ended := os.waitpid(self._pid, os.WNOHANG))[0]:
+            status = os.waitstatus_to_exitcode(ended[1])
+            _log.error("Process %d, which answers commands and moves messages, "
+                       "has ended %s. Another one takes its place.", self._pid,
+                       "by signal %d" % -status if status < 0
+                       else "with status %d" % status)
+            self._pid, self._due = 0, time.monotonic() + PAUSE_S
+
+    def tell_terminating(self) -> None:
+        self._is_terminating = True
+        os.write(self._terminating[1], b".")
+
+    def end(self) -> None:
+        if os.getpid() != self._parent or self._pid == 0:
+            return
+        with contextlib.suppress(OSError):
+            os.kill(self._pid, signal.SIGTERM)
+            until = time.monotonic() + STOP_S
+            while (not os.waitpid(self._pid, os.WNOHANG)[0]
+                   and time.monotonic() < until):
+                time.sleep(0.01)
 
 
 def serve(app: Any, name: str | None, level: str,
           queues: Sequence[str]) -> None:
     """Runs tasks until the worker ends."""
     node = _load(app, name, level, queues)
-    listener, parent = Listener(node), os.getpid()
+    listener = Listener(node)
     # The limits have to hold for the first task. If Redis is away, no task
     # comes, and the listener declares them.
     with contextlib.suppress(OperationalError, RedisError, Unreachable):
@@ -164,14 +208,12 @@ def serve(app: Any, name: str | None, level: str,
         if stream is not None:
             stream.flush()
     gc.freeze()  # a collection in the listener would copy most pages
-    terminating = os.pipe()
-    pid = os.fork()
-    if pid == 0:
-        _listen(node, listener, parent, terminating)
+    process = _ListenerProcess(node, listener)
+    process.keep_alive()
     try:
         _add_hooks(node)
         preload.always_forks = True
-        run(on_terminating=lambda: os.write(terminating[1], b"."))
+        preload.while_idle.append(process.keep_alive)
+        run(on_terminating=process.tell_terminating)
     finally:
-        if os.getpid() == parent:
-            _end(pid)
+        process.end()

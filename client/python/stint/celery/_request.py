@@ -13,7 +13,9 @@ from kombu.utils.imports import symbol_by_name
 
 from celery import signals
 
+from . import _bodies
 from ._message import Message
+from ._outages import patiently
 
 if TYPE_CHECKING:
     from ._node import Node
@@ -24,6 +26,7 @@ _class_of = functools.cache(symbol_by_name)
 def request_of(node: Node, message: Message, **callbacks: Any) -> Any:
     """Raises ContentDisallowed if the serializer is not accepted."""
     task = node.app.tasks[message["headers"]["task"]]
+    patiently(lambda: _bodies.fetch(node.broker, message))
     properties = message["properties"]
     return _class_of(task.Request)(
         KombuMessage(message["body"], properties.get("delivery_tag"),

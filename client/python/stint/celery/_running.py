@@ -23,7 +23,9 @@ import functools
 import logging
 import os
 import time
+import traceback
 from collections.abc import Callable
+from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from billiard.exceptions import WorkerLostError
@@ -34,7 +36,15 @@ from celery.exceptions import TimeLimitExceeded
 from celery.worker import state as worker_state
 
 from .. import Cancelled, NoRetry, Retry, Run
-from . import _duplicates, _message, _names, _revoking, _sending, _time_limits
+from . import (
+    _bodies,
+    _duplicates,
+    _message,
+    _names,
+    _revoking,
+    _sending,
+    _time_limits,
+)
 from ._message import ENVELOPE, Message
 from ._outages import close_databases, patiently
 from ._request import request_of, tell_failure, tell_revoked
@@ -62,6 +72,11 @@ def _shown(text: str | None) -> str | None:
     if text is None or text == "None":
         return None
     return text[:10_000].replace("\0", "").encode("utf-8", "replace").decode()
+
+
+def _is_in_a_task(frame: FrameType | None) -> bool:
+    return any(at.f_code.co_name == "guarded" and at.f_globals is globals()
+               for at, _ in traceback.walk_stack(frame))
 
 
 def _guarded(function: Callable[..., Any]) -> Callable[..., Any]:
@@ -183,6 +198,13 @@ class Delivery:
                                              self.run.id))
         raise NoRetry(why)
 
+    def _end_process(self) -> None:
+        """Has the process end after this run, with the threads and programs that
+        the task has left. Celery kills it."""
+        self.node.has_timed_out = True
+        self.run._send(self.run, {"type": "retire", "reason":
+                                  "a task has passed its hard time limit"})
+
     def _end_timed_out(self) -> NoReturn:
         limit = self.request.time_limits[0] or self.task.time_limit
         error = TimeLimitExceeded(limit)
@@ -283,7 +305,8 @@ class Delivery:
         hard, soft = hard or task.time_limit, soft or task.soft_time_limit
         context = request.request_dict
         context.update(request._payload[2] or {}, is_eager=False)
-        with (_time_limits.enforced(soft, hard, self._note_hard_limit)
+        with (_time_limits.enforced(soft, hard, self._note_hard_limit,
+                                    _is_in_a_task)
               if soft or hard else contextlib.nullcontext()):
             return task.__trace__(request.id, request.args, request.kwargs,
                                   context)
@@ -294,6 +317,7 @@ class Delivery:
             value, info, seconds, shown = self._trace()
         except _time_limits.HardLimit:
             self._hard_limit = None  # errbacks and receivers may call tasks
+            self._end_process()
             self._end_timed_out()
         except (SystemExit, MemoryError) as e:
             if os.getpid() != pid:  # the task has forked
@@ -338,6 +362,7 @@ class Delivery:
                 self._fail("WorkerLostError: it ends each process that gets it")
         elif self._lacks_its_rate():
             self.message["properties"]["delivery_tag"] += ".rate"
+            _bodies.fetch(self.node.broker, self.message)
             _sending.send(self.node.broker, self.message, run.group)
             return "queued again, under the limit " + _names.limit_of(
                 self.task.name)

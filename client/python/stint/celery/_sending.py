@@ -16,7 +16,7 @@ from kombu.exceptions import EncodeError
 from celery import _state, current_app
 
 from .. import NotFound, Refused
-from . import _duplicates, _message, _names
+from . import _bodies, _duplicates, _message, _names
 from ._broker import Broker
 from ._message import Message
 
@@ -131,20 +131,23 @@ def _queue(broker: Broker, message: Message,
             kept.append(id)
 
     function = _names.function_of(message["headers"]["task"])
-    arguments = _message.readable(message)
-    while True:
+    for form in _message.readable, _message.opaque, None:
         try:
-            broker.client.queue_task(
-                function, *(arguments or _message.opaque(message)),
-                duplicate=duplicate, **options)
+            if form is None:
+                _bodies.queue(broker, function, message, duplicate=duplicate,
+                              **options)
+            elif arguments := form(message):
+                broker.client.queue_task(function, *arguments,
+                                         duplicate=duplicate, **options)
+            else:
+                continue
             return kept
-        except Refused as why:
+        except Refused as why:  # too big, or with a value such as NaN
             if not why.errors.keys() & {"args", "vars"}:
                 raise
-            if arguments is None:
-                raise EncodeError("Stint cannot store the message of %s: %s"
-                                  % (function, why)) from None
-            arguments = None  # too big, or with a value such as NaN
+            refusal = why
+    raise EncodeError("Stint cannot store the headers of a message of %s: %s"
+                      % (function, refusal))
 
 
 def _is_taken(why: Refused) -> bool:

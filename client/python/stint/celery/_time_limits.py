@@ -8,8 +8,11 @@ import signal
 import threading
 import time
 from collections.abc import Callable, Iterator
+from types import FrameType
 
 from celery.exceptions import SoftTimeLimitExceeded
+
+AGAIN_S = 0.1  # for which a task may clean up, or wait for its threads
 
 
 class HardLimit(BaseException):
@@ -23,14 +26,18 @@ def _watch(limits: list[tuple[float, BaseException]], due: list[BaseException],
             return
         due.append(error)
         signal.pthread_kill(thread, signal.SIGUSR1)
+        while isinstance(error, HardLimit) and not ended.wait(AGAIN_S):
+            signal.pthread_kill(thread, signal.SIGUSR1)
 
 
 @contextlib.contextmanager
 def enforced(soft: float | None, hard: float | None,
-             on_hard: Callable[[BaseException], None]) -> Iterator[None]:
+             on_hard: Callable[[BaseException], None],
+             is_in_task: Callable[[FrameType | None], bool]) -> Iterator[None]:
     """Does nothing on other threads, like Celery's pool of threads. Uses
     SIGUSR1 as Celery does, because tasks may use SIGALRM themselves. It calls
-    `on_hard` before it raises HardLimit."""
+    `on_hard` before it raises HardLimit, and raises that again and again while
+    `is_in_task` holds for the current frame."""
     if threading.current_thread() is not threading.main_thread():
         yield
         return
@@ -39,13 +46,20 @@ def enforced(soft: float | None, hard: float | None,
         (soft, SoftTimeLimitExceeded()), (hard, HardLimit())) if seconds),
         key=lambda limit: limit[0])
     due: list[BaseException] = []
+    is_over = False
 
-    def raise_due(*_: object) -> None:
-        if due and not ended.is_set():
+    def raise_due(_: int, frame: FrameType | None) -> None:
+        nonlocal is_over
+        if ended.is_set():
+            return
+        if due:
             error = due.pop()
             if isinstance(error, HardLimit):
+                is_over = True
                 on_hard(error)
             raise error
+        if is_over and is_in_task(frame):
+            raise HardLimit
 
     signal.signal(signal.SIGUSR1, raise_due)
     watcher = threading.Thread(target=_watch, daemon=True,

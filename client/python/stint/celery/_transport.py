@@ -1,23 +1,28 @@
 # SPDX-License-Identifier: MIT
-"""The transport: kombu's own for Redis, but tasks go to Stint.
+"""The transport: kombu's own for Redis, but tasks go to Stint. With the option
+stint_queues, only the tasks of those queues do.
 
 Commands, replies, events and the bindings of exchanges go through Redis as they
 do without Stint. So do the queues that an application reads with kombu."""
 from __future__ import annotations
 
 import contextlib
+import sys
 from functools import cached_property
 from typing import Any
 
 from kombu.message import Message as KombuMessage
+from kombu.transport import memory as kombu_memory
 from kombu.transport import redis as kombu_redis
 
 from celery import current_app
 
-from . import _message, _names, _revoking, _sending
+from . import _message, _names, _revoking, _sending, _switch
 from ._broker import Broker
 from ._message import Message
 from ._url import address_of
+
+_remind = _switch.Reminder()
 
 
 class Channel(kombu_redis.Channel):  # type: ignore[misc]
@@ -67,11 +72,20 @@ class Channel(kombu_redis.Channel):  # type: ignore[misc]
                     queue.exchange(self).declare()
         return super().basic_publish(message, exchange, routing_key, **kwargs)
 
+    def _for_celery(self, message: Message) -> Message:
+        """Encodes the body, which _inplace_augment_message has left undone."""
+        if "body_encoding" in message["properties"]:
+            return message
+        body, encoding = self.encode_body(message["body"], self.body_encoding)
+        return {**message, "body": body, "properties": {
+            **message["properties"], "body_encoding": encoding}}
+
     def _put(self, queue: str, message: Message, **kwargs: Any) -> None:
-        if _message.is_task(message):
+        if _message.is_task(message) and self.connection.takes(queue):
             self.send(queue, message)
+            _remind(self.broker, queue)
         else:
-            super()._put(queue, message, **kwargs)
+            super()._put(queue, self._for_celery(message), **kwargs)
 
     def send(self, queue: str, message: Message, **how: bool) -> None:
         """Queues a task. Its body is in base64 if it was in a list before."""
@@ -84,12 +98,13 @@ class Channel(kombu_redis.Channel):  # type: ignore[misc]
 
     def _put_fanout(self, exchange: str, message: Message, routing_key: str,
                     **kwargs: Any) -> None:
-        if _message.is_task(message):
+        if _message.is_task(message) and self.connection.takes(exchange):
             self.send(exchange, message, is_broadcast=True)
             return
         if exchange.endswith(".pidbox"):
             self._revoke_if_asked(message)
-        super()._put_fanout(exchange, message, routing_key, **kwargs)
+        super()._put_fanout(exchange, self._for_celery(message), routing_key,
+                            **kwargs)
 
     def _revoke_if_asked(self, message: Message) -> None:
         """This process has serialized the command, so it may decode it."""
@@ -105,20 +120,17 @@ class Channel(kombu_redis.Channel):  # type: ignore[misc]
 
     def _waiting(self, queue: str) -> int:
         """Returns how many tasks of the queue are due in Stint."""
+        if queue in self.auto_delete_queues or not self.connection.takes(queue):
+            return 0  # the former are for replies and commands
         row, = self.broker.client.stats(group=_names.group_of(queue))
         return int(row["due"])
 
     def _has_queue(self, queue: str, **kwargs: Any) -> bool:
         return bool(super()._has_queue(queue, **kwargs) or self._waiting(queue))
 
-    def queue_declare(self, queue: str | None = None, passive: bool = False,
-                      **kwargs: Any) -> Any:
-        """Monitors read the length of a queue from a passive declaration."""
-        reply = super().queue_declare(queue, passive, **kwargs)
-        if not passive:
-            return reply
-        return reply._replace(
-            message_count=reply.message_count + self._waiting(reply.queue))
+    def _size(self, queue: str) -> int:
+        """Monitors read this as the message_count of queue_declare."""
+        return int(super()._size(queue)) + self._waiting(queue)
 
     def _purge(self, queue: str) -> int:
         """Delayed tasks stay, as they do in Celery's workers."""
@@ -147,8 +159,22 @@ class Transport(kombu_redis.Transport):  # type: ignore[misc]
     # Otherwise kombu would drop the scheme of the URL, and rediss:// its TLS.
     can_parse_url = True
 
+    def __new__(cls, client: Any, **kwargs: Any) -> Any:
+        """A project's test settings may replace only broker_url."""
+        if str(client.hostname).startswith("memory://"):
+            return kombu_memory.Transport(client, **kwargs)
+        return super().__new__(cls)
+
     def __init__(self, client: Any, **kwargs: Any) -> None:
+        self._queues = _switch.chosen_queues(client.transport_options)
+        if "celery.beat" in sys.modules:  # a mere sender need not load it
+            from ._beat import leave_out_schedules
+            leave_out_schedules()
         if str(client.hostname).startswith("sentinel://"):
             self.Channel = SentinelChannel
             self.default_port = 26379
         super().__init__(client, **kwargs)
+
+    def takes(self, queue: str) -> bool:
+        """Tells if the tasks of the queue go to Stint."""
+        return self._queues is None or queue in self._queues

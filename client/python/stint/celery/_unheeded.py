@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Finds what an application uses of Celery that has no effect on Stint. A
-worker names all of it in one warning. docs/guides/from-celery.md lists the same
+worker names all of it in one warning. docs/reference/celery.md lists the same
 names, and a test compares the two."""
 from __future__ import annotations
 
@@ -11,7 +11,8 @@ from typing import Any
 from celery import Task, signals
 from celery.app.defaults import DEFAULTS
 
-from . import _beat
+from . import _beat, _bootsteps
+from ._names import option_for
 
 #: What to know or do instead, and the names for which that holds. They are
 #: settings, entries of broker_transport_options, or signals.
@@ -76,9 +77,7 @@ READ_EARLY = ("broker_url", "broker_write_url", "task_default_queue",
 
 
 def _names(queues: Any) -> list[str]:
-    """Returns the names that --group takes. A Broadcast has it as its alias."""
-    return [str(getattr(one, "alias", None) or getattr(one, "name", one))
-            for one in queues or ()]
+    return [option_for(one) for one in queues or ()]
 
 
 def early_settings(app: Any) -> dict[str, str]:
@@ -113,8 +112,8 @@ def _signals() -> Iterator[str]:
 
 
 def _parts(app: Any) -> Iterator[str]:
-    if any(app.steps.values()):
-        yield "bootsteps"
+    if steps := _bootsteps.left_out(app):
+        yield "the bootsteps " + " and ".join(steps)
     if any(app.user_options.values()):
         yield "user_options"
     for name, task in app.tasks.items():
