@@ -170,8 +170,14 @@ static int begin_call(struct sync *y, const char *digest, const char *places,
     const char *release = y->o.release ? y->o.release : getenv("STINT_RELEASE");
     snprintf(flags, sizeof(flags), "%s %s %s", y->o.rollback ? "rollback" : "",
              y->o.allow_empty ? "empty" : "", y->o.dry_run ? "dry" : "");
-    const char *words[] = {"begin", y->owner, digest, release ? release : "",
-                           flags,   places, getenv("STINT_WORKER"), NULL};
+    const char *words[] = {"begin",
+                           y->owner,
+                           digest,
+                           release ? release : "",
+                           flags,
+                           places,
+                           getenv("STINT_WORKER"),
+                           NULL};
     y->begun = words_call(y->s, SCRIPT_FLEET_OWNER, NULL, words, err);
     if (y->begun == NULL)
         return -1;

@@ -29,7 +29,7 @@ struct task_type {
     enum echo_mode log_output;
     char module[MODULE_BYTES_MAX + 1]; /* that defines it; "": not known */
     int is_irreplaceable; /* no later run repeats the work of one that began */
-    int64_t source; /* a checksum of that module's file; 0: not known */
+    int64_t source;       /* a checksum of that module's file; 0: not known */
     /* -- decide/rooms.c -- */
     int room;       /* runs that can start now; or ROOM_DOWN */
     int is_omitted; /* an assign has left it out: its tasks may wait */

@@ -63,7 +63,8 @@ class Sending(Case):
             self.get(shop.add.apply_async((1, 2), compression="zlib")), 3)
 
     def test_a_message_has_any_size(self):
-        text, broker = os.urandom(1_100_000).hex(), app.connection().channel().broker
+        text = os.urandom(1_100_000).hex()
+        broker = app.connection().channel().broker
         later = shop.length.apply_async([[text]], countdown=3600)
         chord = celery.chord([shop.noise.s(600_000)] * 2)(shop.length.s())
         self.assertEqual(self.get(chord), 2_400_000)
@@ -77,7 +78,8 @@ class Sending(Case):
         _bodies.sweep(broker, "celery", 2**41)
         self.assertEqual(shop.notes.keys("stint-celery:bod*"), [])
         client.requeue_task(chord.id)
-        self.assertIn("arguments are gone", self.ends(chord.id, "FAILED")["error"])
+        self.assertIn("arguments are gone",
+                      self.ends(chord.id, "FAILED")["error"])
 
     def test_a_bootstep_connects_its_signals(self):
         self.assertIs(self.get(shop.sees_the_step.delay()), True)

@@ -69,7 +69,7 @@ before_forks: list[Callable[[], None]] = []
 #: True under Celery, whose applications rely on the fork, and drop inherited
 #: connections in worker_process_init.
 always_forks = False
-#: Functions that the template calls at least once a second, outside its forking.
+#: Functions that the template calls about once a second, between its forks.
 while_idle: list[Callable[[], None]] = []
 
 

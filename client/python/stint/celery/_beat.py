@@ -56,8 +56,9 @@ def is_wanted(app: Any) -> bool:
     """Another scheduler, as that of django-celery-beat, needs `celery beat`.
     So does an application that moves only some of its queues."""
     conf = app.conf
-    return bool(conf.get("stint_beat", conf.beat_scheduler in _DEFAULT_SCHEDULERS
-                         and chosen_queues(conf.broker_transport_options) is None))
+    by_default = (conf.beat_scheduler in _DEFAULT_SCHEDULERS
+                  and chosen_queues(conf.broker_transport_options) is None)
+    return bool(conf.get("stint_beat", by_default))
 
 
 def advice(app: Any) -> str | None:

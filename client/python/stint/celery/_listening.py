@@ -52,7 +52,7 @@ class Listener:
             key, uuid.uuid4().hex, nx=True).get(key).execute()
         if epoch != self._epoch:
             with connect(node.app) as connection:
-                for queue in _listed(node.queues):  # senders look up the bindings
+                for queue in _listed(node.queues):  # senders need the bindings
                     queue(connection.default_channel).declare()
             node.declare()
             self._epoch = epoch

@@ -199,8 +199,8 @@ class Delivery:
         raise NoRetry(why)
 
     def _end_process(self) -> None:
-        """Has the process end after this run, with the threads and programs that
-        the task has left. Celery kills it."""
+        """Has the process end after this run, with the threads and programs
+        that the task has left. Celery kills it."""
         self.node.has_timed_out = True
         self.run._send(self.run, {"type": "retire", "reason":
                                   "a task has passed its hard time limit"})

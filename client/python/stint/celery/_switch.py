@@ -64,18 +64,20 @@ def _refuse_worker(app: Any) -> None:
         raise SystemExit(1)
 
 
-@signals.celeryd_after_setup.connect
 def _check_worker(instance: Any = None, **_: Any) -> None:
     """Celery's worker has imported the transport before it sends this."""
     if hasattr(instance, "blueprint"):  # Stint's worker has none
         _refuse_worker(instance.app)
 
 
-@signals.worker_init.connect
 def _check_worker_of_tests(sender: Any = None, **_: Any) -> None:
     """The worker of Celery's fixtures does not send celeryd_after_setup."""
     if hasattr(sender, "Blueprint") and not hasattr(sender, "emit_banner"):
         _refuse_worker(sender.app)
+
+
+signals.celeryd_after_setup.connect(_check_worker)
+signals.worker_init.connect(_check_worker_of_tests)
 
 
 class Reminder:
