@@ -28,7 +28,7 @@ local function check_fleet_key(f, name, key)
         return
     end
     local kind, worker = string.match(name, '^:(%l+):(.+)$')
-    if kind == 'quarantine' then
+    if kind == 'quarantine' or kind == 'declares' or kind == 'declarers' then
         return
     elseif kind ~= 'commands' and kind ~= 'signal' then
         faults.report(f, key .. ': is not a key that Stint knows', 'LEFT')
