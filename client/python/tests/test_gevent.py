@@ -19,6 +19,17 @@ def fans_out(n):
     naps = [gevent.spawn(time.sleep, 0.01) for _ in range(n)]
     return current_run().step("count", lambda: len(gevent.joinall(naps)))
 
+def works():
+    time.sleep(0.3)
+    open("worked", "w").close()
+
+@task
+def leaves():
+    if current_run().attempt > 1:
+        return os.path.exists("worked")
+    gevent.spawn(works)
+    raise KeyError
+
 @task
 def naps():
     try:
@@ -38,6 +49,8 @@ class Patched(test_serve.Tools, unittest.TestCase):
         for one in "abc":
             task = self.ends(one)
             self.assertEqual((task["result"], len(task["runs"])), (5, 1))
+        self.queue("leaves", "l", retry_failed=1, retry_delay=0.001)
+        self.assertIs(self.ends("l")["result"], True)
         self.queue("naps", "n", timeout=600)
         self.until(lambda: "asleep" in str(self.status("n")))
         self.stint("stop-task", "n")

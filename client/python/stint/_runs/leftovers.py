@@ -5,8 +5,8 @@ task that has failed or was cancelled. A run that completes may leave anything.
 - A program gets STINT_RUN in its environment, and the worker ends it.
 - An asyncio task is cancelled. Unless the run has gathered it, it may have
   served other runs too, so the process counts as disturbed.
-- Nothing can end a thread. The process is replaced when its other runs have
-  ended, and then the run is reported.
+- Nothing can end a thread or a greenlet. Unless it ends by itself, the process
+  is replaced when its other runs have ended, and then the run is reported.
 - Nobody replaces an application's process, and a library may keep a program
   for the life of that process. So there a program is ended only if the run
   waits for its end, and so is an asyncio task.
@@ -146,6 +146,9 @@ def _wrap(kind: type, name: str, wrapper: Callable[..., Any]) -> None:
 
 @functools.cache  # once
 def install() -> None:
+    if gevent := sys.modules.get("gevent"):
+        gevent.Greenlet.add_spawn_callback(
+            lambda one: _is_submitting.get() or _note(_run.own.get(), one))
     _wrap(threading.Thread, "start", _start)
     _wrap(ThreadPoolExecutor, "submit", _submit)
     _wrap(subprocess.Popen, "__init__", _popen)
@@ -201,7 +204,9 @@ def _goes_on(started: object, run: Run) -> bool:
         if not run._overlaps:  # else another run may wait for it
             started.cancel()
         return not started.done()
-    return isinstance(started, asyncio.Task) and not started.done()
+    if isinstance(started, asyncio.Task):
+        return not started.done()
+    return bool(started)  # A greenlet is true until it ends, and None is gone.
 
 
 def of(run: Run) -> list[object]:

@@ -111,6 +111,7 @@ def _serve(on_terminating: Callable[[], object] | None) -> None:
                   threads=bool(options.get("threads")))
     if options.get("preload"):
         preload.fork_children(sock, on_terminating)
+        loop.owner = threading.current_thread()  # gevent has made it anew
     elif any(handler.is_async for handler in handlers.values()):
         loop.open()  # only this thread finds a loop that the import has used
     os.register_at_fork(after_in_child=sock.close)
