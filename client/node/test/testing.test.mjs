@@ -176,9 +176,24 @@ test('without a start hook, the stop hooks come after the last test', () => {
                 await t.close();
             });`);
     const {NODE_TEST_CONTEXT: _, ...env} = process.env;
-    const said = execFileSync(process.execPath, ['--test', file], {env, timeout: 120000});
+    const said = execFileSync(process.execPath, [file], {env, timeout: 120000});
     rmSync(dirname(file), {recursive: true});
     assert.deepEqual(String(said).match(/said \w+/g), ['said 1', 'said 1', 'said stop']);
+});
+
+test('a task that lacks what a stop hook has closed gets a hint', async (c) => {
+    let isOpen = true;
+    c.after(onStart(() => {}));
+    c.after(onStop(() => { isOpen = false; }));
+    body = () => assert.ok(isOpen, 'the pool is closed');
+    const write = c.mock.method(process.stderr, 'write', () => true);
+    for (const _ of 'ab') {
+        const t = await testing();
+        await (await act.delay()).result().catch(() => {});
+        await t.close();
+    }
+    assert.match(write.mock.calls.map((one) => one.arguments[0]).join(''),
+                 /pool is closed: the stop hooks have run after an earlier test/);
 });
 
 test('a start hook that fails lets no task run', async (c) => {

@@ -238,3 +238,16 @@ for _ in "ab":
         print(job.delay().get())
 """], capture_output=True, text=True, timeout=100)
         self.assertEqual(done.stdout.split(), ["1", "1", "stop"], done.stderr)
+
+    def test_a_task_that_lacks_what_a_stop_hook_has_closed_gets_a_hint(self):
+        done = subprocess.run([sys.executable, "-c", """
+import io, stint
+file = io.StringIO()
+stint.on_start(lambda: None)
+stint.on_stop(file.close)
+job = stint.task(name="job")(lambda: file.write(""))
+for _ in "ab":
+    with stint.testing():
+        job.delay().get()
+"""], capture_output=True, text=True, timeout=100)
+        self.assertIn("closed file: the stop hooks have run", done.stderr)

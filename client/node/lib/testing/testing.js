@@ -28,6 +28,10 @@ const RUNS_MAX = 20000; // at one instant, as in <stint/testing.h>
 const JUMPS_MAX = 1000;
 const DORMANT_MS = 5 * 365 * 86400000;
 
+const CLOSED = /\b(closed|ended|end)\b/;
+const REOPEN = 'the stop hooks have run after an earlier test. If they have closed what this ' +
+    'task needs, make it anew in a start hook.';
+
 const within = new AsyncLocalStorage(); // the Held whose handler runs, or the starting Worker
 
 /** Calls a handler as a child does, and returns the last frame.
@@ -39,10 +43,11 @@ async function outcome(runs) {
     return jsonRead(await current.storage.run(run, invoke, run));
 }
 
-let isStopDue = false;
+let isStopDue = false, hasStopped = false;
 
 function stopHooksCall() {
     isStopDue = false;
+    hasStopped = true;
     return hooksStop((err) => process.stderr.write(`stint: onStop: ${traceback(err)}\n`));
 }
 
@@ -53,8 +58,10 @@ function stopHooksPutOff() {
         return;
     isStopDue = true;
     const call = () => isStopDue ? stopHooksCall() : undefined;
-    const {after: mochas, process: {env, getBuiltinModule}} = /** @type {any} */ (globalThis);
-    const after = mochas ?? (env.NODE_TEST_CONTEXT && getBuiltinModule?.('node:test').after);
+    const {after: mochas, process: {moduleLoadList, getBuiltinModule}} =
+        /** @type {any} */ (globalThis);
+    const after = mochas ??
+        (moduleLoadList?.includes('NativeModule test') && getBuiltinModule?.('node:test').after);
     if (typeof after === 'function') // In the context of a test, it would follow that test.
         new AsyncResource('stint', {triggerAsyncId: 0}).runInAsyncScope(after, null, call);
     process.once('beforeExit', call);
@@ -113,6 +120,8 @@ class Worker {
         const held = taken.map((one) => new Held(this.#call, one, !collect));
         held.forEach((one) => this.#held.add(one));
         const frame = await within.run(held[0], outcome, held.map(({run}) => run));
+        if (hasStopped && CLOSED.test(frame.error ?? ''))
+            process.stderr.write(`stint: ${frame.error}: ${REOPEN}\n`);
         for (const one of held) {
             this.#held.delete(one);
             one.end(frame);

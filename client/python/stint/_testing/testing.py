@@ -9,6 +9,8 @@ import contextvars
 import copy
 import functools
 import math
+import re
+import sys
 import threading
 import warnings
 from collections.abc import Callable, Iterator
@@ -54,7 +56,13 @@ def _lasting_loop() -> Loop:
     return loop
 
 
+_has_stopped = threading.Event()
+_CLOSED = re.compile(r"\b(closed|ended|end)\b")
+
+
 def _stop_in(context: contextvars.Context) -> None:
+    if hooks.stops:
+        _has_stopped.set()
     _with_loop(lambda loop: invoke.stop(loop, context))
 
 
@@ -197,6 +205,10 @@ class Testing:
                                                  self._start()))
         finally:
             self._held = before
+        if _has_stopped.is_set() and _CLOSED.search(frame.get("error", "")):
+            print("stint: %s: the stop hooks have run after an earlier test. If "
+                  "they have closed what this task needs, make it anew in a "
+                  "start hook." % frame["error"], file=sys.stderr)
         for one in held:
             one.end(frame)
 
