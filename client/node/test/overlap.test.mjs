@@ -106,8 +106,13 @@ test('a failed run is reported when the siblings in its Promise.all have ended',
 
 test('and it lingers if they take long', async () => {
     const d = await started();
-    d.run('gathers', ['never']);
+    const run = 'slow';
+    d.send({type: 'run', run, concurrent: true, drafts: true,
+            task: {function: 'gathers', args: ['late']}});
     assert.deepEqual(brief(await d.next()), ['failed', 'Error: one', true]);
+    d.run('open', ['late']);
+    const frames = [await d.next(), await d.next()];
+    assert.deepEqual(frames.find((one) => one.run === run), {type: 'settled', run});
     await d.end();
 });
 

@@ -90,10 +90,11 @@ static void linger_tell(struct pool_run *e)
                 [RUN_TIMEOUT] = {"timeout", "has timed out"},
                 [RUN_STOPPED] = {"cancel", "was cancelled"}};
     char text[PROGRESS_BYTES_MAX + 1];
-    snprintf(text, sizeof(text),
-             "The run %s, but some of its work goes on. It is reported when "
-             "the other runs of process %d have ended.",
-             ends[e->ending].text, (int)e->place->resident.kid.pid);
+    snprintf(
+        text, sizeof(text),
+        "The run %s, but some of its work goes on. It is reported when "
+        "that work has ended, or else when the other runs of process %d have.",
+        ends[e->ending].text, (int)e->place->resident.kid.pid);
     log_warn(e->pool->pools->o.log, log_event("linger"),
              log_text("id", e->run->id), log_text("function", e->run->function),
              log_text("text", text));
@@ -102,7 +103,7 @@ static void linger_tell(struct pool_run *e)
 
 static void run_linger(struct pool_run *e, const char *why)
 {
-    if (e->waits == NULL && e->place->n_held > 1)
+    if (e->waits == NULL)
         linger_tell(e);
     e->lingers = 1;
     e->due_ms = INT64_MAX;

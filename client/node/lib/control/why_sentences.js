@@ -69,7 +69,7 @@ const SENTENCES = {
     "running": "It has been running on {worker} for {past:span}, since {since:time}.",
     "running_everywhere": "It has been running on all workers for {past:span}, since {since:time}; {ended} of {copies} have ended.",
     "run_waits_turn": "Its run has not begun: it waits for a process to itself, because its last run was disturbed.",
-    "run_lingers": "Its run {doing:phrase}, but some of its work goes on. It is reported when the other runs of its process have ended.",
+    "run_lingers": "Its run {doing:phrase}, but some of its work goes on. It is reported when that work has ended, or else when the other runs of its process have.",
     "doing_timeout": "has timed out",
     "doing_failure": "has failed",
     "doing_cancel": "was cancelled",

@@ -383,6 +383,8 @@ class Child {
     #watch(going, working, resolve, reject, prepare) {
         const settle = (how, outcome) => this.#outcomes.hold(() => {
             going.giveUp = undefined;
+            if (going.hasDrafts && !this.has(going.run)) // It was reported as lingering.
+                this.send({type: 'settled', run: going.run.runId});
             if (going.fault)
                 reject(going.fault.error);
             else
