@@ -167,8 +167,8 @@ end
 local function spend(budget)
     budget.spent = (budget.spent or 0) + 1
     if budget.spent > syntax.MARKS_MAX then
-        error({err = 'TOOBIG the task has too much JSON for a script: use stint task-status, '
-               .. 'HTTP or stint_task_status'})
+        error({err = 'TOOBIG the task has too much JSON for a script: use the command line, HTTP, '
+               .. 'or a package of Stint'})
     end
 end
 

@@ -185,7 +185,7 @@ def restore():
 
 def status_of(id):
     try:
-        return client.task_status(id, group="main")["status"]
+        return client.task_status(id if "/" in id else "main/" + id)["status"]
     except stint.NotFound:
         return None
 

@@ -51,10 +51,13 @@ const READERS = {
     },
 };
 
-/** Moves the GROUP of GROUP/ID from `id` to `group`.
+/** Moves the GROUP of GROUP/ID from `id` to `group`. The id may come from a stranger, so it must
+ * not lead out of a group that is given.
  * @param {Record<string, unknown>} read */
 function groupMoved(read) {
     const [, group, id] = typeof read.id === 'string' && /^([^/]+)\/(.*)$/.exec(read.id) || [];
+    if (group && (read.group ?? group) !== group)
+        refuse('group', 'differs from the group in the id');
     return group ? {...read, group, id} : read;
 }
 
@@ -90,9 +93,9 @@ function namedRead(given, kinds, keepsEmpty = false) {
 function argumentsRead(args, {first, named}) {
     const read = first.map((kind, i) => (args[i] ?? null) !== null
         ? READERS[kind]?.(args[i], kind) ?? args[i] : undefined);
-    const given = args[first.length] ?? {};
+    const given = args[first.length] ?? false; // `condition && {…}` may be false, too
     // map() and forEach() pass an index and their array.
-    if (typeof given !== 'object' && !isList(args.at(-1)))
+    if (typeof given !== 'object' && given !== false && !isList(args.at(-1)))
         throw new TypeError('pass the options as an object');
     const options = typeof given === 'object' ? namedRead(given, named) : {};
     if (first[0] !== 'id' || !named.group)

@@ -78,6 +78,18 @@ _READERS: dict[str, Callable[[Any], Any]] = {
 }
 
 
+def _group_moved(read: dict[str, Any]) -> dict[str, Any]:
+    """Moves the GROUP of GROUP/ID from `id` to `group`. The id may come from a
+    stranger, so it must not lead out of a group that is given."""
+    id = read.get("id")
+    group, slash, id = id.partition("/") if isinstance(id, str) else ("",) * 3
+    if not group or not slash:
+        return read
+    if read.get("group", group) != group:
+        raise Refused({"group": "differs from the group in the id"})
+    return {**read, "group": group, "id": id}
+
+
 def _read(call: str, given: Iterable[tuple[str, Any]],
           required: tuple[str, ...]) -> dict[str, Any]:
     kinds, read = CALLS[call], dict[str, Any]()
@@ -101,11 +113,8 @@ def _read(call: str, given: Iterable[tuple[str, Any]],
         if name in read and read[name] != value:
             raise WrongName({spelled: "is given twice"})
         read[name] = value
-    is_filter = call in ("search", "act")  # Its id is the beginning of ids.
-    if not is_filter and isinstance(read.get("id"), str) \
-            and "/" in read["id"][1:]:
-        read["group"], _, read["id"] = read["id"].partition("/")
-    return read
+    # The id of a filter is the beginning of ids, and names no group.
+    return read if call in ("search", "act") else _group_moved(read)
 
 
 def _checked(method: Callable[..., Any]) -> Callable[..., Any]:
