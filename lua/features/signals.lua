@@ -75,6 +75,24 @@ function signals.has(base, id, r, step)
     return false
 end
 
+-- Brings the deadline of each WAITING step in `page` forward to when its signal came, so that a run
+-- can end its waits in the order of their events. Signals of one ms get times in their order.
+function signals.date_waits(base, id, r, page)
+    local came, time = {}, 0
+    for _, signal in ipairs((signals.kept(base, id, r))) do
+        time = math.max(signal.time, time + 1)
+        came[signal.name] = came[signal.name] or time
+    end
+    for _, step in ipairs(page) do
+        local waits = step.kind == 'signal' and step.status == 'WAITING'
+        for name in pairs(waits and signals.names_for(step) or {}) do
+            if came[name] and (step.deadline == 0 or came[name] < step.deadline) then
+                step.deadline = came[name]
+            end
+        end
+    end
+end
+
 -- Returns the names of all signals that the task has not read, the oldest first. Those without a
 -- name come last, as ''.
 function signals.unread(base, id, r)

@@ -65,6 +65,19 @@ TEST(test_each_of_several_waits_wakes_it)
     TAKES("a");
 }
 
+TEST(test_a_run_learns_the_order_of_events_and_can_keep_it)
+{
+    flow_start("");
+    STEP_OK("await_signal", "a", "", "");
+    STEP_OK("await_signal", "b", "+500", "");
+    SENDS("KEPT", "b", "first");
+    SENDS("KEPT", "a", "second");
+    STEP_IS(" 0 signal WAITING 1 +0 0 +1 a   1 signal WAITING 1 +0 0 +0 b",
+            "load_steps", "0");
+    STEP_IS("0 signal COMPLETED 1 +0 +1 0 a second", "await_signal", "a",
+            rules_text(" after=%lld seen=0", (long long)rules_now + 1), "");
+}
+
 TEST(test_a_similar_name_does_not_wake_it)
 {
     flow_start("");

@@ -196,6 +196,26 @@ scenario('the loser of a race holds up no other wait', async () => {
     assert.equal(await job.result(), 7);
 });
 
+scenario('the earliest event wins a race', async () => {
+    const timers = [];
+    const timer = () => new Promise((resolve) => timers.push(setTimeout(resolve, 1e6)));
+    const races = (run) => ({a: run.waitFor('a'), t: run.sleep('t', 1000), b: run.waitFor('b')});
+    const bounded = (run) => ({a: run.waitFor('a'), t: timer()});
+    for (const [begin, events] of [[races, 'bat'], [races, 'tab'], [races, 'atb'], [bounded, 'ta']]) {
+        done.length = 0;
+        const job = await queue(async (run) => {
+            note(await Promise.race(Object.entries(begin(run))
+                .map(([name, wait]) => wait.then(() => name))));
+            await run.sleep('more', 60);
+        });
+        await t.run();
+        for (const name of events)
+            await (name === 't' ? t.skip(2000) : t.client.signalTask(job.id, true, {name}));
+        await job.result().finally(() => timers.forEach(clearTimeout));
+        assert.deepEqual(new Set(done), new Set(events[0]));
+    }
+});
+
 scenario('a timer bounds a wait', async () => {
     const timers = [];
     const late = () => new Promise((resolve) => timers.push(setTimeout(resolve, 1e6, 'late')));
@@ -223,6 +243,8 @@ scenario('the copy of an error is an instance of its classes', async () => {
         const {cause} = await run.step('pay', () => { throw new Local(); }).catch((err) => err);
         note([PaymentError, Local, Declined, Namesake, NoRetry].map((one) => cause instanceof one));
         note(cause.last());
+        await assert.rejects(run.step('abort', () => AbortSignal.abort().throwIfAborted()),
+                             (err) => err.cause instanceof DOMException);
         await run.sleep('s', 1);
     });
     assert.deepEqual(done, Array(2).fill([[true, true, true, false, false], [4, 2]]).flat());

@@ -28,6 +28,11 @@ class Declined(ValueError):
         return "%s at %s" % (self.code, self.connection.__name__)
 
 
+class Sealed(ValueError):
+    def __new__(cls, text, _):
+        return super().__new__(cls, text)
+
+
 class Reason(enum.Enum):
     FUNDS = "funds"
 
@@ -166,6 +171,10 @@ class Replays(Case):
         error.response = Response()
         self.assertEqual([cause.response.json() for cause in self.causes(
             mock.Mock(side_effect=error))], [{"code": 7}] * 2)
+
+    def test_the_cause_is_an_instance_of_a_class_that_cannot_be_made(self):
+        for cause in self.causes(mock.Mock(side_effect=Sealed("a", "b"))):
+            self.assertIsInstance(cause, Sealed)
 
     def test_a_class_that_cannot_be_found_gives_way_to_its_base(self):
         class Local(KeyError):
@@ -313,6 +322,39 @@ class Races(Case):
         self.t.advance(5)
         self.client.signal_task(job.id, 7, name="manager")
         self.assertEqual(job.get(), 7)
+
+    def test_the_earliest_event_wins_a_race(self):
+        async def races(run):
+            waits = {asyncio.ensure_future(wait): name for name, wait in [
+                ("a", run.wait_for("a")), ("t", run.sleep("t", 10)),
+                ("b", run.wait_for("b"))]}
+            ended, losers = await asyncio.wait(
+                waits, return_when=asyncio.FIRST_COMPLETED)
+            ended.pop().result()
+            note(next(waits[one] for one in waits.keys() - losers))
+            for one in losers:
+                one.cancel()
+            await run.sleep("more", 60)
+
+        async def bounded(run):
+            with self.assertRaises(asyncio.TimeoutError):
+                await asyncio.wait_for(run.wait_for("a"), 10)
+            note("t")
+
+        for fn, events in [(races, "bat"), (races, "tab"), (races, "atb"),
+                           (bounded, "ta")]:
+            done.clear()
+            job = self.queue(fn)
+            self.t.run()
+            for event in events:
+                if event == "t":
+                    self.t.skip(20)
+                else:
+                    self.client.signal_task(job.id, name=event)
+            job.get()
+            self.assertEqual(set(done), {events[0]})
+            self.assertEqual(job.status()["unread_signals"],
+                             list(events[1:].replace("t", "")))
 
     def test_a_timer_of_asyncio_bounds_a_wait(self):
         async def bounded(run):

@@ -22,6 +22,7 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local journal = require 'features.journal'
+local signals = require 'features.signals'
 local steps = require 'features.steps'
 
 return function(KEYS, ARGV)
@@ -39,6 +40,9 @@ return function(KEYS, ARGV)
     local page, after = journal.page(base, id, r, tonumber(from) or 0)
     if not page then
         return redis.error_reply('STATE Redis has lost steps of it: run stint fsck --repair')
+    end
+    if r.named_kept and ticket ~= '-' then
+        signals.date_waits(base, id, r, page)
     end
     local reply = {num(now_us), 'OK', after < tonumber(r.step_count or 0) and num(after) or ''}
     for i, step in ipairs(page) do

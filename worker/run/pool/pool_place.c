@@ -565,12 +565,14 @@ static void place_hear_unrun(struct place *p, const struct pool_run *e,
     place_retire(p, NULL);
 }
 
-/* The oldest runs are the likeliest to answer. */
+/* The oldest runs are the likeliest to answer. Names begin alike, so this looks at
+ * the end of the fence first. */
 static struct pool_run *place_find(const struct place *p, const char *name,
                                    size_t len)
 {
-    struct pool_run *e = len < sizeof(e->name) ? p->oldest : NULL;
-    while (e != NULL && (strncmp(e->name, name, len) != 0 || e->name[len] != 0))
+    struct pool_run *e = len > 0 && len < sizeof(e->name) ? p->oldest : NULL;
+    while (e != NULL && (e->name[len - 1] != name[len - 1] ||
+                         e->name[len] != 0 || memcmp(e->name, name, len) != 0))
         e = e->prev;
     return e;
 }

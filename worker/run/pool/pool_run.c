@@ -41,6 +41,7 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
     capture_init(&e->output);
     e->progress = (struct run_progress){0};
     e->error[0] = '\0';
+    memset(e->name, 0, sizeof(e->name)); /* place_find reads beyond its end */
     snprintf(e->name, sizeof(e->name), "%s@%" PRIu64 "%s", run->id, run->fence,
              run->collection != NULL ? "+" : "");
     run->slot = e;

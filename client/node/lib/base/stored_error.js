@@ -163,10 +163,12 @@ function hasInstance(v) {
 function causeBuilt({classes, name, message, fields, value, cause}) {
     if (classes === undefined)
         return valueOf(value);
-    const err = new (BUILT_IN[classes.find((one) => Object.hasOwn(BUILT_IN, one))] ?? Error)(
-        message, cause && {cause: causeBuilt(cause)});
+    const err = classes.includes('DOMException') ? new globalThis['DOMException'](message, name)
+        : new (BUILT_IN[classes.find((one) => Object.hasOwn(BUILT_IN, one))] ?? Error)(message);
     const own = (v, enumerable) => ({value: v, enumerable, writable: true, configurable: true});
     Object.defineProperties(err, {name: own(name, false), stack: own(`${name}: ${message}`, false)});
+    if (cause)
+        Object.defineProperty(err, 'cause', own(causeBuilt(cause), false));
     for (const [key, v] of Object.entries(fields))
         Object.defineProperty(err, key, own(valueOf(v), true));
     originals.set(err, classes);

@@ -37,8 +37,8 @@ class Overlaps {
         const [other] = kind === 'signal' ? this.#open : this.#signals.keys();
         if (other !== undefined && !this.#hasWarned && !name.startsWith(TIMER)) {
             this.#hasWarned = true;
-            this.#warn(`the steps ${other} and ${name} wait at the same time. A wait that loses a ` +
-                `race stays open, and may take a later signal. ${ADVICE}`);
+            this.#warn(`the steps ${other} and ${name} wait at the same time. If they race, ` +
+                `the loser stays open, and may take a later signal. ${ADVICE}`);
         }
         this.#open.add(name);
         if (kind !== 'signal')

@@ -60,10 +60,14 @@ class Replay {
 
 const {nextTick} = process; // before a test fakes it
 
+const OPEN = 1e15; // later than any step has ended, in ms
+
 class Turns {
     /** @type {{stop: number, index: number, give: () => void}[]} the next one is the last */
     #waiting = [];
     #n = 0;
+    #isGiving = false;
+    #isHeld = false;
 
     /** Calls `give` in its turn.
      * @param {import('./journal.js').Step | undefined} stored the step as the run has loaded it
@@ -71,6 +75,11 @@ class Turns {
     take(stored, give) {
         const {stop, index} = ['COMPLETED', 'FAILED'].includes(stored?.status) ? stored
             : {stop: Infinity, index: this.#n++};
+        this.#add(stop, index, give);
+    }
+
+    /** @param {number} stop @param {number} index @param {() => void} give */
+    #add(stop, index, give) {
         let low = 0;
         for (let high = this.#waiting.length; low < high;) {
             const middle = (low + high) >> 1, other = this.#waiting[middle];
@@ -80,22 +89,38 @@ class Turns {
                 high = middle;
         }
         this.#waiting.splice(low, 0, {stop, index, give});
-        if (this.#waiting.length === 1)
-            this.#giveSoon();
+        this.#giveSoon();
     }
 
-    /** Waits until all stored outcomes have had their turns.
-     * @returns {Promise<void>} */
-    next() {
-        return new Promise((give) => this.take(undefined, give));
+    /** Waits until all stored outcomes have had their turns. WAITING steps with an `until` come
+     * next, in the order of their events.
+     * @param {import('./journal.js').Step} [wait] @returns {Promise<void>} */
+    next(wait) {
+        return new Promise((give) => wait?.until ? this.#add(OPEN + wait.until, wait.index, give)
+                                                 : this.take(undefined, give));
+    }
+
+    /** Lets the caller keep its turn until Redis has answered.
+     * @template T @param {Promise<T>} answer */
+    hold(answer) {
+        this.#isHeld = true;
+        return answer.finally(() => {
+            this.#isHeld = false;
+            this.#giveSoon();
+        });
     }
 
     // A tick that a microtask has asked for comes when no microtask is left.
     #giveSoon() {
+        if (this.#isGiving || this.#waiting.length === 0)
+            return;
+        this.#isGiving = true;
         Promise.resolve().then(() => nextTick(() => {
+            this.#isGiving = false;
+            if (this.#isHeld)
+                return;
             const {give} = this.#waiting.pop();
-            if (this.#waiting.length > 0)
-                this.#giveSoon();
+            this.#giveSoon();
             give();
         }));
     }

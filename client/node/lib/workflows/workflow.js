@@ -159,6 +159,8 @@ class Workflow {
     /** @type {Map<StepPromise, StepFailed>} the steps that have failed */
     #failures = new Map();
     #turns = new Turns();
+    /** @type {import('./journal.js').Step | undefined} the last wait that has ended in this run */
+    #lastWait;
     #seen = 0; // see Journal.seen
 
     /** @param {import('../worker/run.js').Run} run @param {import('./journal.js').Journal} journal
@@ -261,7 +263,8 @@ class Workflow {
                 if (this.#nBusy === 1 && this.replay === undefined) // It has no rival.
                     go();
                 else
-                    this.#turns.take(this.journal.steps.get(name), go);
+                    this.#turns.take(this.#lastWait?.name === name ? this.#lastWait
+                                                                   : this.journal.steps.get(name), go);
             };
             if (kind === 'step')
                 this.#working.add(name);
@@ -320,9 +323,11 @@ class Workflow {
         if (stored !== undefined && stored.kind !== kind)
             throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
                 METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
-        // A timer that has fired does so again, before its wait can end.
-        if (this.#pause.timers.has(name) &&
-            this.journal.steps.get(timerName(name))?.status === 'COMPLETED')
+        // A timer that has fired does so again, before its wait can end. So does one that was due
+        // before the signal came.
+        const timer = this.#pause.timers.has(name) && this.journal.steps.get(timerName(name));
+        if (timer && (timer.status === 'COMPLETED' ||
+                      (stored?.status === 'WAITING' && timer.until < stored.until)))
             this.#pause.timerKeep(name);
         if (stored === undefined || stored.status === 'RETRYING')
             this.replay?.stepNote(name, this.journal.steps);
@@ -476,16 +481,21 @@ class Workflow {
     /** @param {string} name @param {string} op @param {string} detail */
     async #waited(name, op, detail) {
         let step = this.journal.steps.get(name);
-        if (step?.status !== 'COMPLETED') {
-            if (this.journal.steps.size > 0) // The stored outcomes tell which waits have lost.
-                await this.#turns.next();
-            if (this.#overlaps.yielding.has(name))
-                await this.#turns.next();
-            step = await this.journal.ask(op, name, detail);
-        }
+        if (step?.status === 'COMPLETED')
+            return step;
+        if (this.journal.steps.size > 0) // The stored outcomes tell which waits have lost.
+            await this.#turns.next(step);
+        const yields = this.#overlaps.yielding.has(name);
+        if (yields)
+            await this.#turns.next();
+        const last = step && this.journal.restartClock && this.#lastWait;
+        const answer = this.journal.ask(op, name, !last ? detail
+            : `${detail} after=${last.stop + Number(last.index > step.index)}`);
+        step = await (step?.until && !yields && this.#pause.wait === undefined
+            ? this.#turns.hold(answer) : answer);
         if (step.status !== 'COMPLETED')
             throw WAITS;
-        return step;
+        return this.#lastWait = step;
     }
 
     /** Does a sleep, or a wait for a signal.

@@ -207,17 +207,20 @@ def _instance(kind: type[Exception], cause: dict[str, Any]) -> Exception:
 
 def built(cause: dict[str, Any]) -> Exception:
     """Returns an exception of the first stored class that this process can make
-    one of."""
-    for kind in filter(None, (_class_of(path, Exception)
-                              for path in cause["classes"])):
+    one of. `isinstance` is true for the first that it knows."""
+    kinds = [kind for path in cause["classes"]
+             if (kind := _class_of(path, Exception))]
+    for kind in kinds:
         with contextlib.suppress(Exception):
             e = _instance(kind, cause)
-            if not cause["dropped"] and _text(e) == cause["message"]:
+            if (kind is kinds[0] and not cause["dropped"]
+                    and _text(e) == cause["message"]):
                 return e
             # A field, or what its text needs, is not stored.
-            return _instance(type(kind.__name__, (kind,), {
+            return _instance(type(kinds[0].__name__, (kind,), {
                 **{name: property(partial(_refuse, name))
                    for name in cause["dropped"]},
-                "__module__": kind.__module__,
+                **({} if kind is kinds[0] else {"__class__": kinds[0]}),
+                "__module__": kinds[0].__module__,
                 "__str__": lambda _: cause["message"]}), cause)
     return _instance(Exception, cause)

@@ -132,8 +132,10 @@ class Pause:
             sys.settrace(self._tracers[0])
         # gather passes on the failure of one step while another one pauses,
         # and branches.py cancels a function that the pause does not reach.
-        if not _is_pause(raised) and not isinstance(
-                raised, (StepFailed, asyncio.CancelledError)):
+        # asyncio.wait returns at the pause, although nobody has caught that.
+        is_passed_on = self._n_unwinding and _strand() not in self._catches
+        if not (_is_pause(raised) or is_passed_on or isinstance(
+                raised, (StepFailed, asyncio.CancelledError))):
             self._warn()
         error = self.error or Paused(self.name, self.ending)
         context = error.__context__

@@ -38,8 +38,8 @@ class Overlaps:
         if others and not self._has_warned and not name.startswith(TIMER):
             self._has_warned = True
             warn(self._run,
-                 "the steps %s and %s wait at the same time. A wait that loses "
-                 "a race stays open, and may take a later signal. Instead of a "
+                 "the steps %s and %s wait at the same time. If they race, the "
+                 "loser stays open, and may take a later signal. Instead of a "
                  "race, %s" % (others[0], name, ADVICE))
         self.open[name] = kind
         if kind == "signal":

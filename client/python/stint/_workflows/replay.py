@@ -5,16 +5,18 @@ the steps have ended, and `Replay` holds back an old progress and an old state.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import heapq
 import itertools
 import math
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from .._runs.run import Run
 from .journal import Step
 
 SETTLE_TURNS = 8  # of the loop, for an outcome to pass through gather and such
+_OPEN = 10**15  # later than any step has ended, in ms
 
 
 class Turns:
@@ -28,6 +30,7 @@ class Turns:
         self._loop, self._is_fresh = loop, is_fresh
         self._waiting: list[tuple[float, int, asyncio.Future[None]]] = []
         self._numbers = itertools.count()
+        self._is_giving = self._is_held = False
         self._last: object = None  # the asyncio task that had the last turn
 
     def is_mine(self) -> bool:
@@ -35,30 +38,50 @@ class Turns:
         task = asyncio.current_task(self._loop)
         if self._is_fresh:
             self._is_fresh, self._last = False, task
-        return not self._waiting and task is self._last
+        return not (self._waiting or self._is_held) and task is self._last
 
     async def take(self, ended: Step | None) -> None:
         """Waits for the turn of a step that an earlier run has `ended`. With
         None, it waits until all those have had theirs."""
-        if self.is_mine():
-            return
-        loop = self._loop
-        if not self._waiting:
-            loop.call_soon(self._give, SETTLE_TURNS)
-        turn = loop.create_future()
-        heapq.heappush(self._waiting, (
-            (ended["stop"], ended["index"], turn) if ended
-            else (math.inf, next(self._numbers), turn)))
+        if not self.is_mine():
+            await self._await(*((ended["stop"], ended["index"]) if ended
+                                else (math.inf, next(self._numbers))))
+
+    async def take_open(self, wait: Step) -> None:
+        """Waits for the turn of a WAITING step with an `until`. These follow
+        the steps that have ended, in the order of their events."""
+        await self._await(_OPEN + wait["until"], wait["index"])
+
+    @contextlib.contextmanager
+    def held(self) -> Iterator[None]:
+        """Lets the caller keep its turn while it asks Redis."""
+        self._is_held = True
+        try:
+            yield
+        finally:
+            self._is_held = False
+            self._give_soon()
+
+    async def _await(self, time: float, index: int) -> None:
+        turn = self._loop.create_future()
+        heapq.heappush(self._waiting, (time, index, turn))
+        self._give_soon()
         await turn
         self._last = asyncio.current_task()
 
+    def _give_soon(self) -> None:
+        if self._waiting and not self._is_giving:
+            self._is_giving = True
+            self._loop.call_soon(self._give, SETTLE_TURNS)
+
     def _give(self, delay: int) -> None:
-        if delay == 0:
+        if delay == 0 and not self._is_held:
             turn = heapq.heappop(self._waiting)[2]
             if not turn.cancelled():
                 turn.set_result(None)
                 delay = SETTLE_TURNS
-        if self._waiting:
+        self._is_giving = bool(self._waiting) and not self._is_held
+        if self._is_giving:
             self._loop.call_soon(self._give, max(delay - 1, 0))
 
 

@@ -113,6 +113,9 @@ class Workflow:
         self._held: dict[str, list[Box]] = {}
         self._pause: Pause | None = None
         self._overlaps = Overlaps(run)
+        # Until a wait is told WAITING, the others ask one by one.
+        self._has_waited = False
+        self._last_wait: Step | None = None  # that has ended in this run
         self._timed: set[str] = set()  # the waits that have had their timer
         self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
         self._turns: dict[asyncio.AbstractEventLoop, Turns] = {}
@@ -291,9 +294,15 @@ class Workflow:
             await turns.take(stored)
             return await work(AWAITING, name)
         if self.journal.steps:  # a branch that has lost a race may be cancelled
-            await turns.take(None)
+            is_dated = bool(stored and stored.get("until"))
+            await (turns.take_open(stored) if stored and is_dated
+                   else turns.take(None))
             if name in self._overlaps.yielding:
                 await turns.take(None)
+            elif is_dated and not self._has_waited:
+                with turns.held():
+                    self.journal.check()
+                    return await work(AWAITING, name)
             self.journal.check()
         try:
             value = await work(AWAITING, name)
@@ -359,8 +368,14 @@ class Workflow:
             await asyncio.sleep(0)
 
     async def _replay_timer(self, wait: str) -> None:
-        """A timer that has fired does so again, before its wait can end."""
-        stored = self.journal.steps.get(_timer_name(wait))
+        """A timer that has fired does so again, before its wait can end. So
+        does one that was due before the signal came."""
+        steps, name = self.journal.steps, _timer_name(wait)
+        stored = steps.get(name)
+        if (stored and wait in steps and stored["until"] < steps[wait]["until"]
+                and stored["status"] == steps[wait]["status"] == "WAITING"):
+            stored = steps[name] = await self.journal.ask(
+                AWAITING, "sleep", name, "+0")
         if (stored and self._pause is None and stored["kind"] == "sleep"
                 and stored["status"] == "COMPLETED"):
             await self._keep_timer(
@@ -638,9 +653,15 @@ class Workflow:
                       detail: str) -> Step:
         step = self.journal.steps.get(name)
         if step is None or step["status"] != "COMPLETED":
+            last = self._last_wait
+            if step and last and self.run._has_step_clock:
+                detail += " after=%d" % (
+                    last["stop"] + (last["index"] > step["index"]))
             step = await self.journal.ask(manner, op, name, detail)
-        if step["status"] != "COMPLETED":
-            raise Waits
+            if step["status"] != "COMPLETED":
+                self._has_waited = True
+                raise Waits
+            self._last_wait = step
         return step
 
     async def wait(self, manner: Manner, name: str, op: str,
