@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Finds the schedules that functions declare with task(name, {cronline: …}, handler).
 'use strict';
-const {Refused} = require('../base/errors.js');
+const {Refused, StintError} = require('../base/errors.js');
 const {registry} = require('../functions/registry.js');
 const {defaultClient} = require('./default_client.js');
+
+const FULL_AGAIN_MS = 10000;
 
 /** Repeats the last synchronization of each owner.
  * @type {Map<string, () => Promise<unknown>>} */
@@ -28,7 +30,19 @@ async function syncSchedules(owner, {more = [], ...options} = {}) {
     const found = [...registry.tasks.values()].filter(isSchedule).map(({name, defaults}) =>
         ({id: name.replaceAll('/', '.'), function: name, ...defaults}));
     const schedules = [...found, ...more], {release, dryRun} = options;
-    const result = await defaultClient().syncSchedules(owner, schedules, options);
+    let result;
+    try {
+        result = await defaultClient().syncSchedules(owner, schedules, options);
+    } catch (err) {
+        // A worker has to start, because only workers drain a full Redis.
+        if (!(err instanceof StintError) || err.code !== 'OOM' || dryRun || !process.env.STINT_WORKER)
+            throw err;
+        const warn = (/** @type {Error} */ why) => process.emitWarning(
+            `the schedules of ${owner} are not synchronized yet: ${why.message}`, 'StintWarning');
+        warn(err);
+        setTimeout(() => syncSchedules(owner, {more, ...options}).catch(warn), FULL_AGAIN_MS).unref();
+        return {superseded: false, changes: []};
+    }
     if (!dryRun)
         synced.set(owner, () => defaultClient().syncSchedules(owner, schedules, {release}));
     return result;

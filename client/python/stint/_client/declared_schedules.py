@@ -2,6 +2,8 @@
 """Finds the schedules that functions declare with @task(cronline=…)."""
 from __future__ import annotations
 
+import os
+import threading
 from collections.abc import Iterable, Mapping
 from typing import Any
 
@@ -15,6 +17,8 @@ from .default_client import default_client
 _OF_THE_SCHEDULE = frozenset({
     "id", "cronline", "timezone", "missed", "repeats", "prevent_drift",
     "on_failure", "start_time", "stop_time"})
+
+_FULL_AGAIN_S = 10
 
 # The schedules and the release that this process has given each owner.
 _synced: dict[str, tuple[list[Mapping[str, Any]], str | None]] = {}
@@ -89,12 +93,27 @@ def sync_schedules(owner: str, more: Iterable[Mapping[str, Any]] = (), *,
     these, the other parameters and the result, see Client.sync_schedules."""
     found = map(_schedule_of, dict.fromkeys(registry.handlers.values()))
     schedules = [*filter(None, found), *more]
-    result = default_client().sync_schedules(
-        owner, schedules, release=release, rollback=rollback,
-        allow_empty=allow_empty, dry_run=dry_run)
-    if not dry_run:
-        _synced[owner] = schedules, release
-    return result
+
+    def sync() -> dict[str, Any]:
+        try:
+            result = default_client().sync_schedules(
+                owner, schedules, release=release, rollback=rollback,
+                allow_empty=allow_empty, dry_run=dry_run)
+        except Error as why:
+            # A worker has to start, because only workers drain a full Redis.
+            if why.code != "OOM" or dry_run or "STINT_WORKER" not in os.environ:
+                raise
+            log.warning("the schedules of %s are synchronized later: %s",
+                        owner, why)
+            timer = threading.Timer(_FULL_AGAIN_S, sync)
+            timer.daemon = True
+            timer.start()
+            return {"superseded": False, "changes": []}
+        if not dry_run:
+            _synced[owner] = schedules, release
+        return result
+
+    return sync()
 
 
 def sync_again() -> None:
