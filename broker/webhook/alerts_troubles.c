@@ -275,6 +275,7 @@ int trouble_alerts_check(const struct trouble_alerts *a, stint *s,
     o.min_failures = (int64_t)c->min_failures;
     o.with_parents = (c->wait_for & 1U << LATE_PARENT) != 0;
     o.with_fading = 1;
+    o.by_group = c->failure_rate > 0;
     int rc = stint_troubles(s, &o, trouble_meet, &x, err);
     json_object_foreach_safe (a->firing, next, key, code) {
         struct key_parts k;

@@ -13,10 +13,13 @@
 --   aF aT        runs that were FAILED or TIMEOUT, and are tried again
 --   qs, rs       the sums of all waits and of all durations, in ms
 --
--- The hash has three more kinds of fields:
+-- The hash has four more kinds of fields:
 --   bounds      the upper bound of each bucket but the last, in ms
 --   functions   how many functions have counts of their own
 --   f FUNCTION  exists for each of these functions
+--   w FUNCTION  two *spans*, the older one first, each as "SINCE COMPLETED FAILED": when it began,
+--               how many runs of the function had completed by then, and how many have failed
+--               since. Only a failed run writes the field. It begins a span after SPAN_MS
 --
 -- A call adds to each field about once, however many tasks it moves. Measures must never
 -- make a call fail, so they are written last and with pcall.
@@ -28,6 +31,7 @@ local match = string.match
 local measures = {}
 
 local FUNCTIONS_MAX = 200 -- how many functions get counts of their own
+local SPAN_MS = 300000
 
 measures.BOUNDS = {1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10000,
                    30000, 60000, 300000, 900000, 3600000}
@@ -166,6 +170,47 @@ function measures.count_run(base, kind, fn, ms)
     end
 end
 
+-- Returns how many runs of a function have ever completed.
+local function count_completed(key, fn)
+    local fields, sum = {}, 0
+    for i = 1, #measures.BOUNDS + 1 do
+        fields[2 * i - 1], fields[2 * i] = 'C' .. num(i) .. ' ' .. fn, 'H' .. num(i) .. ' ' .. fn
+    end
+    for _, n in ipairs(redis.pcall('HMGET', key, unpack(fields))) do
+        sum = sum + (tonumber(n or 0) or 0)
+    end
+    return sum
+end
+
+-- Returns the six numbers of a field "w FUNCTION", or zeros.
+local function read_spans(text)
+    local s = {match(type(text) == 'string' and text or '', '^(%d+) (%d+) (%d+) (%d+) (%d+) (%d+)$')}
+    for i = 1, 6 do
+        s[i] = tonumber(s[i] or 0)
+    end
+    return s
+end
+
+local function note_failures(key, fn, n, now)
+    local s = read_spans(redis.pcall('HGET', key, 'w ' .. fn))
+    if math.abs(now - s[4]) >= SPAN_MS then
+        s = {s[4], s[5], s[6], now, count_completed(key, fn), 0}
+    end
+    redis.pcall('HSET', key, 'w ' .. fn,
+                string.format('%d %d %d %d %d %d', s[1], s[2], s[3] + n, s[4], s[5], s[6] + n))
+end
+
+-- Takes the field "w FUNCTION". Returns how many runs have failed and how many have completed in
+-- the longest span that is under twice SPAN_MS old, or nothing if there is none.
+function measures.recent_runs(key, fn, text, now)
+    local s = read_spans(text)
+    for i = 1, 4, 3 do
+        if math.abs(now - s[i]) < 2 * SPAN_MS then
+            return s[i + 2], math.max(count_completed(key, fn) - s[i + 1], 0)
+        end
+    end
+end
+
 -- Writes the tallies and the untimed runs of a call. The flush calls this.
 function measures.count_runs(w, now)
     local key, total = w.base .. keys.MEASURES, {}
@@ -175,11 +220,14 @@ function measures.count_runs(w, now)
     end
     for _, t in ipairs(w.tallies or {}) do
         close_row(t, now)
-        local fn = t.fn
+        local fn, n = t.fn, 0
         for i = t.first, t.last do
             if t[i] then
-                fn = add(t.kind .. num(i), fn, t[i])
+                fn, n = add(t.kind .. num(i), fn, t[i]), n + t[i]
             end
+        end
+        if fn and n > 0 and (t.kind == 'F' or t.kind == 'T') then
+            note_failures(key, fn, n, now)
         end
         if t.sum > 0 then
             add(t.kind == 'q' and 'qs' or 'rs', fn, t.sum)

@@ -169,9 +169,9 @@ export const fullRedis = incident(async (f) => {
 export const retries = incident(async (f) => {
     const areUnharmed = bystanders(f, 'charge');
     queue({function: 'charge', retry_failed: 10, retry_delay: 3600}, 30, ...f.at);
-    const notice = await allSay(f, 'runs_failing', 'most of them of charge');
-    contains('the page has the error', "KeyError: 'currency'", await notice.innerText());
     await until('all wait for a retry', () => count(f, '--kind', 'retrying') === 30);
+    const notice = await allSay(f, 'runs_failing', 'runs of charge');
+    contains('the page has the error', "KeyError: 'currency'", await notice.innerText());
     writeFileSync(join(f.dir, 'mended'), '');
     await follow(f, notice, 'run-now');
     await until('all have completed', () => count(f, '--status', 'COMPLETED') === 30);

@@ -15,11 +15,15 @@ static const char *beat(const char *worker, const char *lease)
 
 TEST(test_a_worker_is_told_once_that_it_was_forgotten)
 {
-    static const char known[] = "{\"known\":true}";
+    char known[40];
+    snprintf(known, sizeof(known), "{\"heard_ms\":%lld}", (long long)rules_now);
     assert_string_equal(beat("a", "60000"), "1 []");
     assert_string_equal(ASK_ALL("fleet_heartbeat", "a", known, "60000"),
                         "1 []");
-    rules_redis("DEL {stint}:workers");
+    rules_redis("ZADD {stint}:leases 1 a"); /* as in an older snapshot */
+    assert_string_equal(ASK_ALL("fleet_heartbeat", "a", known, "60000"),
+                        "1 [0 forgotten]");
+    rules_redis("DEL {stint}:workers {stint}:leases");
     assert_string_equal(ASK_ALL("fleet_heartbeat", "a", known, "60000"),
                         "1 [0 forgotten]");
     assert_string_equal(ASK_ALL("fleet_heartbeat", "a", known, "60000"),

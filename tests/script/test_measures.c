@@ -37,6 +37,28 @@ TEST(test_straight_to_running)
     FIELD("1", "functions");
 }
 
+static void run_one(const char *id, const char *status)
+{
+    rules_queue(id, "");
+    ASK("heartbeat", "w1", "999999999", "0");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), id);
+    EXPECT("OK", "report", "w1", id, rules_ticket(id), status, "");
+}
+
+TEST(test_recent_failures_count_for_five_to_ten_minutes)
+{
+    run_one("before", "COMPLETED @f");
+    run_one("a", "FAILED @f");
+    run_one("b", "COMPLETED @f");
+    rules_now += 300000;
+    run_one("c", "TIMEOUT @f");
+    assert_non_null(strstr(ASK("measures", "0", "999"), "wF f 2 wC f 1"));
+    rules_now += 300000;
+    assert_non_null(strstr(ASK("measures", "0", "999"), "wF f 1 wC f 0"));
+    rules_now += 300000;
+    assert_null(strstr(ASK("measures", "0", "999"), "wF"));
+}
+
 TEST(test_prefetched_are_counted_at_their_start)
 {
     rules_queue("a", "");

@@ -103,6 +103,19 @@ kill "$py" "$js" "${apps[@]}"
 until_true 30 "it ends with the workers that have noticed it" lacks data_lost
 until_true 30 "and is resolved" sent ' /old .*"alert":"data_lost","state":"resolved"'
 
+# ---- Workers start while Redis is full -------------------------------------------------
+
+redis-cli -s "$tmp/s" CONFIG SET maxmemory 1 >/dev/null
+worker py2 --python tasks --concurrency 1
+py=$worker_pid
+worker js2 --node ./tasks.mjs --concurrency 1 --group node
+are_loaded() { grep -q 'event=child functions=1' py2.log && grep -q 'event=child functions=1' js2.log; }
+until_true 60 "workers that synchronize schedules load their tasks" are_loaded
+redis-cli -s "$tmp/s" CONFIG SET maxmemory 0 >/dev/null
+S delete-task backup digest
+until_true 60 "and synchronize them later" are_declared
+kill "$py" "$worker_pid"
+
 # ---- A schedule is missing -----------------------------------------------------------
 
 synchronize() { # ID...
@@ -183,18 +196,20 @@ queue 20 flaky
 until_true 30 "retries are a trouble among them, and behind reminders" has '20 tasks of flaky in group shop .*tasks_retrying'
 until_true 30 "with an alert that has the error" sent ' /all .*the service is down.*"alert":"tasks_retrying"'
 lacks release_failing || fail "the first release is not blamed"
-queue 20 flaky
-until_true 60 "many runs fail" has '40 of .*runs_failing'
+until_true 60 "a function is judged by itself" has '20 of the last 20 runs of flaky .*runs_failing'
+seq 5 | sed 's/.*/{"function":"flaky","group_name":"shop"}/' | S queue-task --file -
+until_true 60 "five more have no retry" has '25 of the last 25 runs'
 S queue-task flaky --id leap --group shop --cronline '0 3 29 2 *' --retry-failed 9 --retry-delay 3600
 S run-now leap --group shop
 until_true 30 "a schedule that is retried is failing" has 'leap of group shop is failing'
 touch mended
 S group shop --pause
+follow 'requeue-task'
 follow 'run-now --matching'
 lacks tasks_retrying || fail "retries that are due are no trouble"
 S group shop --resume
 follow 'run-now leap'
-until_true 60 "the remedy lets them succeed" completed 240
+until_true 60 "the remedy lets them succeed" completed 225
 until_true 30 "and the schedule" lacks schedule_failing
 S delete-task leap --group shop
 until_true 30 "which ends the trouble" sent ' /all .*"alert":"tasks_retrying","state":"resolved"'

@@ -131,7 +131,7 @@ char *record_write(const struct worker *w)
     record_counts(w, o);
     record_troubles(w, o);
     if (w->fleet.is_known) /* see data_lost.c */
-        json_object_set_new(o, "known", json_true());
+        record_add(o, "heard_ms", w->fleet.heard_redis_ms);
     if (w->record.run_lost_ms != 0)
         record_add(o, "run_lost_ms", w->record.run_lost_ms);
     if (w->fleet.data_lost_ms != 0)

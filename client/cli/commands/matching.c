@@ -167,12 +167,12 @@ static void sum_print(const struct common *common, const struct matching *m,
         kinds_print(stdout, all->kinds, "");
     putchar('\n');
     if (sum->needed)
-        printf("%" PRIu64 " %s still needed by a dependent task, a workflow, a "
-               "batch or a waiting client, or %s due after a wait for a start "
-               "time "
-               "or for parents\n",
-               sum->needed, sum->needed == 1 ? "is" : "are",
-               sum->needed == 1 ? "is" : "are");
+        printf("%" PRIu64 " %s still needed by %s\n", sum->needed,
+               sum->needed == 1 ? "is" : "are",
+               m->filter.kind == NULL
+                   ? "a dependent task, a workflow, a batch or a waiting client"
+                   : "other tasks, or had a start time or parents. To end them "
+                     "all the same, use stint stop-task --matching");
 }
 
 static bool is_answer_yes(const char *question)

@@ -52,6 +52,10 @@ struct stint_measure {
     /* The runs of schedules that were not retried, and after which the schedule
      * went on. The counts of ended tasks do not have these. */
     int64_t schedule_completed, schedule_failed, schedule_timeout;
+    /* The runs that have failed or timed out within the last five to ten minutes,
+     * and those that have completed since the first of them. Both are 0 for a
+     * whole group. */
+    int64_t recent_failed, recent_completed;
 };
 
 /* Receives the measures of one function or group. Return non-zero to stop. */

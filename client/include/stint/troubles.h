@@ -51,8 +51,9 @@ struct stint_trouble_options {
     /* Due tasks are a trouble when they have waited so long. With 0 that is a
      * minute, or half a minute if as much work is still ahead. */
     double late_s;
-    /* Failed runs are a trouble if they are at least `failure_rate` of a group's
-     * runs within `window_s`, and at least `min_failures`. */
+    /* Failed runs are a trouble if they are at least `failure_rate` of the recent
+     * runs of a function, or of a group's runs within `window_s`, and at least
+     * `min_failures`. */
     double failure_rate, window_s;
     int64_t min_failures;
     /* 1: tasks that wait for their parents can be late, too. */
@@ -60,11 +61,13 @@ struct stint_trouble_options {
     /* 1: also pass what has reached half its threshold, and the waits in a paused
      * group. An alert that has fired can last while these do. */
     int with_fading;
+    /* 1: judge the failed runs of whole groups, and not those of each function. */
+    int by_group;
 };
 
 /* The default thresholds. */
 /* clang-format off */
-#define STINT_TROUBLE_OPTIONS_INIT {sizeof(struct stint_trouble_options), 0, 0.1, 300, 5, 0, 0}
+#define STINT_TROUBLE_OPTIONS_INIT {sizeof(struct stint_trouble_options), 0, 0.1, 300, 5, 0, 0, 0}
 /* clang-format on */
 
 /* Receives one trouble. Return non-zero to stop. */

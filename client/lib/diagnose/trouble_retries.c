@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The trouble of a function whose tasks wait for the time of their retries. A
- * retry that is due waits for a worker, as any other task does. */
+ * retry that is due waits for a worker, as any other task does. It only keeps an
+ * alert from being resolved. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -48,7 +49,7 @@ static int task_count(const struct stint_status *t, void *arg)
 
 /* The count has read no errors, so this reads that of one task. */
 static void retried_tell(struct trouble_look *l, const char *group,
-                         const struct retried *row, int is_cut)
+                         const struct retried *row, int is_cut, int with_due)
 {
     char error[LINE_CAP] = "";
     struct stint_status *t =
@@ -60,23 +61,21 @@ static void retried_tell(struct trouble_look *l, const char *group,
                         TROUBLE_TASKS_RETRYING, .group = group,
                         .subject = row->function, .name = row->function,
                         .detail = is_cut ? "at least" : NULL, .error = error,
-                        .n = row->tasks, .is_fading = row->tasks < MANY});
+                        .command = "run-now", .n = row->tasks,
+                        .is_fading = row->tasks < MANY || with_due});
 }
 
-int trouble_look_retries(struct trouble_look *l, const struct trouble_group *g)
+static int retries_judge(struct trouble_look *l, const char *group,
+                         int with_due)
 {
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
     char later[TIME_TEXT_LEN];
-    if (g->stats.failed_runs < MANY / 2)
-        return 0;
-    if (trouble_read_clock(l))
-        return -1;
     struct retries *r = calloc(1, sizeof(*r));
     if (r == NULL)
         return err_set(l->err, STINT_NOMEM, "out of memory");
-    o.group = g->name;
+    o.group = group;
     o.kind = "retrying";
-    o.from = time_text_write(l->now_ms + 1, later);
+    o.from = with_due ? NULL : time_text_write(l->now_ms + 1, later);
     o.limit = 0;
     o.scan = SCAN_MAX;
     int rc = search_open(&r->q, l->s, &o, task_count, r, l->err);
@@ -84,7 +83,16 @@ int trouble_look_retries(struct trouble_look *l, const struct trouble_group *g)
     rc = rc ? rc : search_page(&r->q, l->err);
     for (const struct retried *row = r->rows; row < r->rows + r->n; row++)
         if (row->tasks >= MANY / 2)
-            retried_tell(l, g->name, row, *r->q.cursor != '\0');
+            retried_tell(l, group, row, *r->q.cursor != '\0', with_due);
     free(r);
     return rc;
+}
+
+int trouble_look_retries(struct trouble_look *l, const struct trouble_group *g)
+{
+    if (g->stats.failed_runs < MANY / 2)
+        return 0;
+    if (trouble_read_clock(l) || retries_judge(l, g->name, 0))
+        return -1;
+    return l->o.with_fading ? retries_judge(l, g->name, 1) : 0;
 }

@@ -110,8 +110,8 @@ static void memory_judge(const struct shard *h)
     double counted =
         used - (double)info_count(h->info, "mem_not_counted_for_evict");
     struct trouble_facts f = {TROUBLE_MEMORY_HIGH, .detail = detail};
-    if (max > 0 && counted > max)
-        f.code = TROUBLE_MEMORY_FULL;
+    /* While Redis refuses tasks, workers keep taking it just below its limit. */
+    int is_full = max > 0 && counted > 0.98 * max;
     if (max > 0 && counted > 0.9 * max)
         snprintf(detail, sizeof(detail), "%.1f MiB used%s maxmemory %.1f MiB",
                  used / MIB, counted > max ? ", above" : " of", max / MIB);
@@ -123,7 +123,12 @@ static void memory_judge(const struct shard *h)
     else
         return;
     f.command = max > 0 ? memory_command(h) : NULL;
-    shard_tell(h, f);
+    if (!is_full)
+        shard_tell(h, f);
+    f.code = TROUBLE_MEMORY_FULL;
+    f.is_fading = !is_full;
+    if (max > 0 && counted > 0.9 * max)
+        shard_tell(h, f);
 }
 
 static void connections_judge(const struct shard *h)

@@ -14,15 +14,15 @@ enum { WARNING, FAULT };
 #define REDIS "Redis[ at {shard}]"
 #define MOST  "[; {name} has {n} of {of}]"
 #define FIND_TASKS                                                             \
-    "`stint groups` shows which group holds the tasks, and its page on the "   \
-    "dashboard "                                                               \
-    "counts them by kind. `stint list --kind later` lists those that are not " \
-    "due yet"
+    "`stint groups` shows which group holds the tasks. `stint backlog` names " \
+    "the "                                                                     \
+    "functions of a flood, and `stint list --kind later` the tasks that are "  \
+    "not due yet"
 #define RETRY_NOW                                                              \
     "mend the cause, which `stint errors --group {group}` shows.[ Then retry " \
     "at once: "                                                                \
-    "`stint run-now --matching --group {group} --function {word} --kind "      \
-    "retrying --yes`]"
+    "`stint {command} --matching --group {group} --function {word} --kind "    \
+    "retrying --yes`.]"
 #define FREE_MEMORY                                                            \
     "raise maxmemory.[ Or let ended tasks give way to living ones: "           \
     "`{command}`.] " FIND_TASKS
@@ -80,7 +80,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "raise maxclients; a worker has three connections and one for each group"},
     [TROUBLE_DATA_LOST] = {"data_lost", FAULT, "data",
         "Redis has lost its data",
-        "Redis has lost its data: a worker noticed that {time} ago. The tasks, schedules and limits from before are gone",
+        "Redis has lost its data: a worker noticed that {time} ago. Tasks, schedules and limits are gone, or are as in an older snapshot",
         "deploy again, to set the schedules and limits that the code of the workers does not declare by itself. The "
         "restart of the workers ends this trouble. Queue the lost tasks again, and check persistence with `stint doctor`"},
 
@@ -152,8 +152,9 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     /* ---- Tasks that fail ---- */
     [TROUBLE_RUNS_FAILING] = {"runs_failing", WARNING, "errors",
         "many runs fail",
-        "{n} of {of} runs in group {group} have failed within {time}[, most of them of {name}]",
-        RETRY_NOW},
+        "{n} of the last {of} runs[ of {subject}] in group {group} have failed",
+        RETRY_NOW "[ To run the failed tasks again: "
+        "`stint requeue-task --matching --group {group} --function {word} --error-digest {detail} --yes`]"},
     [TROUBLE_TASKS_RETRYING] = {"tasks_retrying", WARNING, "errors",
         "many tasks of a function wait for a retry",
         "[{detail} ]{n} tasks of {name} in group {group} have failed, and wait for a retry",
@@ -196,8 +197,8 @@ const struct trouble_words trouble_memory_stuck = {
     "memory is short in " REDIS ", and deleting more ended tasks gains nothing: living tasks, needed results or other data fill it",
     "raise maxmemory. " FIND_TASKS ". A task also keeps the results of the tasks and batches that it waits for"};
 const struct trouble_words trouble_flood_of_workflows = {NULL,
-    "start more workers. Workflows of {detail} have called these tasks. If they are a mistake, delete those that have not begun, "
-    "and stop those that wait for a child: `{command}`"};
+    "start more workers. Workflows of {detail} have called these tasks. If they are a mistake, run `{command}`. "
+    "That stops every workflow of {detail} that waits for a child, also an older one, which `stint requeue-task ID` lets go on"};
 const struct trouble_words trouble_errors_gone = {NULL,
     "no task was found that still has one of these errors, so the tasks have probably succeeded in a retry or were "
     "deleted. If no more runs fail, this trouble ends by itself"};

@@ -17,8 +17,8 @@
 -- Reply: <now_us> <leads:0|1> <commands> [<group>]...
 --   leads     1 if the caller is the reaper.
 --   commands  The commands that the worker has not carried out yet, each as `NUMBER COMMAND`. `0
---             forgotten` tells a worker whose `json` has `"known":true` that Redis had no record
---             of it.
+--             forgotten` tells a worker that Redis has lost the heartbeat that it has answered at
+--             the time `heard_ms` of the `json`.
 -- end generated: call
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
@@ -114,9 +114,13 @@ local function renew(base, worker, description, lease, now, commands)
     elseif description ~= '' then
         if redis.call('HSET', base .. keys.WORKERS, worker, description) == 1 then
             note_release(base, worker, now)
-            if string.find(description, '"known":true', 1, true) then
-                commands[#commands + 1] = '0 forgotten'
-            end
+        end
+        -- Redis has lost data if the stored lease ended before a heartbeat that it has answered.
+        -- The users of an older users.acl may not call ZSCORE here.
+        local heard = tonumber(match(description, '"heard_ms":(%d+)'))
+        local stored = heard and redis.pcall('ZSCORE', base .. keys.LEASES, worker)
+        if heard and (not stored or (tonumber(stored) or heard) < heard and heard <= now) then
+            commands[#commands + 1] = '0 forgotten'
         end
         redis.call('ZADD', base .. keys.LEASES, num(now + lease), worker)
     end

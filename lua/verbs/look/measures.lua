@@ -5,6 +5,8 @@
 -- and the number of its duration's bucket, such as H3. Clients do not know the H kinds. So this
 -- verb adds H3 both to q1, the shortest waits, and to C3, the completed runs of that bucket.
 --
+-- The reply has the kinds wF and wC in place of w: the recent runs that have failed and completed.
+--
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
 -- Arguments: <cursor> <count>
@@ -18,6 +20,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
+local measures = require 'features.measures'
 
 local find, match, sub = string.find, string.match, string.sub
 
@@ -63,7 +66,7 @@ end
 
 return function(KEYS, ARGV)
     local base = KEYS[1]
-    local _, now_us = protocol.enter(ARGV, base)
+    local now, now_us = protocol.enter(ARGV, base)
     local key = base .. keys.MEASURES
     local cursor, page = unpack(redis.call('HSCAN', key, ARGV[3], 'COUNT', ARGV[4]))
     local reply = {num(now_us), cursor}
@@ -75,6 +78,13 @@ return function(KEYS, ARGV)
         elseif find(kind, '^[qrCFTSL][%ds]*$') or find(kind, '^g%u$') then
             reply[#reply + 1] = page[i]
             reply[#reply + 1] = page[i + 1]
+        elseif kind == 'w' then
+            local failed, completed = measures.recent_runs(key, sub(rest, 2), page[i + 1], now)
+            if failed then
+                local n = #reply
+                reply[n + 1], reply[n + 2] = 'wF' .. rest, num(failed)
+                reply[n + 3], reply[n + 4] = 'wC' .. rest, num(completed)
+            end
         elseif find(kind, '^H%d') then
             -- This count belongs in two sums, such as q1 and C3 for H3. The hash may have no
             -- fields with those names, so the scan might never come to them. Add the sums here.
