@@ -114,6 +114,7 @@ size_t item_len(const char *list, const char *between, bool is_limit);
 enum option_kind {
     OPTION_FLAG,   /* int */
     OPTION_TEXT,   /* const char * */
+    OPTION_FILTER, /* const char *: another value behind it is refused */
     OPTION_NUMBER, /* double, finite */
     OPTION_COUNT,  /* int64_t */
     OPTION_TIME,   /* const char *; gives the command --timezone */

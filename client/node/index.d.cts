@@ -1084,10 +1084,8 @@ export class Client {
     wait(ids: Id | Iterable<Id>, options?: OfGroup & {
         timeout?: number; signal?: AbortSignal;
     }): Promise<Ending[]>;
-    /** Returns up to `limit` tasks, as taskStatus() does. */
-    list(options?: OfGroup & {
-        status?: Filter['status']; function?: string; limit?: number;
-    }): Promise<TaskStatus[]>;
+    /** Returns up to `limit` tasks that fit the filter, as taskStatus() does. */
+    list(options?: Spelled<Filter> & {limit?: number}): Promise<TaskStatus[]>;
     /** Returns the counts of one group, or of each group. */
     stats(options?: OfGroup): Promise<GroupStats[]>;
     /** Counts the tasks that are due and have not started, by what they wait for. */

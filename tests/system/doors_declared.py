@@ -116,7 +116,7 @@ class Declared(unittest.TestCase):
                 signature = inspect.signature(methods[name])
                 found = {*signature.parameters} - {"self"}
                 wanted = {*call.first, *call.named_at("python")}
-                if "_search.Filter" in str(signature):
+                if name in ("list", "search", "act"):
                     found.remove([*signature.parameters][-1])
                     found, wanted = found | FILTERS, wanted | FILTERS
                 self.assertEqual(found, wanted, name)

@@ -57,6 +57,8 @@ equal "without a doubt" "" "$(grep warning <<<"$errout")"
 task_is "a name behind a key" 'api/Acme Corp' 46450.39583 '["api/Acme","Corp"]'
 contains "is named" "names two limits" "$errout"
 contains "and so is a spreadsheet's number for a date" "seconds since 1970" "$errout"
+exits "a comma behind a key" 0 "$STINT" queue-task say --limit 'api/acme, db' --dry-run
+contains "is named" 'is read as ["api/acme, db"]' "$errout"
 names_cause "a title" 'Customers\nName,Town\nAnn,Rome\n' 2 "is a title"
 names_cause "a title above semicolons" 'Customers\nName;Town\nAnn;Rome\n' 0 "is a title"
 names_cause "a decimal comma between commas" 'Name,Sum\nAnn,1,50\n' 2 "decimal comma"

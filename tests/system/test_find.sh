@@ -73,6 +73,7 @@ contains "which is said" "it is disabled" "$errout"
 # ---- Changing all that fit ----------------------------------------------------------
 
 for i in 1 2 3 4 5; do queue many --id "m$i" --tag m --start-time +1h; done
+exits "a filter twice" 2 "$STINT" stop-task --matching --tag x --tag m --yes
 exits "without a filter" 2 "$STINT" stop-task --matching --yes
 exits "with ids, too" 2 "$STINT" stop-task a --matching --tag m --yes
 exits "a filter without --matching" 2 "$STINT" stop-task a --tag m

@@ -53,7 +53,7 @@ def cli_count(source: Source) -> str:
 
 def cli_rows(source: Source) -> str:
     return ''.join(f'        {{"{name.replace("_", "-")}", '
-                   f'OPTION_{ROWS.get(kind, "TEXT")}, &o->{name}}},\n'
+                   f'OPTION_{ROWS.get(kind, "FILTER")}, &o->{name}}},\n'
                    for name, kind in shared(source).items())
 
 

@@ -250,7 +250,7 @@ int cmd_change_run(const struct command *c, int argc, char **argv)
                            .filter = STINT_SEARCH_OPTIONS_INIT}};
     int matches = 0;
     struct option_row rows[8 + FILTER_ROWS] = {
-        {"group-name", OPTION_TEXT, &p.group},
+        {"group-name", OPTION_FILTER, &p.group},
         {"matching", OPTION_FLAG, &matches},
         {"all", OPTION_FLAG, &p.all},
         {"dry-run", OPTION_FLAG, &p.m.dry_run},

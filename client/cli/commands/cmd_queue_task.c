@@ -184,6 +184,21 @@ static void times_rewrite(struct queue_options *q, struct stint_errors *errors)
     }
 }
 
+/* A comma behind a key may be meant as a part of it, or as a separator. */
+static void limits_warn(const struct words *given, const char *read)
+{
+    for (size_t i = 0; i < given->n; i++) {
+        const char *slash = strchr(given->at[i], '/');
+        const char *comma = slash ? strrchr(slash, ',') : NULL;
+        if (*given->at[i] != '[' && comma && !strchr(comma, '/')) {
+            message("warning: --limit has a comma, and is read as %s; to say "
+                    "what you mean, repeat --limit, or pass a JSON array",
+                    read);
+            return;
+        }
+    }
+}
+
 /* The task of the options; NULL: *errors or err tell why. */
 static stint_task *options_task(struct queue_options *q,
                                 struct stint_errors *errors,
@@ -203,6 +218,9 @@ static stint_task *options_task(struct queue_options *q,
         else if (q->numbers[i])
             number_set(at, d, q->numbers[i]);
     }
+    for (size_t i = 0; i < FIELDS_N; i++)
+        if (lists[i] && !strcmp(option_table[i].name, "limits"))
+            limits_warn(&q->lists[i], lists[i]);
     stint_task *task = stint_task_new(&q->task, errors, err);
     for (size_t i = 0; i < FIELDS_N; i++)
         free(lists[i]);

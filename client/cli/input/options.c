@@ -109,6 +109,7 @@ static bool option_store(const struct option_row *row, const char *value)
     case OPTION_FLAG: *(int *)row->to = 1; return true;
     case OPTION_MAYBE:
     case OPTION_LIST:
+    case OPTION_FILTER:
     case OPTION_TEXT:
     case OPTION_TIME: *(const char **)row->to = value; return true;
     case OPTION_NUMBER: return number_parse(value, row->to);
@@ -162,6 +163,9 @@ static int option_take(const struct command *c, const struct option_row *row,
         (*used_next || strchr(word, '=')))
         message("--%s: the value is empty, which counts as no value",
                 row->name);
+    const char *earlier = row->kind == OPTION_FILTER ? *(char **)row->to : NULL;
+    if (earlier && strcmp(earlier, value))
+        return usage_fail(c, "--%s may be given only once", row->name);
     if (!option_store(row, value))
         return usage_fail(c, "--%s: not a %snumber: %s", row->name,
                           row->kind == OPTION_COUNT ? "whole " : "", value);

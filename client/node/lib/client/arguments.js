@@ -32,7 +32,7 @@ const READERS = {
     statuses(v, name) {
         const text = words(v, name).toUpperCase();
         return text === '' || text.split(',').every((word) => STATUSES.includes(word)) ? text
-            : refuse(name, `no such status: ${v}`);
+            : refuse(name, `no such status: ${v}; must be of ${STATUSES.join(', ')}`);
     },
     most: (v, name) => v === Infinity ? 0
         : /^\d+$/.test(v) ? Number(v) : refuse(name, 'must be a whole number >= 0'),

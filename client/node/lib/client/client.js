@@ -562,9 +562,14 @@ class Client {
 
     // Returns tasks, as taskStatus has them without options. limit 0: all.
     async list(options = {}) {
-        const {status = '', function: fn, limit = 100, group} = options;
+        const {status = '', function: fn, limit = 100, group, ...further} = options;
         await sealReady();
         const found = [];
+        if (Object.keys(further).length > 0) {
+            for await (const task of this.search({...options, limit}))
+                found.push(task);
+            return found;
+        }
         const most = limit > 0 ? limit : Infinity;
         for (const name of [...await this.#groups.wanted(group)].sort())
             for (const [part, state] of this.#groups.partsNamed(name).flatMap((one) =>

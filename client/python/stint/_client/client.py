@@ -389,11 +389,16 @@ class Client:
         got: fleet.Rows = self._looking(group, look)
         return got
 
-    def list(self, *, status: str | Iterable[str] | None = None,
+    def list(self, /, *, status: str | Iterable[str] | None = None,
              group: str | None = None, function: str | None = None,
-             limit: int | None = 100) -> Iterator[dict[str, Any]]:
+             limit: int | None = 100,
+             **filter: Any) -> Iterator[dict[str, Any]]:
         """Yields up to `limit` tasks as `task_status` returns them, or all if
-        `limit` is 0 or None."""
+        `limit` is 0 or None. With further filters, it is `search`."""
+        if filter:
+            yield from self.search(status=status, group=group,
+                                   function=function, limit=limit, **filter)
+            return
         left = float("inf") if limit is None else limit
         states = dict.fromkeys(str(status or "").split(","))
         for name in sorted(self._link.groups_wanted(group)):
