@@ -29,7 +29,7 @@ set(of_testing test_annotations test_step_rules test_testing test_workflow_recip
   test_workflows)
 # system/test_python_apps runs test_values and test_sentry with the built wheel.
 stint_find_tests(names ../client/python/tests/test_*.py
-  ${of_celery} ${of_testing} test_django test_gevent test_trace test_values test_sentry)
+  ${of_celery} ${of_testing} test_celery_move test_django test_gevent test_trace test_values test_sentry)
 foreach(name IN LISTS names)
   python_test(${name})
 endforeach()
@@ -52,6 +52,8 @@ foreach(version 5.3 5.7)
       ENV ${compiling} MODULES ${module})
   endforeach()
 endforeach()
+python_test(test_celery_move WITH celery-5.7 celery-django PYTHON ${python}
+  ENV ${compiling})
 python_test(django_5.2 WITH django-5.2 PYTHON ${python} ENV ${compiling}
   MODULES test_django)
 foreach(version 6.0 6.1)
