@@ -60,6 +60,10 @@ def _start(plain: Callable[..., None], thread: threading.Thread) -> None:
     plain(thread)
 
 
+def _spawn(greenlet: object) -> None:
+    _note(None if _is_submitting.get() else _run.own.get(), greenlet)
+
+
 def _submit(plain: Callable[..., Any], pool: ThreadPoolExecutor,
             fn: Callable[..., Any], /, *args: Any, **named: Any) -> Any:
     run = _run.owner()
@@ -147,8 +151,7 @@ def _wrap(kind: type, name: str, wrapper: Callable[..., Any]) -> None:
 @functools.cache  # once
 def install() -> None:
     if gevent := sys.modules.get("gevent"):
-        gevent.Greenlet.add_spawn_callback(
-            lambda one: _is_submitting.get() or _note(_run.own.get(), one))
+        gevent.Greenlet.add_spawn_callback(_spawn)
     _wrap(threading.Thread, "start", _start)
     _wrap(ThreadPoolExecutor, "submit", _submit)
     _wrap(subprocess.Popen, "__init__", _popen)

@@ -206,9 +206,9 @@ class Testing:
         finally:
             self._held = before
         if _has_stopped.is_set() and _CLOSED.search(frame.get("error", "")):
-            print("stint: %s: the stop hooks have run after an earlier test. If "
-                  "they have closed what this task needs, make it anew in a "
-                  "start hook." % frame["error"], file=sys.stderr)
+            print("stint: %s: the stop hooks have run after an earlier test. "
+                  "If they have closed what this task needs, make it anew in "
+                  "a start hook." % frame["error"], file=sys.stderr)
         for one in held:
             one.end(frame)
 
