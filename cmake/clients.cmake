@@ -41,10 +41,10 @@ add_custom_target(node-lua ALL DEPENDS ${PROJECT_BINARY_DIR}/lua/lua.cjs)
 
 # stint_node(FOLDER [for install(…)])
 function(stint_node folder)
-  install(FILES client/node/package.json client/node/index.js
-                client/node/index.mjs client/node/index.d.cts
+  install(FILES client/node/package.json client/node/index.cjs
+                client/node/index.js client/node/index.d.cts
                 client/node/index.d.mts client/node/README.md
-                client/node/nestjs.js client/node/nestjs.d.cts
+                client/node/nestjs.cjs client/node/nestjs.d.cts
                 client/node/applications.md
                 ${PROJECT_BINARY_DIR}/lua/library.lua
                 ${PROJECT_BINARY_DIR}/lua/testing.lua

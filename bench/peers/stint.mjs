@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Stint's client for Node.js. stint_worker.py is its worker.
-import { defaultClient } from '../../client/node/index.mjs';
+import { defaultClient } from '../../client/node/index.js';
 import {
   RETRIES, address, hasResults, payload, queueAll, sendAll, what,
 } from './node_turn.mjs';

@@ -4,7 +4,7 @@
 import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { task } from '../../client/node/index.mjs';
+import { task } from '../../client/node/index.js';
 
 const { STINT_BENCH_WORD: what, STINT_BENCH_NOTES: notes } = process.env;
 let hasBegun = false;

@@ -1,27 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Stint for Node.js: `task` and `serve` run tasks for a worker, `Client` queues them.
-// index.d.cts says what each export does.
-'use strict';
-const {startWorker} = require('./lib/worker/in_application.js');
-const {LazyClient: Client} = require('./lib/client/client.js');
-const {currentRun, logFields} = require('./lib/runs/current.js');
-const {syncSchedules} = require('./lib/client/declared_schedules.js');
-const {defaultClientOf, setDefaultClient} = require('./lib/client/default_client.js');
-const {onStart, task} = require('./lib/tasks/task.js');
-const {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
-       TaskFailed} = require('./lib/base/errors.js');
-const {around, onQueue, onStop} = require('./lib/runs/hooks.js');
-const {configure} = require('./lib/functions/registry.js');
-const {useSentry} = require('./lib/integrations/sentry.js');
-const {serve} = require('./lib/worker/process.js');
-const {testing} = require('./lib/testing/testing.js');
+// The package for `import`. It has the same objects as index.cjs, except that a client throws at
+// once if its settings are wrong.
+import './lib/base/esm_bundle.mjs';
 
-function defaultClient() {
-    return defaultClientOf(Client);
-}
-
-// Node.js finds the names for `import` in this text, so it has to stay a plain list.
-module.exports = {Cancelled, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError,
-                  TaskFailed, around, configure, currentRun, defaultClient, logFields, onQueue,
-                  onStart, onStop, serve, setDefaultClient, startWorker, syncSchedules, task,
-                  testing, useSentry};
+export {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError, TaskFailed, around,
+        configure, currentRun, logFields, onQueue, onStart, onStop, serve, setDefaultClient,
+        startWorker, syncSchedules, task, testing, useSentry} from './index.cjs';
+export {Client} from './lib/client/client.js';
+export {defaultClient} from './lib/client/default_client.js';

@@ -5,7 +5,7 @@ import Module, {createRequire} from 'node:module';
 import {createInterface} from 'node:readline';
 
 import {Client, defaultClient, serve, StintError, task}
-    from '../../client/node/index.mjs';
+    from '../../client/node/index.js';
 import {urlRead} from '../../client/node/lib/connection/url.js';
 
 const PATIENCE_S = Number(process.env.PATIENCE_S);

@@ -274,7 +274,6 @@ case_yarn() {
     local yarn=(node "$node_tools/.bin/yarn")
     local main=("${yarn[@]}" node main.mjs) serve=("${yarn[@]}" stint worker --node tasks.mjs)
     project_enter yarn "$new"
-    echo '{"private": true, "type": "module"}' >package.json
     touch yarn.lock
     YARN_NPM_REGISTRY_SERVER=$(npm config get registry)
     export YARN_NPM_REGISTRY_SERVER YARN_GLOBAL_FOLDER=$tmp/yarn \

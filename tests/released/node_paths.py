@@ -9,10 +9,8 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-# Old text of a test, and what stands for it today. They apply in this order.
+# Old text of a test, and what stands for it today.
 REPLACED = (
-    ("../index.js", "../index.mjs"),
-    ("../index.cjs", "../index.js"),
     ("moduleOf", "optionalPackage"),
     ("../lib/id.js?again", "./driver.mjs?again"),  # any module will do
 )

@@ -21,7 +21,7 @@ for (const [method, ...args] of JSON.parse(process.env.CALLS)) {
 }
 console.log(JSON.stringify(answers));
 await client.close();
-""" % (pathlib.Path(__file__).resolve().parents[2] / "client/node/index.mjs")
+""" % (pathlib.Path(__file__).resolve().parents[2] / "client/node/index.js")
 
 FILTERS = [
     *({"waits_for": word} for word in

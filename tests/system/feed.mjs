@@ -5,7 +5,7 @@ import {createWriteStream, existsSync} from 'node:fs';
 import {createRequire} from 'node:module';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {Client, StintError} from '../../client/node/index.mjs';
+import {Client, StintError} from '../../client/node/index.js';
 import {urlRead} from '../../client/node/lib/connection/url.js';
 
 const [, , name, group, stop, out] = process.argv;

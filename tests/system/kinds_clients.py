@@ -21,7 +21,7 @@ for (const kind of process.env.KINDS.split(' ')) {
 const refusal = await client.act('delete', {kind: 'soon'}).catch((e) => e.code);
 console.log(JSON.stringify([answers, refusal]));
 await client.close();
-""" % (pathlib.Path(__file__).resolve().parents[2] / "client/node/index.mjs")
+""" % (pathlib.Path(__file__).resolve().parents[2] / "client/node/index.js")
 
 
 def essence(tasks: list[dict[str, str]]) -> list[tuple[str, str, str]]:

@@ -53,7 +53,7 @@ print(counts["done"], counts["failed"])
 END
 }
 cat >act.mjs <<END
-import {Client} from '$root/client/node/index.mjs';
+import {Client} from '$root/client/node/index.js';
 const [action, fn, ...ids] = process.argv.slice(2), c = new Client();
 const {done, failed} = await c.act(action, ids.length ? {ids} : {function: fn});
 console.log(String(done), String(failed));

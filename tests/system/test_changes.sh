@@ -149,7 +149,7 @@ c.queue_tasks([add("c0", start_time="+1h"),
 print(c.act("stop", group="python")["done"], c.act("requeue", group="python")["done"])
 END
 cat >changes.mjs <<END
-import {Client} from '$root/client/node/index.mjs';
+import {Client} from '$root/client/node/index.js';
 const c = new Client();
 console.log(await c.schedule('job', 'say', {vars: {b: [1], a: 1}}));
 await c.schedule('js-steps', 'steps', {args: [2]});

@@ -27,7 +27,7 @@ task(name="list", collect=True)(lambda runs: [7, ValueError("no")])
 task(name="noop")(lambda word: None)
 END
 cat >tasks.mjs <<END
-import {NoRetry, serve, task} from '$root/client/node/index.mjs';
+import {NoRetry, serve, task} from '$root/client/node/index.js';
 import {once} from 'node:events';
 task('many', async (runs) => {
     for (const run of runs) {

@@ -54,7 +54,7 @@ library=$(dirname "$STINT")/lua/library.lua
 equal "Python lists it" old "$(STINT_LIBRARY=$library PYTHONPATH=$here/../../client/python \
     /usr/bin/python3 -B -c 'import stint; print(stint.Client().schedules()[0]["id"])')"
 equal "Node.js lists it" old "$(STINT_LIBRARY=$library NODE_PATH=/usr/share/nodejs node --input-type=module -e "
-    import {Client} from '$here/../../client/node/index.mjs';
+    import {Client} from '$here/../../client/node/index.js';
     const client = new Client();
     console.log((await client.schedules())[0].id);
     await client.close();")"

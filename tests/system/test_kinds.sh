@@ -148,7 +148,7 @@ print(json.dumps(stint.Client().act('delete', group='$1', kind='due', dry_run=bo
 }
 by_node() {
     timeout 120 node --input-type=module -e "
-import {Client} from '$here/../../client/node/index.mjs';
+import {Client} from '$here/../../client/node/index.js';
 const client = new Client();
 console.log(JSON.stringify(await client.act('delete', {group: '$1', kind: 'due'}, {dry_run: !!$2})));
 await client.close();" | numbers

@@ -22,7 +22,7 @@ def python_stays():
     time.sleep(100)
 END_OF_FILE
 cat >"$tmp/tasks.mjs" <<END_OF_FILE
-import {serve, task} from '$root/client/node/index.mjs';
+import {serve, task} from '$root/client/node/index.js';
 task('node', (run, n) => n);
 task('node_stays', async () => {
     console.log(process.pid);

@@ -110,7 +110,7 @@ for is_dry in True, False:
 }
 delete_in_node() {
     NODE_PATH=/usr/share/nodejs timeout 120 node --input-type=module -e "
-import {Client} from '$here/../../client/node/index.mjs';
+import {Client} from '$here/../../client/node/index.js';
 const client = new Client();
 for (const dry_run of [true, false]) {
     const n = await client.act('delete', {group: 'main', status: 'STOPPED'}, {dry_run});

@@ -28,7 +28,7 @@ PYTHON
 fi
 if have node; then
     cat >"$tmp/tasks.mjs" <<NODE
-import {serve, task} from '$root/client/node/index.mjs';
+import {serve, task} from '$root/client/node/index.js';
 task('node', (run) => Object.values(run.parents).reduce(
     (sum, p) => sum + p.result, 0));
 task('node_order', () => 1);

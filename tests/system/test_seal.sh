@@ -121,7 +121,7 @@ END
 cat >look.mjs <<END
 import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
-import {Client} from '$here/../../client/node/index.mjs';
+import {Client} from '$here/../../client/node/index.js';
 const client = new Client();
 if (process.env.STINT_KEY_FILE) {
     await client.queueTask('say', ['s3cr-t-js'], {id: 'js', depends_on: ['a']});

@@ -34,7 +34,7 @@ def python(ms):
     return run.signal_data
 END
 cat >tasks.mjs <<END
-import {serve, task} from '$root/client/node/index.mjs';
+import {serve, task} from '$root/client/node/index.js';
 task('node', async (run, ms) => {
     if (run.state === null && await run.save(0) && await run.save(1))
         await new Promise((resolve) => setTimeout(resolve, ms));

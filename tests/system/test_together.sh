@@ -114,7 +114,7 @@ def python(path):
     time.sleep(600)
 END
 cat >"$tmp/tasks.mjs" <<END
-import {serve, task} from '$here/../../client/node/index.mjs';
+import {serve, task} from '$here/../../client/node/index.js';
 import {writeFileSync} from 'node:fs';
 task('node', (run, path) => {
     writeFileSync(path, process.pid + '\n');

@@ -12,7 +12,7 @@ import json, sys, stint
 print(json.dumps([stint.Client().why(id)["reason"] for id in sys.argv[1:]], separators=(",", ":")))
 END
 cat >why.mjs <<END
-import {Client} from '$here/../../client/node/index.mjs';
+import {Client} from '$here/../../client/node/index.js';
 const client = new Client();
 const all = await Promise.all(process.argv.slice(2).map((id) => client.why(id)));
 console.log(JSON.stringify(all.map((why) => why.reason)));

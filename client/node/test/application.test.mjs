@@ -9,7 +9,7 @@ import path from 'node:path';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {Client} from '../index.mjs';
+import {Client} from '../index.js';
 import {STINT, Server} from './server.mjs';
 
 const server = await new Server().start();
@@ -23,7 +23,7 @@ import {existsSync, writeFileSync} from 'node:fs';
 import net from 'node:net';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {promisify} from 'node:util';
-import {task} from '${new URL('../index.mjs', import.meta.url)}';
+import {task} from '${new URL('../index.js', import.meta.url)}';
 
 async function until(file, signal) {
     while (!existsSync(file))
@@ -176,7 +176,7 @@ function application(t, options = {}, more = '') {
     const all = space(t), file = at(`${all.namespace}.mjs`);
     writeFileSync(file, `
     import './tasks.mjs';
-    import {onStart, onStop, startWorker} from '${new URL('../index.mjs', import.meta.url)}';
+    import {onStart, onStop, startWorker} from '${new URL('../index.js', import.meta.url)}';
     onStart(() => console.log('start'));
     onStop(() => console.log('stop'));
     const worker = await startWorker(${JSON.stringify({

@@ -328,7 +328,7 @@ test('programs of a handler do not get the socket', async () => {
 });
 
 test('without a worker it says so', () => {
-    const index = new URL('../index.mjs', import.meta.url);
+    const index = new URL('../index.js', import.meta.url);
     const run = (source, env = {}) => spawnSync(process.execPath,
         ['--input-type=module', '-e', source.replace('stint', index)],
         {encoding: 'utf8', env: {...process.env, ...env}});

@@ -8,7 +8,7 @@ import path from 'node:path';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {Client, Refused, StintError} from '../index.mjs';
+import {Client, Refused, StintError} from '../index.js';
 import {Caller} from '../lib/connection/scripts.js';
 import {Watches} from '../lib/control/wait.js';
 import {Proxy, Server, libraries} from './server.mjs';

@@ -10,7 +10,7 @@ import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 
-import {Client, Refused, StintError} from '../index.mjs';
+import {Client, Refused, StintError} from '../index.js';
 import {STINT, libraries} from './server.mjs';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'stint-node.'));

@@ -6,10 +6,10 @@ import {writeFileSync} from 'node:fs';
 import path from 'node:path';
 import test from 'node:test';
 
-import {Client, onQueue} from '../index.mjs';
+import {Client, onQueue} from '../index.js';
 import {Server} from './server.mjs';
 
-const INDEX = new URL('../index.mjs', import.meta.url);
+const INDEX = new URL('../index.js', import.meta.url);
 const server = await new Server().start();
 test.after(() => server.stop());
 const tasks = path.join(server.folder, 'tasks.mjs');

@@ -5,7 +5,7 @@ import {once} from 'node:events';
 import {writeFileSync} from 'node:fs';
 import test from 'node:test';
 
-import required from '../index.js';
+import required from '../index.cjs';
 import {commandSend} from '../lib/control/fleet.js';
 import {Server} from './server.mjs';
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import test from 'node:test';
 
-import {Client, setDefaultClient, task} from '../index.mjs';
+import {Client, setDefaultClient, task} from '../index.js';
 import {Watches} from '../lib/control/wait.js';
 import {Driver} from './driver.mjs';
 import {Server} from './server.mjs';

@@ -7,7 +7,7 @@ import net from 'node:net';
 import test from 'node:test';
 import {fileURLToPath} from 'node:url';
 
-import {Client, onQueue, setDefaultClient, task} from '../index.mjs';
+import {Client, onQueue, setDefaultClient, task} from '../index.js';
 import {Caller} from '../lib/connection/scripts.js';
 import {flightQueue} from '../lib/queueing/send.js';
 import {Gatherer} from '../lib/queueing/send_together.js';

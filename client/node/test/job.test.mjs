@@ -8,7 +8,7 @@ import test from 'node:test';
 import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 
-import {Client, setDefaultClient, task} from '../index.mjs';
+import {Client, setDefaultClient, task} from '../index.js';
 import {Server} from './server.mjs';
 
 const TASKS = `

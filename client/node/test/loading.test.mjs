@@ -5,7 +5,7 @@ import {cpSync} from 'node:fs';
 import {createRequire} from 'node:module';
 import test from 'node:test';
 
-import * as imported from '../index.mjs';
+import * as imported from '../index.js';
 import {Driver} from './driver.mjs';
 import {Server} from './server.mjs';
 
@@ -51,12 +51,12 @@ test('a module may define tasks and hooks below its call of serve()', async () =
 
 test('two copies of the package have one registry and one current run', async () => {
     const d = new Driver(`import {currentRun, task} from 'stint';
-        import copy from './copy/index.js';
+        import copy from './copy/index.cjs';
         task('own', (run) => copy.currentRun() === run);
         await new Promise((resolve) => setTimeout(resolve, 20));
         copy.task('other', (run) => currentRun() === run);`, {
         env: {STINT_CHILD_SERVE: '1'},
-        prepare: (folder) => ['index.js', 'lib'].forEach((name) => cpSync(
+        prepare: (folder) => ['index.cjs', 'lib'].forEach((name) => cpSync(
             new URL(`../${name}`, import.meta.url), `${folder}/copy/${name}`, {recursive: true}))});
     await d.next();
     for (const name of ['own', 'other'])

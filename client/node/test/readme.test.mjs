@@ -6,7 +6,7 @@ import {readFileSync, writeFileSync} from 'node:fs';
 import http from 'node:http';
 import test from 'node:test';
 
-import * as stint from '../index.mjs';
+import * as stint from '../index.js';
 import {optionsRead} from '../lib/queueing/options.js';
 import {Driver} from './driver.mjs';
 import {Server, libraries} from './server.mjs';
@@ -57,7 +57,7 @@ test.after(() => server.stop());
 
 test('the first task', () => {
     writeFileSync(`${server.folder}/tasks.mjs`,
-                  first.replace('stint', new URL('../index.mjs', import.meta.url).href));
+                  first.replace('stint', new URL('../index.js', import.meta.url).href));
     writeFileSync(`${server.folder}/app.mjs`, app);
     server.worker('--node', `${server.folder}/tasks.mjs`);
     assert.equal(execFileSync(process.execPath, [`${server.folder}/app.mjs`], {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import {EventEmitter} from 'node:events';
 import test from 'node:test';
 
-import {Client} from '../index.mjs';
+import {Client} from '../index.js';
 import {Server, libraries} from './server.mjs';
 
 const server = await new Server().start();

@@ -8,10 +8,10 @@ import path from 'node:path';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {Client, setDefaultClient, syncSchedules, task} from '../index.mjs';
+import {Client, setDefaultClient, syncSchedules, task} from '../index.js';
 import {STINT, Server} from './server.mjs';
 
-const INDEX = new URL('../index.mjs', import.meta.url);
+const INDEX = new URL('../index.js', import.meta.url);
 const LEAP = '0 3 29 2 *';
 
 const server = await new Server().start();

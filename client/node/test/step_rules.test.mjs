@@ -6,7 +6,7 @@ import {once} from 'node:events';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {NoRetry, task, testing} from '../index.mjs';
+import {NoRetry, task, testing} from '../index.js';
 
 class PaymentError extends TypeError {}
 class Declined extends PaymentError {

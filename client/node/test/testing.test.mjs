@@ -9,8 +9,8 @@ import {tmpdir} from 'node:os';
 import {dirname, join} from 'node:path';
 import test from 'node:test';
 
-import required from '../index.js';
-import {Client, NoRetry, onStart, onStop, Retry, task, testing} from '../index.mjs';
+import required from '../index.cjs';
+import {Client, NoRetry, onStart, onStop, Retry, task, testing} from '../index.js';
 
 const read = (path) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 let body;
@@ -163,7 +163,7 @@ test('without a start hook, the stop hooks come after the last test', () => {
     const file = join(mkdtempSync(join(tmpdir(), 'stint-')), 'pool.test.mjs');
     writeFileSync(file, `
         import test from 'node:test';
-        import {onStop, task, testing} from '${new URL('../index.mjs', import.meta.url)}';
+        import {onStop, task, testing} from '${new URL('../index.js', import.meta.url)}';
         const pool = setInterval(() => {}, 1000); // It keeps the process alive.
         if (!process.getBuiltinModule)
             pool.unref();

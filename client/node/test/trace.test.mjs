@@ -20,7 +20,7 @@ const PROGRAM = `
 import {appendFileSync} from 'node:fs';
 import {trace} from '@opentelemetry/api';
 import {NodeTracerProvider} from '@opentelemetry/sdk-trace-node';
-import {serve, task} from '${new URL('../index.mjs', import.meta.url)}';
+import {serve, task} from '${new URL('../index.js', import.meta.url)}';
 
 const add = task('add', () => trace.getTracer('app').startSpan('inner').end());
 const bug = task('bug', () => null.x);

@@ -5,7 +5,7 @@ import {readFileSync} from 'node:fs';
 import test from 'node:test';
 
 import {CronError, cronNextMs, cronParse} from '../lib/queueing/cron.js';
-import {Refused} from '../index.mjs';
+import {Refused} from '../index.js';
 import {errorDigest} from '../lib/control/error_digest.js';
 import {FrameReader} from '../lib/worker/frames.js';
 import {jsonRead} from '../lib/base/json.js';

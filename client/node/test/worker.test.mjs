@@ -6,7 +6,7 @@ import path from 'node:path';
 import test from 'node:test';
 import {fileURLToPath} from 'node:url';
 
-import {Client} from '../index.mjs';
+import {Client} from '../index.js';
 import {Server, libraries} from './server.mjs';
 
 const TASKS = `

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import {readFileSync} from 'node:fs';
 import test from 'node:test';
 
-import {currentRun, StepFailed, task, testing} from '../index.mjs';
+import {currentRun, StepFailed, task, testing} from '../index.js';
 
 const DAY = 86400;
 const OWN = ['book', 'cancel', 'send', 'exportUrl', 'bill', 'askModel', 'createMachine',

@@ -7,7 +7,7 @@ import path from 'node:path';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {Client, startWorker, task} from '../index.mjs';
+import {Client, startWorker, task} from '../index.js';
 import {GROUPS} from '../lib/base/option_names.js';
 import {deliver} from '../lib/queueing/parents.js';
 import {libraries, Server, STINT} from './server.mjs';
@@ -15,7 +15,7 @@ import {libraries, Server, STINT} from './server.mjs';
 const TASKS = `
 import {appendFileSync, readFileSync} from 'node:fs';
 import {setTimeout as sleep} from 'node:timers/promises';
-import {task} from '${new URL('../index.mjs', import.meta.url)}';
+import {task} from '${new URL('../index.js', import.meta.url)}';
 
 function note(file, what) {
     appendFileSync(file, what + ' ');

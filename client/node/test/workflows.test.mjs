@@ -11,9 +11,9 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 
-import required from '../index.js';
+import required from '../index.cjs';
 import {around, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError, task,
-        testing} from '../index.mjs';
+        testing} from '../index.js';
 import {invoke} from '../lib/worker/invoke.js';
 import {Journal, Trouble} from '../lib/workflows/journal.js';
 import {Run} from '../lib/worker/run.js';

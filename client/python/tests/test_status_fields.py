@@ -13,7 +13,7 @@ from test_client import PROGRAM, Server
 import stint
 
 NODE = (pathlib.Path(__file__).resolve().parents[2] / "node").as_uri()
-READ = """import {Client} from '%s/index.mjs';
+READ = """import {Client} from '%s/index.js';
 const client = new Client(process.env.URL);
 for (const id of process.env.IDS.split(' '))
     console.log(JSON.stringify(await client.taskStatus(id, {output: true})));
@@ -26,7 +26,7 @@ def collects(runs): runs[0].answer(KeyError())
 @stint.task
 def works(): pass
 """
-NODE_TASKS = """import {task} from '%s/index.mjs';
+NODE_TASKS = """import {task} from '%s/index.js';
 class Declined extends Error {}
 task('throws', () => { throw new Declined('no'); });""" % NODE
 

@@ -24,7 +24,7 @@ import {task} from '%s';
 task('half', (run, x) => x / 2);
 task('refuses', () => { throw new RangeError('no'); });
 task('back', {group: 'node'}, (run, x) => run.call('c', 'double', x));
-""" % (HERE.parents[1] / "node" / "index.mjs").as_uri()
+""" % (HERE.parents[1] / "node" / "index.js").as_uri()
 
 
 class Workflows(WithServer):

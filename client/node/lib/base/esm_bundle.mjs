@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // In an ES module made by esbuild, CommonJS code needs a global `require` to load the modules of
-// Node.js. This package and its driver are such code, so index.mjs imports this file first.
+// Node.js. This package and its driver are such code, so index.js imports this file first.
 import Module from 'node:module';
 import path from 'node:path';
 

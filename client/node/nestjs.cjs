@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // stint/nestjs: methods of providers as tasks. nestjs.d.cts says what each export does.
 'use strict';
-const {defaultClient, onStart, onStop, startWorker} = require('./index.js');
+const {defaultClient, onStart, onStop, startWorker} = require('./index.cjs');
 const {defaultsCheck} = require('./lib/tasks/task.js');
 const {definitionRead} = require('./lib/tasks/settings.js');
 const {callableMake} = require('./lib/tasks/delay.js');
