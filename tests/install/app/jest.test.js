@@ -15,3 +15,17 @@ test('in memory', async () => {
 test('by a worker', async () => {
     expect([await sum(), calls]).toEqual([3, 1]);
 });
+
+test('a workflow, with timers that are fake before Stint loads', async () => {
+    jest.useFakeTimers();
+    jest.resetModules();
+    const stint = require('stint');
+    const flow = stint.task('flow', async (run) => {
+        await run.sleep('nap', 60);
+        return run.step('one', () => 1);
+    });
+    const queue = await stint.testing();
+    expect(await (await flow.delay()).result()).toBe(1);
+    await queue.close();
+    jest.useRealTimers();
+});

@@ -3,11 +3,11 @@
 // once. Unless it succeeds, each caller goes on by itself in send.js, with its own
 // deadline, so that one task's fault never becomes another's.
 'use strict';
-const {nextTick} = require('node:process');
 const {setImmediate} = require('node:timers');
 
 const {StintError} = require('../base/errors.js');
 const {BATCH_BYTES_MAX, BATCH_TASKS_MAX} = require('../base/generated.js');
+const {nextTick} = require('../base/real_timers.js');
 const {Order} = require('../connection/call_order.js');
 const {mayRetry} = require('../connection/scripts.js');
 const {batchWords, bytesOf} = require('./send.js');

@@ -4,11 +4,11 @@
 // The promise of that step never settles. So no `catch` and no `finally` of the handler sees
 // a pause.
 'use strict';
+const {clearTimeout, nextTick, setTimeout} = require('../base/real_timers.js');
 const {hasTime, inside, isFileBusy, isOutside, LOOK_MS, PATIENCE_MS, timerFire,
        timerFirst} = require('./branches.js');
 const {TIMER} = require('./racing_waits.js');
 
-const {nextTick} = process, {setTimeout, clearTimeout} = globalThis; // before a test fakes them
 const FILE_LOOKS = 200; // how long a pause waits for files
 const PAUSE = '{"type":"again","workflow":true}';
 

@@ -4,6 +4,7 @@
 // Code that stands before a stored step has run before. So while a run replays, its last progress
 // and state are held back. They are dropped if a stored step follows, and sent if something new does.
 'use strict';
+const {nextTick} = require('../base/real_timers.js');
 
 /** @typedef {import('./journal.js').Step} Step */
 
@@ -57,8 +58,6 @@ class Replay {
 // Hands the outcomes of steps to the branches of a workflow one by one, in the order in which
 // the steps have ended. Each branch acts before the next outcome comes, so a race of steps has
 // the same winner in a replay.
-
-const {nextTick} = process; // before a test fakes it
 
 const OPEN = 1e15; // later than any step has ended, in ms
 
