@@ -163,6 +163,28 @@ class Move(Case):
         self.assertIn("must go on, because django-celery-beat",
                       self.workers[0].log())
         self.assertIn("leaves out the entry 'tick'", self.beat.log())
+        self.disable_the_tick()
+
+    def disable_the_tick(self):
+        def enable(value):
+            with contextlib.closing(sqlite3.connect(
+                    FOLDER / "site.db", WAIT_S, isolation_level=None)) as db:
+                db.execute("UPDATE django_celery_beat_periodictask "
+                           "SET enabled = ? WHERE name = 'tick'", [value])
+
+        def runs_twice():
+            def runs():
+                return client.task_status("beat.site:tick")["times_run"]
+
+            before = runs()
+            self.until(lambda: runs() >= before + 2)
+
+        enable(False)
+        runs_twice()
+        before = count("sent:tick:stint")
+        runs_twice()
+        self.assertEqual(count("sent:tick:stint"), before)
+        enable(True)
 
     def backwards(self):
         self.deploy(ALL_QUEUES, ["stint"])

@@ -15,7 +15,7 @@ from celery.exceptions import ImproperlyConfigured
 from celery.schedules import crontab, schedule
 
 from stint._connection.url import Url
-from stint.celery import _beat, _names, _unheeded
+from stint.celery import Worker, _beat, _names, _unheeded
 from stint.celery._node import connect, shares_of
 from stint.celery._url import url_of
 
@@ -88,6 +88,8 @@ class Switch(unittest.TestCase):
         app.send_task("t", queue="in memory")
         with app.connection() as connection:
             self.assertEqual(connection.SimpleQueue("in memory").qsize(), 1)
+        with self.assertRaisesRegex(ImproperlyConfigured, "needs a Redis"):
+            Worker(app).__enter__()
 
     def test_wrong_options_are_refused(self):
         for options in {"stint_queues": "mail"}, {"stint_queue": ["mail"]}:

@@ -7,7 +7,7 @@ import signal
 import types
 
 import celery
-from celery import exceptions
+from celery import beat, exceptions
 from celery.utils.collections import LimitedSet
 from celery.worker.state import Persistent
 from celery_tools import FOLDER, STINT, URL, WAIT_S, Case, client, flush, shop
@@ -138,6 +138,9 @@ class Workers(Case):
             lambda: len(found := schedules()) == 3 and found).items())
         self.assertEqual((task["cronline"], task["timezone"]),
                          ("30 3 * * 1,2,3,4,5", "Europe/Rome"))
+        celery.Celery(broker=URL, set_as_current=False).send_task(
+            "marks", ["by beat"], headers={"celery_beat_task": True})
+        self.until(lambda: "has sent marks, which this worker" in first.log())
         client.run_now(night)
         self.until(lambda: shop.noted("night"))
         first.end()
@@ -152,6 +155,22 @@ class Workers(Case):
                    or len(schedules()) == 3)  # if the second has lost its lease
         second.end()
         self.until(lambda: len(schedules()) == 3)
+        self.worker.end()
+        self.assertEqual([self.beat_sends(True), self.beat_sends(False)],
+                         [False, True])
+        self.start("--concurrency", "1", settings=BEAT % OFTEN + """ | {
+            "broker_transport_options": {"stint_queues": ["feeds"]}}""")
+        self.until(lambda: not schedules())
+
+    def beat_sends(self, stint_beat):
+        app = celery.Celery("shop", broker=URL, set_as_current=False)
+        self.addCleanup(app.close)
+        app.conf.update(broker_transport="stint.celery:Transport",
+                        stint_beat=stint_beat)
+        scheduler = beat.Scheduler(app, lazy=True)
+        entry = scheduler.Entry("often", "unserved", schedule=1, app=app)
+        scheduler.apply_entry(entry, producer=scheduler.producer)
+        return any(client.search(function="unserved"))
 
     def test_two_applications_with_one_name(self):
         for queue in "celery", "feeds":

@@ -61,14 +61,33 @@ def is_wanted(app: Any) -> bool:
     return bool(conf.get("stint_beat", by_default))
 
 
+def _has_database() -> bool:
+    """Tells if Django has installed django-celery-beat."""
+    return "django_celery_beat.apps" in sys.modules
+
+
+def _is_disabled(entry: Any) -> bool:
+    """django-celery-beat copies the entries, and people may disable one."""
+    if not _has_database():
+        return False
+    try:
+        tasks = sys.modules["django_celery_beat.models"].PeriodicTask.objects
+        return bool(tasks.filter(name=entry.name, enabled=False).exists())
+    except Exception as why:  # the table may never have been made
+        _log.warning("django-celery-beat does not say whether %r is disabled, "
+                     "so it is sent: %r", entry.name, why)
+        return False
+
+
 def advice(app: Any) -> str | None:
     """Returns why `celery beat` must go on, or None if it need not."""
     if not is_wanted(app):
         return "Stint leaves the schedules to `celery beat`, which must go on."
-    if "django_celery_beat.apps" in sys.modules:  # Django has installed it
+    if _has_database():
         return ("`celery beat` must go on, because django-celery-beat is "
                 "installed. Stint runs only the entries of beat_schedule, and "
-                "none of the periodic tasks in the database.")
+                "none of the periodic tasks in the database. It ignores edits "
+                "of its entries there, except for `enabled`.")
     return None
 
 
@@ -187,16 +206,20 @@ def declare(app: Any, client: Client,
 
 
 def _is_a_schedule(scheduler: Any, entry: Any) -> bool:
+    """If beat's own settings keep the entries, a live worker must know it."""
     app = scheduler.app
     if isinstance(scheduler, _Scheduler) or not hasattr(
             scheduler.connection.transport, "takes"):
         return False
+    client = scheduler.connection.default_channel.broker.client
     try:
-        scheduler.connection.default_channel.broker.client.task_status(
-            _id_of(app, entry), group=_names.beat_of(app))
+        task = client.task_status(_id_of(app, entry), group=_names.beat_of(app))
+        return is_wanted(app) or any(
+            one["status"] != "DEAD"
+            and task["function"] in one["functions"].split(",")
+            for one in client.workers())
     except Error:  # there is none, or the sending will say that Redis is away
         return False
-    return True
 
 
 @functools.cache
@@ -226,6 +249,8 @@ def send(app: Any, entry: Any, run: Run) -> str | None:
         meant = run.scheduled_time or datetime.now(when.tz)
         if meant.astimezone(when.tz).isoweekday() % 7 not in when.day_of_week:
             return None
+    if _is_disabled(entry):
+        return None
     id: str = run.state or str(uuid.uuid4())
     if not run.save(id):
         return None

@@ -31,6 +31,7 @@ class Worker:
         from ._node import Node, connect
 
         app, name = self._app, "celery-" + uuid.uuid4().hex[:12]
+        url = url_of(connect(app))  # first, because it refuses other brokers
         app.loader.init_worker()
         app.finalize()
         app.set_default()  # for the threads
@@ -48,7 +49,7 @@ class Worker:
             stack.callback(thread.join)
             stack.callback(ends.set)
             stack.enter_context(StintWorker(**{
-                **self._options, "url": url_of(connect(app)),
+                **self._options, "url": url,
                 "groups": node.groups, "options": [
                     "--name", name, *self._options.get("options", ())]}))
             self._stack = stack.pop_all()

@@ -80,7 +80,8 @@ class Listener:
             _moving.remind(channel, queues)
         if self._is_due(RESTORE_S):
             channel.qos.restore_visible(num=1000, interval=1)
-        return _moving.move(channel, queues, self._revoked)
+        return _moving.move(channel, queues, self._revoked,
+                            self._node.warn_of_beat)
 
     def _serve(self, connection: Any, goes_on: Callable[[], bool]) -> None:
         node, channel = self._node, connection.default_channel

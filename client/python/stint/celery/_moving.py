@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import logging
 import time
-from collections.abc import Container
+from collections.abc import Callable, Container
 from typing import Any
 
 from kombu.exceptions import EncodeError
@@ -21,11 +21,13 @@ from . import _message
 STEP = 100    # messages at a time
 TURN_S = 0.5  # then commands get their turn
 
+Seen = Callable[[dict[str, Any]], None]  # gets the headers of each message
+
 _log = logging.getLogger("stint.celery")
 
 
 def _queue(channel: Any, queue: str, text: bytes,
-           revoked: Container[str]) -> None:
+           revoked: Container[str], seen: Seen) -> None:
     try:
         message = _message.upgraded(kombu_json.loads(text))
         if not _message.is_task(message):
@@ -33,6 +35,7 @@ def _queue(channel: Any, queue: str, text: bytes,
         if message["headers"]["id"] in revoked:  # its run drops it
             message["properties"]["stint_revoked"] = True
         channel.send(queue, message)
+        seen(message["headers"])
     except (AttributeError, EncodeError, KeyError, TypeError,
             ValueError) as why:
         if isinstance(why, Refused) and why.code not in ("INVALID", "EXISTS"):
@@ -43,7 +46,7 @@ def _queue(channel: Any, queue: str, text: bytes,
                    queue, key, why)
 
 
-def _step(channel: Any, queue: str, revoked: Container[str]) -> int:
+def _step(channel: Any, queue: str, revoked: Container[str], seen: Seen) -> int:
     redis, moving = channel.broker.redis, channel.broker.key("moving", queue)
     lists = [channel.broker.prefix + channel._q_for_pri(queue, priority)
              for priority in channel.priority_steps]
@@ -59,7 +62,7 @@ def _step(channel: Any, queue: str, revoked: Container[str]) -> int:
             pipe.rpoplpush(source, moving)
         texts = pipe.lrange(moving, -STEP, -1).execute()[-1]
     for text in reversed(texts):
-        _queue(channel, queue, text, revoked)
+        _queue(channel, queue, text, revoked, seen)
         redis.lrem(moving, -1, text)
     return len(texts)
 
@@ -72,9 +75,11 @@ def remind(channel: Any, queues: list[str]) -> None:
                          "%d", key, length)
 
 
-def move(channel: Any, queues: list[str], revoked: Container[str]) -> bool:
+def move(channel: Any, queues: list[str], revoked: Container[str],
+         seen: Seen) -> bool:
     """Moves messages for a while. Returns True if more may be left."""
     until = time.monotonic() + TURN_S
     while queues and time.monotonic() < until:
-        queues = [queue for queue in queues if _step(channel, queue, revoked)]
+        queues = [queue for queue in queues
+                  if _step(channel, queue, revoked, seen)]
     return bool(queues)

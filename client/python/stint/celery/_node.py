@@ -3,6 +3,7 @@
 in place of Celery's worker and consumer."""
 from __future__ import annotations
 
+import contextlib
 import inspect
 import logging
 import os
@@ -112,6 +113,7 @@ class Node:
         self.fails_at_timeout = "task_failure" in inspect.unwrap(
             Request.on_timeout).__code__.co_names
         self._schedules: dict[str, list[dict[str, Any]]] = {}  # by owner
+        self._scheduled: set[str] = set()  # the names of the entries' tasks
         self._broker: tuple[int, Any, Broker] | None = None
         self._lock = threading.Lock()
         #: True once a run has passed its hard time limit in this process.
@@ -139,8 +141,13 @@ class Node:
             self._register_task(name, one)
         for group in self.groups[:-1]:
             self._schedules[_names.owner_of(app, group)] = []
-        for entry in _beat.entries_of(app) if _beat.is_wanted(app) else ():
-            self._register_entry(entry)
+        if self.is_switched and _beat.is_wanted(app):
+            for entry in _beat.entries_of(app):
+                self._register_entry(entry)
+            return
+        with contextlib.suppress(Exception):  # they may be another scheduler's
+            for entry in _beat.entries_of(app):  # so that their schedules go
+                self._schedules[_beat.owner_of(app, entry)] = []
 
     def _register_task(self, name: str, one: Any) -> None:
         function = _names.function_of(name)
@@ -152,10 +159,27 @@ class Node:
 
     def _register_entry(self, entry: Any) -> None:
         own = self._schedules.setdefault(_beat.owner_of(self.app, entry), [])
-        if self.is_switched:
-            own.append(_beat.declaration_of(self.app, entry))
-            _serve(_beat.function_of(self.app, entry), "celery.beat", 60,
-                   lambda: _beat.send(self.app, entry, current_run()))
+        own.append(_beat.declaration_of(self.app, entry))
+        self._scheduled.add(entry.task)
+        _serve(_beat.function_of(self.app, entry), "celery.beat", 60,
+               lambda: self._send_entry(entry))
+
+    def _send_entry(self, entry: Any) -> str | None:
+        try:
+            return _beat.send(self.app, entry, current_run())
+        finally:
+            _outages.close_databases()
+
+    def warn_of_beat(self, headers: dict[str, Any]) -> None:
+        """Takes the headers of a message from Celery's lists. Warns once."""
+        if (headers.get("celery_beat_task")
+                and headers["task"] in self._scheduled):
+            self._scheduled.discard(headers["task"])
+            _log.warning(
+                "A `celery beat` without Stint's transport has sent %s, which "
+                "this worker schedules, too. While that beat runs, the task "
+                "runs twice. Stop it, or give it broker_transport.",
+                headers["task"])
 
     def make_bootsteps(self) -> None:
         self._steps = _bootsteps.make(self)
