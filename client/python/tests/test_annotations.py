@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 @dataclasses.dataclass
 class Visit:
     day: date
-    who: Unknown
+    who: Unknown[str]
 
 class Row(TypedDict):
     day: date
@@ -80,7 +80,8 @@ class AsText(unittest.TestCase):
     def test_the_call_is_checked(self):
         task = self.task(self.app.beside)
         self.assertRaises(stint.Refused, task.delay, DAY)
-        self.assertRaises(stint.Refused, task.delay, DAY, DAY)
+        with self.assertRaisesRegex(stint.Refused, "Unknown.*TYPE_CHECKING"):
+            task.delay(DAY, DAY)
 
     def test_other_members_keep_their_types(self):
         job = self.task(self.app.within).delay(

@@ -49,7 +49,8 @@ def _codec(annotation: Any, names: dict[str, Any]) -> Codec:
         return Codec()
     try:
         holder = types.SimpleNamespace(__annotations__={"it": annotation})
-        return Codec(hints_of(holder, names)["it"])
+        unknown: dict[str, Any] = {}
+        return Codec(hints_of(holder, unknown, names)["it"], unknown)
     except Exception:
         return Codec()
 

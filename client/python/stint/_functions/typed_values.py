@@ -26,7 +26,21 @@ from .._base.json import Unfit
 
 NEEDS = "needs a package: pip install 'pydantic>=2.10'"
 
-_SCALARS = (Any, object, None, type(None), bool, int, float, str, Ellipsis)
+
+class _Unknown:
+    """Stands for a name that does not exist. Unlike Any, it takes arguments, as
+    in Sequence[str]."""
+
+    def __class_getitem__(cls, _: Any) -> type:
+        return cls
+
+    @classmethod
+    def __get_pydantic_core_schema__(cls, _: Any, handler: Any) -> Any:
+        return handler.generate_schema(Any)
+
+
+_SCALARS = (Any, _Unknown, object, None, type(None), bool, int, float, str,
+            Ellipsis)
 _UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))
 _LISTS = (list, tuple, abc.Sequence, abc.MutableSequence, abc.Collection,
           abc.Iterable, *_UNIONS)
@@ -37,10 +51,10 @@ _CONFIG = {"ser_json_bytes": "base64", "val_json_bytes": "base64"}
 _UNKNOWN_NAME = re.compile(r"name '(\w+)' is not defined")
 
 
-def _resolve(read: Callable[[dict[str, Any]], Any]) -> Any:
-    """Returns read(names), which evaluates annotations. `names` has Any for
-    each name that does not exist, as if only type checkers import it."""
-    names: dict[str, Any] = {}
+def _resolve(read: Callable[[dict[str, Any]], Any],
+             names: dict[str, Any]) -> Any:
+    """Returns read(names), which evaluates annotations. It adds to `names` each
+    name that does not exist, as when only type checkers import it."""
     while True:
         try:
             return read(names)
@@ -48,17 +62,19 @@ def _resolve(read: Callable[[dict[str, Any]], Any]) -> Any:
             unknown = _UNKNOWN_NAME.match(str(why))
             if unknown is None or unknown[1] in names:
                 raise
-            names[unknown[1]] = Any
+            names[unknown[1]] = _Unknown
 
 
-def hints_of(holder: Any, module: dict[str, Any] | None = None) -> Any:
-    """Returns the evaluated annotations of an object, without raising an error
-    for names that do not exist."""
+def hints_of(holder: Any, unknown: dict[str, Any],
+             module: dict[str, Any] | None = None) -> Any:
+    """Returns the evaluated annotations of an object, and adds the names that
+    do not exist to `unknown`."""
     if isinstance(holder, type) and sys.version_info >= (3, 14):
         from annotationlib import Format
         return typing.get_type_hints(holder, format=Format.FORWARDREF)
     return _resolve(lambda names: typing.get_type_hints(
-        holder, module, names or None, include_extras=module is not None))
+        holder, module, names or None, include_extras=module is not None),
+        unknown)
 
 
 def _is_plain(kind: Any, outer: tuple[Any, ...] = ()) -> bool:
@@ -73,9 +89,9 @@ def _is_plain(kind: Any, outer: tuple[Any, ...] = ()) -> bool:
     elif hasattr(kind, "__supertype__"):  # NewType
         args = (kind.__supertype__,)
     elif hasattr(kind, "__total__"):  # TypedDict
-        args = tuple(hints_of(kind).values())
+        args = tuple(hints_of(kind, {}).values())
     elif origin in _DICTS:
-        if args and args[0] not in (str, Any):
+        if args and args[0] not in (str, Any, _Unknown):
             return False
     elif origin not in _LISTS:
         return isinstance(kind, (typing.TypeVar, typing.ForwardRef))
@@ -203,7 +219,9 @@ def _misfit(e: Exception) -> Unfit:
 class Codec:
     """For the values of one annotation. Its methods raise Unfit."""
 
-    def __init__(self, kind: Any = Any) -> None:
+    def __init__(self, kind: Any = Any,
+                 unknown: dict[str, Any] | None = None) -> None:
+        self._unknown = unknown or {}  # names that could not be resolved
         self._kind = kind
         self.is_plain = _is_plain(kind)
         self._has_choice = _has_choice(kind)
@@ -217,7 +235,8 @@ class Codec:
         try:  # in a list, since a class by itself takes no config
             adapter = pydantic.TypeAdapter(
                 types.GenericAlias(list, self._kind), config=_CONFIG)
-            _resolve(lambda names: adapter.rebuild(_types_namespace=names))
+            _resolve(lambda names: adapter.rebuild(_types_namespace=names),
+                     self._unknown)
             return adapter
         except (TypeError, NameError, pydantic.PydanticUserError):
             return None
@@ -237,6 +256,16 @@ class Codec:
 
     def encode(self, value: Any) -> Any:
         """Returns the value as plain JSON."""
+        try:
+            return self._encode(value)
+        except Unfit as why:
+            if not self._unknown:
+                raise
+            raise Unfit("%s. Its annotation names %s, which must be imported "
+                        "at run time, and not only under TYPE_CHECKING"
+                        % (why, " and ".join(self._unknown))) from None
+
+    def _encode(self, value: Any) -> Any:
         try:
             _json.check(value)
             return value
