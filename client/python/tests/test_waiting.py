@@ -110,6 +110,24 @@ class InCluster(Waiting):
 
 
 class Troubles(Tools):
+    def test_many_callers_take_turns_on_few_connections(self):
+        def n_made():
+            return self.server.redis.info("stats")["total_connections_received"]
+
+        async def main():
+            async with stint.aio.Client(self.url, timeout=PATIENCE_S) as client:
+                await asyncio.gather(*(client.stats() for _ in range(40)))
+
+        self.queue(1)
+        before = n_made()
+        self.server.redis.client_pause(300)  # so that the calls overlap
+        with ThreadPoolExecutor(40) as pool:
+            list(pool.map(self.queue, [1] * 40))
+        self.assertLessEqual(n_made() - before, 8)
+        before = n_made()
+        asyncio.run(main())
+        self.assertLessEqual(n_made() - before, 8)
+
     def test_a_restart_of_redis(self):
         ids = self.queue(5)
         ended = self.in_threads(ids)

@@ -8,6 +8,7 @@ import asyncio
 import contextlib
 import functools
 import ssl
+from collections import defaultdict
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
 from typing import Any
 
@@ -15,9 +16,8 @@ from .aio_lane import Lane
 from .driver import is_frequent, pack
 from .inbox import INBOXES_MAX
 from .tls import tls_context, tls_files_check, tls_names
+from .turns import CALLS_MAX
 from .url import Url, password_read
-
-CALLS_MAX = 32  # commands under way; more wait for their turn
 
 Address = tuple[str, int]
 Commands = Sequence[Sequence[Any]]
@@ -113,7 +113,8 @@ class Pools:
         self._source = source
         self._pools: dict[Address, Any] = {}
         self._lanes: dict[Address, Lane] = {}
-        self._calls = asyncio.Semaphore(CALLS_MAX)
+        self._turns: dict[Any, asyncio.Semaphore] = defaultdict(  # by pool
+            lambda: asyncio.Semaphore(CALLS_MAX))
         self.life = self._life()
 
     async def _life(self) -> AsyncGenerator[None, None]:
@@ -139,7 +140,7 @@ class Pools:
 
     @contextlib.asynccontextmanager
     async def _borrow(self, pool: Any) -> AsyncIterator[Any]:
-        async with self._calls, _borrowed(pool, False) as one:
+        async with self._turns[pool], _borrowed(pool, False) as one:
             yield one
 
     async def send_in_order(self, address: Address, command: Sequence[Any],
@@ -172,7 +173,7 @@ class Pools:
         async def in_turn() -> list[Any]:
             if commands[0][0] == "BZPOPMIN":  # it must not hold up the calls
                 return await _exchange(pool, commands)
-            async with self._calls:
+            async with self._turns[pool]:
                 return await _exchange(pool, commands)
 
         # Not wait_for: before Python 3.12 it can swallow a cancellation.

@@ -17,6 +17,7 @@ from . import testing_switch
 from .deadline import Deadline
 from .open import Cluster, Opened, connect
 from .scripts import Caller, Failed, Library
+from .turns import Turns
 from .verbs import Verb
 
 if TYPE_CHECKING:
@@ -58,6 +59,10 @@ class Link:
         self.repeated: Repeated = {}
         self.caller = Caller(self.redis, opened.shown, namespace,
                              self.deadline, Library(library))
+        # stint.aio takes turns by itself. In a cluster, a node that hangs would
+        # hold up the calls to all others.
+        if self.is_made and opened.deadline is None and not self.is_cluster:
+            self.caller.turns = Turns(self.deadline)
         self._known: dict[str, _Group] = {}
 
     @property

@@ -18,6 +18,7 @@ from . import testing_switch
 from .deadline import Deadline
 from .evalsha import Scripts
 from .sentinel import Primary
+from .turns import Turns
 from .verbs import Verb
 
 PROTOCOL = "1"
@@ -140,6 +141,7 @@ class Caller:
         self.namespace = namespace
         self.deadline = deadline
         self.library = library
+        self.turns: Turns | None = None
         self._is_loaded = False
         self._reason = ""  # why Redis has not answered since its last reply
         self._scripts: Scripts | None = None  # if Redis has no functions
@@ -158,7 +160,10 @@ class Caller:
             if testing_switch.active:
                 return testing_switch.active._command(*args)
             address, sent = self.primary.address(), time.monotonic()
-            reply = self.redis.execute_command(*args)
+            if self.turns is None or self.deadline.block_s:
+                reply = self.redis.execute_command(*args)
+            else:
+                reply = self.turns.call(self.redis.execute_command, *args)
         except Exception as e:
             why = classify(e)
             if why.code == "UNREACHABLE" and losses != self.deadline.losses:
