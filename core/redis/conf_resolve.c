@@ -76,10 +76,10 @@ int conf_resolve(struct conf *c, const char *url, struct stint_err *err)
             return access_refuse(err);
         if (is_service())
             return err_set(err, STINT_INVALID,
-                           "STINT_URL is not set, and a "
-                           "service starts no Redis of its own: set it, for "
-                           "systemd in the .env file of the unit in "
-                           "/etc/stint");
+                           "STINT_URL is not set, and a service starts no "
+                           "Redis of its own: set it in the environment, as by "
+                           "`dotenv run`, or for systemd in the .env file of "
+                           "the unit in /etc/stint");
         if (embedded_start(embedded, sizeof(embedded), err))
             return -1;
         url = embedded;
