@@ -294,6 +294,15 @@ static void conn_look_refused(struct conn *c, int64_t age_ms)
     }
 }
 
+/* Returns 1 if nothing waits to be read. After the broker has stood still, the
+ * sweep may come before the requests that have arrived meanwhile. */
+static int conn_is_silent(const struct conn *c)
+{
+    char byte;
+    return recv(bufferevent_getfd(c->bev), &byte, 1, MSG_PEEK | MSG_DONTWAIT) <=
+           0;
+}
+
 static void conn_look(struct conn *c, int64_t now_ms)
 {
     int64_t age_ms = now_ms - c->since_mono_ms;
@@ -303,7 +312,7 @@ static void conn_look(struct conn *c, int64_t now_ms)
         if (c->bad_status != 0)
             conn_refuse(c, c->bad_status,
                         "over " HTTP_TEXT(HTTP_CONNS_MAX) " connections");
-        else if (age_ms > HTTP_FIRST_MS)
+        else if (age_ms > HTTP_FIRST_MS && conn_is_silent(c))
             conn_drop(c);
         break;
     case CONN_HEAD:
@@ -319,7 +328,7 @@ static void conn_look(struct conn *c, int64_t now_ms)
             conn_drop(c);
         break;
     case CONN_IDLE:
-        if (age_ms > HTTP_IDLE_MS)
+        if (age_ms > HTTP_IDLE_MS && conn_is_silent(c))
             conn_drop(c);
         break;
     case CONN_REFUSED: conn_look_refused(c, age_ms); break;
