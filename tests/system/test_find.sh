@@ -108,6 +108,11 @@ equal "all" 6 "$("$STINT" stats --json --group main | json_field disabled)"
 exits "enable" 0 "$STINT" enable-task --matching --tag m --yes
 exits "delete" 0 "$STINT" delete-task --matching --id m --yes
 finds "they are gone" "" --tag m
+exits "a numbered task" 0 "$STINT" queue-task nap --id order-10 --tag n
+"$STINT" delete-task --matching --id order-1 --yes >/dev/null 2>&1
+finds "the beginning of its number leaves it" order-10 --tag n
+exits "the beginning of its id" 0 "$STINT" delete-task --matching --id order- --yes
+finds "takes it" "" --tag n
 if have script; then
     asked() { # ANSWER
         script -qec "$STINT delete-task --matching --id held" /dev/null \

@@ -159,6 +159,13 @@ static void act_note_order(struct acting *a, struct act_task *t)
     }
 }
 
+/* Does the filter's id end within a number of this id, as order-1 in order-10? */
+static int cuts_number(const char *beginning, const char *id)
+{
+    size_t n = strlen(beginning);
+    return n > 0 && strlen(id) > n && strspn(id + n - 1, "0123456789") > 1;
+}
+
 /* A stint_list_fn. Parts of a broadcast are not changed one by one. A task that
  * is named by its id needs one phase: no other one waits for it. */
 static int act_collect(const struct stint_status *t, void *arg)
@@ -168,7 +175,7 @@ static int act_collect(const struct stint_status *t, void *arg)
     if (a->q.is_exact)
         a->phase = PHASE_WALK;
     int is_marked = act_has_marked(st, a);
-    if (strchr(t->id, '@') != NULL ||
+    if (strchr(t->id, '@') != NULL || cuts_number(a->q.f.id, t->id) ||
         (a->phase == PHASE_FIRST && (is_marked || !act_prepares(a, st))) ||
         !((a->phase == PHASE_SWEEP && is_marked) || act_is_due(a, t)))
         return 0;

@@ -125,6 +125,12 @@ test('act', async () => {
     await server.stint('fsck');
 });
 
+test('an action cuts no number of an id in two', async () => {
+    await client.queueTask('f', [], {id: 'order-10'});
+    assert.equal((await client.act('delete', {id: 'order-1'})).matched, 0);
+    assert.equal((await client.act('delete', {id: 'order-'})).done, 1);
+});
+
 test('requeued children wait', async () => {
     await server.stint('queue-task', 'kin', '--id', 'kin1', '--disabled');
     await server.stint('queue-task', 'kin', '--id', 'kin2', '--depends-on', 'kin1');

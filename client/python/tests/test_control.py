@@ -149,6 +149,12 @@ class Control(WithServer):
             self.alike([c.why(id)], "why", id)
         c.act("delete", function="lim")
 
+    def test_an_action_cuts_no_number_of_an_id_in_two(self):
+        c = self.client
+        c.queue_task("f", id="order-10")
+        self.assertEqual(c.act("delete", id="order-1")["matched"], 0)
+        self.assertEqual(c.act("delete", id="order-")["done"], 1)
+
     def test_act(self):
         c = self.client
         c.queue_task("other", id="o")

@@ -138,6 +138,12 @@ function isDoomed(st) {
         !('wait' in st.rules);
 }
 
+/** Does the filter's id end within a number, as order-1 in order-10?
+ * @param {string} beginning @param {string} id */
+function cutsNumber(beginning, id) {
+    return beginning !== '' && /^\d\d/.test(id.slice(beginning.length - 1));
+}
+
 // The search finds disabled tasks in their order, except those that keep their place.
 // Doomed tasks come last, because disabled ones may be ahead of them.
 function keepersFirst(a, b) {
@@ -200,8 +206,9 @@ async function act(caller, groups, action, given, options, partOf) {
     for await (const {rows, scanned} of searchPages(caller, groups, f)) {
         sum.scanned += scanned;
         for (const {part, task, st} of rows)
-            if (!task.id.includes('@') && (skips.every(([key, value]) => task[key] !== value) ||
-                                           (action === 'enable' && isDoomed(st))))
+            if (!task.id.includes('@') && !cutsNumber(String(kept.id ?? ''), task.id) &&
+                (skips.every(([key, value]) => task[key] !== value) ||
+                 (action === 'enable' && isDoomed(st))))
                 found.set(`${part}/${task.id}`, {part, id: task.id, st});
     }
     if (action === 'delete' && kept.kind !== undefined) {

@@ -34,6 +34,11 @@ def _is_doomed(st: State) -> bool:
             and "wait" not in st.rules)
 
 
+def _cuts_number(beginning: str, id: str) -> bool:
+    """Does the filter's id end within a number, as order-1 in order-10?"""
+    return beginning[-1:].isdigit() and id[len(beginning):][:1].isdigit()
+
+
 def _postpone(link: Link, how: str, keys: Iterable[tuple[str, str]],
               *only: str) -> None:
     """Takes the group and id of each task. Does nothing if `how` is empty."""
@@ -139,6 +144,7 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
                                           spares and st.status in ENDED)
              for t, st in search(link, filter, sweeps=True)
              if st.status in states and "@" not in t["id"]
+             and not _cuts_number(str(filter.get("id", "")), t["id"])
              and (all(t[field] != value for field, value in skips.items())
                   or action == "enable" and _is_doomed(st))}
     if action == "enable":
