@@ -38,8 +38,9 @@ class Manner:
     """How a step waits: by blocking its thread."""
 
     is_async = False
-    #: Returns a new box.
-    box: Callable[..., Box] = queue.SimpleQueue
+
+    def box(self) -> Box:
+        return queue.SimpleQueue()  # gevent may have replaced the class
 
     async def with_client(self, run: Run, fn: Callable[[Client], T]) -> T:
         return fn(_client_of(run))
