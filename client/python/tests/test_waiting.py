@@ -123,10 +123,10 @@ class Troubles(Tools):
         self.server.redis.client_pause(300)  # so that the calls overlap
         with ThreadPoolExecutor(40) as pool:
             list(pool.map(self.queue, [1] * 40))
-        self.assertLessEqual(n_made() - before, 8)
+        self.assertLessEqual(n_made() - before, 3)
         before = n_made()
         asyncio.run(main())
-        self.assertLessEqual(n_made() - before, 8)
+        self.assertLessEqual(n_made() - before, 3)
 
     def test_a_restart_of_redis(self):
         ids = self.queue(5)

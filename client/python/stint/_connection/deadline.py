@@ -112,15 +112,15 @@ def timely(kind: Any, deadline: Deadline, most_s: float = REPLY_S) -> Any:
                 raise
 
         def disconnect(self, *args: Any, **named: Any) -> None:
-            """Reads why Redis closed the connection: in protected mode it says
-            so before redis-py sends anything."""
+            """Reads why Redis closed the connection: in protected mode, or if
+            it is full, it says so before redis-py sends anything."""
             if type(self._sock) is socket.socket:
                 try:
                     self._sock.settimeout(0)
                     text = self._sock.recv(1000, socket.MSG_PEEK)
                 except OSError:
                     text = b""
-                if text.startswith(b"-DENIED"):
+                if text.startswith((b"-DENIED", b"-ERR max number")):
                     self._last_words = text[1:].decode().partition("\r")[0]
             super().disconnect(*args, **named)
 

@@ -10,7 +10,9 @@ from typing import Any
 
 from .deadline import Deadline
 
-CALLS_MAX = 8  # commands under way to one server; more wait for their turn
+# So many commands are under way to one server, and more wait for their turn.
+# With one more connection for waits, four processes and a worker need 19.
+CALLS_MAX = 3
 
 
 class Turns:
