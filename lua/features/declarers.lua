@@ -31,8 +31,8 @@ end
 -- Returns true if workers have declared the set in force, and none of them is alive. `but` is a
 -- worker that does not count, because its code has changed.
 function declarers.are_gone(base, owner, now, but)
-    local last = redis.call('ZRANGE', base .. keys.DECLARERS_OF .. owner, '0', '1', 'REV', 'WITHSCORES')
-    local at = last[1] == but and but ~= '' and 4 or 2
+    local last = redis.call('ZRANGE', base .. keys.DECLARERS_OF .. owner, '-2', '-1', 'WITHSCORES')
+    local at = last[#last - 1] == but and but ~= '' and #last - 2 or #last
     return last[at] ~= nil and tonumber(last[at]) < now
 end
 
