@@ -203,7 +203,7 @@ const HOSTS = [(t) => {
     const all = served(t);
     return {...all, log: () => all.worker.log};
 }, (t) => {
-    const all = application(t, {log_level: 'info'});
+    const all = application(t, {logLevel: 'info'});
     return {...all, log: () => all.said.stderr};
 }];
 

@@ -9,6 +9,7 @@ import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {Client, setDefaultClient, syncSchedules, task} from '../index.js';
+import {syncAgain} from '../lib/client/declared_schedules.js';
 import {STINT, Server} from './server.mjs';
 
 const INDEX = new URL('../index.js', import.meta.url);
@@ -82,6 +83,11 @@ test('functions declare schedules', async (t) => {
     assert.match((await warned)[0].message, /^leap has not been synchronized/);
     assert.equal((await early.status()).cronline, LEAP);
     await client.deleteTask(early.id);
+    for (const options of [{dryRun: true}, {dry_run: true}]) {
+        assert.equal(changes(await syncSchedules('shop', options)), 'hourly:created leap:created');
+        await syncAgain(); // as when its worker asks for that
+        assert.deepEqual(await client.schedules(), []);
+    }
     assert.equal(changes(await syncSchedules('shop')), 'hourly:created leap:created');
     for (const one of [leap, when, leap.options({group: 'far', id: 'extra'})]) {
         const {cronline, repeats} = await (await one.delay()).status();

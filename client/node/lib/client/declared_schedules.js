@@ -2,6 +2,7 @@
 // Finds the schedules that functions declare with task(name, {cronline: …}, handler).
 'use strict';
 const {Refused, StintError} = require('../base/errors.js');
+const {inSnakeCase} = require('../base/option_names.js');
 const {registry} = require('../functions/registry.js');
 const {defaultClient} = require('./default_client.js');
 
@@ -26,10 +27,11 @@ function isSchedule({name, defaults}) {
 
 /** See index.d.cts.
  * @param {string} owner @param {Record<string, any>} options */
-async function syncSchedules(owner, {more = [], ...options} = {}) {
+async function syncSchedules(owner, {more = [], ...given} = {}) {
+    const options = inSnakeCase(given);
     const found = [...registry.tasks.values()].filter(isSchedule).map(({name, defaults}) =>
         ({id: name.replaceAll('/', '.'), function: name, ...defaults}));
-    const schedules = [...found, ...more], {release, dryRun} = options;
+    const schedules = [...found, ...more], {dry_run: dryRun} = options;
     let result;
     try {
         result = await defaultClient().syncSchedules(owner, schedules, options);
@@ -44,7 +46,8 @@ async function syncSchedules(owner, {more = [], ...options} = {}) {
         return {superseded: false, changes: []};
     }
     if (!dryRun)
-        synced.set(owner, () => defaultClient().syncSchedules(owner, schedules, {release}));
+        synced.set(owner, () =>
+            defaultClient().syncSchedules(owner, schedules, {...options, rollback: false}));
     return result;
 }
 

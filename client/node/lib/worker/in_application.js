@@ -6,7 +6,7 @@ const {spawn} = require('node:child_process');
 
 const {StintError} = require('../base/errors.js');
 const {ownProgram} = require('../base/files.js');
-const {groupOf, namesCheck} = require('../base/option_names.js');
+const {groupOf, inSnakeCase, namesCheck} = require('../base/option_names.js');
 const {Client} = require('../client/client.js');
 const {syncAgain} = require('../client/declared_schedules.js');
 const {embeddedUrl} = require('../client/default_client.js');
@@ -140,8 +140,9 @@ async function serveAttached(options, onReady) {
 }
 
 /** See index.d.cts.
- * @param {Record<string, any>} options */
-async function startWorker(options = {}) {
+ * @param {Record<string, any>} given */
+async function startWorker(given = {}) {
+    const options = inSnakeCase(given);
     namesCheck(options, [...FLAGS, 'program', 'url']);
     if (process.env.STINT_CHILD_FD !== undefined || registry.served !== null)
         throw new StintError('INVALID', 'startWorker: a worker has started this ' +

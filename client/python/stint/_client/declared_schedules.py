@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import threading
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from .._base.errors import Error, Refused
@@ -20,8 +20,8 @@ _OF_THE_SCHEDULE = frozenset({
 
 _FULL_AGAIN_S = 10
 
-# The schedules and the release that this process has given each owner.
-_synced: dict[str, tuple[list[Mapping[str, Any]], str | None]] = {}
+# Repeats the last synchronization of each owner.
+_synced: dict[str, Callable[[], object]] = {}
 
 
 def _is_schedule(name: str, options: Mapping[str, Any]) -> bool:
@@ -110,7 +110,8 @@ def sync_schedules(owner: str, more: Iterable[Mapping[str, Any]] = (), *,
             timer.start()
             return {"superseded": False, "changes": []}
         if not dry_run:
-            _synced[owner] = schedules, release
+            _synced[owner] = lambda: default_client().sync_schedules(
+                owner, schedules, release=release, allow_empty=allow_empty)
         return result
 
     return sync()
@@ -118,9 +119,9 @@ def sync_schedules(owner: str, more: Iterable[Mapping[str, Any]] = (), *,
 
 def sync_again() -> None:
     """Repeats this process's sync_schedules, when its worker asks for that."""
-    for owner, (schedules, release) in list(_synced.items()):
+    for owner, repeat in list(_synced.items()):
         try:
-            default_client().sync_schedules(owner, schedules, release=release)
+            repeat()
         except Error as why:
             log.error("the schedules of %s could not be declared again: %s",
                       owner, why)
