@@ -8,8 +8,8 @@
 
 struct record {
     const char *action; /* "delete" */
-    const char *
-        kind; /* "tasks", "groups", "workers", "batches", "limits" or "memory" */
+    /* "tasks", "groups", "workers", "batches", "limits" or "memory" */
+    const char *kind;
     const char *name;                    /* of one of these; NULL: of several */
     int64_t n_tasks;                     /* 0: not known, or not about tasks */
     struct stint_search_options *filter; /* NULL: none */

@@ -20,9 +20,8 @@ struct crontab_import {
     size_t n_wrong;    /* lines that were left out because of a fault */
 
     json_t *variables;
-    bool
-        is_path_known; /* the crontab has set PATH, or a note says what it is */
-    size_t number;     /* of the last line */
+    bool is_path_known; /* the crontab sets PATH, or a note names it */
+    size_t number;      /* of the last line */
     char title[CRONTAB_TITLE_BYTES + 1]; /* from the comment above */
     struct crontab_line line;
 };

@@ -51,10 +51,9 @@ enum act_phase { PHASE_FIRST, PHASE_WALK = 2, PHASE_SWEEP };
 struct act_task {
     group_name group;
     char id[STINT_ID_LEN + 1];
-    const char
-        *kind;      /* NULL if it has none, or was counted when it was doomed */
-    int is_spared;  /* it is deleted only if nothing needs it */
-    int is_by_kind; /* and only while it is QUEUED */
+    const char *kind; /* NULL if it has none, or is counted already */
+    int is_spared;    /* it is deleted only if nothing needs it */
+    int is_by_kind;   /* and only while it is QUEUED */
     /* For a requeue: */
     int follows; /* it is requeued after its parents */
     int is_held; /* it is requeued already, and to be released */

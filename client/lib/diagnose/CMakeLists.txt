@@ -13,7 +13,7 @@ target_sources(stintcore PRIVATE
   sentence.c
   sentences.c
   trouble_flood.c
-    trouble_retries.c
+  trouble_retries.c
   trouble_runs.c
   trouble_schedules.c
   trouble_shards.c
