@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # The linters, and our own checks of the source.
 
-foreach(name format tidy shell)
+foreach(name format tidy shell actions)
   stint_add_test(lint/${name} COMMAND ${tests_dir}/lint/tool ${name} ${PROJECT_BINARY_DIR})
 endforeach()
 foreach(name node python)
