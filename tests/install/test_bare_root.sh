@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Installs the wheel and the npm archive in a bare Debian 12, and runs the first
-# tasks of README.md there. Their Redis accepts only TLS, has neither CONFIG nor
+# tasks of the manual there. Their Redis accepts only TLS, has neither CONFIG nor
 # FUNCTION, and fails over behind one name. Exit 77: it needs root and debootstrap.
 # STINT_BARE_ROOT may name a tar file of such a root, which saves making one.
 if [ "$(id -u)" -ne 0 ] || ! command -v debootstrap >/dev/null; then
@@ -69,8 +69,8 @@ first_tasks() {
     install -D -m 644 "$service/ca.crt" "$bare$service/ca.crt"
     export STINT_URL=$url
     inside=("${user[@]}" "STINT_URL=$url")
-    exits "$1: the first task of README.md" 0 "${inside[@]}" "PATH=$2:/usr/bin:/bin" \
-        sh -ec "$(sed -n '/^    echo .{"tasks"/,/^$/p' "$root/README.md"); kill \$!; wait \$!"
+    exits "$1: the first task of docs/install.md" 0 "${inside[@]}" "PATH=$2:/usr/bin:/bin" \
+        sh -ec "$(sed -n '/^    echo .{"tasks"/,/^$/p' "$root/docs/install.md"); kill \$!; wait \$!"
     contains "$1: its output" "Hello world" "$out"
     serve=("${inside[@]}" "$2/stint" worker "$3" "$4")
     stream=("${inside[@]}" "${@:5}")
