@@ -20,6 +20,7 @@
 #include "bounds.h"
 #include "err.h"
 #include "lua_scripts.h"
+#include "redis/cluster/slots.h"
 #include "redis/url/conf.h"
 
 #define KEY_CAP (2 * STINT_NAME_LEN + 16)
@@ -68,18 +69,25 @@ static void script_base_key(const struct script_caller *c, char key[KEY_CAP],
         snprintf(key, KEY_CAP, "{%s}", c->base);
 }
 
+unsigned script_slot_of(const struct script_caller *c, const char *group)
+{
+    char key[KEY_CAP];
+    script_base_key(c, key, group);
+    return slots_of_key(key, strlen(key));
+}
+
 int script_shard_of(const struct script_caller *c, const char *group,
                     char *name, size_t cap)
 {
-    char key[KEY_CAP];
+    const struct slots *map = store_map(c->store);
     snprintf(name, cap, "-");
-    if (c->store->ops->node_of == NULL)
+    if (map == NULL)
         return 0;
-    script_base_key(c, key, group);
-    const struct conf_node *node = c->store->ops->node_of(c->store, key);
-    if (node == NULL)
+    unsigned owner = map->owner[script_slot_of(c, group)];
+    if (owner == SLOTS_NOBODY)
         return -1;
-    snprintf(name, cap, "%s:%d", node->host, node->port);
+    snprintf(name, cap, "%s:%d", map->nodes[owner].host,
+             map->nodes[owner].port);
     return 0;
 }
 

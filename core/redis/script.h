@@ -231,6 +231,8 @@ void script_call_at(struct script_caller *c, enum script_id id,
 void script_command(struct script_caller *c, const struct args *args,
                     store_reply_fn fn, void *arg);
 
+/* Returns the hash slot of the group's keys. */
+unsigned script_slot_of(const struct script_caller *c, const char *group);
 /* Writes HOST:PORT of the primary that has the group's keys, or "-" if this is no
  * cluster. Returns -1 if the map of the cluster names no primary for them. */
 int script_shard_of(const struct script_caller *c, const char *group,

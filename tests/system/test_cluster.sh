@@ -193,8 +193,11 @@ wide=$worker_pid
 page=$here/../../docs/operations.md
 read -ra words < <(sed -n 's/^    stint group main/group wide/p' "$page")
 exits "${words[*]}" 0 "$STINT" "${words[@]}"
-slot=$(grep -o 'CLUSTER KEYSLOT [^`]*' "$page" | sed s/main/wide/ | node 0)
-contains "the slot of part 3" '{stint:wide~3}:parts' \
+slot=$(slot_of '{stint:wide~3}')
+shard=127.0.0.1:$(port_of $((slot * 3 / 16384)))
+contains "the slot and the shard of part 3" " 3 0 0 0 $slot $shard" \
+    "$(tr -s ' ' <<<"$out")"
+contains "which has its keys" '{stint:wide~3}:parts' \
     "$(node $((slot * 3 / 16384)) CLUSTER GETKEYSINSLOT "$slot" 100)"
 exits "a group in 6 parts" 0 "$STINT" group wide --parts 6
 tasks 600 w 1 wide | queue

@@ -12,7 +12,7 @@ const char cmd_group_usage[] =
     "usage: stint group GROUP [options]\n"
     "\n"
     "Changes the settings of a group, and shows the counts of each of its\n"
-    "parts.\n"
+    "parts. In a cluster, it also shows the hash slot and the shard of each.\n"
     "\n"
     "  --pause           Give no more of its tasks to workers. Those that\n"
     "                    workers have go on, and you can still queue tasks.\n"
@@ -42,7 +42,8 @@ const char cmd_group_usage[] =
     "With parts, the rate of a group grows with the shards of a Redis\n"
     "Cluster. You can change their number only while the group has no\n"
     "tasks, not even ended ones. So choose it generously, since parts cost\n"
-    "little. Order and priority apply only within a part.\n";
+    "little. Order and priority apply only within a part. If a shard gets\n"
+    "more than its share of them, stint doctor says which slots to move.\n";
 
 struct showing {
     bool json;
@@ -50,12 +51,20 @@ struct showing {
     struct table table;
     int parts;
     bool paused; /* any of them */
+    bool is_cluster;
 };
 
 static int part_show(int part, int parts, const struct stint_stats *t,
                      void *arg)
 {
+    static const char *const heads[] = {"PART",     "QUEUED", "RUNNING",
+                                        "RETAINED", "SLOT",   "SHARD"};
     struct showing *g = arg;
+    if (!g->json && part == 0) {
+        g->is_cluster = t->shard != NULL;
+        table_heads(&g->table, heads,
+                    sizeof heads / sizeof *heads - (g->is_cluster ? 0 : 2));
+    }
     if (g->json && part == 0) {
         g->each = json_new_array();
         g->all = json_new_object();
@@ -71,6 +80,10 @@ static int part_show(int part, int parts, const struct stint_stats *t,
         table_add_count(&g->table, t->queued, PAINT_NONE);
         table_add_count(&g->table, t->running, PAINT_BUSY);
         table_add_count(&g->table, t->retained, PAINT_NONE);
+        if (g->is_cluster) {
+            table_add_count(&g->table, t->slot, PAINT_NONE);
+            table_add(&g->table, t->shard);
+        }
         return 0;
     }
     json_t *o = json_new_object();
@@ -79,6 +92,10 @@ static int part_show(int part, int parts, const struct stint_stats *t,
     json_put(o, "assigned", json_of_number(t->assigned));
     json_put(o, "running", json_of_number(t->running));
     json_put(o, "retained", json_of_number(t->retained));
+    if (t->shard) {
+        json_put(o, "slot", json_of_number(t->slot));
+        json_put(o, "shard", json_of_text(t->shard));
+    }
     json_add(g->each, o);
     return 0;
 }
@@ -161,11 +178,8 @@ static int breaker_close(stint *s, const char *group, const char *function,
 static int parts_show(stint *s, const char *group, bool json, bool colour,
                       struct stint_err *err)
 {
-    static const char *const heads[] = {"PART", "QUEUED", "RUNNING",
-                                        "RETAINED"};
     struct showing g = {.json = json};
     g.table.colour = colour;
-    table_heads(&g.table, heads, sizeof heads / sizeof *heads);
     int64_t retention = 0;
     struct stint_err why = {0};
     int rc = stint_parts(s, group, part_show, &g, err);

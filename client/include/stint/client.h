@@ -1086,6 +1086,10 @@ struct stint_stats {
     int64_t idle;
     /* How many parts the group has. */
     int64_t parts;
+    /* Only stint_parts sets these: the hash slot of the part's keys, and
+     * HOST:PORT of the primary that has it. Without a cluster, `shard` is NULL. */
+    int64_t slot;
+    const char *shard;
 };
 
 /* Receives the counts of one group. Return non-zero to stop. */

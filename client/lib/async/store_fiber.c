@@ -129,6 +129,11 @@ static int fiber_is_cluster(const struct store *base)
     return store_is_cluster(((const struct stint_call *)base)->a->net);
 }
 
+static const struct slots *fiber_map(const struct store *base)
+{
+    return store_map(((const struct stint_call *)base)->a->net);
+}
+
 static void fiber_tell_failed(struct stint_call *c)
 {
     struct pending call = pending_pop(&c->failed);
@@ -194,6 +199,7 @@ static const struct store_ops fiber_ops = {.call = fiber_call,
                                            .wait = fiber_wait,
                                            .call_at = fiber_call_at,
                                            .is_cluster = fiber_is_cluster,
+                                           .map = fiber_map,
                                            .pause = fiber_pause,
                                            .reset = fiber_reset};
 

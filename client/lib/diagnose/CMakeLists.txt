@@ -13,6 +13,7 @@ target_sources(stintcore PRIVATE
   sentence.c
   sentences.c
   trouble_flood.c
+  trouble_parts.c
   trouble_retries.c
   trouble_runs.c
   trouble_schedules.c

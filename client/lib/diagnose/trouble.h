@@ -22,6 +22,7 @@ enum trouble_code {
     TROUBLE_RETENTION_SHORTENED,
     TROUBLE_CONNECTIONS_HIGH,
     TROUBLE_DATA_LOST,
+    TROUBLE_PARTS_UNEVEN,
     TROUBLE_NO_WORKERS,
     TROUBLE_WORKER_IMPAIRED,
     TROUBLE_WORKER_DEAD,
@@ -134,6 +135,7 @@ int trouble_read_clock(struct trouble_look *l);
  * Redis has not answered or has refused. */
 int trouble_look_shards(struct trouble_look *l);
 int trouble_look_retention(struct trouble_look *l);
+int trouble_look_parts(struct trouble_look *l);
 int trouble_look_workers(struct trouble_look *l);
 int trouble_look_strays(struct trouble_look *l);
 int trouble_look_releases(struct trouble_look *l);

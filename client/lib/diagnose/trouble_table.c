@@ -83,6 +83,10 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "Redis has lost its data: a worker noticed that {time} ago. Tasks, schedules and limits are gone, or are as in an older snapshot",
         "deploy again, to set the schedules and limits that the code of the workers does not declare by itself. The "
         "restart of the workers ends this trouble. Queue the lost tasks again, and check persistence with `stint doctor`"},
+    [TROUBLE_PARTS_UNEVEN] = {"parts_uneven", WARNING, "cluster",
+        "a shard has more than its share of a group's parts",
+        "{name} has {n} of the {of} parts of group {group}, and so bounds its rate. An even share is {detail}",
+        "move the slots of some parts, whose tasks wait meanwhile: `deploy/move-slots{command}`"},
 
     /* ---- Workers ---- */
     [TROUBLE_NO_WORKERS] = {"no_workers", WARNING, "workers",

@@ -158,6 +158,7 @@ static const struct {
     int needs_all_groups;
 } fleet_looks[] = {
     {"retention", trouble_look_retention, 0},
+    {"parts", trouble_look_parts, 1},
     {"workers", trouble_look_workers, 0},
     {"releases", trouble_look_releases, 0},
     {"limits", trouble_look_strays, 1},

@@ -14,6 +14,7 @@
 #include "handle/missing.h"
 #include "handle/parts.h"
 #include "redis/part.h"
+#include "redis/url/conf.h"
 #include "sized.h"
 #include "task/task.h"
 #include "text/buf.h"
@@ -465,7 +466,14 @@ int stint_parts(stint *s, const char *group, stint_part_fn fn, void *arg,
     int parts = parts_of(s, group);
     for (int k = 0; k < parts && rc == 0; k++) {
         struct stint_stats t = {.group = group, .idle = 1, .parts = parts};
+        char shard[sizeof(struct conf_node) + 8];
+        group_name part;
         rc = stats_part(s, group, k, &t, NULL, err);
+        part_name(part, group, k);
+        t.slot = script_slot_of(&s->caller, part);
+        if (store_is_cluster(s->store) &&
+            script_shard_of(&s->caller, part, shard, sizeof(shard)) == 0)
+            t.shard = shard;
         if (rc == 0)
             rc = fn(k, parts, &t, arg) != 0;
     }

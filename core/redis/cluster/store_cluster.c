@@ -140,6 +140,11 @@ void cluster_free(struct cluster *c)
 
 /* ---- The map ------------------------------------------------------------ */
 
+const struct slots *cluster_map(const struct store *base)
+{
+    return &((const struct cluster *)base)->slots;
+}
+
 void cluster_ask(struct store *node, store_reply_fn fn, void *arg)
 {
     const char *argv[] = {"CLUSTER", "SLOTS"};

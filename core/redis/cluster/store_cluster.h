@@ -57,6 +57,7 @@ void cluster_call(struct store *base, int argc, const char *const *argv,
 void cluster_call_at(struct store *base, const char *key, int argc,
                      const char *const *argv, const size_t *argv_len,
                      store_reply_fn fn, void *arg);
+const struct slots *cluster_map(const struct store *base);
 
 /* Sends CLUSTER SLOTS to an ordinary store. */
 void cluster_ask(struct store *node, store_reply_fn fn, void *arg);

@@ -276,18 +276,10 @@ static void async_close(struct store *base)
     cluster_free(&s->c);
 }
 
-static const struct conf_node *async_node_of(const struct store *base,
-                                             const char *key)
-{
-    const struct slots *map = &((const struct cluster *)base)->slots;
-    unsigned owner = map->owner[slots_of_key(key, strlen(key))];
-    return owner != SLOTS_NOBODY ? &map->nodes[owner] : NULL;
-}
-
 static const struct store_ops async_ops = {.call = cluster_call,
                                            .close = async_close,
                                            .call_at = cluster_call_at,
-                                           .node_of = async_node_of,
+                                           .map = cluster_map,
                                            .reset = async_reset,
                                            .refresh = async_refresh_store};
 

@@ -200,6 +200,7 @@ static const struct store_ops sync_ops = {.call = sync_call,
                                           .wait = sync_wait,
                                           .close = sync_close,
                                           .call_at = sync_call_at,
+                                          .map = cluster_map,
                                           .hurry = sync_hurry};
 
 struct store *cluster_sync_new(const struct conf *conf, int64_t timeout_ms,

@@ -25,7 +25,7 @@
 struct redisReply;
 struct event_base;
 struct conf;
-struct conf_node;
+struct slots;
 struct store;
 
 typedef void (*store_reply_fn)(const struct redisReply *reply,
@@ -60,9 +60,9 @@ struct store_ops {
     void (*reset)(struct store *s);
     /* Asks for the map of the cluster soon. NULL: there is none. */
     void (*refresh)(struct store *s);
-    /* Returns the primary that has `key`, valid until the next reply, or NULL if
-     * the map names none. NULL: this is no cluster on an event loop. */
-    const struct conf_node *(*node_of)(const struct store *s, const char *key);
+    /* Returns the map of the cluster, valid until the next call or reply. NULL,
+     * or no such function: this is no cluster. */
+    const struct slots *(*map)(const struct store *s);
 };
 
 struct store {
@@ -99,6 +99,11 @@ static inline int store_is_cluster(const struct store *s)
 {
     return s->ops->is_cluster != NULL ? s->ops->is_cluster(s)
                                       : s->ops->call_at != NULL;
+}
+
+static inline const struct slots *store_map(const struct store *s)
+{
+    return s->ops->map != NULL ? s->ops->map(s) : NULL;
 }
 
 static inline void store_hurry(struct store *s, int64_t ms)
