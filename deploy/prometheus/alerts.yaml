@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # Alerts for a fleet of Stint. Stint decides what is a trouble, and publishes it
-# as stint_trouble: docs/guides/on-call.md lists the codes. These rules only say
+# as stint_trouble: docs/reference/troubles.md lists the codes. These rules only say
 # how long a trouble may last, and whom it wakes. Severity `page`: somebody waits
 # or something may be lost; `ticket`: look at it this week.
 groups:

@@ -13,7 +13,7 @@ root=$here/../..
 equal "the manual has each code with its severity" \
     "$(sed -nE 's/.* = \{"([a-z_]+)", (FAULT|WARNING),.*/\1 \L\2/p' \
         "$root/client/lib/diagnose/trouble_table.c")" \
-    "$(sed -nE 's/^\| `([a-z_]+)` \| (fault|warning) \|.*/\1 \2/p' "$root/docs/guides/on-call.md")"
+    "$(sed -nE 's/^\| `([a-z_]+)` \| (fault|warning) \|.*/\1 \2/p' "$root/docs/reference/troubles.md")"
 
 start_redis "$tmp/s"
 export STINT_URL=unix://$tmp/s

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The code, the severity, the sentence and the remedy of each trouble. A code
- * never changes. docs/guides/on-call.md lists them all. */
+ * never changes. docs/reference/troubles.md lists them all. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
