@@ -29,13 +29,14 @@ doc_pause=0 # the page waits for what it starts
 doc_run
 equal "every command has run" "$(grep -c '^\$ ' "$doc")" $((commands + ${#pids[@]}))
 
-# The command of the service, in the Redis of step 8.
+# The command of the service, in the Redis of step 9.
 read -ra words < <(sed -n 's|^ExecStart=/srv/shop/.*bin/stint|stint|p' shop-worker.service)
 "${words[@]}" >service.log 2>&1 &
 pids+=("$!")
 exits "the worker of the service runs a task" 0 \
     stint queue-task send_receipt --args '[9, "ada"]' --limit mail/ada --wait
 equal "which sends its mail" "To ada: Thank you for order 9." "$(cat outbox/receipt-9)"
+contains "and has brought its schedule" daily_report "$(stint schedules)"
 fsck_clean
 doc_stop
 passed
