@@ -141,6 +141,11 @@ int err_from_reply(struct stint_err *err, const char *text, size_t len)
     return err_set(err, code, "%.*s", n, text);
 }
 
+int err_is_maxclients(const struct stint_err *err)
+{
+    return strstr(err->text, "max number of clients") != NULL;
+}
+
 void errors_add(struct stint_errors *errors, const char *field, const char *fmt,
                 ...)
 {

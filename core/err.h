@@ -25,6 +25,8 @@ int err_from_reply(struct stint_err *err, const char *text, size_t len);
 /* Redis 6 puts words of its own before the error of a command in a script.
  * Returns the length of these, if the error is one that callers act on. */
 size_t err_script_prefix(const char *text, size_t len);
+/* Returns 1 if Redis has refused a connection because it has too many. */
+int err_is_maxclients(const struct stint_err *err);
 /* A public function begins with ERR_OWN(err): `err` is an empty one of its own
  * from there on, so that nothing depends on what the caller's holds. When the
  * function returns, an error goes to the caller's, unless that is NULL. */

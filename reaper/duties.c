@@ -178,7 +178,8 @@ static void duties_on_state(int connected, const struct stint_err *why,
         script_load(&d->caller, NULL, duties_on_ready, d);
         return;
     }
-    if (d->connected || why->code != STINT_UNREACHABLE)
+    if (d->connected || why->code != STINT_UNREACHABLE ||
+        err_is_maxclients(why))
         log_warn(&d->log, log_event("disconnect"),
                  log_text("error", why->text));
     d->connected = 0;

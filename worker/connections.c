@@ -234,7 +234,8 @@ static void on_state(int connected, const struct stint_err *why, void *arg)
         script_load(&sw->caller, NULL, on_load, sw);
         return;
     }
-    int is_news = sw->w.redis.is_connected || why->code != STINT_UNREACHABLE;
+    int is_news = sw->w.redis.is_connected || why->code != STINT_UNREACHABLE ||
+                  err_is_maxclients(why);
     log_at(&sw->log, is_news ? STINT_LOG_WARN : STINT_LOG_DEBUG,
            log_event("disconnect"), log_text("error", why->text));
     worker_on_connected(&sw->w, 0);

@@ -110,6 +110,10 @@ runs lone
 # The one free place goes to the connection for calls again.
 echo "CLIENT KILL TYPE normal" >&7
 runs next
+# Without any place it names the cause.
+printf '%s\n' "CONFIG SET maxclients 1" "CLIENT KILL TYPE normal" >&7
+until_true 20 "crowded: it says why it is locked out" grep -q \
+    "level=warn event=disconnect.*maxclients" "$tmp/crowded.log"
 echo "CONFIG SET maxclients 100" >&7
 exec 7>&-
 recovers crowded

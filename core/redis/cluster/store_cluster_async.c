@@ -41,6 +41,7 @@ struct cluster_async {
     int n_failed;         /* askings in a row */
     int64_t asked_ms;     /* the last time, mono */
     enum stint_code told; /* the last reason on_state heard; OK: connected */
+    int told_maxclients;  /* it has heard of that in this outage */
     int is_up;
     int is_closing;
     uint64_t random;
@@ -60,8 +61,10 @@ static void async_tell(struct cluster_async *s, int connected,
     struct stint_err copy = {0};
     if (why != NULL)
         copy = *why;
-    if (!connected && !s->is_up && s->told == copy.code)
+    int is_news = err_is_maxclients(&copy) && !s->told_maxclients;
+    if (!connected && !s->is_up && s->told == copy.code && !is_news)
         return;
+    s->told_maxclients = !connected && (s->told_maxclients || is_news);
     s->is_up = connected;
     s->told = copy.code;
     if (s->on_state != NULL && !s->is_closing)

@@ -158,7 +158,8 @@ struct store *store_sync_open_later(const struct conf *conf, int64_t timeout_ms,
  * first call hears), and 0 with the reason when it is lost. Without a
  * connection calls fail with UNREACHABLE. After an error reply READONLY,
  * LOADING, MASTERDOWN or NOAUTH it connects anew. A reply later than
- * deadline_ms drops the connection; 0: none does. */
+ * deadline_ms drops the connection; 0: none does. During an outage on_state
+ * hears again when the code changes, and once if Redis has too many clients. */
 typedef void (*store_state_fn)(int connected, const struct stint_err *why,
                                void *arg);
 struct store *store_async_open(const struct conf *conf, struct event_base *base,

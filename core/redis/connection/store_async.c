@@ -69,6 +69,7 @@ struct store_async {
     struct pending_list failed; /* to be told from the loop */
     struct stint_err why;       /* why there is no connection */
     enum stint_code told;       /* what on_state heard last; OK: connected */
+    int told_maxclients;        /* it has heard of that in this outage */
     int tell_lost;              /* on_state has to hear of why */
     int64_t ready_ms;           /* when the connection was made, mono */
     int attempts;               /* since one last stayed for 5 s */
@@ -164,7 +165,8 @@ static void async_drop(struct store_async *s, const struct stint_err *why,
     s->why = copy;
     if (s->closing)
         return;
-    s->tell_lost = s->tell_lost || s->told != copy.code;
+    s->tell_lost = s->tell_lost || s->told != copy.code ||
+                   (err_is_maxclients(&copy) && !s->told_maxclients);
     event_active(s->soon, EV_TIMEOUT, 1);
     timer_set(s, wait_ms < 0 ? backoff_ms(s) : wait_ms);
 }
@@ -201,6 +203,8 @@ static void async_tell_state(struct store_async *s, int connected)
 
     s->tell_lost = 0;
     s->told = connected ? STINT_OK : why.code;
+    s->told_maxclients =
+        !connected && (s->told_maxclients || err_is_maxclients(&why));
     if (s->on_state && !s->closing)
         s->on_state(connected, connected ? NULL : &why, s->arg);
 }

@@ -323,7 +323,7 @@ int hello_check(const struct conf *conf, enum hello step,
     if (reply_starts(reply, "ERR max number of clients"))
         return err_set(err, STINT_UNREACHABLE,
                        "cannot reach Redis at %.100s: "
-                       "max number of clients reached",
+                       "max number of clients reached (maxclients)",
                        conf->shown);
     if (why.code == STINT_LOADING || why.code == STINT_READONLY ||
         why.code == STINT_BUSY)
