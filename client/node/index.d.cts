@@ -552,7 +552,7 @@ export interface TaskOptions extends OfGroup {
     limits?: string[];
     /** While the task owns this key, no other task with the same key is queued in its
      * group. If you name no key, Stint makes one of the function and its arguments. */
-    unique?: string | boolean;
+    unique?: Id | boolean;
     /** How many seconds the task owns its unique key, whether it has ended or not.
      * Default: until the task has ended. */
     unique_for?: number;
@@ -765,7 +765,7 @@ export interface TaskStatus {
     limits: string[];
     /** While the task owns this key, no other task with the same key is queued in its
      * group. If you name no key, Stint makes one of the function and its arguments. */
-    unique: string | boolean;
+    unique: Id | boolean;
     /** How many seconds the task owns its unique key, whether it has ended or not.
      * Default: until the task has ended. */
     unique_for: number;

@@ -424,13 +424,18 @@ static json_t *id_text(const json_t *v)
     return json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(v));
 }
 
-/* Rewrites the ids that are integers as text. -1: out of memory. */
+static int member_spell(json_t *object, const char *name)
+{
+    const json_t *v = json_object_get(object, name);
+    return json_is_integer(v) && json_object_set_new(object, name, id_text(v));
+}
+
+/* Rewrites ids and a unique key that are integers as text. -1: out of memory. */
 static int ids_spell(json_t *object)
 {
     size_t i;
-    json_t *v = json_object_get(object, "id");
-    json_t *parents = json_object_get(object, "depends_on");
-    if (json_is_integer(v) && json_object_set_new(object, "id", id_text(v)))
+    json_t *v, *parents = json_object_get(object, "depends_on");
+    if (member_spell(object, "id") || member_spell(object, "unique"))
         return -1;
     json_array_foreach (parents, i, v)
         if (json_is_integer(v) && json_array_set_new(parents, i, id_text(v)))

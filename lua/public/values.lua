@@ -63,7 +63,7 @@ local function flag(json)
     end
 end
 
--- An id may also be given as an integer.
+-- An id or a unique key may also be given as an integer.
 local function id_text(json)
     return syntax.text_of(json) or json == '-0' and '0' or match(json, '^-?%d+$') or ''
 end
@@ -148,7 +148,7 @@ end
 
 -- Returns the stored form of a key.
 function READERS.unique(json)
-    return texts.unique_stored(syntax.text_of(json) or '') or flag(json)
+    return texts.unique_stored(id_text(json)) or flag(json)
 end
 
 -- ---- The object -------------------------------------------------------------------

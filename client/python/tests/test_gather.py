@@ -148,6 +148,12 @@ class Alone(Case):
         self.assertEqual(uuid.UUID(int=n).version, 7)
         self.assertTrue(before <= n >> 80 <= time.time_ns() // 1000000)
 
+    def test_an_integer_or_a_uuid_as_the_unique_key_means_its_text(self):
+        for key in 0, 42, uuid.uuid4():
+            id = echo.options(unique=key, unique_for=60).delay(1).id
+            self.assertEqual(echo.options(unique=str(key)).delay(2).id, id)
+        self.assertEqual(self.queued(), [1, 1, 1])
+
     def test_a_connection_that_redis_has_closed_costs_no_try(self):
         echo.delay(1)
         self.server.redis.client_kill_filter(_type="normal")

@@ -142,7 +142,7 @@ const READERS = {
     // W3C Trace Context, version 00: no id is all zeros.
     TRACE: matching('00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-' +
                     '[0-9a-f]{2}'),
-    UNIQUE: (v) => typeof v === 'boolean' || isKey(v) ? v : undefined,
+    UNIQUE: (v) => typeof v === 'boolean' || isKey(idText(v)) ? idText(v) : undefined,
     CHOICE: (v, _least, _most, choices) => choices.includes(v) ? v : undefined};
 
 // ---- All of them ------------------------------------------------------------

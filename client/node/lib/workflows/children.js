@@ -17,7 +17,7 @@ const {ChildFailed, Refused, StepFailed, StintError} = require('../base/errors.j
 const {BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} = require('../base/generated.js');
 const {idJoin} = require('../base/ids.js');
 const {jsonWrite} = require('../base/json.js');
-const {CALLEE, groupOf, GROUPS, inSnakeCase} = require('../base/option_names.js');
+const {CALLEE, groupOf, GROUPS, idText, inSnakeCase} = require('../base/option_names.js');
 const {cut} = require('../base/stored_error.js');
 const {RETRIED} = require('../connection/scripts.js');
 const {requeueAll} = require('../control/requeue.js');
@@ -265,7 +265,7 @@ class Children {
         const first = k * BATCH_TASKS_MAX;
         return tasks.slice(first, first + BATCH_TASKS_MAX).map((task, i) => {
             const id = this.#childId(first + i);
-            if (!task.unique && !task.unique_for)
+            if (!idText(task.unique) && !task.unique_for)
                 return {...task, id};
             const {unique} = taskMake(task, 0, keysLoad()).options;
             return {...task, unique, id: idJoin(`${id}-0000`, unique)}; // in its part

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._base import json as _json
+from .._base.ids import id_text
 from .._connection import testing_switch
 from .._connection.routing import Link
 from .._connection.scripts import Failed, text_of
@@ -17,7 +18,7 @@ from .signature import Arguments
 
 
 def has_default_key(options: Mapping[str, Any]) -> bool:
-    unique = options.get("unique")
+    unique = id_text(options.get("unique"))
     return not isinstance(unique, str) and bool(
         unique or options.get("unique_for"))
 

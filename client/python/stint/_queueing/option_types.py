@@ -112,7 +112,7 @@ class Options(TypedDict, total=False):
     limits: list[str] | tuple[str, ...] | None
     """The task waits until each of these limits has room for it. A task can
     name up to three; see `stint limit --help`."""
-    unique: bool | str | None
+    unique: bool | str | int | UUID | None
     """While the task owns this key, no other task with the same key is queued
     in its group. If you name no key, Stint makes one of the function and its
     arguments."""

@@ -219,6 +219,7 @@ def _zone(v: Any, *_: float) -> str:
 
 
 def _unique(v: Any, *_: float) -> bool | str:
+    v = id_text(v)
     if not isinstance(v, bool) and not is_key(v):
         raise Wrong
     return v if isinstance(v, bool) else str(v)

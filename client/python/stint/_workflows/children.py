@@ -21,7 +21,7 @@ from typing import Any, NoReturn
 from .._base import json as _json
 from .._base.errors import ChildFailed, Error, Refused, StepFailed, Unreachable
 from .._base.generated import BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX
-from .._base.ids import id_join
+from .._base.ids import id_join, id_text
 from .._client.client import Client, _task_options
 from .._connection.routing import Link
 from .._connection.scripts import Failed
@@ -77,7 +77,7 @@ class Callee:
     def task(self, link: Link, id: str, call: Arguments) -> dict[str, Any]:
         """Returns the options of one child."""
         task = _task_options(self.name, *call, self.options)
-        key = task.get("unique")
+        key = id_text(task.get("unique"))
         if _unique_key.has_default_key(task):
             key = _unique_key.key_of(link, self.group, self.name, call,
                                      self.signature.shortest(*call))

@@ -16,6 +16,7 @@ from kombu.exceptions import EncodeError
 from celery import _state, current_app
 
 from .. import NotFound, Refused
+from .._base.ids import id_text
 from . import _bodies, _duplicates, _message, _names
 from ._broker import Broker
 from ._message import Message
@@ -79,6 +80,8 @@ def _own_options(message: Message, task: Any) -> dict[str, Any]:
               for name in options if name not in _OWN_OPTIONS}
     if errors:
         raise Refused(errors)
+    if "unique" in options:
+        options["unique"] = id_text(options["unique"])
     return options
 
 
