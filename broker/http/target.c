@@ -62,7 +62,7 @@ static int segment_is_plain(const char *s)
            strpbrk(s, "/\\") == NULL;
 }
 
-/* Takes GROUP%2FID as the id of a task, and as if the query had the group. */
+/* Returns the ID of a task's GROUP%2FID, and notes the group. */
 static const char *id_split(struct target *t, char *s)
 {
     char *slash = strchr(s, '/');
@@ -70,8 +70,7 @@ static const char *id_split(struct target *t, char *s)
         strcmp(t->segment[2], "tasks") != 0)
         return s;
     *slash = '\0';
-    t->pair[0].name = "group_name";
-    t->pair[t->n_pairs++].value = s;
+    t->id_group = s;
     return segment_is_plain(s) ? slash + 1 : "";
 }
 
@@ -123,6 +122,7 @@ int target_parse(struct target *t, const char *text)
     size_t len = strlen(text);
     char *to = t->text;
     t->n_segments = t->n_pairs = 0;
+    t->id_group = NULL;
     if (len > HTTP_TARGET_MAX)
         return 414;
     if (text[0] != '/' || memchr(text, '#', len) != NULL)
@@ -131,7 +131,13 @@ int target_parse(struct target *t, const char *text)
     int status = path_parse(t, &to, text, path_len);
     if (status == 0 && text[path_len] == '?')
         status = query_parse(t, &to, text + path_len + 1);
-    return status;
+    if (status != 0 || t->id_group == NULL || target_query(t, "group_name"))
+        return status;
+    if (t->n_pairs == HTTP_PAIRS_MAX)
+        return 414;
+    t->pair[t->n_pairs].name = "group_name";
+    t->pair[t->n_pairs++].value = t->id_group;
+    return 0;
 }
 
 const char *target_query(const struct target *t, const char *name)

@@ -17,12 +17,14 @@ struct target {
     struct {
         const char *name, *value;
     } pair[HTTP_PAIRS_MAX];
+    const char *id_group; /* the GROUP of GROUP%2FID; NULL: none */
 };
 
 /* "/path?query". 0; or the status to refuse it with: 400 (no path, bad
  * escapes, bytes that are no UTF-8, control bytes, "." and ".." and empty
  * segments, "/" or "\" in one, a fragment), 414 (too long, too many).
- * Only the id of a task may be GROUP%2FID, which adds the pair group_name. */
+ * Only the id of a task may be GROUP%2FID, which adds the pair group_name
+ * unless the query has it. */
 int target_parse(struct target *t, const char *text);
 /* The first of that name; NULL: none. */
 const char *target_query(const struct target *t, const char *name);

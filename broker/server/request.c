@@ -354,6 +354,12 @@ static void request_query(struct http_call *c)
                      "a parameter is repeated; write several states as "
                      "status=FAILED,TIMEOUT",
                      json_pack("{ss}", name, "may be given only once"));
+    else if (c->target.id_group != NULL &&
+             strcmp(c->target.id_group,
+                    target_query(&c->target, "group_name")) != 0)
+        call_problem(c, 400, "invalid", "the id names another group",
+                     json_pack("{ss}", "group_name",
+                               "differs from the group in the id"));
 }
 
 /* There is no such route, or it has other methods. */

@@ -108,7 +108,8 @@ static double percent_last(const char *text)
 static double percent_ask(struct waited *w)
 {
     struct stint_err ignored = {0}; /* the wait itself will tell */
-    struct stint_status *t = stint_task_status(w->s, w->group, w->ids->at[0],
+    const char *id = w->ids->at[0];
+    struct stint_status *t = stint_task_status(w->s, id_group(w->group, id), id,
                                                STINT_WITH_OUTPUT, &ignored);
     double percent = t ? t->percent : -1;
     if (percent < 0 && t && t->output && !strcmp(t->status, "RUNNING"))
@@ -126,7 +127,8 @@ static void reason_ask(struct waited *w)
     size_t i = 0;
     while (w->ends[i][0])
         i++;
-    if (stint_why(w->s, w->group, w->ids->at[i], &why, &ignored))
+    const char *id = w->ids->at[i];
+    if (stint_why(w->s, id_group(w->group, id), id, &why, &ignored))
         return;
     snprintf(note, sizeof note, "%s%s%s", w->ids->n > 1 ? w->ids->at[i] : "",
              w->ids->n > 1 ? ": " : "", why.reason);
@@ -240,6 +242,8 @@ int cmd_wait_run(const struct command *c, int argc, char **argv)
     struct words *ids = &common.words;
     if (status < 0 && !ids->n)
         status = usage_fail(c, "wait needs an ID");
+    if (status < 0)
+        status = ids_group_check(c, group, ids);
     if (status < 0 && ids->n == 1 && !strcmp(ids->at[0], "-")) {
         ids = &read;
         int failed = ids_read(ids);

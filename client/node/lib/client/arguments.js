@@ -98,6 +98,8 @@ function argumentsRead(args, {first, named}) {
     if (typeof given !== 'object' && given !== false && !isList(args.at(-1)))
         throw new TypeError('pass the options as an object');
     const options = typeof given === 'object' ? namedRead(given, named) : {};
+    if (first[0] === 'ids') // a single id is checked as in any call for one task
+        groupMoved({...options, id: read[0]});
     if (first[0] !== 'id' || !named.group)
         return [...read, options];
     const {id, ...others} = groupMoved({...options, id: read[0]});

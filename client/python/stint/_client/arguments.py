@@ -81,13 +81,13 @@ _READERS: dict[str, Callable[[Any], Any]] = {
 def _group_moved(read: dict[str, Any]) -> dict[str, Any]:
     """Moves the GROUP of GROUP/ID from `id` to `group`. The id may come from a
     stranger, so it must not lead out of a group that is given."""
-    id = read.get("id")
+    id = read.get("id", read.get("ids"))  # `wait` takes a single id, too
     group, slash, id = id.partition("/") if isinstance(id, str) else ("",) * 3
     if not group or not slash:
         return read
     if read.get("group", group) != group:
         raise Refused({"group": "differs from the group in the id"})
-    return {**read, "group": group, "id": id}
+    return {**read, "group": group, "id": id} if "id" in read else read
 
 
 def _read(call: str, given: Iterable[tuple[str, Any]],
