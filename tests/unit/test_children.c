@@ -536,7 +536,7 @@ TEST(functions_of_hello_are_all_it_knows)
     job_free(&j);
     job_run(&f, &j, "pid", "[]");
     assert_true(j.r.is_unrun);
-    assert_string_equal(j.error, "the child does not know pid");
+    assert_string_equal(j.error, "the child does not know it");
     job_free(&j);
     teardown(&f);
 }

@@ -14,7 +14,6 @@
 #include "time/clock.h"
 
 #define WATCH_MS 250 /* from a pong to the next ping */
-#define STALL_MS 500 /* from a ping without a pong to a stall */
 #define STALLED  "the event loop has stalled"
 
 static void run_mark(struct pool_run *e, const char *why)
@@ -107,16 +106,4 @@ void stall_on_pong(struct place *p, int64_t now_ms)
         pool_feed(p->pool);
         pools_wake(p->pool->pools);
     }
-}
-
-int64_t stall_patience_ms(const struct pool_run *e)
-{
-    int64_t grace_ms = run_grace_ms(e->run, &e->pool->pools->o);
-    return grace_ms > 2 * STALL_MS ? grace_ms : 2 * STALL_MS;
-}
-
-int stall_is_lasting(const struct pool_run *e, int64_t now_ms)
-{
-    return e->place->is_stalled &&
-           now_ms - e->place->pinged_ms >= stall_patience_ms(e);
 }

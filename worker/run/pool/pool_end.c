@@ -13,6 +13,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "err.h"
 #include "pools.h"
@@ -29,11 +30,11 @@ static int is_attached(const struct pool_run *e)
     return resident_is_attached(&e->place->resident);
 }
 
-void pool_run_set_due(struct pool_run *e, struct place *p, int64_t due_ms)
+void pool_run_set_due(struct pool_run *e, int64_t due_ms)
 {
     e->due_ms = due_ms;
     e->is_late = 0;
-    place_look_at(p, due_ms);
+    place_look_at(e->place, due_ms);
 }
 
 /* ---- Its programs -------------------------------------------------------- */
@@ -149,11 +150,11 @@ static void answer_wait(struct pool_run *e, enum leftover left)
 {
     e->lingers = 0;
     if (left == LEFT_NOTHING)
-        place_hear_kept(e->place, e);
+        place_hear_kept(e);
     else if (left == LEFT_ALIVE)
         run_linger(e, "something of a run goes on");
     else
-        pool_run_set_due(e, e->place, clock_mono_ms() + LOOK_MS);
+        pool_run_set_due(e, clock_mono_ms() + LOOK_MS);
 }
 
 int place_keeps_answer(struct pool_run *e, const json_t *frame,
@@ -175,15 +176,14 @@ void place_settle(struct pool_run *e)
         return;
     if (e->ending != RUN_COMPLETED ? cancelled_look(e) == LEFT_NOTHING
                                    : programs_signal(e, 0).n_own == 0)
-        place_hear_kept(e->place, e);
+        place_hear_kept(e);
 }
 
 /* ---- Cancelling ---------------------------------------------------------- */
 
 void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms)
 {
-    struct place *p = e->place;
-    pool_run_set_due(e, p, now_ms + run_grace_ms(e->run, &p->pool->pools->o));
+    pool_run_set_due(e, now_ms + run_grace_ms(e->run, &e->pool->pools->o));
     pool_run_cancel(e, why);
     (void)programs_signal(e, SIGTERM);
 }
@@ -198,7 +198,13 @@ void place_cut(struct pool_run *e, int64_t now_ms)
     }
     if (e->ending == RUN_COMPLETED)
         place_cancel(e, RUN_STOPPED, now_ms);
-    pool_run_set_due(e, e->place, now_ms);
+    pool_run_set_due(e, now_ms);
+}
+
+/* Returns how long the event loop may stand still once this run has to end. */
+static int64_t stall_patience_ms(const struct pool_run *e)
+{
+    return MAX(run_grace_ms(e->run, &e->pool->pools->o), 2 * STALL_MS);
 }
 
 /* Its grace period is over. Its neighbours may finish, unless the event loop
@@ -212,7 +218,8 @@ static void run_overdue(struct pool_run *e, int64_t now_ms)
         e->due_ms = INT64_MAX;
         p->takes_more |= e->is_concurrent; /* even if it was to be alone */
         pool_run_give_up(e);
-    } else if (!e->had_company || stall_is_lasting(e, now_ms)) {
+    } else if (!e->had_company || (p->is_stalled && now_ms - p->pinged_ms >=
+                                                        stall_patience_ms(e))) {
         place_kill(p);
     } else {
         if (!e->lingers)

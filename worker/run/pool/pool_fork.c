@@ -24,6 +24,8 @@ static void template_ask(struct pool *pool, struct place *p)
 void template_feed(struct pool *pool)
 {
     struct place *template = pool->template;
+    if (template == NULL)
+        return;
     for (struct place *p = pool->places; p < template; p++) {
         if (p->state != PLACE_FORKING || p == pool->forking)
             continue;
@@ -63,8 +65,7 @@ void template_on_hello(struct pool *pool, const json_t *frame)
         template_give_up(pool, connections);
         return;
     }
-    pool->template->state = PLACE_TEMPLATE;
-    pool->template->due_ms = INT64_MAX;
+    place_enter(pool->template, PLACE_TEMPLATE, INT64_MAX);
     template_feed(pool);
 }
 

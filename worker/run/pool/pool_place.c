@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "err.h"
 #include "pools.h"
@@ -79,39 +80,39 @@ const char *pool_name(const struct pool *pool)
     return pool->how->argv != NULL ? pool->how->argv[0] : "C functions";
 }
 
-static void idle_remove(struct place *p)
+void place_enter(struct place *p, enum place_state state, int64_t due_ms)
 {
-    struct place **at = &p->pool->idle;
-    while (*at != p)
-        at = &(*at)->next_idle;
-    *at = p->next_idle;
+    if (p->state == PLACE_IDLE) {
+        struct place **at = &p->pool->idle;
+        while (*at != p)
+            at = &(*at)->next_idle;
+        *at = p->next_idle;
+    }
+    p->state = state;
+    place_set_due(p, due_ms);
 }
 
 static void idle_add(struct place *p)
 {
-    p->state = PLACE_IDLE;
     p->idle_ms = clock_mono_ms();
+    place_enter(p, PLACE_IDLE,
+                resident_is_attached(&p->resident) ? INT64_MAX
+                                                   : p->idle_ms + PING_MS);
     p->next_idle = p->pool->idle;
     p->pool->idle = p;
-    place_set_due(p, resident_is_attached(&p->resident) ? INT64_MAX
-                                                        : p->idle_ms + PING_MS);
-}
-
-/* What is in its pipes was written under the runs that it has so far. So this
- * comes before a run that changes where the output goes. */
-static void output_settle(struct place *p, const struct pool_run *e)
-{
-    struct resident *r = &p->resident;
-    if (r->also != NULL || r->is_hushed || (r->is_echoed && !e->run->is_echoed))
-        resident_drain(r);
 }
 
 static void place_hold(struct place *p, struct pool_run *e)
 {
-    output_settle(p, e);
-    p->resident.also = NULL;
-    p->resident.is_hushed = 0;
-    p->resident.n_unechoed += !e->run->is_echoed;
+    /* If the run changes where the output goes, the pipes are read first: what
+     * is in them belongs to earlier runs. */
+    struct resident *r = &p->resident;
+    if (r->also != NULL || r->is_hushed || (r->is_echoed && !e->run->is_echoed))
+        resident_drain(r);
+    r->also = NULL;
+    r->is_hushed = 0;
+    r->n_unechoed += !e->run->is_echoed;
+    e->place = p;
     e->prev = NULL;
     e->next = p->run;
     *(p->run != NULL ? &p->run->prev : &p->oldest) = e;
@@ -153,48 +154,26 @@ static void place_count(struct place *p, const struct run *run)
 
 /* The place is BUSY before the run is sent, as sending may break the
  * process. */
-static void place_take(struct place *p, struct pool_run *e)
+void place_take(struct place *p, struct pool_run *e)
 {
     int64_t now_ms = clock_mono_ms();
     if (p->state == PLACE_IDLE) {
-        idle_remove(p);
-        p->due_ms = p->watch_ms = INT64_MAX;
+        place_enter(p, PLACE_BUSY, INT64_MAX);
+        p->watch_ms = INT64_MAX;
     }
-    p->state = PLACE_BUSY;
-    e->is_concurrent = sharing_is_concurrent(p, e);
     if (p->run == NULL)
         p->takes_more = e->is_concurrent && !e->run->is_alone;
     place_hold(p, e);
-    pool_run_set_due(e, p, now_ms + e->run->timeout_ms);
+    pool_run_set_due(e, now_ms + e->run->timeout_ms);
     stall_watch(p, now_ms);
-    if (pool_run_begin(e, p, now_ms) == 0) {
+    if (pool_run_begin(e, now_ms) == 0) {
         place_count(p, e->run);
         return;
     }
     place_let_go(p, e);
-    pool_run_is_over(e, RUN_FAILED);
+    pool_run_end_soon(e);
     if (p->run == NULL)
         idle_add(p);
-}
-
-void pool_feed(struct pool *pool)
-{
-    for (struct pool_run *e = pool->first, *next; e != NULL; e = next) {
-        struct place *p = sharing_find_place(pool, e);
-        if (p == NULL && !sharing_lets_pass(pool, e)) {
-            sharing_grow(pool, e);
-            return;
-        }
-        next = e->next;
-        while (p == NULL && next != NULL && next->run->is_alone)
-            next = next->next;
-        if (p != NULL) {
-            queue_remove(e);
-            place_take(p, e);
-        }
-    }
-    if (pool->first != NULL)
-        sharing_grow(pool, pool->first);
 }
 
 int pool_is_needed(const struct pool *pool)
@@ -211,34 +190,24 @@ void place_rest(struct place *p)
         place_vacate(p);
 }
 
-void place_tell(struct place *p, const char *type, int64_t n)
+void place_send(struct place *p, json_t *object)
 {
     struct buf *frame = &p->pool->pools->frame;
-    json_t *o = json_pack("{s:s}", "type", type);
-    if (n > 0)
-        json_object_set_new(o, "n", json_integer(n));
-    if (strcmp(type, "ready") == 0)
-        json_object_set_new(o, "worker", json_string(p->pool->pools->o.worker));
-    check(frame_write(frame, o) == 0);
+    check(frame_write(frame, object) == 0);
     resident_send(&p->resident, frame);
 }
 
 void place_dismiss(struct place *p)
 {
-    int64_t grace_ms = p->pool->pools->o.grace_ms;
-    if (p->state == PLACE_IDLE)
-        idle_remove(p);
-    p->state = PLACE_LEAVING;
+    int64_t grace_ms = MAX(p->pool->pools->o.grace_ms, EXIT_MS);
+    place_enter(p, PLACE_LEAVING, clock_mono_ms() + grace_ms);
     p->was_told = 1;
-    place_tell(p, "exit", 0);
-    place_set_due(p,
-                  clock_mono_ms() + (grace_ms > EXIT_MS ? grace_ms : EXIT_MS));
+    place_send(p, json_pack("{s:s}", "type", "exit"));
 }
 
 void place_kill(struct place *p)
 {
-    p->state = PLACE_LEAVING;
-    p->due_ms = INT64_MAX;
+    place_enter(p, PLACE_LEAVING, INT64_MAX);
     resident_kill(&p->resident);
 }
 
@@ -253,8 +222,7 @@ void place_vacate(struct place *p)
     } else if (p->state == PLACE_EMPTY && !pool_is_needed(pool)) {
         p->due_ms = INT64_MAX;
     }
-    if (pool->template != NULL)
-        template_feed(pool);
+    template_feed(pool);
 }
 
 void place_retire(struct place *p, const char *why)
@@ -339,7 +307,7 @@ void place_lose_runs(struct place *p)
             e->draft = NULL;
         }
         if (e->answer != NULL) {
-            place_hear_kept(p, e);
+            place_hear_kept(e);
         } else if (e->is_given_up) {
             place_let_go(p, e);
             pool_run_return(e);
@@ -356,52 +324,7 @@ void place_lose_runs(struct place *p)
     place_disturb(p, "the process has ended", NULL);
     for (e = p->run; e != NULL; e = p->run) {
         place_let_go(p, e);
-        pool_run_lose(e, &p->resident,
-                      p->resident.fault[0] != '\0'
-                          ? "the child broke the protocol: "
-                          : "");
-    }
-}
-
-/* If the pool lacks a process now, it gets one at once. But if this one has
- * failed before its first run, the next follows after a pause. */
-void place_on_gone(struct resident *r)
-{
-    struct place *p = (struct place *)r;
-    enum place_state state = p->state;
-    int had_run = p->run != NULL || p->n_runs > 0;
-    char text[300];
-    abilities_forget(&p->hello);
-    json_decref(p->counts);
-    p->counts = NULL;
-    if (p == p->pool->template)
-        template_forget_ask(p->pool);
-    pools_wake(p->pool->pools);
-    if (state == PLACE_STARTING) {
-        place_fail_start(p);
-        return;
-    }
-    if (state == PLACE_IDLE)
-        idle_remove(p);
-    p->state = PLACE_EMPTY;
-    place_lose_runs(p);
-    resident_ignore(r);
-    echo_end(r->home->echo, &r->lines[PIPE_ERR]);
-    place_describe_end(p, text, sizeof(text));
-    if (had_run || (p->was_told && !p->is_retired)) {
-        if (!p->was_told)
-            log_info(p->pool->pools->o.log, log_event("child"),
-                     log_text("program", pool_name(p->pool)),
-                     log_text("error", text));
-        p->n_failures = 0;
-        p->due_ms = INT64_MAX;
-        if (sharing_census(p->pool).n_staying < p->pool->n_kept)
-            place_start(p);
-        else if (p->pool->template != NULL)
-            template_feed(p->pool);
-        pool_feed(p->pool);
-    } else {
-        place_back_off(p, text);
+        pool_run_lose(e);
     }
 }
 
@@ -430,7 +353,7 @@ void place_ping(struct place *p, int64_t now_ms)
     if (p->pinged_ms != 0)
         return;
     p->pinged_ms = now_ms;
-    place_tell(p, "ping", ++p->n_pings);
+    place_send(p, json_pack("{s:s, s:I}", "type", "ping", "n", ++p->n_pings));
 }
 
 static void place_idle_due(struct place *p, int64_t now_ms)
@@ -473,11 +396,11 @@ void place_due(struct place *p, int64_t now_ms)
 void place_on_silent(struct resident *r)
 {
     struct place *p = (struct place *)r;
-    if (p->state == PLACE_IDLE)
-        idle_remove(p);
-    if (p->state != PLACE_STARTING || resident_is_attached(r))
-        p->state = PLACE_LEAVING;
-    place_set_due(p, clock_mono_ms() + (resident_is_attached(r) ? 0 : EXIT_MS));
+    if (resident_is_attached(r))
+        place_enter(p, PLACE_LEAVING, clock_mono_ms());
+    else
+        place_enter(p, p->state == PLACE_STARTING ? p->state : PLACE_LEAVING,
+                    clock_mono_ms() + EXIT_MS);
 }
 
 void place_on_caught_up(struct resident *r)
@@ -522,10 +445,10 @@ static void place_note_answer(struct place *p, int64_t now_ms)
         resident_nap(&p->resident);
 }
 
-static void place_hear_answer(struct place *p, struct pool_run *e,
-                              const struct heard *h, const json_t *frame,
-                              const char *json)
+static void place_hear_answer(struct pool_run *e, const struct heard *h,
+                              const json_t *frame, const char *json)
 {
+    struct place *p = e->place;
     int64_t max_rss_bytes = e->run->settings.max_rss_bytes;
     int64_t now_ms = clock_mono_ms();
     place_note_answer(p, now_ms);
@@ -538,7 +461,7 @@ static void place_hear_answer(struct place *p, struct pool_run *e,
     place_take_back(p, max_rss_bytes);
 }
 
-void place_hear_kept(struct place *p, struct pool_run *e)
+void place_hear_kept(struct pool_run *e)
 {
     struct stint_err err = {0};
     const char *type;
@@ -546,7 +469,7 @@ void place_hear_kept(struct place *p, struct pool_run *e)
     json_t *frame = frame_parse(json, strlen(json), &type, &err);
     check(frame != NULL); /* it was parsed before */
     e->answer = NULL;
-    place_hear_answer(p, e, heard_find(type), frame, json);
+    place_hear_answer(e, heard_find(type), frame, json);
     json_decref(frame);
     free(json);
 }
@@ -561,7 +484,8 @@ static void place_hear_unrun(struct place *p, const struct pool_run *e,
         why = result_unrun_public(why, told);
     if (why == NULL)
         why = "a run did not reach it";
-    pool_pause(p->pool, e->run->function, why);
+    pause_add(&p->pool->pause, e->run->function, why, clock_mono_ms());
+    pools_look_at(p->pool->pools, pause_due_ms(&p->pool->pause));
     place_retire(p, NULL);
 }
 
@@ -626,7 +550,7 @@ int place_on_text(struct resident *r, const char *json, size_t len)
     else if (draft != NULL && draft->value[0] == 't')
         draft_keep(e, json, len);
     else
-        place_hear_answer(p, e, heard_find("done"), NULL, json);
+        place_hear_answer(e, heard_find("done"), NULL, json);
     return 1;
 }
 
@@ -652,7 +576,7 @@ static void place_hear(struct place *p, const struct heard *h,
     }
     if (e->is_given_up) {
         if (h->is_answer && m == NULL)
-            place_hear_answer(p, e, h, frame, json);
+            place_hear_answer(e, h, frame, json);
         return;
     }
     if (h->hear == pool_run_on_failed &&
@@ -667,12 +591,12 @@ static void place_hear(struct place *p, const struct heard *h,
         e->disturbance = NULL;
     if (h->is_step && call != NULL)
         resident_break(&p->resident, AGAIN_COLLECTS);
-    else if (m != NULL)
+    else if (m != NULL && h->hear != pool_run_on_progress)
         pool_run_on_member(e, m, h->type, frame, json);
     else if (!h->is_answer)
         h->hear(e, frame, json);
     else if (!place_keeps_answer(e, frame, json))
-        place_hear_answer(p, e, h, frame, json);
+        place_hear_answer(e, h, frame, json);
 }
 
 /* A process with such a run may quote what is encrypted. */

@@ -9,7 +9,6 @@
  * more for each quick run, and half as many after a slow one. If they turn out
  * to be slow, it gives back those that wait. */
 #include <jansson.h>
-#include <stdio.h>
 #include <sys/param.h>
 
 #include "pools.h"
@@ -20,24 +19,6 @@
 #define QUICK_MS   10
 #define AHEAD_MAX  64
 #define RETIRED_MS 1000 /* until retired processes count as a trouble */
-#define WAIT_MS    500 /* of a run in the queue, then the pool gives runs back */
-
-/* ---- Pauses -------------------------------------------------------------- */
-
-void pool_pause(struct pool *pool, const char *function, const char *why)
-{
-    pause_add(&pool->pause, function, why, clock_mono_ms());
-    pools_look_at(pool->pools, pause_due_ms(&pool->pause));
-}
-
-int64_t pool_pause_tick(struct pool *pool, int64_t now_ms)
-{
-    if (now_ms >= pause_due_ms(&pool->pause)) {
-        pause_end(&pool->pause);
-        pools_wake(pool->pools);
-    }
-    return pause_due_ms(&pool->pause);
-}
 
 /* ---- Room ---------------------------------------------------------------- */
 
@@ -69,16 +50,15 @@ static void room_count(struct pool *pool)
         pool->room.shared = -waiting;
 }
 
-/* Returns why no process can run the function, or NULL if one can. */
-static const char *lack_find(const struct pool *pool,
-                             const struct room_query *q)
+const char *abilities_lack(const struct abilities *a, const char *function,
+                           int collects)
 {
-    if (pool->hello.functions != NULL &&
-        json_object_get(pool->hello.functions, q->function) == NULL)
+    if (a->functions != NULL && json_object_get(a->functions, function) == NULL)
         return "the child does not know it";
-    if (q->collects && pool->hello.collects == 0)
-        return CANNOT_COLLECT;
-    return pause_why(&pool->pause, q->function);
+    if (collects && a->cannot_collect)
+        return "the child cannot take many tasks in one call: upgrade it, or "
+               "remove \"collect\"";
+    return NULL;
 }
 
 void pool_room(struct pool *pool, struct room_query *q)
@@ -87,7 +67,9 @@ void pool_room(struct pool *pool, struct room_query *q)
     if (pool->room.look != q->look)
         room_count(pool);
     pool->room.look = q->look;
-    q->lack = lack_find(pool, q);
+    q->lack = abilities_lack(&pool->hello, q->function, q->collects);
+    if (q->lack == NULL)
+        q->lack = pause_why(&pool->pause, q->function);
     q->fault = pool->fault[0] != '\0' ? pool->fault : NULL;
     q->is_down =
         q->lack != NULL || (q->fault != NULL && pool->room.n_live == 0);
@@ -116,34 +98,35 @@ void pool_note_answer(struct pool *pool, const struct pool_run *e,
         pool->n_ahead++;
 }
 
-static int has_surplus(const struct pool *pool)
-{
-    return pool->n_waiting > 1 && pool->n_waiting > pool->n_waiting_alone;
-}
-
-int64_t pool_surplus_due_ms(const struct pool *pool)
-{
-    return has_surplus(pool) ? pool->first->came_ms + WAIT_MS : INT64_MAX;
-}
-
 /* It keeps the runs that new processes will take, and the one that may wait. */
-int64_t pool_surplus_tick(struct pool *pool, int64_t now_ms)
+static void surplus_give_back(struct pool *pool)
 {
-    if (now_ms < pool_surplus_due_ms(pool))
-        return pool_surplus_due_ms(pool);
     const struct census c = sharing_census(pool);
     int n_kept = 1 + (c.n_alone > 0 ? pool->n_waiting_alone : 0) +
                  (c.n_coming + c.n_unused) * MAX(pool->how->concurrency, 1);
     for (struct pool_run *e = pool->last, *prev;
          e != NULL && pool->n_waiting > n_kept; e = prev) {
         prev = e->prev;
-        if (!e->run->may_go_back)
-            continue;
-        queue_remove(e);
-        snprintf(e->error, sizeof(e->error), "slower runs have all processes");
-        e->is_unrun = 1;
-        pool_run_is_over(e, RUN_FAILED);
+        if (e->run->may_go_back)
+            pool_run_give_back(e, "slower runs have all processes");
     }
     pool->n_ahead = 0;
-    return has_surplus(pool) ? now_ms + WAIT_MS : INT64_MAX;
+}
+
+int64_t pool_tick(struct pool *pool, int64_t now_ms)
+{
+    if (now_ms >= pause_due_ms(&pool->pause)) {
+        pause_end(&pool->pause);
+        pools_wake(pool->pools);
+    }
+    if (pool->n_waiting_alone > 0)
+        sharing_make_way(pool, now_ms);
+    int64_t due_ms =
+        pool->first != NULL ? pool->first->came_ms + WAIT_MS : INT64_MAX;
+    if (now_ms >= due_ms) {
+        if (pool->n_waiting > MAX(pool->n_waiting_alone, 1))
+            surplus_give_back(pool);
+        due_ms = now_ms + WAIT_MS;
+    }
+    return sooner(due_ms, pause_due_ms(&pool->pause));
 }

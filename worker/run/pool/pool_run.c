@@ -77,10 +77,9 @@ void queue_remove(struct pool_run *e)
     e->prev = e->next = NULL;
 }
 
-void pool_run_is_over(struct pool_run *e, enum run_outcome outcome)
+void pool_run_end_soon(struct pool_run *e)
 {
     struct pools *ps = e->pool->pools;
-    e->ending = outcome == RUN_FAILED ? RUN_COMPLETED : outcome;
     e->place = NULL;
     e->next = ps->over;
     ps->over = e;
@@ -148,13 +147,8 @@ static void cancel_send(struct pool_run *e, const char *name,
     const char *reason = why == RUN_TIMEOUT ? "timeout"
                          : run->is_recalled ? "shutdown"
                                             : "stopped";
-    struct buf *frame = &e->pool->pools->frame;
-    check(frame_begin(frame) == 0 &&
-          buf_printf(frame,
-                     "{\"type\":\"cancel\",\"run\":\"%s\",\"reason\":\"%s\"}",
-                     name, reason) == 0 &&
-          frame_end(frame) == 0);
-    resident_send(&e->place->resident, frame);
+    place_send(e->place, json_pack("{s:s, s:s, s:s}", "type", "cancel", "run",
+                                   name, "reason", reason));
 }
 
 static void member_on_cancel(struct member *m)
@@ -164,18 +158,17 @@ static void member_on_cancel(struct member *m)
         cancel_send(e, m->name, m->run, m->end.outcome);
 }
 
-int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms)
+int pool_run_begin(struct pool_run *e, int64_t now_ms)
 {
+    struct place *place = e->place;
     struct buf *frame = &e->pool->pools->frame;
-    if (place->hello.functions != NULL &&
-        json_object_get(place->hello.functions, e->run->function) == NULL)
-        snprintf(e->error, sizeof(e->error), "the child does not know %s",
-                 e->run->function);
-    else if (e->run->collection != NULL && !place->hello.collects)
-        snprintf(e->error, sizeof(e->error), CANNOT_COLLECT);
-    e->is_unrun = e->error[0] != '\0';
-    if (e->is_unrun)
+    const char *lack = abilities_lack(&place->hello, e->run->function,
+                                      e->run->collection != NULL);
+    if (lack != NULL) {
+        snprintf(e->error, sizeof(e->error), "%s", lack);
+        e->is_unrun = 1;
         return -1;
+    }
     if (e->run->collection != NULL)
         e->run->collection->on_cancel = member_on_cancel;
     e->run->late_ms += now_ms - e->came_ms; /* The timeout counts from now. */
@@ -188,17 +181,15 @@ int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms)
                  FRAME_BYTES_MAX);
         return -1;
     }
-    e->place = place;
     if (e->waits != NULL)
         pool_run_say_wait(e, NULL, "");
-    if (!e->had_company)
-        resident_listen(&place->resident);
-    if (!e->had_company && e->is_concurrent)
-        place->resident.also = &e->output;
-    if (e->had_company)
+    if (e->had_company) {
         resident_send_soon(&place->resident, frame);
-    else
-        resident_send(&place->resident, frame);
+        return 0;
+    }
+    resident_listen(&place->resident);
+    place->resident.also = e->is_concurrent ? &e->output : NULL;
+    resident_send(&place->resident, frame);
     return 0;
 }
 
@@ -221,8 +212,7 @@ void pool_run_on_progress(struct pool_run *e, const struct json_t *frame,
     double p = json_number_value(percent);
     p = !json_is_number(percent) || !(p >= 0) ? -1 : p > 100 ? 100 : p;
     run_progress_set(&e->progress, p, text != NULL ? text : "");
-    if (o->on_progress != NULL)
-        o->on_progress(e->run, o->arg);
+    o->on_progress(e->run, o->arg);
 }
 
 void pool_run_say_wait(struct pool_run *e, const char *word, const char *text)
@@ -233,8 +223,7 @@ void pool_run_say_wait(struct pool_run *e, const char *word, const char *text)
     e->waits = word;
     run_progress_set(&e->progress, -1, text);
     e->progress.is_told = word != NULL;
-    if (o->on_progress != NULL)
-        o->on_progress(e->run, o->arg);
+    o->on_progress(e->run, o->arg);
 }
 
 static void output_echo(struct pool_run *e, const struct run *run,
@@ -267,10 +256,6 @@ void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
 {
     char error[ERROR_BYTES_MAX + 1];
     int is_failed = strcmp(type, "failed") == 0;
-    if (strcmp(type, "progress") == 0) {
-        pool_run_on_progress(e, frame, json);
-        return;
-    }
     const json_t *text =
         json_object_get(frame, is_failed ? "traceback" : "text");
     output_echo(e, m->run, text);
@@ -303,19 +288,18 @@ void pools_saved(struct executor *executor, struct run *run, int64_t n)
 {
     struct pool_run *e = run->slot;
     (void)executor;
-    struct buf *frame = &e->pool->pools->frame;
-    check(frame_write(frame, json_pack("{s:s, s:s, s:I}", "type", "saved",
-                                       "run", e->name, "n", (json_int_t)n)) ==
-          0);
-    resident_send(&e->place->resident, frame);
+    place_send(e->place, json_pack("{s:s, s:s, s:I}", "type", "saved", "run",
+                                   e->name, "n", (json_int_t)n));
 }
 
 /* Returns NULL if the run has no output. */
-static struct capture *output_get(struct pool_run *e, struct resident *r)
+static struct capture *output_get(struct pool_run *e)
 {
     if (e->is_concurrent)
         return &e->output;
-    return r != NULL && r->has_capture ? &r->capture : NULL;
+    return e->place != NULL && e->place->resident.has_capture
+               ? &e->place->resident.capture
+               : NULL;
 }
 
 int pools_news(struct executor *executor, struct run *run,
@@ -325,9 +309,8 @@ int pools_news(struct executor *executor, struct run *run,
     (void)executor;
     if (e == NULL)
         return 0;
-    struct resident *r = e->place != NULL ? &e->place->resident : NULL;
     news->waits = e->waits;
-    return run_progress_news(&e->progress, output_get(e, r), news);
+    return run_progress_news(&e->progress, output_get(e), news);
 }
 
 /* ---- Its end ------------------------------------------------------------- */
@@ -339,11 +322,11 @@ static void pool_run_free(struct pool_run *e)
     ps->spare = e;
 }
 
-/* Calls on_done. The process r has the run's output, and may be NULL. */
-static void pool_run_deliver(struct pool_run *e, struct resident *r,
-                             struct run_result *result)
+/* Calls on_done. */
+static void pool_run_deliver(struct pool_run *e, struct run_result *result)
 {
     struct pools *ps = e->pool->pools;
+    struct resident *r = e->place != NULL ? &e->place->resident : NULL;
     struct run *run = e->run;
     struct buf output;
     result->is_unrun |= e->is_unrun;
@@ -356,7 +339,7 @@ static void pool_run_deliver(struct pool_run *e, struct resident *r,
     if (r != NULL && r->also == &e->output)
         r->also = NULL;
     echo_end(ps->o.echo, &e->line);
-    struct capture *capture = output_get(e, r);
+    struct capture *capture = output_get(e);
     if (capture != NULL) {
         capture_end(capture);
         capture_output(capture, &output);
@@ -382,7 +365,7 @@ void pool_run_give_up(struct pool_run *e)
 {
     struct run_result result = {.overstays = 1};
     e->is_given_up = 1;
-    pool_run_deliver(e, &e->place->resident, &result);
+    pool_run_deliver(e, &result);
 }
 
 void pool_run_return(struct pool_run *e)
@@ -399,7 +382,7 @@ void pool_run_on_done(struct pool_run *e, const struct json_t *frame,
     struct run_result result = result_of_done(json, e->error);
     if (!e->had_company)
         resident_drain(&e->place->resident);
-    pool_run_deliver(e, &e->place->resident, &result);
+    pool_run_deliver(e, &result);
 }
 
 void pool_run_on_again(struct pool_run *e, const struct json_t *frame,
@@ -412,7 +395,7 @@ void pool_run_on_again(struct pool_run *e, const struct json_t *frame,
         result.outcome = RUN_FAILED;
     }
     resident_drain(&e->place->resident);
-    pool_run_deliver(e, &e->place->resident, &result);
+    pool_run_deliver(e, &result);
 }
 
 void pool_run_on_failed(struct pool_run *e, const struct json_t *frame,
@@ -428,13 +411,12 @@ void pool_run_on_failed(struct pool_run *e, const struct json_t *frame,
     if (r->has_capture)
         capture_stderr(&r->capture, STDERR_SHOWN, &tail);
     result.stderr_tail = tail.len > 0 ? tail.data : NULL;
-    pool_run_deliver(e, r, &result);
+    pool_run_deliver(e, &result);
     buf_close(&tail);
 }
 
-/* Makes the end of its process the run's error. */
-static void loss_note(struct pool_run *e, struct resident *r,
-                      const char *prefix)
+void loss_describe(struct resident *r, const char *prefix,
+                   char error[ERROR_BYTES_MAX + 1])
 {
     struct run_result result = {0};
     char judged[ERROR_BYTES_MAX + 1];
@@ -445,29 +427,37 @@ static void loss_note(struct pool_run *e, struct resident *r,
     if (text == judged)
         capture_judge(resident_capture(r), r->status, &result, judged);
     size_t len = utf8_cut(text, strlen(text), ERROR_BYTES_MAX - strlen(prefix));
-    snprintf(e->error, sizeof(e->error), "%s%.*s", prefix, (int)len, text);
+    snprintf(error, ERROR_BYTES_MAX + 1, "%s%.*s", prefix, (int)len, text);
 }
 
-void pool_run_lose(struct pool_run *e, struct resident *r, const char *prefix)
+void pool_run_lose(struct pool_run *e)
 {
+    struct resident *r = &e->place->resident;
     struct run_result result = {.outcome = RUN_FAILED};
-    loss_note(e, r, prefix);
+    loss_describe(r,
+                  r->fault[0] != '\0' ? "the child broke the protocol: " : "",
+                  e->error);
     if (r->status != -1) {
         capture_add_evidence(resident_capture(r), r->status, &result);
         result.max_rss_kb = r->usage.ru_maxrss;
     }
-    pool_run_deliver(e, r, &result);
+    pool_run_deliver(e, &result);
 }
 
-void pool_run_give_back(struct pool_run *e, struct resident *r)
+void pool_run_give_back(struct pool_run *e, const char *why)
 {
-    loss_note(e, r, "the child did not start: ");
+    queue_remove(e);
+    snprintf(e->error, sizeof(e->error), "%s", why);
     e->is_unrun = 1;
-    pool_run_is_over(e, RUN_FAILED);
+    pool_run_end_soon(e);
 }
 
-void pool_run_end(struct pool_run *e, enum run_outcome outcome)
+void pools_deliver(struct pools *ps)
 {
-    struct run_result result = {.outcome = outcome};
-    pool_run_deliver(e, NULL, &result);
+    struct pool_run *next = ps->over;
+    ps->over = NULL;
+    for (struct pool_run *e = next; e != NULL; e = next) {
+        next = e->next;
+        pool_run_deliver(e, &(struct run_result){.outcome = RUN_FAILED});
+    }
 }

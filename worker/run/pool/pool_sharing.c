@@ -9,11 +9,12 @@
  * - A retired process may need long to finish its runs. So it does not count
  *   among the n_kept, and gets a successor meanwhile. */
 #include <jansson.h>
+#include <sys/param.h>
 
 #include "pools.h"
 #include "time/clock.h"
 
-#define LOOK_MS 1000 /* between two looks at runs that wait for their turn */
+#define TURN_MS 5000 /* that a run which must be alone waits for a process */
 
 static int can_share(const struct pool_run *e, const json_t *concurrent)
 {
@@ -25,9 +26,10 @@ static int can_share(const struct pool_run *e, const json_t *concurrent)
             json_object_get(concurrent, e->run->function) != NULL);
 }
 
-int sharing_is_concurrent(const struct place *p, const struct pool_run *e)
+static int needs_own_process(const struct pool_run *e)
 {
-    return can_share(e, p->hello.concurrent);
+    return e->pool->how->concurrency <= 1 ||
+           !can_share(e, e->pool->hello.concurrent);
 }
 
 /* Returns how many more runs may join those of a busy process. */
@@ -47,8 +49,7 @@ static void census_add_shared(struct census *c, struct place *p)
 {
     if (p->is_retired) {
         c->n_retired++;
-        c->retired_ms =
-            p->retired_ms > c->retired_ms ? p->retired_ms : c->retired_ms;
+        c->retired_ms = MAX(c->retired_ms, p->retired_ms);
         return;
     }
     c->n_vacant--;
@@ -74,8 +75,7 @@ struct census sharing_census(const struct pool *pool)
         if (p->state == PLACE_BUSY && p->run != NULL && p->run->is_concurrent)
             census_add_shared(&c, p);
     }
-    if (c.n_vacant < 0)
-        c.n_vacant = 0;
+    c.n_vacant = MAX(c.n_vacant, 0);
     if (pool->fault[0] != '\0')
         c.n_coming = 0;
     if (pool->fault[0] != '\0' || c.n_idle + c.n_busy == 0)
@@ -91,11 +91,12 @@ static int must_be_alone(const struct pool_run *e)
                                 clock_mono_ms() < e->came_ms + TURN_MS);
 }
 
-struct place *sharing_find_place(struct pool *pool, const struct pool_run *e)
+/* Returns the process for a run, or NULL if the run has to wait. */
+static struct place *place_choose(struct pool *pool, const struct pool_run *e)
 {
     if (pool->how->concurrency > 1 && pool->n_held >= pool->pools->o.n_threads)
         return NULL;
-    if (pool->how->concurrency <= 1 || !can_share(e, pool->hello.concurrent))
+    if (needs_own_process(e))
         return pool->idle;
     const struct census c = sharing_census(pool);
     int must_wait =
@@ -103,53 +104,71 @@ struct place *sharing_find_place(struct pool *pool, const struct pool_run *e)
     if (pool->idle != NULL && c.n_vacant > 0 && !must_wait)
         return pool->idle;
     return c.emptiest != NULL && !must_be_alone(e) &&
-                   sharing_is_concurrent(c.emptiest, e)
+                   can_share(e, c.emptiest->hello.concurrent)
                ? c.emptiest
                : NULL;
-}
-
-int sharing_lets_pass(const struct pool *pool, const struct pool_run *e)
-{
-    return e->run->is_alone && sharing_census(pool).n_alone > 0;
 }
 
 /* The timer starts the process, because a start that fails calls on_done. */
 static void place_add(struct pool *pool)
 {
-    struct place *p = pool->places;
-    while (!place_is_unused(p))
-        p++;
-    if (p >= pool->places + pool->n_reached)
-        pool->n_reached = (int)(p - pool->places) + 1;
-    place_set_due(p, clock_mono_ms());
+    for (int i = 0; i < pool->n_places; i++)
+        if (place_is_unused(&pool->places[i])) {
+            pool->n_reached = MAX(pool->n_reached, i + 1);
+            place_set_due(&pool->places[i], clock_mono_ms());
+            return;
+        }
 }
 
-void sharing_grow(struct pool *pool, const struct pool_run *e)
+/* Starts the processes that this run and those behind it may get. */
+static void pool_grow(struct pool *pool, const struct pool_run *e)
 {
     const struct census c = sharing_census(pool);
+    /* A run that the worker has taken before may come to a retired pool. */
+    if (pool->pools->is_retiring && c.n_staying == 0)
+        place_add(pool);
     if (c.n_unused == 0)
         return;
     int n = pool->pools->o.n_threads - pool->n_held;
     int n_wanted = 0, n_vacant = c.n_vacant;
     for (; e != NULL && n_wanted < n; e = e->next)
-        n_wanted += pool->how->concurrency <= 1 ||
-                    !can_share(e, pool->hello.concurrent) || n_vacant-- > 0;
+        n_wanted += needs_own_process(e) || n_vacant-- > 0;
     n = n_wanted - c.n_coming - c.n_idle;
     for (int i = 0; i < n && i < c.n_unused; i++)
         place_add(pool);
 }
 
+/* The queue keeps its order. But runs may pass one that must be alone while a
+ * process does such runs in turn. */
+void pool_feed(struct pool *pool)
+{
+    for (struct pool_run *e = pool->first, *next; e != NULL; e = next) {
+        struct place *p = place_choose(pool, e);
+        next = e->next;
+        if (p != NULL) {
+            queue_remove(e);
+            e->is_concurrent = can_share(e, p->hello.concurrent);
+            place_take(p, e);
+        } else if (e->run->is_alone && sharing_census(pool).n_alone > 0) {
+            while (next != NULL && next->run->is_alone)
+                next = next->next;
+        } else {
+            pool_grow(pool, e);
+            return;
+        }
+    }
+    if (pool->first != NULL)
+        pool_grow(pool, pool->first);
+}
+
 /* Long runs in all processes could keep a run that must be alone waiting for
  * hours. So one process is retired, and the run gets its successor. */
-int64_t sharing_tick(struct pool *pool, int64_t now_ms)
+void sharing_make_way(struct pool *pool, int64_t now_ms)
 {
-    if (pool->n_waiting_alone == 0)
-        return INT64_MAX;
     const struct census c = sharing_census(pool);
     if (pool->first->run->is_alone &&
         now_ms >= pool->first->came_ms + TURN_MS &&
         c.n_alone + c.n_vacant == 0 && c.n_unused > 0 && c.emptiest != NULL)
         place_retire(c.emptiest, "a run needs a process to itself");
     pool_feed(pool);
-    return now_ms + LOOK_MS;
 }

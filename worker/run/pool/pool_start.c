@@ -5,6 +5,7 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 
 #include "pools.h"
@@ -24,8 +25,7 @@ void place_start(struct place *p)
     struct pool *pool = p->pool;
     p->n_runs = 0;
     p->was_told = p->is_retired = 0;
-    p->state = PLACE_EMPTY;
-    p->due_ms = INT64_MAX;
+    place_enter(p, PLACE_EMPTY, INT64_MAX);
     p->resident.is_template = p == pool->template;
     if (p == pool->template && pool->must_not_fork)
         return;
@@ -42,21 +42,6 @@ void place_start(struct place *p)
     }
 }
 
-/* Returns how long a start may take, or 0 if there is no limit. */
-static int64_t timeout_of(const struct pool *pool)
-{
-    return pool->how->start_timeout_ms > 0 ? pool->how->start_timeout_ms
-                                           : pool->pools->o.start_timeout_ms;
-}
-
-static void starting_set_due(struct place *p, int64_t due_ms)
-{
-    int64_t timeout_ms = timeout_of(p->pool);
-    if (timeout_ms > 0 && p->began_ms + timeout_ms < due_ms)
-        due_ms = p->began_ms + timeout_ms;
-    place_set_due(p, due_ms);
-}
-
 /* Its stderr is held back at first: if the start fails, the log has the
  * traceback, once for all processes. */
 void place_await_hello(struct place *p)
@@ -64,27 +49,27 @@ void place_await_hello(struct place *p)
     log_debug(p->pool->pools->o.log, log_event("child"),
               log_text("program", pool_name(p->pool)),
               log_n("pid", p->resident.kid.pid));
-    p->state = PLACE_STARTING;
     p->began_ms = clock_mono_ms();
     p->resident.lines[PIPE_ERR].is_held = 1;
-    starting_set_due(p, resident_is_attached(&p->resident)
-                            ? INT64_MAX
-                            : p->began_ms + SLOW_MS);
+    place_enter(p, PLACE_STARTING,
+                resident_is_attached(&p->resident)
+                    ? INT64_MAX
+                    : p->began_ms + MIN(SLOW_MS, p->pool->start_timeout_ms));
 }
 
 void place_starting_due(struct place *p, int64_t now_ms)
 {
     struct pool *pool = p->pool;
     struct resident *r = &p->resident;
-    int64_t timeout_ms = timeout_of(pool);
+    int64_t left_ms = pool->start_timeout_ms - (now_ms - p->began_ms);
     char why[60];
     if (r->at_eof) {
         resident_break(r, "it closed its socket");
         return;
     }
-    if (timeout_ms > 0 && now_ms >= p->began_ms + timeout_ms) {
+    if (left_ms <= 0) {
         snprintf(why, sizeof(why), "no hello within %.12g s",
-                 (double)timeout_ms / 1000);
+                 (double)pool->start_timeout_ms / 1000);
         resident_break(r, why);
         return;
     }
@@ -97,28 +82,23 @@ void place_starting_due(struct place *p, int64_t now_ms)
                  log_text("text", "it is still starting: the worker waits"));
         pools_wake(pool->pools);
     }
-    starting_set_due(p, now_ms + SLOW_AGAIN_MS);
+    place_set_due(p, now_ms + MIN(SLOW_AGAIN_MS, left_ms));
 }
 
-/* Keeps how its process started, for children_executor_news. The error is NULL
- * if it has said hello. */
-static void place_report(struct place *p, const char *error, json_t *settings,
-                         json_t *url)
+/* Keeps how its process has started, for children_executor_news: either an error,
+ * or parts of its hello, which it takes. */
+static void place_report(struct place *p, const char *error, json_t *hello)
 {
     struct pools *ps = p->pool->pools;
-    if (!p->pool->how->reports || (error != NULL && ps->news.error[0] != '\0'))
+    if (error != NULL && ps->news.error[0] != '\0')
         return;
     snprintf(ps->news.error, sizeof(ps->news.error), "%.299s",
              error != NULL ? error : "");
     buf_clear(&ps->news.stderr_tail);
     if (error != NULL && p->resident.has_capture)
         capture_stderr(&p->resident.capture, NEWS_BYTES, &ps->news.stderr_tail);
-    json_decref(ps->news.functions);
-    json_decref(ps->news.settings);
-    json_decref(ps->news.url);
-    ps->news.functions = json_incref(p->hello.functions);
-    ps->news.settings = json_incref(settings);
-    ps->news.url = json_incref(url);
+    json_decref(ps->news.hello);
+    ps->news.hello = hello;
     ps->news.is_new = 1;
 }
 
@@ -139,14 +119,14 @@ void abilities_forget(struct abilities *a)
 {
     json_decref(a->functions);
     json_decref(a->concurrent);
-    *a = (struct abilities){.collects = -1};
+    *a = (struct abilities){0};
 }
 
 static void abilities_read(struct abilities *a, const json_t *frame)
 {
     const json_t *concurrent = json_object_get(frame, "concurrent");
     abilities_forget(a);
-    a->collects = json_is_true(json_object_get(frame, "collect"));
+    a->cannot_collect = !json_is_true(json_object_get(frame, "collect"));
     a->functions = names_read(json_object_get(frame, "functions"));
     a->concurrent =
         json_is_true(concurrent) ? json_true() : names_read(concurrent);
@@ -202,15 +182,18 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
     abilities_read(&pool->hello, frame);
     p->n_pings = p->pinged_ms = 0;
     p->is_stalled = p->was_stalled = 0;
-    json_t *settings = settings_read(json);
-    place_report(p, NULL, settings, json_object_get(frame, "url"));
-    json_decref(settings);
+    if (pool->how->reports)
+        place_report(p, NULL,
+                     json_pack("{s:O*, s:o*, s:O*}", "functions",
+                               p->hello.functions, "settings",
+                               settings_read(json), "url",
+                               json_object_get(frame, "url")));
     pool->n_warned = 0;
     pool->noted_ms = 0;
     place_rest(p);
 }
 
-/* ---- Starts that fail ---------------------------------------------------- */
+/* ---- Ends, and starts that fail ------------------------------------------ */
 
 /* A further place need not try again while another one does. */
 static int place_may_give_up(const struct place *p)
@@ -225,14 +208,12 @@ static int place_may_give_up(const struct place *p)
     return 0;
 }
 
-void place_back_off(struct place *p, const char *what)
+/* Logs `what`, and starts the next process after a pause. */
+static void place_back_off(struct place *p, const char *what)
 {
     const struct log *log = p->pool->pools->o.log;
-    int64_t wait_ms = BACK_OFF_MS;
-    for (int i = 0; i < p->n_failures && wait_ms < BACK_OFF_MAX_MS; i++)
-        wait_ms *= 2;
-    if (wait_ms > BACK_OFF_MAX_MS)
-        wait_ms = BACK_OFF_MAX_MS;
+    int64_t wait_ms =
+        MIN(BACK_OFF_MS << MIN(p->n_failures, 16), BACK_OFF_MAX_MS);
     p->n_failures++;
     int is_first = p->n_failures > p->pool->n_warned;
     if (is_first)
@@ -244,7 +225,7 @@ void place_back_off(struct place *p, const char *what)
                   place_may_give_up(p) ? INT64_MAX : clock_mono_ms() + wait_ms);
 }
 
-void place_describe_end(const struct place *p, char *text, size_t cap)
+static void place_describe_end(const struct place *p, char *text, size_t cap)
 {
     const struct resident *r = &p->resident;
     if (r->fault[0] != '\0')
@@ -294,24 +275,63 @@ void place_fail_start(struct place *p)
 {
     struct pool *pool = p->pool;
     struct resident *r = &p->resident;
+    char why[ERROR_BYTES_MAX + 1];
     p->state = PLACE_EMPTY;
     place_describe_end(p, pool->fault, sizeof(pool->fault));
     if (r->fault[0] != '\0')
         snprintf(pool->fault, sizeof(pool->fault), "%s", r->fault);
-    place_report(p,
-                 r->status == 0 ? "the child ended without naming a task"
-                                : pool->fault,
-                 NULL, NULL);
-    if (pool->how->reports)
+    if (pool->how->reports) {
+        place_report(p,
+                     r->status == 0 ? "the child ended without naming a task"
+                                    : pool->fault,
+                     NULL);
         echo_drop(&r->lines[PIPE_ERR]);
-    else
+    } else {
         echo_end(r->home->echo, &r->lines[PIPE_ERR]);
+    }
     cause_add(r, pool->fault, sizeof(pool->fault));
     place_back_off(p, pool->fault);
-    for (struct pool_run *e = pool->first; e != NULL; e = pool->first) {
-        queue_remove(e);
-        pool_run_give_back(e, r);
-    }
+    loss_describe(r, "the child did not start: ", why);
+    while (pool->first != NULL)
+        pool_run_give_back(pool->first, why);
     resident_ignore(r);
     pools_wake(pool->pools);
+}
+
+/* If the pool lacks a process now, it gets one at once. But if this one has
+ * failed before its first run, the next follows after a pause. */
+void place_on_gone(struct resident *r)
+{
+    struct place *p = (struct place *)r;
+    int had_run = p->run != NULL || p->n_runs > 0;
+    char text[300];
+    abilities_forget(&p->hello);
+    json_decref(p->counts);
+    p->counts = NULL;
+    if (p == p->pool->template)
+        template_forget_ask(p->pool);
+    pools_wake(p->pool->pools);
+    if (p->state == PLACE_STARTING) {
+        place_fail_start(p);
+        return;
+    }
+    place_enter(p, PLACE_EMPTY, INT64_MAX);
+    place_lose_runs(p);
+    resident_ignore(r);
+    echo_end(r->home->echo, &r->lines[PIPE_ERR]);
+    place_describe_end(p, text, sizeof(text));
+    if (had_run || (p->was_told && !p->is_retired)) {
+        if (!p->was_told)
+            log_info(p->pool->pools->o.log, log_event("child"),
+                     log_text("program", pool_name(p->pool)),
+                     log_text("error", text));
+        p->n_failures = 0;
+        if (sharing_census(p->pool).n_staying < p->pool->n_kept)
+            place_start(p);
+        else
+            template_feed(p->pool);
+        pool_feed(p->pool);
+    } else {
+        place_back_off(p, text);
+    }
 }

@@ -57,7 +57,7 @@ void pools_set_due(struct executor *executor, struct run *run, int64_t due_ms)
     struct pool_run *e = going_get(run);
     (void)executor;
     if (e != NULL)
-        pool_run_set_due(e, e->place, due_ms);
+        pool_run_set_due(e, due_ms);
 }
 
 /* A run that has no process yet gets "leave" in its frame "run". */

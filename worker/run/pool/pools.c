@@ -24,17 +24,6 @@
 
 /* ---- The executor -------------------------------------------------------- */
 
-static void over_deliver(struct pools *ps)
-{
-    struct pool_run *e = ps->over;
-    ps->over = NULL;
-    while (e != NULL) {
-        struct pool_run *next = e->next;
-        pool_run_end(e, RUN_FAILED); /* unless e->ending says otherwise */
-        e = next;
-    }
-}
-
 static int64_t pools_tick(struct executor *e, int64_t now_mono_ms)
 {
     struct pools *ps = (struct pools *)e;
@@ -44,12 +33,8 @@ static int64_t pools_tick(struct executor *e, int64_t now_mono_ms)
     for (struct place *p = ps->places; p < ps->places_end; p++)
         if (p->due_ms <= now_mono_ms)
             place_due(p, now_mono_ms);
-    for (struct pool *pool = ps->pools; pool < ps->pools + ps->n_pools;
-         pool++) {
-        next_ms = sooner(next_ms, sharing_tick(pool, now_mono_ms));
-        next_ms = sooner(next_ms, pool_pause_tick(pool, now_mono_ms));
-        next_ms = sooner(next_ms, pool_surplus_tick(pool, now_mono_ms));
-    }
+    for (int i = 0; i < ps->n_pools; i++)
+        next_ms = sooner(next_ms, pool_tick(&ps->pools[i], now_mono_ms));
     for (struct place *p = ps->places; p < ps->places_end; p++)
         next_ms = sooner(next_ms, p->due_ms);
     ps->next_ms = next_ms;
@@ -61,20 +46,9 @@ static void pools_on_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct pools *ps = arg;
     (void)fd, (void)what;
-    over_deliver(ps);
+    pools_deliver(ps);
     pools_tick(&ps->executor, clock_mono_ms());
     pools_set_timer(ps, clock_mono_ms());
-}
-
-/* A run that was taken before has come to a pool that retires: starts a process
- * for it. */
-static void pool_recall(struct pool *pool)
-{
-    for (int k = 0; k < pool->n_reached && pool->first != NULL; k++)
-        if (place_is_unused(&pool->places[k])) {
-            place_start(&pool->places[k]);
-            break;
-        }
 }
 
 static struct pool *pool_find(const struct pools *ps, const void *how)
@@ -97,13 +71,18 @@ static void pools_start(struct executor *e, struct run *run)
     struct pool_run *r = pool_run_new(pool, run, clock_mono_ms());
     queue_insert(r, pool->last);
     pool_feed(pool);
-    if (run->is_alone && r->place == NULL && r->error[0] == '\0') {
+    if (r->place != NULL || r->error[0] != '\0')
+        return;
+    if (run->is_alone)
         pool_run_say_wait(r, "turn", "It waits for a process to itself.");
-        pools_look_at(ps, r->came_ms + TURN_MS);
-    }
-    pools_look_at(ps, pool_surplus_due_ms(pool));
-    if (ps->is_retiring)
-        pool_recall(pool);
+    pools_look_at(ps, r->came_ms + WAIT_MS);
+}
+
+static void waiting_stop(struct pool_run *e)
+{
+    queue_remove(e);
+    e->ending = RUN_STOPPED;
+    pool_run_end_soon(e);
 }
 
 static void pools_stop(struct executor *e, struct run *run, int at_once)
@@ -116,8 +95,7 @@ static void pools_stop(struct executor *e, struct run *run, int at_once)
     if (p == NULL) {
         if (r->ending != RUN_COMPLETED || r->error[0] != '\0')
             return; /* it is over already */
-        queue_remove(r);
-        pool_run_is_over(r, RUN_STOPPED);
+        waiting_stop(r);
         return;
     }
     if (p->state == PLACE_EMPTY)
@@ -150,9 +128,7 @@ static void pools_free(struct pools *ps)
     string_list_free(ps->home.env);
     buf_close(&ps->frame);
     buf_close(&ps->news.stderr_tail);
-    json_decref(ps->news.functions);
-    json_decref(ps->news.settings);
-    json_decref(ps->news.url);
+    json_decref(ps->news.hello);
     free(ps->places);
     free(ps->pools);
     free(ps);
@@ -174,7 +150,7 @@ static void place_end(struct place *p)
         template_forget_ask(p->pool);
     if (p->state == PLACE_IDLE || p->state == PLACE_TEMPLATE ||
         resident_is_attached(&p->resident))
-        place_tell(p, "exit", 0);
+        place_send(p, json_pack("{s:s}", "type", "exit"));
     else if (p->run != NULL || p->state == PLACE_STARTING)
         resident_kill(&p->resident);
 }
@@ -182,7 +158,6 @@ static void place_end(struct place *p)
 /* Ends runs that the worker has not ended. */
 static void runs_end(struct pools *ps)
 {
-    over_deliver(ps);
     for (struct place *p = ps->places; p < ps->places_end; p++) {
         for (struct pool_run *e = p->run; e != NULL; e = e->next)
             e->ending = RUN_STOPPED;
@@ -190,11 +165,9 @@ static void runs_end(struct pools *ps)
         place_lose_runs(p);
     }
     for (int i = 0; i < ps->n_pools; i++)
-        for (struct pool_run *e; (e = ps->pools[i].first) != NULL;) {
-            queue_remove(e);
-            e->ending = RUN_STOPPED;
-            pool_run_end(e, RUN_STOPPED);
-        }
+        while (ps->pools[i].first != NULL)
+            waiting_stop(ps->pools[i].first);
+    pools_deliver(ps);
 }
 
 static void pools_close(struct executor *e)
@@ -221,18 +194,17 @@ void children_executor_retire(struct executor *e)
 void children_executor_ready(struct executor *e)
 {
     struct pools *ps = (struct pools *)e;
-    for (int i = 0; i < ps->n_pools && !ps->is_ready; i++)
-        if (ps->pools[i].how->attach_fd > 0)
-            place_tell(ps->pools[i].places, "ready", 0);
+    if (ps->attached != NULL && !ps->is_ready)
+        place_send(ps->attached, json_pack("{s:s, s:s}", "type", "ready",
+                                           "worker", ps->o.worker));
     ps->is_ready = 1;
 }
 
 void children_executor_declare(struct executor *e)
 {
     struct pools *ps = (struct pools *)e;
-    for (int i = 0; i < ps->n_pools && ps->is_ready; i++)
-        if (ps->pools[i].how->attach_fd > 0)
-            place_tell(ps->pools[i].places, "declare", 0);
+    if (ps->attached != NULL && ps->is_ready)
+        place_send(ps->attached, json_pack("{s:s}", "type", "declare"));
 }
 
 void children_executor_terminating(struct executor *e)
@@ -241,7 +213,7 @@ void children_executor_terminating(struct executor *e)
     for (int i = 0; i < ps->n_pools && !ps->is_terminating; i++) {
         struct place *template = ps->pools[i].template;
         if (template != NULL && template->state == PLACE_TEMPLATE)
-            place_tell(template, "terminating", 0);
+            place_send(template, json_pack("{s:s}", "type", "terminating"));
     }
     ps->is_terminating = 1;
 }
@@ -258,9 +230,9 @@ int children_executor_news(struct executor *e, struct child_news *news)
     if (!ps->news.is_new)
         return 0;
     ps->news.is_new = 0;
-    news->functions = ps->news.functions;
-    news->settings = ps->news.settings;
-    news->url = json_string_value(ps->news.url);
+    news->functions = json_object_get(ps->news.hello, "functions");
+    news->settings = json_object_get(ps->news.hello, "settings");
+    news->url = json_string_value(json_object_get(ps->news.hello, "url"));
     news->error = ps->news.error[0] != '\0' ? ps->news.error : NULL;
     news->stderr_tail = tail->len > 0 ? tail->data : "";
     return 1;
@@ -289,13 +261,18 @@ static void pool_add(struct pools *ps, const struct child_pool *how)
     int n = most_processes(ps, how);
     enum echo_mode mode =
         how->log_output != ECHO_UNSET ? how->log_output : ps->o.log_output;
-    *pool = (struct pool){.pools = ps,
-                          .how = how,
-                          .places = ps->places_end,
-                          .n_places = n,
-                          .hello.collects = -1};
+    int64_t start_ms = how->start_timeout_ms > 0 ? how->start_timeout_ms
+                                                 : ps->o.start_timeout_ms;
+    *pool =
+        (struct pool){.pools = ps,
+                      .how = how,
+                      .places = ps->places_end,
+                      .n_places = n,
+                      .start_timeout_ms = start_ms > 0 ? start_ms : INT64_MAX};
     pool->n_kept = pool->n_reached =
         how->n_kept > 0 && how->n_kept < n ? how->n_kept : n;
+    if (how->attach_fd > 0)
+        ps->attached = pool->places;
     pool->template = how->preloads ? &pool->places[n] : NULL;
     for (int i = 0; i < n + how->preloads; i++) {
         struct place *p = ps->places_end++;

@@ -3,8 +3,8 @@
  * place holds one of these processes, and then the one that replaces it.
  *
  *     pools.c         the executor, through which the worker uses its pools
- *     pool_place.c    the runs and frames of one process, and its end
- *     pool_start.c    the way from the start of a process to its hello
+ *     pool_place.c    the runs and frames of one process
+ *     pool_start.c    the start of a process, its hello and its end
  *     pool_fork.c     the template that a pool's processes are forks of
  *     pool_sharing.c  how many processes there are, and which one gets a run
  *     pool_disturb.c  which runs go back because their process was disturbed
@@ -25,11 +25,8 @@
 
 #define NEWS_BYTES 4000 /* of the stderr of a child that did not start */
 #define EXIT_MS    5000 /* from "exit", or the end of its socket, to SIGKILL */
-#define TURN_MS    5000 /* that a run which must be alone waits for a process */
-
-#define CANNOT_COLLECT                                                         \
-    "the child cannot take many tasks in one call: upgrade it, or remove "     \
-    "\"collect\""
+#define WAIT_MS    500 /* between two looks at the runs that wait for a process */
+#define STALL_MS   500 /* from a ping without a pong to a stall */
 
 struct member;
 struct place;
@@ -87,7 +84,7 @@ enum place_state {
 struct abilities {
     struct json_t *functions;  /* NULL means that it knows any. */
     struct json_t *concurrent; /* These can share. It may be true, or NULL. */
-    int collects; /* It takes many tasks in one call; -1 before any hello. */
+    int cannot_collect;        /* It does not take many tasks in one call. */
 };
 
 struct place {
@@ -111,7 +108,7 @@ struct place {
     struct abilities hello;
 
     /* At most one ping is without its pong at a time. */
-    int64_t n_pings;
+    long long n_pings;
     int64_t pinged_ms; /* when that ping was sent; 0 if there is none */
     int64_t watch_ms;  /* when stall_look has something to do */
     int is_stalled;    /* The pong is late. */
@@ -142,6 +139,7 @@ struct pool {
     int n_ahead;         /* how many quick runs may wait: see pool_room.c */
     struct pause pause;  /* of functions whose runs were "unrun" */
 
+    int64_t start_timeout_ms; /* how long a process may take to say hello */
     int64_t noted_ms; /* when the log last said that a start takes long */
     int n_warned;     /* the most failures in a row that the log has shown */
     char fault[TROUBLE_CAP]; /* why the last start has failed, or "" */
@@ -176,6 +174,7 @@ struct pools {
     struct pool *pools;
     int n_pools;
     struct place *places, *places_end; /* those of all pools */
+    struct place *attached;            /* that of an application, or NULL */
     struct event *timer;    /* It fires at next_ms, or at once for `over`. */
     int64_t next_ms;        /* Nothing is due before this time. */
     int is_retiring;        /* Idle processes exit, and none is started. */
@@ -187,8 +186,8 @@ struct pools {
     struct buf frame;       /* Each frame is written here. */
     struct {                /* what struct child_news points to */
         int is_new;
-        struct json_t *functions, *settings, *url;
-        char error[300]; /* "" if there is none */
+        struct json_t *hello; /* its functions, settings and url */
+        char error[300];      /* "" if there is none */
         struct buf stderr_tail;
     } news;
 };
@@ -205,8 +204,7 @@ void pools_wake(const struct pools *ps);
 const char *pool_name(const struct pool *pool);
 /* Returns 0 if the pool retires and no run waits. */
 int pool_is_needed(const struct pool *pool);
-/* Gives waiting runs to processes, and starts processes for the rest. */
-void pool_feed(struct pool *pool);
+void place_enter(struct place *p, enum place_state state, int64_t due_ms);
 void place_set_due(struct place *p, int64_t due_ms);
 /* Has a busy place looked at by then. */
 void place_look_at(struct place *p, int64_t due_ms);
@@ -214,6 +212,8 @@ void place_look_at(struct place *p, int64_t due_ms);
 int place_is_unused(const struct place *p);
 /* Does what is due. */
 void place_due(struct place *p, int64_t now_ms);
+/* Sends the run to its process, which is idle or has room. */
+void place_take(struct place *p, struct pool_run *e);
 /* Its process has no run: gives it one, or ends it if it is not needed. */
 void place_rest(struct place *p);
 /* Its process takes no more runs, and ends when those that it has have. */
@@ -223,12 +223,12 @@ void place_vacate(struct place *p);
 /* Tells the process to exit. */
 void place_dismiss(struct place *p);
 void place_kill(struct place *p);
-/* Sends "exit", "ready", "declare" or "terminating", or "ping" with the number n. */
-void place_tell(struct place *p, const char *type, int64_t n);
+/* Sends the object as a frame, and takes it. */
+void place_send(struct place *p, struct json_t *object);
 /* Sends a ping, unless one still waits for its pong. */
 void place_ping(struct place *p, int64_t now_ms);
 /* Ends a run with the answer that it has kept. */
-void place_hear_kept(struct place *p, struct pool_run *e);
+void place_hear_kept(struct pool_run *e);
 /* Its process is gone: ends its runs, or queues one again. */
 void place_lose_runs(struct place *p);
 /* These are the callbacks of struct resident_home. */
@@ -237,7 +237,6 @@ void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
                     const char *json);
 void place_on_silent(struct resident *r);
 void place_on_caught_up(struct resident *r);
-void place_on_gone(struct resident *r);
 
 /* ---- pool_start.c -------------------------------------------------------- */
 
@@ -252,10 +251,7 @@ void place_on_hello(struct place *p, const struct json_t *frame,
                     const char *json);
 /* It got no process, or that ended before hello: waiting runs go back. */
 void place_fail_start(struct place *p);
-/* Logs `what`, and starts the next process after a pause. */
-void place_back_off(struct place *p, const char *what);
-/* Writes how its process has ended, for the log. */
-void place_describe_end(const struct place *p, char *text, size_t cap);
+void place_on_gone(struct resident *r);
 
 /* ---- pool_fork.c --------------------------------------------------------- */
 
@@ -287,37 +283,28 @@ void place_review(struct place *p);
 void place_cancel_late(struct place *p, int64_t now_ms);
 /* Handles timeouts, ends of grace periods, and answers that wait. */
 void place_runs_due(struct place *p, int64_t now_ms);
-void pool_run_set_due(struct pool_run *e, struct place *p, int64_t due_ms);
+void pool_run_set_due(struct pool_run *e, int64_t due_ms);
 
 /* ---- pool_room.c --------------------------------------------------------- */
 
 void pool_room(struct pool *pool, struct room_query *q);
-/* A run of the function was "unrun": the pool takes none of it for a while. */
-void pool_pause(struct pool *pool, const char *function, const char *why);
-/* Ends the pause if it is over. Returns when it will be. */
-int64_t pool_pause_tick(struct pool *pool, int64_t now_ms);
+/* Returns why a process with this hello cannot run the function, or NULL. */
+const char *abilities_lack(const struct abilities *a, const char *function,
+                           int collects);
 /* Learns from a run that was answered how many to take ahead. */
 void pool_note_answer(struct pool *pool, const struct pool_run *e,
                       int64_t now_ms);
-/* Returns when runs will have waited too long. */
-int64_t pool_surplus_due_ms(const struct pool *pool);
-/* Gives these back. Returns when to call it again. */
-int64_t pool_surplus_tick(struct pool *pool, int64_t now_ms);
+/* Ends a pause that is over, and looks after the runs that wait. Returns when to
+ * call it again. */
+int64_t pool_tick(struct pool *pool, int64_t now_ms);
 
 /* ---- pool_sharing.c ------------------------------------------------------ */
 
 struct census sharing_census(const struct pool *pool);
-/* Can the process do that run beside others? */
-int sharing_is_concurrent(const struct place *p, const struct pool_run *e);
-/* Returns the process for a run, or NULL if the run has to wait. */
-struct place *sharing_find_place(struct pool *pool, const struct pool_run *e);
-/* May later runs pass this one, which has to wait? They may if it must be alone
- * and a process already does such runs in turn. */
-int sharing_lets_pass(const struct pool *pool, const struct pool_run *e);
-/* Starts the processes that this run and those behind it may get. */
-void sharing_grow(struct pool *pool, const struct pool_run *e);
-/* Makes way for runs that must be alone. Returns when to call it again. */
-int64_t sharing_tick(struct pool *pool, int64_t now_ms);
+/* Gives waiting runs to processes, and starts processes for the rest. */
+void pool_feed(struct pool *pool);
+/* Makes way for the waiting runs that must be alone. There must be one. */
+void sharing_make_way(struct pool *pool, int64_t now_ms);
 
 /* ---- pool_disturb.c ------------------------------------------------------ */
 
@@ -331,10 +318,6 @@ void stall_watch(struct place *p, int64_t now_ms);
 /* Sends the next ping, or notes that its pong is late. */
 void stall_look(struct place *p, int64_t now_ms);
 void stall_on_pong(struct place *p, int64_t now_ms);
-/* Returns how long the event loop may stand still once this run has to end. */
-int64_t stall_patience_ms(const struct pool_run *e);
-/* Has it stood still for so long? */
-int stall_is_lasting(const struct pool_run *e, int64_t now_ms);
 
 /* ---- pool_run.c ---------------------------------------------------------- */
 
@@ -346,9 +329,9 @@ void queue_remove(struct pool_run *e);
 
 struct pool_run *pool_run_new(struct pool *pool, struct run *run,
                               int64_t now_ms);
-/* Sends it to a process, and its timeout begins. After -1, its error says why
+/* Sends it to its process, and its timeout begins. After -1, its error says why
  * it was not sent. */
-int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms);
+int pool_run_begin(struct pool_run *e, int64_t now_ms);
 /* Asks its process to end it. */
 void pool_run_cancel(struct pool_run *e, enum run_outcome why);
 /* Shows in the task's status what the run waits for. `word` is for the verb
@@ -368,14 +351,16 @@ void pool_run_give_up(struct pool_run *e);
 /* Such a run has ended after all. Calls on_return, and frees it. */
 void pool_run_return(struct pool_run *e);
 /* Its process is gone. Calls on_done. */
-void pool_run_lose(struct pool_run *e, struct resident *r, const char *prefix);
-/* The process that it waited for did not start. on_done comes from the loop. */
-void pool_run_give_back(struct pool_run *e, struct resident *r);
-/* Ends a run without a process; on_done comes from the loop. RUN_FAILED: its
- * error says why. */
-void pool_run_is_over(struct pool_run *e, enum run_outcome outcome);
-/* Does the same, but calls on_done at once. */
-void pool_run_end(struct pool_run *e, enum run_outcome outcome);
+void pool_run_lose(struct pool_run *e);
+/* Writes the prefix, and then how the process has ended. */
+void loss_describe(struct resident *r, const char *prefix,
+                   char error[ERROR_BYTES_MAX + 1]);
+/* Takes a run out of the queue, and ends it soon as "unrun". */
+void pool_run_give_back(struct pool_run *e, const char *why);
+/* Ends a run without a process, by its `ending` or else by its `error`. The
+ * timer then calls pools_deliver, which calls on_done for all such runs. */
+void pool_run_end_soon(struct pool_run *e);
+void pools_deliver(struct pools *ps);
 /* These two are for executor_ops. */
 int pools_news(struct executor *executor, struct run *run,
                struct run_news *news);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 // A map whose entries come and go by the thousand. Each table that a Map has outgrown
 // keeps its entries, and points to the next table. Once one of them has grown old, all
-// later entries live until a full collection. So a roster takes a new Map now and then.
+// later entries live until a full collection. So this one takes a new Map now and then.
 'use strict';
 
 const DELETES = 256; // at least, until then
 
 /** @template K, V */
-class Roster {
+class ChurnMap {
     /** @type {Map<K, V>} */
     #map = new Map();
     #nDeletes = 0;
@@ -41,4 +41,4 @@ class Roster {
     }
 }
 
-module.exports = {Roster};
+module.exports = {ChurnMap};

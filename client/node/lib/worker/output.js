@@ -7,14 +7,14 @@ const fs = require('node:fs');
 const {syncBuiltinESMExports} = require('node:module');
 const {StringDecoder} = require('node:string_decoder');
 
-const {Roster} = require('../base/churn_map.js');
+const {ChurnMap} = require('../base/churn_map.js');
 const {current} = require('../runs/current.js');
 
 /** @typedef {import('./run.js').Run} Run */
 /** @typedef {{run: Run, isCopy: boolean, decoders: StringDecoder[]}} Tap */
 
-/** @type {Roster<Run, Tap>} a WeakMap would keep each run until a full collection */
-const taps = new Roster();
+/** @type {ChurnMap<Run, Tap>} a WeakMap would keep each run until a full collection */
+const taps = new ChurnMap();
 let isWatching = false;
 
 /** @returns {Tap | undefined} */

@@ -5,7 +5,7 @@
 'use strict';
 const fs = require('node:fs');
 
-const {Roster} = require('../base/churn_map.js');
+const {ChurnMap} = require('../base/churn_map.js');
 const {moduleName, sourceChecksum} = require('../functions/origin.js');
 const {registry} = require('../functions/registry.js');
 const {current} = require('../runs/current.js');
@@ -87,8 +87,8 @@ class Child {
     #reader = new FrameReader();
     /** @type {Buffer[]} */
     #unsent = [];
-    /** @type {Roster<string, Going>} by runId */
-    #runs = new Roster();
+    /** @type {ChurnMap<string, Going>} by runId */
+    #runs = new ChurnMap();
     #outcomes = new Outcomes();
     /** @type {Set<string>} functions that were logged for blocking */
     #blockers = new Set();
@@ -119,12 +119,6 @@ class Child {
         return this.#runs.size === 0;
     }
 
-    /** Is the run under way here?
-     * @param {Run | undefined} run */
-    has(run) {
-        return this.#going(run) !== undefined;
-    }
-
     /** @param {object | string} frame
      * @param {boolean} mayWait for one microtask, to share a write with other runs */
     send(frame, mayWait = false) {
@@ -139,12 +133,9 @@ class Child {
     #flush() {
         const all = this.#unsent;
         this.#unsent = [];
-        if (!this.#isOver && all.length > 0)
-            this.#write(all.length === 1 ? all[0] : Buffer.concat(all));
-    }
-
-    /** @param {Buffer} bytes */
-    #write(bytes) {
+        if (this.#isOver || all.length === 0)
+            return;
+        const bytes = all.length === 1 ? all[0] : Buffer.concat(all);
         const n = this.#writeAtOnce(bytes);
         if (n < bytes.length)
             this.#socket.write(bytes.subarray(n));
@@ -191,8 +182,6 @@ class Child {
 
     /** @param {Buffer} chunk */
     #hear(chunk) {
-        if (this.#isOver)
-            return;
         try {
             for (const frame of this.#reader.push(chunk))
                 this.#take(frame);
@@ -326,7 +315,7 @@ class Child {
      * @param {Going} going @param {string} frame */
     #draft(going, frame) {
         const nUnderWay = this.#runs.size - (this.#nTaken - this.#nBegun);
-        if (nUnderWay > 1 && going.hasDrafts && !going.fault && this.has(going.run))
+        if (nUnderWay > 1 && going.hasDrafts && !going.fault && this.#going(going.run))
             this.#sendLast(going.run, `{"draft":true,${(going.early ?? frame).slice(1)}`);
         return frame;
     }
@@ -383,7 +372,7 @@ class Child {
     #watch(going, working, resolve, reject, prepare) {
         const settle = (how, outcome) => this.#outcomes.hold(() => {
             going.giveUp = undefined;
-            if (going.hasDrafts && !this.has(going.run)) // It was reported as lingering.
+            if (going.hasDrafts && !this.#going(going.run)) // It was reported as lingering.
                 this.send({type: 'settled', run: going.run.runId});
             if (going.fault)
                 reject(going.fault.error);
