@@ -171,7 +171,8 @@ if(lua51_FOUND)
 
   add_library(stint-memory MODULE core/text/buf.c core/err.c
               core/text/sha1.c)
-  target_link_libraries(stint-memory PRIVATE stintmemory stint_build)
+  target_link_libraries(stint-memory PRIVATE
+    stintmemory PkgConfig::openssl stint_build)
   target_link_options(stint-memory PRIVATE
     -Wl,--version-script=${PROJECT_SOURCE_DIR}/testing/memory/module.map)
   set_target_properties(stint-memory PROPERTIES
