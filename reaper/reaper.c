@@ -4,6 +4,7 @@
  * after a period. One call at a time and group. */
 #include "reaper.h"
 
+#include <hiredis/hiredis.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,7 +28,8 @@ enum duty {
     DUTY_SETTLE = 16,
     DUTY_DELIVER = 32,
     DUTY_SAMPLE = 64,
-    DUTY_SETTINGS = 128
+    DUTY_SETTINGS = 128,
+    DUTY_ASK_OLD = 256
 };
 
 /* No worker is there for a broadcast: try again after this time. */
@@ -156,8 +158,10 @@ void reaper_missed(struct reaper *r, const char *group)
 /* It answers. */
 static void reaper_met(struct reaper_group *g, int64_t now_ms)
 {
-    if (g->missed)
+    if (g->missed) {
         g->hold_mono_ms = now_ms + g->reaper->lease_ms;
+        g->is_in_touch = 0;
+    }
     g->missed = 0;
 }
 
@@ -247,6 +251,8 @@ static void reaper_on_duty(const struct redisReply *reply,
     int64_t now_ms = r->clock();
     g->busy = 0;
     reaper_heard(r);
+    if (g->doing == SCRIPT_SAMPLE)
+        g->is_in_touch = reply != NULL;
     if (reply == NULL) {
         /* NOSCRIPT only means: call again. Samples may be missed. */
         if (err->code != STINT_NOSCRIPT && g->doing != SCRIPT_SAMPLE)
@@ -263,6 +269,8 @@ static void reaper_on_duty(const struct redisReply *reply,
             g->sample_mono_ms = g->idle_mono_ms = now_ms + SAMPLE_AGAIN_MS;
             if (g->sample_mono_ms < g->look_mono_ms)
                 g->look_mono_ms = g->sample_mono_ms;
+        } else if (r->caller->no_functions) {
+            g->due |= DUTY_ASK_OLD;
         }
         reaper_next(g, now_ms); /* the next look is at its time */
         return;
@@ -454,6 +462,17 @@ static int reaper_starts_over(const struct reaper_group *g)
     return g->script_losses != r->script_losses;
 }
 
+static void reaper_on_old(const struct redisReply *reply,
+                          const struct stint_err *err, void *arg)
+{
+    struct reaper_group *g = arg;
+    const struct redisReply *exists = reply_at(reply, 0);
+    (void)err; /* Without an answer, Redis may have them. */
+    g->has_old_scripts = exists == NULL || exists->integer != 0;
+    g->busy = 0;
+    reaper_go_on(g);
+}
+
 /* ---- Duties ---------------------------------------------------------------- */
 
 /* Ids spread tasks evenly over the parts of a group. */
@@ -484,6 +503,10 @@ static void reaper_call(struct reaper_group *g, enum script_id id)
     }
     if (id == SCRIPT_PRUNE)
         args_add_i64(&a, reaper_retains(g));
+    if (id == SCRIPT_SAMPLE) {
+        args_add_i64(&a, !g->is_in_touch);
+        args_add_i64(&a, g->has_old_scripts);
+    }
     g->busy = 1;
     g->doing = id;
     reaper_send(g->reaper, id, g->name, &a, reaper_on_duty, g);
@@ -586,6 +609,12 @@ static void reaper_next(struct reaper_group *g, int64_t now_ms)
     if (g->due & DUTY_SETTINGS) {
         g->due &= ~DUTY_SETTINGS;
         reaper_copy_settings(g);
+        return;
+    }
+    if (g->due & DUTY_ASK_OLD) {
+        g->due &= ~DUTY_ASK_OLD;
+        g->busy = 1;
+        script_ask_old(g->reaper->caller, g->name, reaper_on_old, g);
         return;
     }
     if (g->due & DUTY_DELIVER) {

@@ -33,6 +33,8 @@ struct reaper_group {
     int64_t idle_mono_ms;   /* nor before, if nothing has happened */
     int is_counting;        /* the last sample asked for another one soon */
     int script_losses;      /* the reaper's number at the last sample */
+    int is_in_touch;        /* No call has failed since its last sample. */
+    int has_old_scripts;    /* Redis has the scripts of an older program. */
     char heard[48];     /* what wake said of that, and when the last sample */
     char sampled[48];   /* was taken */
     int has_settings;   /* it is an open part of a group in parts */

@@ -1,17 +1,14 @@
 -- Finds the schedules that an older version has stored, because that version kept no index
 -- (features/schedules.lua). The reaper searches all records in small steps, and adds what it finds
--- to the index. Until it has been through them once, readers search the rest themselves.
+-- to the index. It does so once. Until it has finished, readers search the rest themselves.
 --
 -- On a server without FUNCTION, an old program runs its own scripts. So it can store or change a
 -- schedule at any time, and leaves no trace but those scripts in Redis's cache, which Lua cannot
--- see. Therefore readers search all records while the cache has them (client/lib/look/schedules.c),
--- and the reaper starts over when the cache has been emptied.
---
--- The reaper also repeats its search every hour, for readers that cannot search all records, and
--- because a cursor skips records if Redis restarts during the search.
+-- see. While the cache has them, readers search all records (client/lib/look/schedules.c), and the
+-- reaper repeats its search every hour. It also starts over when the cache has been emptied.
 --
 -- Two fields of :ended say how far the search is. A group that needs only one step has neither.
---   indexed     the cursor in :state, or 0 between two searches
+--   indexed     the cursor in :state, or 0 when the search has ended
 --   indexed_at  when the last search ended
 local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
@@ -70,14 +67,18 @@ function old_schedules.start_over(base)
     redis.call('HDEL', base .. keys.ENDED, 'indexed', 'indexed_at')
 end
 
--- Takes the reaper's next steps, or only one with `is_busy`. Returns true if records are left.
-function old_schedules.index_some(base, now, is_busy)
+-- Takes the reaper's next steps, and returns true if records are left. `how` has these flags:
+--   is_busy          Take only one step.
+--   was_cut_off      Redis may have restarted, after which a cursor skips records.
+--   has_old_scripts  Redis's cache has the scripts of an old program.
+function old_schedules.index_some(base, now, how)
     local stored, ended_at = progress(base)
-    if stored == '0' and math.abs(now - (tonumber(ended_at) or 0)) < HOUR then
+    local is_stale = how.has_old_scripts and math.abs(now - (tonumber(ended_at) or 0)) >= HOUR
+    if stored == '0' and not is_stale then
         return false
     end
-    local most = is_busy and 1 or REAPER_STEPS
-    local cursor, steps = search(base, stored or '0', most, function(id, score)
+    local from = not how.was_cut_off and stored or '0'
+    local cursor, steps = search(base, from, how.is_busy and 1 or REAPER_STEPS, function(id, score)
         redis.call('ZADD', base .. keys.SCHEDULES, score, id)
     end)
     if cursor ~= '0' then

@@ -70,17 +70,37 @@ TEST(test_a_reader_finds_more_old_schedules_than_a_page_has)
     assert_int_equal(listed("0", 0), 40);
 }
 
-TEST(test_the_reaper_searches_again_after_an_hour)
+static void search_finish(const char *has_old_scripts)
 {
-    others_queue(300);
-    while (strstr(ASK("sample"), " 1") != NULL)
+    while (strstr(ASK("sample", "0", "0", has_old_scripts), " 1") != NULL)
         continue;
+}
+
+TEST(test_the_reaper_searches_again_only_beside_an_old_program)
+{
+    others_queue(700);
+    search_finish("0");
     old_store("s0");
+    search_finish("1");
     rules_now += HOUR;
-    while (strstr(ASK("sample"), " 1") != NULL)
-        continue;
+    search_finish("0");
+    REDIS("0", "ZCARD {stint:main}:schedules");
+    search_finish("1");
     REDIS("1", "ZCARD {stint:main}:schedules");
     assert_int_equal(listed("0", 0), 1);
+}
+
+/* A cursor from before a restart of Redis may be anywhere. This one is at the end. */
+TEST(test_a_search_that_was_cut_off_begins_anew)
+{
+    others_queue(700);
+    for (int i = 0; i < 20; i++)
+        old_store(rules_text("s%d", i));
+    REDIS("1", "HSET {stint:main}:ended indexed 1023");
+    ASK("sample", "0", "1");
+    search_finish("0");
+    REDIS("20", "ZCARD {stint:main}:schedules");
+    ASSERT_NO_WRITE(ASK("sample", "0", "1"));
 }
 
 TEST(test_the_reaper_starts_over_when_it_is_told_to)
