@@ -40,9 +40,9 @@
 
 #define ENTRY_BYTES_MAX     (8 * 1024 * 1024) /* one task: JSON may write a
                                              byte as six */
-#define FAMILY_TASKS        1000000       /* tasks, if some have parents in it:
-                                             they are held at once */
-#define FAMILY_MIB          1024          /* MiB of such tasks */
+#define FAMILY_TASKS        1000000       /* tasks, if some depend on others in
+                                             the file: all are held at once */
+#define FAMILY_MIB          1024          /* MiB of the tasks of such a file */
 #define CSV_COLUMNS_MAX     1000          /* columns */
 
 /* ---- Manual: a run -------------------------------------------------------- */
@@ -57,8 +57,8 @@
 #define PARENTS_BYTES_MAX   (16 * 1024 * 1024) /* results of all its parents:
                                              to write them holds a worker up for
                                              0.3 s */
-#define FRAME_BYTES_MAX     (4 * 1024 * 1024) /* the same, with the task, for
-                                             a function in a child process */
+#define FRAME_BYTES_MAX     (4 * 1024 * 1024) /* these results and the task
+                                             together, in a child process */
 #define SYNC_MS_MIN         100           /* `sync_output`, at least */
 
 /* ---- Manual: a workflow --------------------------------------------------- */
@@ -80,8 +80,8 @@
 #define SERVED_MAX          1024          /* parts of these groups: each has its
                                              heartbeats */
 #define FUNCTIONS_MAX       2048          /* functions */
-#define FUNCTION_NAMES_MAX  2304          /* functions, times one more than it
-                                             has keys: it asks Redis for each
+#define FUNCTION_NAMES_MAX  2304          /* functions x (encryption keys + 1):
+                                             it asks Redis for each
                                              function alone and with each key */
 #define CONCURRENCY_MAX     1000          /* `concurrency` */
 #define PREFETCH_MAX        1000          /* `prefetch` */

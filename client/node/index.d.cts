@@ -636,8 +636,8 @@ export interface TaskStatus {
      * fields are null then. It is there only if something cannot be decrypted. */
     locked?: string;
     /** When the task was first queued. If Stint has made the id, this is usually by the
-     * clock of the host that queued the task. For a task that an older release has queued
-     * with an id of your own, it is the `start_time`. */
+     * clock of the host that queued the task. If Redis has no record of that time, it is
+     * the `start_time`. */
     queued_time: string | null;
     /** The time before which the task does not start. */
     start_time: string | null;
