@@ -45,8 +45,12 @@ CASES = {
     'unlike_retry': Case('retry=3', n_functions=2, step=100),
     'lone': Case(step=1),
     'lone_retry': Case('retry=3', step=1),
+    'lone_limit': Case('retry=3 limit=api/customer-{i}', step=1),
     'handed': Case(step=1, is_handed=True),
     'handed_retry': Case('retry=3', step=1, is_handed=True),
+    'handed_limit': Case(
+        'retry=3 limit=api/customer-{key}', step=1, is_handed=True
+    ),
 }
 
 

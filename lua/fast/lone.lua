@@ -23,9 +23,12 @@ local parse_rules = require('task.rules').parse
 local series = require 'task.series'
 local events = require 'features.events'
 local kept_ids = require 'features.kept_ids'
+local limits = require 'features.limits'
 local measures = require 'features.measures'
+local newcomers = require 'features.newcomers'
 local offers = require 'features.offers'
 local watch = require 'features.watch'
+local admission = require 'queueing.admission'
 
 local byte, find, format = string.byte, string.find, string.format
 local match, sub = string.match, string.sub
@@ -157,6 +160,18 @@ local function hand_over(base, k, id, fn, task, tail, now, fence)
     offers.open(base, worker, score) -- The worker's offer was not used, so put it back.
 end
 
+-- Like hand_over, for a task with the limits of `line`. They must let it start at once.
+local function hand_over_limited(base, k, id, fn, task, tail, now, fence, line)
+    local w = {base = base} -- features/limits.lua keeps the values of limits here.
+    tail = tail .. limits.pair_of(line) .. ' slot=' .. num(now)
+    local worker = newcomers.may_start(w, line, now)
+        and hand_over(base, k, id, fn, task, tail, now, fence)
+    if worker then
+        newcomers.start(w, id, line, fence, now)
+    end
+    return worker
+end
+
 -- Puts a task into the queue of its priority. `turn` is its turn in the main queue, and `tail`
 -- has the key=value pairs of its record. `stop` is its stop_time as text, or nil. Returns false
 -- if the id is in use or a key has a wrong type.
@@ -187,11 +202,17 @@ local function enqueue(base, k, id, task, tail, priority, due, turn, stop)
 end
 
 -- Queues one small task whose rules are all ordinary (task/rules.lua), or starts it on a worker.
--- `waiter` is the name of a client that waits for the task, if any. Returns the reply of
--- queue_task.
+-- A task with limits can only be started here. `waiter` is the name of a client that waits for the
+-- task, if any. Returns the reply of queue_task.
 function lone.queue(base, argv, now, now_us, waiter)
     local id, fn, start, stop_text = argv[4], argv[5], argv[6], argv[7]
     local parsed = #argv == 9 and parse_rules(argv[8])
+    local line
+    if not parsed and #argv == 9 and start == '+0' and find(argv[8], 'limit=', 1, true) then
+        local named = admission.parse_limits(argv[8])
+        line = named.line
+        parsed = line and named.n_names <= limits.NAMES_MAX and parse_rules(named.rest)
+    end
     if not parsed or not parsed.is_ordinary or parsed.start_time then
         return nil
     end
@@ -204,7 +225,7 @@ function lone.queue(base, argv, now, now_us, waiter)
     end
     local k = keys_of(base)
     local parts, events_kept, turn, is_next = survey(base, k, id, fn, due, now)
-    if parts ~= (#argv[3] == 1 and '1' or sub(argv[3], 3)) then
+    if parts ~= (#argv[3] == 1 and '1' or sub(argv[3], 3)) or line and parts ~= '1' then
         return nil
     end
     local fence, tail = format('%d', now_us), parsed.text
@@ -218,9 +239,9 @@ function lone.queue(base, argv, now, now_us, waiter)
         tail = tail .. ' watch=' .. waiter
     end
     local worker = is_next and start == '+0' and parsed.is_handed and not stop
-        and hand_over(base, k, id, fn, task, tail, now, fence)
-    if not worker
-        and not enqueue(base, k, id, task, tail, parsed.priority or '0', due, turn, stop) then
+        and (line and hand_over_limited or hand_over)(base, k, id, fn, task, tail, now, fence, line)
+    if not worker and (line or not enqueue(base, k, id, task, tail, parsed.priority or '0', due,
+                                           turn, stop)) then
         return nil
     end
     if events_kept > 0 then

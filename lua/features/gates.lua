@@ -34,7 +34,6 @@
 -- `head` describes a line and its first task, as obstacles.head_of returns it.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
-local numbers = require 'base.numbers'
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
 local records = require 'base.records'
@@ -44,7 +43,7 @@ local placement = require 'task.placement'
 local limits = require 'features.limits'
 local obstacles = require 'features.obstacles'
 
-local match, sub = string.match, string.sub
+local byte, match, sub = string.byte, string.match, string.sub
 
 local GATES_STEP = 20    -- how many looks a call takes; each costs about 20 us
 local LINES_STEP = 50    -- how many lines one look at an entry *LINE adds to :gates
@@ -56,7 +55,7 @@ local UNSET_MAX = 100    -- how many limits :unset lists
 -- at most FOLLOWERS_MAX of them, and a call at most FOLLOWERS_STEP.
 local FOLLOWERS_MAX, FOLLOWERS_STEP = 7, 40
 
-local NONE = {}
+local LIMIT, ALL_LINES, PARKED = byte('+*-', 1, 3) -- the first bytes of entries in :gates
 
 local gates = {}
 
@@ -194,40 +193,6 @@ local function note_if_unset(w, name, now)
     end
 end
 
--- A line is *alone* if it has one limit, with running above 1 and no rate, and no other line wants
--- that limit. Most lines are. Returns how many slots are free for such a line. Returns a false
--- value if the line is not alone, or if no slot is free.
-local function free_if_alone(w, head)
-    local base, name = w.base, head.line
-    local limit = head.names[1] == name and limits.of(w, name)
-    if limit and not limit.rate and (limit.running or 0) > 1 then
-        head.n_slots = redis.call('ZCARD', base .. keys.SLOTS_OF .. name)
-        local n_free = limit.running - head.n_slots
-        return n_free > 0 and redis.call('EXISTS', base .. keys.NAMING_OF .. name,
-                                         base .. keys.CLAIMS_OF .. name) == 0 and n_free
-    end
-end
-
--- Call this when nothing stops the first task of a line. Returns the tasks that pass in this
--- look, as a flat list of id and score, and the score of the task after them, if there is one.
--- `first_two` is such a list of the line's first two tasks, and `n_free` comes from
--- free_if_alone().
---
--- Usually only the first task passes, so that lines take turns at their limits. But if the line
--- is alone, the following due tasks pass too, as long as slots are free. Each of them would
--- otherwise need a look of its own.
-local function tasks_to_pass(w, head, first_two, n_free, now)
-    local most = math.min(n_free or 1, FOLLOWERS_MAX + 1, w.followers_left + 1)
-    local found = most > 1 and first_two[3] and redis.call(
-        'ZRANGE', w.base .. keys.LINE_OF .. head.line, '0', num(most), 'WITHSCORES') or first_two
-    local n = 1
-    while n < most and found[2 * n + 2] and found[2 * n + 2] + 0 < now + 1 do
-        n = n + 1
-    end
-    w.followers_left = w.followers_left - (n - 1)
-    return {unpack(found, 1, 2 * n)}, found[2 * n + 2]
-end
-
 -- Returns the score that puts a task at the end of the queue `key`, behind the tasks that have
 -- entered that queue in this ms. w.queue_ends has, for each queue, the last task that
 -- open_gates() has put there.
@@ -243,80 +208,79 @@ local function score_at_end(w, key, id, now)
     return last.score
 end
 
--- Gives tasks their slots in their records, and puts each task at the end of its queue. `states`
--- is a flat list of id and record. This function replaces each record there by its new text.
-local function enter_queues(w, states, now)
-    local settings, at, entries = limits.settings_of(w, states[2].limits), num(now), {}
-    local last_queue
-    for k = 2, #states, 2 do
-        local id, r = states[k - 1], states[k]
-        r.passed_under, r.slot = settings, at
-        if r.keeps_place then
-            r.keeps_place = nil
-        end
-        local queue, level = placement.queued_set(w.base, r)
-        if queue ~= last_queue then
-            if last_queue then
-                redis.call('ZADD', last_queue, unpack(entries))
-                entries = {}
-            end
-            last_queue = queue
-            if level then
-                redis.call('ZADD', w.base .. keys.LEVELS, r.priority or '0', level)
-            end
-            writer.wake(w, now, r.suspect_losses and placement.SUSPECTS)
-        end
-        local n = #entries
-        entries[n + 1], entries[n + 2] = score_at_end(w, queue, id, now), id
-        states[k] = records.encode(r)
+-- Takes the record of a task in `line`, as text, and the task's score there. Returns the text of
+-- the record with which the task has its slots, and the decoded record. Returns nil if the record
+-- says that the task does not belong in this line.
+--
+-- A client that is about to stop many tasks first sets r.doomed_until on them
+-- (verbs/change/postpone_task.lua). Such a task does not pass, and blocks its line. The results
+-- are then nil, nil and that time.
+local function with_slots(w, line, text, score, now)
+    local r = text and records.decode(text)
+    if not r or limits.line_of(r) ~= line then
+        return nil
+    elseif r.doomed_until and tonumber(r.doomed_until) > now then
+        return nil, nil, tonumber(r.doomed_until)
     end
-    redis.call('ZADD', last_queue, unpack(entries))
+    local turn = turns.turn_of(score)
+    r.turn_in_line = r.keeps_place and 'first' or turn > 0 and num(turn) or nil
+    r.passed_under, r.slot, r.keeps_place = limits.settings_of(w, r.limits), num(now), nil
+    return records.encode(r), r
+end
+
+-- Returns the queue that the task with the record `r` enters, and makes it known to workers.
+local function queue_for(w, r, now)
+    local queue, level = placement.queued_set(w.base, r)
+    if not w.queue_ends[queue] then
+        if level then
+            redis.call('ZADD', w.base .. keys.LEVELS, r.priority or '0', level)
+        end
+        writer.wake(w, now, r.suspect_losses and placement.SUSPECTS)
+    end
+    return queue
 end
 
 -- Lets the first tasks of a line pass: gives them their slots, and moves them to the end of their
--- queue. `found` comes from tasks_to_pass(). If a task's record says that the task does not belong
--- in this line, it is only removed from the line.
---
--- A client that is about to stop many tasks first sets r.doomed_until on them
--- (verbs/change/postpone_task.lua). Such a task does not pass, and blocks its line.
---
--- Returns how many tasks have passed, and r.doomed_until if a task blocks the line.
-local function let_pass(w, head, found, now)
-    local base, names = w.base, head.names
-    local key, ids, slots, states = base .. keys.LINE_OF .. head.line, {}, {}, {}
-    for i = 1, #found / 2 do
-        ids[i] = found[2 * i - 1]
-    end
-    local n_gone, n, blocked_until = 0, 0, nil
-    for i, text in ipairs(redis.call('HMGET', base .. keys.STATE, unpack(ids))) do
-        local r = text and records.decode(text)
-        if r and r.status == 'QUEUED' and placement.set_of(base, r) == key then
-            if r.doomed_until and tonumber(r.doomed_until) > now then
-                blocked_until = tonumber(r.doomed_until)
-                break
+-- queue. `found` is a flat list of the ids and scores of the line's first tasks, and `ids` lists
+-- those that are to pass. A task that does not belong in this line is only removed from it. Returns
+-- how many tasks have passed, and r.doomed_until if a task blocks the line.
+local function let_pass(w, line, found, ids, now)
+    local base, names, states_key = w.base, limits.names(line), w.base .. keys.STATE
+    local texts = redis.call('HMGET', states_key, unpack(ids))
+    -- These lists begin with room for one task, so that they seldom have to grow.
+    local slots, states, entries = {nil, nil}, {nil, nil}, {nil, nil}
+    local n_gone, n, n_entered, queue, blocked_until = 0, 0, 0, nil, nil
+    for i = 1, #ids do
+        local id, text, r = ids[i]
+        text, r, blocked_until = with_slots(w, line, texts[i], found[2 * i], now)
+        if blocked_until then
+            break
+        elseif text then
+            local its_queue = queue_for(w, r, now)
+            if n > 0 and its_queue ~= queue then
+                redis.call('ZADD', queue, unpack(entries, n_entered + 1, n))
+                n_entered = n
             end
-            local turn = turns.turn_of(found[2 * i])
-            r.turn_in_line = r.keeps_place and 'first' or turn > 0 and num(turn) or nil
-            slots[n + 1], slots[n + 2] = '0', ids[i]
-            states[n + 1], states[n + 2] = ids[i], r
-            n = n + 2
+            queue = its_queue
+            slots[n + 1], slots[n + 2], states[n + 1], states[n + 2] = '0', id, id, text
+            entries[n + 1], entries[n + 2], n = score_at_end(w, queue, id, now), id, n + 2
         end
         n_gone = i
     end
     if n > 0 then
-        for _, name in ipairs(names) do
-            redis.call('ZADD', base .. keys.SLOTS_OF .. name, unpack(slots))
-            note_if_unset(w, name, now)
+        for k = 1, #names do
+            redis.call('ZADD', base .. keys.SLOTS_OF .. names[k], unpack(slots, 1, n))
+            note_if_unset(w, names[k], now)
         end
-        enter_queues(w, states, now)
-        redis.call('HSET', base .. keys.STATE, unpack(states))
+        redis.call('ZADD', queue, unpack(entries, n_entered + 1, n))
+        redis.call('HSET', states_key, unpack(states, 1, n))
     end
     if n_gone > 0 then
-        redis.call('ZREM', key, unpack(ids, 1, n_gone))
+        redis.call('ZREM', base .. keys.LINE_OF .. line, unpack(ids, 1, n_gone))
         -- A task is in :naming of each limit, unless it names only one limit and does not keep
         -- its place. In that case its line has the name of that limit.
-        for _, name in ipairs(head.line ~= names[1] and names or NONE) do
-            redis.call('ZREM', base .. keys.NAMING_OF .. name, unpack(ids, 1, n_gone))
+        for k = 1, line ~= names[1] and #names or 0 do
+            redis.call('ZREM', base .. keys.NAMING_OF .. names[k], unpack(ids, 1, n_gone))
         end
     end
     return n / 2, blocked_until
@@ -325,7 +289,7 @@ end
 -- Deletes the recorded starts of runs that are too old to count for the limit's rate. If some
 -- starts remain, this adds the limit to :gates for the time when the newest of them is too old.
 -- So the key :starts:LIMIT is deleted in the end, even if no further task comes.
-local function forget_starts(w, name, now)
+function gates.forget_starts(w, name, now)
     local key = w.base .. keys.STARTS_OF .. name
     if redis.call('EXISTS', key) == 0 then
         return
@@ -344,20 +308,77 @@ end
 
 -- ---- The four kinds of entries in :gates ------------------------------------------
 
+-- Plans the next look at a line that does not wait for a limit. `score` is that of its first task,
+-- or nil if the line is empty.
+local function plan_look(w, line, score, now)
+    if score then
+        redis.call('ZADD', w.base .. keys.GATES, num(math.max(now, math.floor(score))), '=' .. line)
+    else
+        redis.call('ZREM', w.base .. keys.LINES, line)
+    end
+end
+
+-- A line is *alone* if it has one limit, which has `running` and no rate, and no other line wants
+-- that limit. Most lines are. Returns how many slots are free for such a line, or nil if the line
+-- is not alone.
+local function free_if_alone(w, line)
+    local base = w.base
+    local limit = limits.names(line)[1] == line and limits.of(w, line)
+    if limit and limit.running and not limit.rate
+        and redis.call('EXISTS', base .. keys.NAMING_OF .. line, base .. keys.CLAIMS_OF .. line,
+                       base .. keys.STARTS_OF .. line) == 0 then
+        return limit.running - redis.call('ZCARD', base .. keys.SLOTS_OF .. line), limit
+    end
+end
+
+-- Looks at a line that is alone, and whose first task is due. The line takes turns with no other,
+-- so its due tasks pass as long as slots are free. `found` has the ids and scores of its first two
+-- tasks. If a due task is left without a slot, this returns its score.
+local function fill_limit(w, line, found, n_free, now)
+    local most, n = math.min(n_free, FOLLOWERS_MAX + 1, w.followers_left + 1), 1
+    local ids = {found[1]}
+    if most > 1 and found[3] then
+        found = redis.call('ZRANGE', w.base .. keys.LINE_OF .. line, '0', num(most), 'WITHSCORES')
+        while n < most and found[2 * n + 2] and found[2 * n + 2] + 0 < now + 1 do
+            ids[n + 1], n = found[2 * n + 1], n + 1
+        end
+        w.followers_left = w.followers_left - (n - 1)
+    end
+    local n_passed, blocked_until = let_pass(w, line, found, ids, now)
+    local score = found[2 * n + 2]
+    if n_passed == n_free and score and score + 0 < now + 1 then
+        return score
+    end
+    plan_look(w, line, blocked_until or score, now)
+end
+
 -- Handles the entry =LINE: lets the line's first task pass if it is due and nothing stops it. If
 -- a limit stops the task, the line waits at that limit. Returns the name of that limit, and the
--- name of the limit at which the line waited before. Either may be nil.
-local function look_at_line(w, line, now)
-    local first_two = redis.call('ZRANGE', w.base .. keys.LINE_OF .. line, '0', '1', 'WITHSCORES')
-    local id, score = first_two[1], first_two[2]
-    local next_look = tonumber(numbers.whole(score) or nil) -- when the first task is due
+-- name of the limit at which the line waited before. Either may be a false value. The third result
+-- is true if the line is alone. `found_at` is the limit at which the line waits, if that is known.
+local function look_at_line(w, line, now, found_at)
+    local found = redis.call('ZRANGE', w.base .. keys.LINE_OF .. line, '0', '1', 'WITHSCORES')
+    local id, score = found[1], found[2]
+    local is_due, n_free, limit = score and score + 0 < now + 1
+    if is_due then
+        n_free, limit = free_if_alone(w, line)
+    end
+    if n_free then
+        local arrivals = w.base .. keys.ARRIVALS_OF .. line
+        score = n_free <= 0 and score or fill_limit(w, line, found, n_free, now)
+        if not score then
+            return nil, redis.call('ZREM', arrivals, line) == 1 and line, true
+        elseif limit.running == 1 then
+            redis.call('ZADD', arrivals, score, line)
+        elseif found_at ~= line then
+            redis.call('ZADD', arrivals, 'NX', '1', line)
+        end
+        return line, nil, true
+    end
     local head = obstacles.head_of(w, line, id, score)
     local waited_at = head.names[head.waits_at or 0]
-    if next_look and next_look <= now then
-        local n_free, i, _, room_at, ahead = free_if_alone(w, head)
-        if not n_free then
-            i, _, room_at, ahead = obstacles.find(w, head, now)
-        end
+    if is_due then
+        local i, _, room_at, ahead = obstacles.find(w, head, now)
         if i then
             wait_at(w, head, i, score, now)
             if head.keeps_place then
@@ -370,21 +391,10 @@ local function look_at_line(w, line, now)
             end
             return head.names[i], waited_at
         end
-        local found, next_score = tasks_to_pass(w, head, first_two, n_free, now)
-        local n_passed, blocked_until = let_pass(w, head, found, now)
-        next_look = blocked_until or next_score and math.max(now, math.floor(next_score))
-        if n_passed == n_free and next_look == now then
-            -- The line has filled its limit, so its next task has to wait. No other line wants
-            -- that limit, so this one may keep its arrival.
-            wait_at(w, head, 1, next_score, now)
-            return line, waited_at
-        end
+        local _, blocked_until = let_pass(w, line, found, {id}, now)
+        score = blocked_until or found[4]
     end
-    if next_look then
-        redis.call('ZADD', w.base .. keys.GATES, num(next_look), '=' .. line)
-    else -- The line is empty.
-        redis.call('ZREM', w.base .. keys.LINES, line)
-    end
+    plan_look(w, line, score, now)
     stop_waiting(w, head, now)
     return nil, waited_at
 end
@@ -396,9 +406,16 @@ local function look_at_limit(w, name, now, budget)
     local key = w.base .. keys.ARRIVALS_OF .. name
     for n = 1, budget do
         local line = redis.call('ZRANGE', key, '0', '0')[1]
-        if not line or look_at_line(w, line, now) == name then
-            forget_starts(w, name, now)
-            return line and n or math.max(n - 1, 1)
+        if not line then
+            gates.forget_starts(w, name, now)
+            return math.max(n - 1, 1)
+        end
+        local waits_at, _, is_alone = look_at_line(w, line, now, name)
+        if waits_at == name then
+            if not is_alone then
+                gates.forget_starts(w, name, now)
+            end
+            return n
         end
     end
     redis.call('ZADD', w.base .. keys.GATES, num(now), '+' .. name)
@@ -434,6 +451,26 @@ local function look_at_parked(w, id, now)
     end
 end
 
+-- Handles one entry of :gates with at most `budget` looks. Returns how many it has taken.
+local function handle(w, entry, now, budget)
+    local kind, name = byte(entry), sub(entry, 2)
+    if kind == LIMIT then
+        return look_at_limit(w, name, now, budget)
+    elseif kind == ALL_LINES then
+        look_at_lines(w, name, now)
+    elseif kind == PARKED then
+        look_at_parked(w, name, now)
+    else
+        local waits_at, waited_at = look_at_line(w, name, now)
+        if waited_at and waited_at ~= waits_at then
+            -- This line has stopped waiting at that limit, so the next line there may be able
+            -- to pass.
+            look_again(w, '+' .. waited_at, now)
+        end
+    end
+    return 1
+end
+
 -- Handles the due entries of :gates, oldest first, with at most GATES_STEP looks. If entries
 -- remain, this wakes a worker when the first of them is due, and that worker's call of assign
 -- continues the work.
@@ -441,7 +478,7 @@ end
 -- If very many entries are due, half of the looks go to the newest ones. Otherwise a million
 -- new lines would delay the tasks of every other limit.
 function gates.open_gates(w, now)
-    local key, budget = w.base .. keys.GATES, GATES_STEP
+    local key, budget, at = w.base .. keys.GATES, GATES_STEP, num(now)
     w.followers_left, w.queue_ends = FOLLOWERS_STEP, {}
     if w.gate_entries then
         limits.save_gate_entries(w, now)
@@ -449,32 +486,20 @@ function gates.open_gates(w, now)
     local is_crowded -- whether very many entries are due; nil until half of the looks are used
     while budget > 0 do
         if is_crowded == nil and budget <= GATES_STEP / 2 then
-            is_crowded = redis.call('ZCOUNT', key, '-inf', num(now)) > bounds.STEP
+            is_crowded = redis.call('ZCOUNT', key, '-inf', at) > bounds.STEP
         end
-        local entry = is_crowded
-            and redis.call('ZRANGE', key, num(now), '-inf', 'BYSCORE', 'REV', 'LIMIT', '0', '1')
-            or redis.call('ZRANGEBYSCORE', key, '-inf', num(now), 'LIMIT', '0', '1')
-        if not entry[1] then
+        local most = num(is_crowded == nil and budget - GATES_STEP / 2 or budget)
+        local entries = is_crowded
+            and redis.call('ZRANGE', key, at, '-inf', 'BYSCORE', 'REV', 'LIMIT', '0', most)
+            or redis.call('ZRANGEBYSCORE', key, '-inf', at, 'LIMIT', '0', most)
+        if not entries[1] then
             break
         end
-        local kind, name = sub(entry[1], 1, 1), sub(entry[1], 2)
-        redis.call('ZREM', key, entry[1])
-        if kind == '+' then
-            budget = budget - look_at_limit(w, name, now, budget)
-        elseif kind == '*' then
-            look_at_lines(w, name, now)
-            budget = budget - 1
-        elseif kind == '-' then
-            look_at_parked(w, name, now)
-            budget = budget - 1
-        else
-            local waits_at, waited_at = look_at_line(w, name, now)
-            if waited_at and waited_at ~= waits_at then
-                -- This line has stopped waiting at that limit, so the next line there may be able
-                -- to pass.
-                look_again(w, '+' .. waited_at, now)
+        for i = 1, #entries do
+            if budget > 0 then
+                redis.call('ZREM', key, entries[i])
+                budget = budget - handle(w, entries[i], now, budget)
             end
-            budget = budget - 1
         end
     end
     local first = ranges.first_score(key)

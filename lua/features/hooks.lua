@@ -271,6 +271,9 @@ function hooks.check_types(w)
 end
 
 function hooks.before_write(w, now)
+    if w.freed then
+        limits.touch_freed(w)
+    end
     if w.gate_entries then
         limits.save_gate_entries(w, now)
     end
@@ -303,6 +306,9 @@ function hooks.after_write(w, now)
     end
     if w.batches then
         batch_mail.deliver(w, now)
+    end
+    if w.freed then
+        limits.touch_freed(w)
     end
     if w.gate_entries or w.is_gated then
         gates.open_gates(w, now)

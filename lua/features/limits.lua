@@ -4,7 +4,8 @@
 -- slots back when its run ends, so each run has to pass anew.
 --
 -- This file reads the values of limits, and moves tasks into lines and out of slots.
--- features/obstacles.lua says whether a task may pass, and features/gates.lua lets it pass.
+-- features/obstacles.lua says whether a task may pass, and features/gates.lua lets it pass. A new
+-- task that need not wait never enters a line: see features/newcomers.lua.
 --
 -- A line holds the tasks that name exactly the same limits, and is called after them:
 -- "api/acme+gpu". Only the first task of a line is ever tested, so a million tasks of one
@@ -48,6 +49,7 @@ local keys = require 'base.keys'
 local memo = require 'base.memo'
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
+local records = require 'base.records'
 local turns = require 'base.turns'
 local writer = require 'base.writer'
 local put = require('base.writer').put
@@ -69,6 +71,8 @@ local SOUGHT_MS = 90000
 
 local limits = {}
 
+limits.NAMES_MAX = 3 -- how many limits a task may name
+
 -- ---- Names and values -------------------------------------------------------------
 
 -- Returns the list of the limits in the name of a line, or in r.limits. The caller must not
@@ -79,6 +83,11 @@ limits.names = memo.of(function(line)
         names[#names + 1] = name
     end
     return names
+end)
+
+-- Returns the field `limits` as it stands in the text of a record, with a blank before it.
+limits.pair_of = memo.of(function(line)
+    return records.encode_pairs({limits = line})
 end)
 
 -- Returns the NAME of NAME/KEY.
@@ -242,6 +251,26 @@ function limits.touch(w, entry)
     w.gate_entries[entry] = true
 end
 
+-- Returns true if a line waits at one of the limits in the list `names`.
+function limits.are_awaited(base, names)
+    local sets = {}
+    for i = 1, #names do
+        sets[i] = base .. keys.ARRIVALS_OF .. names[i]
+    end
+    return #sets > 1000 or redis.call('EXISTS', unpack(sets)) > 0
+end
+
+-- Asks for a look at the limits in w.freed, where the call has given slots back. Only a line that
+-- waits there can use those slots, so usually no look is needed.
+function limits.touch_freed(w)
+    if limits.are_awaited(w.base, w.freed) then
+        for i = 1, #w.freed do
+            limits.touch(w, '+' .. w.freed[i])
+        end
+    end
+    w.freed = nil
+end
+
 -- Adds the entries that touch() has collected to :gates, due now. The flush calls this before the
 -- call's other writes. So if an error stops the script halfway, the next call still finds the
 -- entries, and no waiting task is forgotten.
@@ -328,6 +357,20 @@ function limits.look_at_naming(w, lines)
     w.lacks_naming = #sets > 1 and #sets <= 1000 and redis.call('EXISTS', unpack(sets)) == 0
 end
 
+-- Does the work of next_turn() for one limit, and for the tasks that Redis has. The second result is
+-- true if one of those stands before the task in its own line.
+local function stored_turn(w, name, id, r, due, now)
+    local turn, ahead = turns.stored_turn(w, w.base .. keys.LINE_OF .. name, due, id)
+    if not w.lacks_naming then
+        turn = math.max(turn, (turns.stored_turn(w, w.base .. keys.NAMING_OF .. name, due, id)))
+    end
+    if due == num(now) then
+        local queue = r.priority and placement.queued_set(w.base, {priority = r.priority})
+        turn = math.max(turn, (turns.stored_turn(w, queue or w.base .. keys.QUEUED, due, id)))
+    end
+    return turn, ahead and name == r.limits
+end
+
 -- Returns the turn (base/turns.lua) for a new task with limits. `due` is the ms in which the task
 -- is due, as text. The turn puts the task after all tasks of that ms that share a limit with it.
 -- If the task is due now, some of those tasks may have just passed their limits and moved to the
@@ -338,35 +381,27 @@ end
 -- the same line that turn, and then has to store the last one's id in the table. The field
 -- is_behind is true if the task is known not to be the first of its line.
 function limits.next_turn(w, id, r, due, now)
-    w.last_turns = w.last_turns or {} -- the turns that this call has given, not yet in Redis
-    local before = w.last_in_line -- the result for the previous task with limits
-    if before and before.line == r.limits and before.due == due then
-        before.turn, before.id = turns.turn_after(before.turn, before.id, id), id
-        return before
+    local line, rows = r.limits, w.line_rows or {}
+    local last_of = rows[due] or {} -- limit -> the result for its last task in this call
+    w.line_rows, rows[due] = rows, last_of
+    local names = limits.names(line)
+    local own = last_of[names[1]]
+    if own and own.line == line and (not names[2] or own == w.last_row) then
+        own.turn, own.id = turns.turn_after(own.turn, own.id, id), id
+        return own
     end
-    local names, turn, is_behind = limits.names(r.limits), 0, false
-    for _, name in ipairs(names) do
-        local last = w.last_turns[name .. ' ' .. due]
+    own = {turn = 0, id = id, line = line, is_behind = false}
+    for i = 1, #names do
+        local name, turn = names[i]
+        local last = last_of[name]
         if last then
-            turn = math.max(turn, turns.turn_after(last.turn, last.id, id))
+            turn = turns.turn_after(last.turn, last.id, id)
         else
-            local in_line, ahead = turns.stored_turn(w, w.base .. keys.LINE_OF .. name, due, id)
-            turn, is_behind = math.max(turn, in_line), ahead and name == r.limits
-            if not w.lacks_naming then
-                local naming = w.base .. keys.NAMING_OF .. name
-                turn = math.max(turn, (turns.stored_turn(w, naming, due, id)))
-            end
-            if due == num(now) then
-                local queue = placement.queued_set(w.base, {priority = r.priority})
-                turn = math.max(turn, (turns.stored_turn(w, queue, due, id)))
-            end
+            turn, own.is_behind = stored_turn(w, name, id, r, due, now)
         end
+        own.turn, last_of[name] = turn > own.turn and turn or own.turn, own
     end
-    local own = {turn = turn, id = id, line = r.limits, due = due, is_behind = is_behind}
-    w.last_in_line = own
-    for _, name in ipairs(names) do
-        w.last_turns[name .. ' ' .. due] = own
-    end
+    w.last_row = own
     return own
 end
 
@@ -384,22 +419,27 @@ function limits.end_seeking(w, id, r)
 end
 
 -- Takes away the task's slots, or its place in the order of its limits if it has no slots.
--- Other tasks may pass then, so this calls touch() for each limit. moves.leave() takes the task
--- out of the line itself.
+-- Other tasks may pass then: see touch_freed(). moves.leave() takes the task out of the line
+-- itself.
 function limits.free_slots(w, id, r)
-    local names = limits.names(r.limits)
+    local names, freed = limits.names(r.limits), w.freed or {}
     if not r.slot then
         limits.touch(w, '=' .. line_name(r))
     end
-    for _, name in ipairs(names) do
+    for i = 1, #names do
+        local name = names[i]
         put(w, 'ZREM', w.base .. keys.SLOTS_OF .. name, id)
         if not r.slot and (#names > 1 or r.keeps_place or r.parked) then
             put(w, 'ZREM', w.base .. keys.NAMING_OF .. name, id)
         end
-        limits.touch(w, '+' .. name)
+        freed[#freed + 1] = name
     end
-    limits.end_seeking(w, id, r)
-    r.slot, r.keeps_place, r.passed_under, r.turn_in_line = nil, nil, nil, nil
+    w.freed = freed
+    if r.sought_by or r.keeps_place or r.passed_under or r.turn_in_line then
+        limits.end_seeking(w, id, r)
+        r.keeps_place, r.passed_under, r.turn_in_line = nil, nil, nil
+    end
+    r.slot = nil
 end
 
 -- Returns true if a task that has its slots is *under way*, which means that its work has begun.

@@ -16,6 +16,35 @@ local UNKNOWN = 0       -- in place of a time that cannot be known yet
 
 local obstacles = {}
 
+-- A burst is tested like a second rate, with fewer starts in a period that is shorter by the same
+-- factor. For example, rate=100 per=60000 burst=10 also allows only 10 starts in 6000 ms. Returns
+-- that period.
+local function burst_period(limit)
+    return math.ceil(limit.per * limit.burst / limit.rate)
+end
+
+-- Returns how many runs have started at the limit in the last `ms`.
+local function count_starts(w, name, now, ms)
+    return redis.call('ZCOUNT', w.base .. keys.STARTS_OF .. name, '(' .. num(now - ms), num(now))
+end
+
+-- Returns how many more tasks the limit has room for. The result is negative if the limit has
+-- been lowered below what it has given out.
+function obstacles.room(w, name, now)
+    local limit, slots = limits.of(w, name), w.base .. keys.SLOTS_OF .. name
+    local n_slots = redis.call('ZCARD', slots)
+    local room = (limit.running or math.huge) - n_slots
+    if limit.rate and room > 0 then
+        local n_ready = n_slots > 0 and redis.call('ZCOUNT', slots, NOT_STARTED, NOT_STARTED) or 0
+        room = math.min(room, limit.rate - n_ready - count_starts(w, name, now, limit.per))
+        if limit.burst then
+            room = math.min(room, limit.burst - n_ready
+                                  - count_starts(w, name, now, burst_period(limit)))
+        end
+    end
+    return room
+end
+
 -- Tests the task against a rate that allows `most` starts in any period of `ms`. Tasks that
 -- have a slot and have not started count as if they started now.
 --
@@ -23,8 +52,7 @@ local obstacles = {}
 -- or UNKNOWN if tasks that have not started fill the whole rate.
 local function rate_full_until(w, name, id, now, most, ms)
     local slots, starts = w.base .. keys.SLOTS_OF .. name, w.base .. keys.STARTS_OF .. name
-    local from = '(' .. num(now - ms)
-    local started = redis.call('ZCOUNT', starts, from, num(now))
+    local started = count_starts(w, name, now, ms)
     local excess = started + redis.call('ZCOUNT', slots, NOT_STARTED, NOT_STARTED) + 1 - most
     if redis.call('ZSCORE', slots, id) == NOT_STARTED then
         -- The task already has a slot, so both the ZCOUNT and the + 1 above have counted it.
@@ -36,7 +64,7 @@ local function rate_full_until(w, name, id, now, most, ms)
         return UNKNOWN
     end
     -- There is room when the oldest `excess` starts have left the period.
-    return tonumber(redis.call('ZRANGEBYSCORE', starts, from, '+inf', 'WITHSCORES',
+    return tonumber(redis.call('ZRANGEBYSCORE', starts, '(' .. num(now - ms), '+inf', 'WITHSCORES',
                                'LIMIT', num(excess - 1), '1')[2]) + ms
 end
 
@@ -52,16 +80,13 @@ end
 local function lack_of_room(w, name, head, now, spare)
     local limit, id = limits.of(w, name), head.id
     local slots = w.base .. keys.SLOTS_OF .. name
-    if limit.running and (head.n_slots or redis.call('ZCARD', slots)) + spare >= limit.running
+    if limit.running and redis.call('ZCARD', slots) + spare >= limit.running
         and not redis.call('ZSCORE', slots, id) then
         return 'running'
     end
     local at = limit.rate and rate_full_until(w, name, id, now, limit.rate - spare, limit.per)
-    -- A burst is tested like a second rate, with fewer starts in a period that is shorter by the
-    -- same factor. For example, rate=100 per=60000 burst=10 also allows only 10 starts in 6000
-    -- ms.
-    local burst_at = limit.burst and limit.rate and rate_full_until(
-        w, name, id, now, limit.burst - spare, math.ceil(limit.per * limit.burst / limit.rate))
+    local burst_at = limit.burst and limit.rate
+        and rate_full_until(w, name, id, now, limit.burst - spare, burst_period(limit))
     if at == UNKNOWN or burst_at == UNKNOWN then
         return 'rate', nil
     elseif at or burst_at then
@@ -122,7 +147,6 @@ end
 --   keeps_place  true if the tasks of this line keep their place
 --   waits_at     the index in `names` of the limit at which the line waits, or nil
 --   arrival      the line's arrival (features/gates.lua), or nil
---   n_slots      how many tasks have a slot of the line's only limit, if the caller has counted them
 function obstacles.head_of(w, line, id, task_score)
     local head = {line = line, names = limits.names(line), id = id,
                   score = tonumber(task_score or nil), keeps_place = sub(line, -1) == '!'}

@@ -17,7 +17,7 @@ local admission = {}
 --            by "+". It is nil if a name is invalid
 --   n_names  how many limits the task names
 --   rest     the task's other rules
-local parse_limits = memo.of(function(rules)
+admission.parse_limits = memo.of(function(rules)
     local names, is_named = {}, {}
     local rest = string.gsub(rules, 'limit=%S+ ?', '')
     for name in string.gmatch(rules, 'limit=(%S+)') do
@@ -34,12 +34,12 @@ end)
 -- Notes the limits of task i, and returns its rules without limit=. Refuses the task if the
 -- limits are invalid.
 function admission.read_limits(q, i, rules)
-    local parsed = parse_limits(rules)
+    local parsed = admission.parse_limits(rules)
     if not parsed.line then
         refuse(q, i, 'INVALID', 'limits', 'are not NAME or NAME/KEY of A-Za-z0-9_.-, with %XX '
                .. 'for the other bytes of a KEY')
         return parsed.rest
-    elseif parsed.n_names > 3 then
+    elseif parsed.n_names > limits.NAMES_MAX then
         refuse(q, i, 'INVALID', 'limits', 'are more than three')
     elseif q.parts ~= '1' then
         refuse(q, i, 'INVALID', 'limits', 'need a group in one part')

@@ -25,6 +25,7 @@ local callers = require 'features.callers'
 local events = require 'features.events'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
+local newcomers = require 'features.newcomers'
 local unique = require 'features.unique'
 local alike = require 'fast.alike'
 
@@ -114,30 +115,55 @@ local function store_plain(w, q, out, i)
     return out.alike_until > i and alike.store(q, out, i, row, queued, record, out.event) or i
 end
 
+-- Returns true if a task of the call was due before now. It would come before those that are due
+-- now, wherever it stands in the call.
+local function has_overdue_task(q)
+    if q.has_overdue_task == nil then
+        q.has_overdue_task = false
+        for start in pairs(q.start_counts) do
+            q.has_overdue_task = q.has_overdue_task or time_of(q, start) + 0 < q.now
+        end
+    end
+    return q.has_overdue_task
+end
+
+-- Lets task i pass its limits if it need not wait for them (features/newcomers.lua). Returns the
+-- row that the task has or would have in its line, or nil if it does not wait for limits yet.
+local function meet_limits(w, q, i, r, due)
+    local id = q.ids[i]
+    local row = limits.line_of(r) and limits.next_turn(w, id, r, due, q.now)
+    -- A new task cannot have held up other tasks at its limits. With is_new, limits.line_up skips
+    -- the work of checking for such tasks.
+    r.is_new = row and row.is_behind and 'behind' or true
+    if r.is_new == 'behind' or r.disabled then
+        return row
+    elseif row and q.argv[6 * i + START] == '+0' and not has_overdue_task(q)
+        and newcomers.let_pass(w, id, r, row.turn, q.now) then
+        return row
+    elseif due + 0 <= q.now then
+        newcomers.hold_back(w, r.limits)
+    end
+    if row then -- Further tasks of this row stand behind this one.
+        row.is_behind = true
+    end
+    return row
+end
+
 -- Queues task i with the record `r`, and perhaps following tasks that are like it
 -- (fast/alike.lua). Returns the index of the last task that it has queued.
 local function queue_with_record(w, q, out, i, r, due)
     local id = q.ids[i]
-    local row
-    if r.limits and limits.line_of(r) then
-        -- The task is going to wait for its limits, so its turn has to put it after the tasks
-        -- that already wait for them.
-        row = limits.next_turn(w, id, r, due, q.now)
-    else
-        local key = placement.queued_set(q.base, r, q.tasks[i])
-        row = join_row(q, out, key, q.argv[6 * i + START], id)
-    end
+    local row_in_line = r.limits and meet_limits(w, q, i, r, due)
+    local row = not r.slot and row_in_line
+        or join_row(q, out, placement.queued_set(q.base, r, q.tasks[i]), q.argv[6 * i + START], id)
     local turn = row.turn
-    if r.limits then
-        -- A new task cannot have held up other tasks at its limits. With is_new, limits.line_up
-        -- skips the work of checking for such tasks.
-        r.is_new = row.is_behind and 'behind' or true
-        r.turn = turn > 0 and num(turn) or nil
+    if r.limits and (row_in_line or row).turn > 0 then
+        r.turn = num((row_in_line or row).turn)
     end
     moves.requeue(w, id, r, due + 0, q.tasks[i], turn)
-    -- A task with several limits is also listed at each of them, which fast/alike.lua does not do.
+    -- fast/alike.lua neither gives slots, nor lists a task at each of several limits.
     if out.alike_until <= i or not r.was_simple or r.has_children
-        or r.limits and limits.names(r.limits)[2] then
+        or r.limits and (r.slot or limits.names(r.limits)[2]) then
         return i
     end
     local set = writer.list(w, 'ZADD', (placement.queued_set(q.base, r, q.tasks[i])))

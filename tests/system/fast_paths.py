@@ -219,7 +219,7 @@ class Trial:
                        ("batch=b",), ("retry=1 batch=b",),
                        ("retry=1", "", True)]:
             self.check_shortcuts(many, 4, *option)
-        self.check_shortcuts(many[:2], 4, "limit=wide")
+        self.check_shortcuts(many[:2], 4, "limit=api")
         for rules in "", "retry=3", "unique=KEY", "retry=1 batch=b":
             self.check_shortcuts(["new_step.complete"], 1, rules, "", False,
                                  "abb")
