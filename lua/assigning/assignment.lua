@@ -1,17 +1,20 @@
 -- Creates the table that describes one call of assign. All phases of assign call that table
--- `a`. This file also has take(), which gives one task to the calling worker.
+-- `a`. This file also has take() and take_simple(), which give tasks to the calling worker.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
-local whole = require('base.numbers').whole
 local payloads = require 'base.payloads'
 local records = require 'base.records'
 local writer = require 'base.writer'
+local simple = require 'task.simple'
+local damage = require 'features.damage'
 local events = require 'features.events'
 local hooks = require 'features.hooks'
 local measures = require 'features.measures'
 
-local find, list = string.find, writer.list
+local byte, find, list = string.byte, string.find, writer.list
+
+local QUOTE = byte('"')
 
 local assignment = {}
 
@@ -26,10 +29,11 @@ function assignment.new(base, argv, now, now_us)
         known[argv[i]] = true
     end
     return {
-        w = w, base = base, argv = argv, now = now, now_us = now_us,
+        w = w, base = base, argv = argv, now = now, now_us = now_us, now_text = num(now),
 
         -- What the worker asks for.
         worker = worker, token = argv[4], fence = fence,
+        holder = ' ' .. fence .. ' ' .. argv[4] .. ' ' .. worker .. ' ', -- as it stands in a record
         -- The names of the functions that the worker knows. Each name maps to true at first, and
         -- later to the function's tally: see tally_for().
         known = known,
@@ -58,39 +62,24 @@ end
 
 -- Returns nil if the worker cannot run the task, because it lacks the function, the key or
 -- the time zone. Otherwise it returns the function's tally: the counter in which this call
--- measures how long tasks have waited. `r` is the task's record, if it has one.
+-- measures how long tasks have waited. `r` is the task's record, or its rules.
 function assignment.tally_for(a, task, r)
     local known = a.known
-    if r and (r.seal and not known[payloads.asked_as(r, task)]
-              or r.zone_was_missing and known['!zone']) then
+    if r.seal and not known[payloads.asked_as(r, task)]
+        or r.zone_was_missing and known['!zone'] then
         return nil
     end
-    -- Most tasks have the same function as the previous task, so reuse that task's tally.
-    if not a.last_prefix or find(task, a.last_prefix, 1, true) ~= 1 then
-        local fn = payloads.function_of(task)
-        if known[fn] == true then
-            known[fn] = measures.new_tally(a.w, 'q', fn)
-        end
-        a.last_prefix, a.last_tally = fn .. ' ', known[fn]
+    local fn = payloads.function_of(task)
+    if known[fn] == true then
+        known[fn] = measures.new_tally(a.w, 'q', fn)
+        known[fn].prefix = fn .. ' '
     end
-    return a.last_tally
-end
-
--- Returns a record, as text, for a task that has had no record so far. The task is due at
--- `score`.
-local function first_record(a, status, score, tally)
-    local due, start = whole(score), '0'
-    if status == 'RUNNING' then
-        start = num(a.now)
-        measures.tally(tally, due, a.now)
-    end
-    return status .. ' ' .. a.fence .. ' ' .. a.token .. ' ' .. a.worker .. ' ' .. due
-        .. ' ' .. start .. ' 0'
+    return known[fn]
 end
 
 -- Changes the record `r` to say that the worker has the task, and returns the record as text.
 local function next_record(a, status, id, r, tally)
-    r.fence = tonumber(r.fence) < a.now_us and a.fence or records.next_fence(r, a.now_us)
+    r.fence = r.fence + 0 < a.now_us and a.fence or records.next_fence(r, a.now_us)
     r.status, r.token, r.worker = status, a.token, a.worker
     if r.parked or r.zone_was_missing then
         r.parked, r.zone_was_missing = nil, nil
@@ -110,14 +99,11 @@ local function next_record(a, status, id, r, tally)
 end
 
 -- Gives a task to the worker, and adds it to the reply. The caller removes the task from its
--- queue. A task without a record `r` needs its `score`. Returns the new record as text, and the
--- list of ids in the task's event, if the group keeps events.
-function assignment.take(a, id, task, r, score, tally, is_copy)
+-- queue.
+function assignment.take(a, id, task, r, tally, is_copy)
     local status = (is_copy or a.taken < a.n_run) and 'RUNNING' or 'ASSIGNED'
-    local record = r and next_record(a, status, id, r, tally)
-        or first_record(a, status, score, tally)
-    local event = a.w.events ~= false
-        and events.id_list(a.w, status, a.worker, r and r.fence or a.fence, tally.fn)
+    local record = next_record(a, status, id, r, tally)
+    local event = a.w.events ~= false and events.id_list(a.w, status, a.worker, r.fence, tally.fn)
     if event then
         event[#event + 1] = id
     end
@@ -128,7 +114,68 @@ function assignment.take(a, id, task, r, score, tally, is_copy)
     reply[n_reply + 1], reply[n_reply + 2], reply[n_reply + 3] = id, record, task
     held[#held + 1] = id
     a.taken = a.taken + (is_copy and 0 or 1)
-    return record, event
+end
+
+-- Does what take() does, for the simple tasks (task/simple.lua) in `due` from the index `from` on.
+-- assigning/pick.lua describes `due`. Stops at the first task that needs any other treatment, and
+-- when the worker has no more room to start tasks. Returns the index at which it has stopped.
+function assignment.take_simple(a, due, from)
+    local w, ids, texts, scores, tasks = a.w, due.ids, due.states, due.scores, due.tasks
+    local states, reply, expired, last = a.states, a.reply, a.expired, #ids
+    local status, held, start = 'ASSIGNED', a.assigned, '0'
+    if a.taken < a.n_run then
+        status, held, start = 'RUNNING', a.running, a.now_text
+        last = math.min(last, from + a.n_run - a.taken - 1)
+    end
+    local i, n_held, n_states, n_reply = from, #held, #states, #reply
+    local text, score, batch, rules, due_at, tail, stop_time, record
+    local tally, event, expiry
+    -- Neighbours often have the same record or the same function, and then share the work on it.
+    local first = from -- the first of the tasks that share both
+    while i <= last do
+        local id, task = ids[i], tasks[i]
+        if not task or expired[id] then
+            break
+        end
+        -- A member of a batch may have no record. Its payload then ends with "batch":"NAME"}.
+        local its_batch = not texts[i] and byte(task, -2) == QUOTE and payloads.batch_of(task)
+        local is_new = texts[i] ~= text or not text and (scores[i] ~= score or its_batch ~= batch)
+        if is_new or find(task, tally.prefix, 1, true) ~= 1 then
+            if i > first and held == a.running then
+                measures.tally(tally, due_at, a.now, i - first)
+            end
+            first = i
+            if is_new then
+                text, score, batch = texts[i], scores[i], its_batch
+                rules, due_at, tail, stop_time = simple.read_queued(text, score, batch)
+                if not rules or stop_time and stop_time + 0 < a.now then
+                    break
+                end
+                record = status .. a.holder .. due_at .. ' ' .. start .. ' 0' .. tail
+                expiry = stop_time and held == a.running and list(w, 'ZREM', a.base .. keys.EXPIRY)
+            end
+            tally = task ~= damage.LOST and assignment.tally_for(a, task, rules)
+            if not tally or a.breakers and a.breakers[tally.fn] then
+                break
+            end
+            event = w.events ~= false and events.id_list(w, status, a.worker, a.fence, tally.fn)
+        end
+        held[n_held + 1] = id
+        states[n_states + 1], states[n_states + 2] = id, record
+        reply[n_reply + 1], reply[n_reply + 2], reply[n_reply + 3] = id, record, task
+        i, n_held, n_states, n_reply = i + 1, n_held + 1, n_states + 2, n_reply + 3
+        if expiry then
+            expiry[#expiry + 1] = id
+        end
+        if event then
+            event[#event + 1] = id
+        end
+    end
+    if i > first and held == a.running then
+        measures.tally(tally, due_at, a.now, i - first)
+    end
+    a.taken = a.taken + i - from
+    return i
 end
 
 return assignment

@@ -2,7 +2,6 @@
 -- expire, be parked, go back to wait for its limits, or fail because its data is damaged.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
-local payloads = require 'base.payloads'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local turns = require 'base.turns'
@@ -14,38 +13,17 @@ local damage = require 'features.damage'
 local events = require 'features.events'
 local limits = require 'features.limits'
 local assignment = require 'assigning.assignment'
-local alike = require 'fast.alike'
-
-local byte, find = string.byte, string.find
 
 local FIRE_STEP = 5 -- how many due broadcasts a call starts
-local QUOTE = byte('"')
-
--- Matches a record that exists only because its task has a turn (base/turns.lua). Such a task
--- is treated like one without a record.
-local UNTOUCHED = '^QUEUED 0 %- %- %d+ 0 0$'
 
 local hand_out = {}
 
--- Returns the decoded record of a due task. Returns a false value for a task without rules, which
--- can be handed out without a decoded record. `text` is the stored record, if there is one.
-local function record_of(text, score, task)
-    if text then
-        return not find(text, UNTOUCHED) and records.decode(text)
-    end
-    -- A member of a batch may be queued without a record. It needs one now, so that its end is
-    -- counted for the batch. The payload of such a member ends with "batch":"NAME"}. So if the
-    -- last byte but one is not a quote, the slower batch_of() need not be called.
-    return task and byte(task, -2) == QUOTE and payloads.batch_of(task)
-        and records.fresh(score, task)
-end
-
 -- Fails a task whose payload or record is lost, so that somebody notices.
-local function fail_damaged(a, id, score, r, task)
-    if not r or not records.ENDED[r.status] then
-        local why = task and r and r.status == 'BROKEN' and 'its state record cannot be read'
+local function fail_damaged(a, id, r, task)
+    if not records.ENDED[r.status] then
+        local why = task and r.status == 'BROKEN' and 'its state record cannot be read'
             or 'what was queued is gone'
-        damage.lose(a.w, id, r or records.fresh(score), a.now, a.now_us, task, why)
+        damage.lose(a.w, id, r, a.now, a.now_us, task, why)
     end
 end
 
@@ -80,43 +58,39 @@ local function must_queue_again(r)
     return r.limits and not r.slot or r.suspect_losses and r.parked == breaker.HELD
 end
 
--- Gives an undamaged task to the worker, or moves it to another queue. If the worker gets the
--- task, this returns four values for fast/alike.lua: the function's tally (see
--- assignment.tally_for), the decoded record, the new record as text, and the list of ids in the
--- event. The first value is false if the record must not be copied to other tasks.
+-- Gives an undamaged task to the worker, or moves it to another queue.
 local function take_or_move(a, id, score, r, task)
     local tally = assignment.tally_for(a, task, r)
     local b = a.breakers and tally and a.breakers[tally.fn]
-    r = r or (b or not tally) and records.fresh(score)
     if not tally then
         park(a, id, score, r, task)
     elseif b and not breaker.admit(a.w, b, id, r, task, turn_of(r, score)) then
         -- breaker.admit has parked the task, so nothing is left to do.
-    elseif r and must_queue_again(r) then
+    elseif must_queue_again(r) then
         r.parked, r.sought_by = nil, r.limits and a.worker
         moves.requeue(a.w, id, r, r.next, task, turns.turn_of(score))
     else
-        local record, event = assignment.take(a, id, task, r, score, tally)
-        return not b and (not r or r.was_simple) and tally, r, record, event
+        assignment.take(a, id, task, r, tally)
+        return
     end
     a.has_more = true -- The worker did not get this task, so it still has room for another.
 end
 
--- Deals with one due task, and returns what take_or_move returns.
+-- Deals with one due task. `text` is its stored record, if there is one.
 local function decide(a, id, score, text, task)
-    local r = record_of(text, score, task)
-    if r and r.limits then
+    local r = text and records.decode(text) or records.fresh(score, task)
+    if r.limits then
         limits.charge(a.w, r)
     end
-    if not task or task == damage.LOST or r and r.status == 'BROKEN' then
-        fail_damaged(a, id, score, r, task)
-    elseif r and (r.status ~= 'QUEUED' or r.limits and not r.slot and not r.parked) then
+    if not task or task == damage.LOST or r.status == 'BROKEN' then
+        fail_damaged(a, id, r, task)
+    elseif r.status ~= 'QUEUED' or r.limits and not r.slot and not r.parked then
         -- The record says that the task does not belong in this queue. Do nothing here: the
         -- caller removes the id from the queue.
-    elseif r and (records.deadline(r) or a.now) < a.now then
+    elseif (records.deadline(r) or a.now) < a.now then
         expire(a, id, r, task)
         a.has_more = true
-    elseif r and r.limits and limits.is_tightened(a.w, r) then
+    elseif r.limits and limits.is_tightened(a.w, r) then
         -- One of the task's limits has become stricter, so the task has to wait for its limits
         -- again.
         r.parked = nil
@@ -124,26 +98,20 @@ local function decide(a, id, score, text, task)
                       or turns.turn_of(score))
         a.has_more = true
     else
-        return take_or_move(a, id, score, r, task)
+        take_or_move(a, id, score, r, task)
     end
 end
 
 -- Deals with the tasks in `due` (see assigning/pick.lua), from the first on. Returns how many
--- tasks were dealt with. The caller removes those tasks from their queue. If the next task has
--- the same record as the one just taken, or no record and the same score, fast/alike.lua may
--- hand it out more cheaply.
+-- tasks were dealt with. The caller removes those tasks from their queue.
 function hand_out.tasks(a, due)
-    local ids, scores, states, i = due.ids, due.scores, due.states, 1
+    local ids, i = due.ids, 1
     while ids[i] and not a.w.is_spent do
-        if not a.expired[ids[i]] then
-            local tally, r, record, event = decide(a, ids[i], scores[i], states[i], due.tasks[i])
-            if tally and (states[i + 1] == states[i] or r and r.unique)
-                and (states[i] or scores[i + 1] == scores[i])
-                and find(due.tasks[i + 1] or '', a.last_prefix, 1, true) == 1 then
-                i = alike.take(a, due, i, tally, r, record, event)
-            end
+        local after = assignment.take_simple(a, due, i)
+        if after == i and not a.expired[ids[i]] then
+            decide(a, ids[i], due.scores[i], due.states[i], due.tasks[i])
         end
-        i = i + 1
+        i = after > i and after or i + 1
     end
     return i - 1
 end
@@ -165,7 +133,7 @@ local function take_copies(a)
         if r and r.status == 'QUEUED' then
             local tally = assignment.tally_for(a, task, r)
             if tally then
-                assignment.take(a, id, task, r, nil, tally, true)
+                assignment.take(a, id, task, r, tally, true)
                 a.n_copies = a.n_copies - 1
             else
                 moves.finish(w, id, r, 'SKIPPED', a.now)

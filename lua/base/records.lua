@@ -47,7 +47,9 @@ records.ENDED = {COMPLETED = 1, FAILED = 1, TIMEOUT = 1, STOPPED = 1, EXPIRED = 
 local function add_pairs(r, text)
     for key, value in gmatch(text, ' (%l+)=(%S+)') do
         local name = NAME_BY_KEY[key]
-        r.was_simple = r.was_simple and SIMPLE[key] or false
+        if not SIMPLE[key] then
+            r.was_simple = false
+        end
         if name then
             r[name] = value
         else -- A newer version has written this pair, so keep it for encode().
@@ -57,40 +59,37 @@ local function add_pairs(r, text)
     return r
 end
 
--- Parses the seven words with which a record begins. Returns them in a list, and as its eighth
--- entry the position after them. Tasks that were queued or assigned together share these words.
-local head_of = memo.of(function(text)
-    local status, fence, token, worker, due, start, stop, after = match(
-        text, '^(%u+) (%d+) (%S+) (%S+) (%d+) (%d+) (%d+)()')
-    -- Adding 0 turns text into a number faster than tonumber does.
-    return status and {status, fence, token, worker, due + 0, start + 0, stop + 0, after}
-end)
+-- Returns a table with only the fields of these pairs, each of which has a blank before it.
+function records.decode_pairs(text)
+    return add_pairs({was_simple = true}, text)
+end
 
 -- Returns the record as a table. A text that is no record gets the status BROKEN.
 function records.decode(text)
-    -- Many records are equal up to their first "=". So only that part of the text is passed to
-    -- head_of(), which remembers its results and then rarely has to parse anything.
-    local equals = find(text, '=', 1, true)
-    local head = equals and head_of(sub(text, 1, equals)) or head_of(text)
-    if not head then
+    local status, fence, token, worker, due, start, stop, after = match(
+        text, '^(%u+) (%d+) (%S+) (%S+) (%d+) (%d+) (%d+)()')
+    if not status then
         return {status = 'BROKEN', fence = '0', token = '-', worker = '-',
                 next = 0, start = 0, stop = 0}
     end
-    -- `start_time = nil` is only there as a ninth entry: it makes Lua allocate room for 16 entries
-    -- at once, so that the table need not grow later.
-    local r = {status = head[1], fence = head[2], token = head[3], worker = head[4],
-               next = head[5], start = head[6], stop = head[7], was_simple = true,
-               start_time = nil}
-    if #text > VALUE_MAX and find(text, ' more=', 1, true) then
+    -- Adding 0 turns text into a number faster than tonumber does. `start_time = nil` is only there
+    -- as a ninth entry: it makes Lua allocate room for 16 entries at once, so that the table need
+    -- not grow later.
+    local r = {status = status, fence = fence, token = token, worker = worker, next = due + 0,
+               start = start == '0' and 0 or start + 0, stop = stop == '0' and 0 or stop + 0,
+               was_simple = true, start_time = nil}
+    if after > #text then
+        return r
+    elseif #text > VALUE_MAX and find(text, ' more=', after, true) then
         text = string.gsub(text, ' more=', '')
     end
-    return equals and add_pairs(r, sub(text, head[8])) or r
+    return add_pairs(r, sub(text, after))
 end
 
 -- Returns the names and values that the rules give to a record, as a flat list.
 local fields_of_rules = memo.of(function(rules)
     local flat = {}
-    for name, value in pairs(add_pairs({was_simple = true}, ' ' .. rules)) do
+    for name, value in pairs(records.decode_pairs(' ' .. rules)) do
         flat[#flat + 1], flat[#flat + 2] = name, value
     end
     return flat

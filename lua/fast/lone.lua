@@ -15,12 +15,11 @@ local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local read_time = require('base.numbers').read_time
 local queued = require 'base.queued'
-local records = require 'base.records'
 local turns = require 'base.turns'
 local request = require 'task.request'
 local retention = require 'task.retention'
 local parse_rules = require('task.rules').parse
-local series = require 'task.series'
+local simple = require 'task.simple'
 local events = require 'features.events'
 local kept_ids = require 'features.kept_ids'
 local limits = require 'features.limits'
@@ -286,24 +285,6 @@ local function read_running(text, ticket, worker)
     return waiter and sub(text, 1, at - 1) or text, #prefix + 1, waiter
 end
 
--- Turns the record of a RUNNING task into that of a COMPLETED one. `from` is the position of the
--- due time in the text. Returns the new record, when the run began, how long the task is kept,
--- and whether its result is discarded. Returns nil if the task's end needs the general path.
-local function completed(text, from, now)
-    local start = match(text, '^%d+ (%d+) 0$', from)
-    if start then
-        -- The task has no rules, so edit the record's text. Replace RUNNING at its beginning, and
-        -- the 0 at its end, which stands for the time when the run ended.
-        return 'COMPLETED' .. sub(text, 8, -2) .. format('%d', now) .. ' run=1', start, DAY
-    end
-    local r = records.decode(text)
-    if not r.was_simple or r.batch or r.unique or r.has_children then
-        return nil
-    end
-    r.status, r.stop = series.judge(r, 'COMPLETED', now), now
-    return records.encode(r), r.start, r.result_ttl or DAY, r.discard_results
-end
-
 -- Ends one task whose run has COMPLETED. All fields of its record must be simple
 -- (schema/record.toml), and it must have no batch, unique key or children. Returns the reply of
 -- report.
@@ -319,9 +300,12 @@ function lone.report(base, worker, argv, now, now_us)
         and has_due(base .. keys.FINISHED, now, retention.BORDER) then
         return nil
     end
-    local text, start, kept_ms, is_discarded = completed(old, from, now)
-    local outcome = is_discarded and '' or argv[7]
-    if not text or not complete(base, worker, id, outcome, now + kept_ms) then
+    local text, rules, start, unique_key = simple.ended(old, from, 'COMPLETED', format('%d', now))
+    if not text or unique_key or rules.batch or rules.has_children then
+        return nil
+    end
+    local outcome = rules.discard_results and '' or argv[7]
+    if not complete(base, worker, id, outcome, now + (rules.result_ttl or DAY)) then
         return nil
     end
     text = waiter and text .. ' woke=' .. waiter or text

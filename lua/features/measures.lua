@@ -38,59 +38,55 @@ measures.BOUNDS = {1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10000,
 measures.OTHER = '(other)' -- stands for further functions, and for unknown ones
 measures.ENDS = {COMPLETED = 'C', FAILED = 'F', TIMEOUT = 'T', STOPPED = 'S'}
 
+-- Bucket I has the durations above UPPER[I - 1], up to UPPER[I].
+local UPPER, NUMBERS = {[0] = -1, unpack(measures.BOUNDS)}, {}
+UPPER[#UPPER + 1] = math.huge
+for i = 1, #UPPER do
+    NUMBERS[i] = num(i)
+end
+
 -- Returns a *tally*, in which a call collects the runs of one kind and function for the
--- flush.
---
--- The tally `t` has these fields:
---   t[I]         how many runs fall into bucket I
---   first, last  the lowest and the highest I that is used
---   sum          the ms of all runs together
---   at, n        the current *row*: the last n runs, which all began at the time `at`
--- Most runs began at the same time as the run before them. So the tally only counts such runs in
--- `n`, and looks up their bucket once, when the row ends.
+-- flush. Its fields are:
+--   sum        the ms of all runs together
+--   bucket, n  the bucket of the last run, and how many runs in a row have fallen into it
+--   earlier    bucket -> how many of the runs before that row have fallen into it
+-- Callers may add fields of their own.
 function measures.new_tally(w, kind, fn)
-    local t = {kind = kind, fn = fn ~= '' and fn or measures.OTHER, at = '0', n = 0,
-               sum = 0, first = #measures.BOUNDS + 1, last = 0}
-    w.tallies = w.tallies or {}
-    w.tallies[#w.tallies + 1] = t
+    local t = {kind = kind, fn = fn ~= '' and fn or measures.OTHER, sum = 0, bucket = 1, n = 0,
+               earlier = false}
+    if w.tallies then
+        w.tallies[#w.tallies + 1] = t
+    else
+        w.tallies = {t}
+    end
     return t
 end
 
--- Returns the number of the bucket for a duration.
-local function bucket_of(ms)
-    local i = 1
-    while measures.BOUNDS[i] and ms > measures.BOUNDS[i] do
+-- Returns the number of the bucket for a duration. The search begins at the bucket i.
+local function bucket_of(ms, i)
+    while ms > UPPER[i] do
         i = i + 1
+    end
+    while ms <= UPPER[i - 1] do
+        i = i - 1
     end
     return i
 end
 
--- Moves the current row of a tally into its bucket.
-local function close_row(t, now)
-    if t.n > 0 then
-        local since = tonumber(t.at) or tonumber(match(t.at, '%d+$')) or now
-        local ms = math.max(now - since, 0)
-        local i = bucket_of(ms)
-        t[i] = (t[i] or 0) + t.n
-        t.first, t.last = math.min(t.first, i), math.max(t.last, i)
-        t.sum = t.sum + ms * t.n
-        t.n = 0
+-- Counts n waits or runs, by default one, that have lasted from `at` until now. `at` is a number,
+-- or a number as text.
+function measures.tally(t, at, now, n)
+    local ms, last = now - at, t.bucket
+    ms, n = ms > 0 and ms or 0, n or 1
+    t.sum = t.sum + ms * n
+    if ms <= UPPER[last] and ms > UPPER[last - 1] then
+        t.n = t.n + n
+        return
+    elseif t.n > 0 then
+        t.earlier = t.earlier or {}
+        t.earlier[last] = (t.earlier[last] or 0) + t.n
     end
-end
-
--- Counts one wait or run that has lasted from `at` until now. `at` is a number, or a text
--- that ends with the time.
-function measures.tally(t, at, now)
-    if at ~= t.at then
-        close_row(t, now)
-        t.at = at
-    end
-    t.n = t.n + 1
-end
-
--- Counts n more waits or runs that began at the same time as the one counted last.
-function measures.tally_again(t, n)
-    t.n = t.n + n
+    t.bucket, t.n = bucket_of(ms, last), n
 end
 
 -- Counts a run under a kind that has no buckets.
@@ -124,12 +120,6 @@ function measures.requeued_runs(base)
     return n[1], n[2] + n[4], n[3] + n[5]
 end
 
--- Adds n to a field. Returns 1 if the field is new, 0 if it is not, and nil if Redis fails.
-local function count(key, field, n)
-    local sum = redis.pcall('HINCRBY', key, field, num(n))
-    return type(sum) == 'number' and (sum == n and 1 or 0) or nil
-end
-
 -- Returns true if the function has counts of its own, or can get them now. Returns false if
 -- the group has too many functions.
 local function admit_function(key, fn)
@@ -148,25 +138,29 @@ local function admit_function(key, fn)
     return true
 end
 
--- Adds n to the field "KIND FUNCTION". Returns the function under which n was counted, which
+-- Adds n to the field "KIND FUNCTION", and to the field "KIND" of the whole group. With the table
+-- `totals`, the latter is only noted there. Returns the function under which n was counted, which
 -- may be OTHER, or nil if Redis fails.
-local function count_for(key, kind, fn, n)
-    local is_new = count(key, kind .. ' ' .. fn, n)
-    if is_new == 1 and not admit_function(key, fn) then
-        redis.pcall('HDEL', key, kind .. ' ' .. fn)
-        return count_for(key, kind, measures.OTHER, n)
+local function count(key, kind, fn, n, totals)
+    local text, field = num(n), kind .. ' ' .. fn
+    local sum = redis.pcall('HINCRBY', key, field, text)
+    if sum == n and not admit_function(key, fn) then -- The field is new.
+        redis.pcall('HDEL', key, field)
+        return count(key, kind, measures.OTHER, n, totals)
+    elseif totals then
+        totals[kind] = (totals[kind] or 0) + n
+    else
+        redis.pcall('HINCRBY', key, kind, text)
     end
-    return is_new and fn
+    return type(sum) == 'number' and fn or nil
 end
 
 -- Counts one run of `ms` at once. This is for fast/lone.lua, which has no writer.
 function measures.count_run(base, kind, fn, ms)
-    local key, field = base .. keys.MEASURES, kind .. num(bucket_of(ms))
-    fn = count_for(key, field, fn, 1)
-    count(key, field, 1)
+    local key, field = base .. keys.MEASURES, kind .. NUMBERS[bucket_of(ms > 0 and ms or 0, 1)]
+    fn = count(key, field, fn, 1)
     if fn and ms > 0 then
-        count_for(key, 'rs', fn, ms)
-        count(key, 'rs', ms)
+        count(key, 'rs', fn, ms)
     end
 end
 
@@ -211,34 +205,39 @@ function measures.recent_runs(key, fn, text, now)
     end
 end
 
+local function count_tally(key, t, now, totals)
+    local kind, n = t.kind, t.n
+    local fn = n > 0 and count(key, kind .. NUMBERS[t.bucket], t.fn, n, totals)
+    for i = 1, fn and t.earlier and #UPPER or 0 do
+        if t.earlier[i] then
+            count(key, kind .. NUMBERS[i], fn, t.earlier[i], totals)
+            n = n + t.earlier[i]
+        end
+    end
+    if fn and (kind == 'F' or kind == 'T') then
+        note_failures(key, fn, n, now)
+    end
+    if fn and t.sum > 0 then
+        count(key, kind == 'q' and 'qs' or 'rs', fn, t.sum, totals)
+    end
+end
+
 -- Writes the tallies and the untimed runs of a call. The flush calls this.
 function measures.count_runs(w, now)
-    local key, total = w.base .. keys.MEASURES, {}
-    local function add(kind, fn, n)
-        total[kind] = (total[kind] or 0) + n
-        return fn and count_for(key, kind, fn, n)
+    local key, tallies = w.base .. keys.MEASURES, w.tallies
+    local totals = (w.untimed or tallies[2]) and {}
+    for i = 1, tallies and #tallies or 0 do
+        count_tally(key, tallies[i], now, totals)
     end
-    for _, t in ipairs(w.tallies or {}) do
-        close_row(t, now)
-        local fn, n = t.fn, 0
-        for i = t.first, t.last do
-            if t[i] then
-                fn, n = add(t.kind .. num(i), fn, t[i]), n + t[i]
-            end
-        end
-        if fn and n > 0 and (t.kind == 'F' or t.kind == 'T') then
-            note_failures(key, fn, n, now)
-        end
-        if t.sum > 0 then
-            add(t.kind == 'q' and 'qs' or 'rs', fn, t.sum)
-        end
+    if not totals then
+        return
     end
     for field, n in pairs(w.untimed or {}) do
         local kind, fn = match(field, '^(%S+) (.*)$')
-        add(kind, fn, n)
+        count(key, kind, fn, n, totals)
     end
-    for kind, n in pairs(total) do
-        count(key, kind, n)
+    for kind, n in pairs(totals) do
+        redis.pcall('HINCRBY', key, kind, num(n))
     end
 end
 

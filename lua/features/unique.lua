@@ -72,8 +72,8 @@ function unique.drop_key(w, id, r)
 end
 
 -- Does what drop_key() does, for many tasks with one command. unique_keys[k] is the key of the
--- task ids[offset + k].
-function unique.drop_keys(w, unique_keys, ids, offset)
+-- task ids[k].
+function unique.drop_keys(w, unique_keys, ids)
     local key = w.base .. keys.UNIQUE
     if type(redis.pcall('HLEN', key)) ~= 'number' then
         return
@@ -81,7 +81,7 @@ function unique.drop_keys(w, unique_keys, ids, offset)
     local owners, dropped = reads.fetch(key, unique_keys), list(w, 'HDEL', key)
     local n = #dropped
     for k = 1, #unique_keys do
-        if owners[k] == ids[offset + k] then
+        if owners[k] == ids[k] then
             dropped[n + 1], n = unique_keys[k], n + 1
         end
     end

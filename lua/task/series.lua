@@ -16,6 +16,8 @@ local LOST_MAX = 3   -- the default of max_crashes
 
 local series = {}
 
+series.PERIOD = PERIOD
+
 -- Returns true if the task has the option missed=all.
 function series.runs_each_match(r)
     return r.missed == '1'

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Makes the same random calls to two libraries, and compares replies and data
-after each call. In the second library, every function of lua/fast declines.
+after each call. In the second library, every function of lua/fast declines,
+and no task counts as simple (lua/task/simple.lua).
 Run: fast_paths.py SOCKET LIBRARY SEEDS"""
 import pathlib
 import random
@@ -13,8 +14,7 @@ from server import Connection  # noqa: E402
 # What each shortcut returns when it declines.
 DECLINES = {
     "alike.validate": "(select(2, ...))", "alike.store": "(select(3, ...))",
-    "alike.take": "(select(3, ...))", "alike.report": "(select(2, ...))",
-    "alike.report_plain": "nil",
+    "simple.read_queued": "nil", "simple.ended": "nil",
     "lone.queue": "nil", "lone.report": "nil", "new_step.complete": "nil"}
 BASES = {"fast": "{fast:main}", "slow": "{slow:main}"}
 RULES = ["", "", "", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
@@ -59,17 +59,19 @@ def changed(library, name, template):
 
 
 def load(redis, library):
-    offered = set(re.findall(r"(?m)^function ((?:alike|lone|new_step)\.\w+)",
-                             library))
+    offered = set(re.findall(r"(?m)^function ((?:alike|lone|new_step|simple)"
+                             r"\.\w+)", library))
     assert offered == set(DECLINES), offered ^ set(DECLINES)
     redis.call("FUNCTION", "LOAD", changed(
         library, "slow", "function {0}(...) return {1} end"))
     redis.call("FUNCTION", "LOAD", changed(library, "fast", """do
         local shortcut = {0}
         function {0}(...)
-            local result = shortcut(...)
-            if result ~= {1} then redis.call('HINCRBY', 'used', '{0}', 1) end
-            return result
+            local results = {{shortcut(...)}}
+            if (results[1] or nil) ~= {1} then
+                redis.call('HINCRBY', 'used', '{0}', 1)
+            end
+            return unpack(results, 1, 8)
         end
     end"""))
 
@@ -210,7 +212,8 @@ class Trial:
             assert self.redis.call("HGET", "used", name), (lives, name)
 
     def options_take_shortcuts(self):
-        many = ["alike.validate", "alike.store", "alike.take", "alike.report"]
+        many = ["alike.validate", "alike.store", "simple.read_queued",
+                "simple.ended"]
         for option in [("retry=3",), ("ttl=900000",), ("discard=1",),
                        ("level=5",), ("crashes=2",), ("", "+900")]:
             self.check_shortcuts(["lone.queue", "lone.report"], 1, *option)

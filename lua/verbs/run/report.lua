@@ -33,6 +33,7 @@
 -- Refuses: INVALID
 -- end generated: call
 local keys = require 'base.keys'
+local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
@@ -42,6 +43,8 @@ local moves = require 'task.moves'
 local retention = require 'task.retention'
 local recent = require 'task.recent'
 local series = require 'task.series'
+local simple = require 'task.simple'
+local batches = require 'features.batches'
 local breaker = require 'features.breaker'
 local events = require 'features.events'
 local hooks = require 'features.hooks'
@@ -50,8 +53,8 @@ local limits = require 'features.limits'
 local measures = require 'features.measures'
 local offers = require 'features.offers'
 local steps = require 'features.steps'
+local unique = require 'features.unique'
 local workflows = require 'features.workflows'
-local alike = require 'fast.alike'
 local lone = require 'fast.lone'
 
 local find, match = string.find, string.match
@@ -87,8 +90,7 @@ end
 -- Parses `text`, the worker's result for task i, and returns it as a table. All tasks with the
 -- same text share that table, so it also serves as their tally, in which features/measures.lua
 -- counts and times the runs. The table's field is_ruled says that the result needs special
--- treatment. Then even a task without rules must go through end_run, and not through
--- fast/alike.lua.
+-- treatment. Then even a simple task must go through end_run.
 local function read_result(w, text, i)
     local head, fn = match(text, '^(.-) ?@([%w_.:/-]+)$')
     head = head or text
@@ -139,18 +141,17 @@ local function replay(c, id, r, result, outcome)
     moves.requeue(c.w, id, r, (workflows.go_on(c.w, id, r, result, c.now)), nil, c.turn)
 end
 
--- Ends one run, whatever rules its task has. Returns true if the case was so simple that
--- fast/alike.lua may end the following tasks in the same way.
+-- Ends one run, whatever rules its task has.
 local function end_run(c, id, r, result, outcome)
     local w, now, status = c.w, c.now, result.status
     if (result.is_watched or r.trial) and breaker.note_run(w, id, r, result, now, outcome) then
-        return false -- The breaker has queued the task again.
+        return -- The breaker has queued the task again.
     elseif result.awaits then
         steps.continue(w, id, r, result, outcome, now, c.turn)
-        return false
+        return
     elseif r.must_replay and result.has_failed and not r.stopping and not r.renew_at then
         replay(c, id, r, result, outcome)
-        return false
+        return
     end
     if result.has_failed and recent.is_schedule(r) then
         recent.note_error(r, result.digest, now)
@@ -166,7 +167,7 @@ local function end_run(c, id, r, result, outcome)
     end
     if not ended then
         run_again(c, id, r, result, outcome, due)
-        return false
+        return
     elseif ended ~= status and status == 'COMPLETED' then
         -- The run has succeeded, but the task ends as STOPPED or EXPIRED. So the run's outcome
         -- goes into the history, and does not become the outcome of the task.
@@ -174,7 +175,82 @@ local function end_run(c, id, r, result, outcome)
         outcome = ''
     end
     moves.finish(w, id, r, ended, now, outcome, result.next_match)
-    return r.was_simple and ended == 'COMPLETED' and not result.is_ruled
+end
+
+-- Counts n simple tasks that have ended with `result`, and whose runs began at `start`.
+local function count_simple(c, result, rules, start, n)
+    local w = c.w
+    measures.tally(result, start, c.now, n)
+    w.counts[result.status] = (w.counts[result.status] or 0) + n
+    if rules.batch then
+        batches.move(w, rules.batch, 'pending', result.status, n)
+    end
+end
+
+-- Does what end_run() does, for the simple tasks (task/simple.lua) from the index `from` on that
+-- run with the ticket c.ticket. Stops at the first task that needs any other treatment, and returns
+-- its index.
+local function end_simple(c, from)
+    local w, argv, ids, texts, seen, reply = c.w, c.argv, c.ids, c.records, c.seen, c.reply
+    local states, running, finished, ticket = c.states, c.running, c.finished, c.ticket
+    local i, n_states, n_running, n_finished = from, #states, #running, #finished
+    local text, word, result, status, record, rules, start, unique_key, kept_until, event
+    -- Neighbours often have the same record or the same result, and then share the work on it.
+    local first = from -- the first of the tasks that share both
+    while argv[4 * i + 1] == ticket and texts[i] and not seen[ids[i]] do
+        local id, outcome = ids[i], argv[4 * i + 3]
+        if texts[i] ~= text or argv[4 * i + 2] ~= word then
+            if i > first then
+                count_simple(c, result, rules, start, i - first)
+            end
+            first, word = i, argv[4 * i + 2]
+            result = c.results[word]
+            if not result or result.is_ruled then
+                break
+            elseif texts[i] ~= text or result.status ~= status then
+                text, status = texts[i], result.status
+                if find(text, c.prefix, 1, true) ~= 1 then
+                    break
+                end
+                record, rules, start, unique_key = simple.ended(text, #c.prefix + 1, status, c.now_text)
+                if not record then
+                    break
+                end
+                local counts = rules.batch and batches.move(w, rules.batch, nil, status, 0)
+                record = counts and record .. ' counted=' .. counts.stamp or record
+                kept_until = num(c.now + (rules.result_ttl or DAY))
+            end
+            if rules.result_ttl and result.fn == measures.OTHER then
+                break -- The event may have to name the function: see events.tell.
+            end
+            event = w.events ~= false and events.id_list(w, status, c.worker, match(ticket, '^%d+'),
+                                                         result.fn ~= measures.OTHER and result.fn)
+        end
+        seen[id], reply[i + 1], running[n_running + 1] = true, 'OK', id
+        states[n_states + 1], states[n_states + 2] = id, record
+        finished[n_finished + 1], finished[n_finished + 2] = kept_until, id
+        i, n_states, n_running, n_finished = i + 1, n_states + 2, n_running + 1, n_finished + 2
+        if outcome ~= '' and not rules.discard_results then
+            c.outcomes = c.outcomes or writer.list(w, 'HSET', w.base .. keys.RUN)
+            local n = #c.outcomes
+            c.outcomes[n + 1], c.outcomes[n + 2] = id, outcome
+        end
+        if event then
+            event[#event + 1] = id
+        end
+        if unique_key and not rules.unique_for then
+            c.unique = c.unique or {keys = {}, ids = {}}
+            local n = #c.unique.ids + 1
+            c.unique.keys[n], c.unique.ids[n] = unique_key, id
+        end
+        if rules.has_children then -- The flush tells them.
+            w.ended[#w.ended + 1], w.must_settle = {id, status}, true
+        end
+    end
+    if i > first then
+        count_simple(c, result, rules, start, i - first)
+    end
+    return i
 end
 
 -- Returns AGAIN or STALE for task i, which is not RUNNING with the reported ticket.
@@ -206,13 +282,13 @@ local function report_from(c, i)
         -- in the measures. Count it now, with a wait of 0 ms.
         measures.tally(measures.new_tally(c.w, 'q', result.fn), c.now, c.now)
     end
-    local last = alike.report_plain(c, i, result)
-    if last then
-        return last
+    local after = end_simple(c, i)
+    if after > i then
+        return after - 1
     end
     c.seen[id], c.reply[i + 1], c.running[#c.running + 1] = true, 'OK', id
-    local r = records.decode(text)
-    return end_run(c, id, r, result, outcome) and alike.report(c, i, result, r) or i
+    end_run(c, id, records.decode(text), result, outcome)
+    return i
 end
 
 -- Deletes about as many old tasks as the call reports, so that ended tasks do not pile up.
@@ -229,6 +305,9 @@ local function report_all(base, worker, argv, now, now_us)
     local c, i = new_call(base, worker, argv, now, now_us), 1
     while c.ids[i] do
         i = report_from(c, i) + 1
+    end
+    if c.unique then
+        unique.drop_keys(c.w, c.unique.keys, c.unique.ids)
     end
     prune_some(c)
     writer.flush(c.w, now)

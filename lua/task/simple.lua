@@ -1,0 +1,103 @@
+-- The first run of a *simple* task: one whose record has only simple fields (schema/record.toml).
+-- Most tasks are simple. Such a run changes the words at the head of the record, and its end adds
+-- one count. So assign and report edit the text of the record, which costs a fifth of decoding and
+-- encoding it. Any other run goes through task/moves.lua and the hooks.
+--
+-- The rule that must not break: both ways leave the same data. tests/system/test_fast_paths.sh
+-- checks that.
+local fields = require 'base.fields'
+local memo = require 'base.memo'
+local num = require('base.numbers').num
+local whole = require('base.numbers').whole
+local records = require 'base.records'
+local series = require 'task.series'
+
+local find, match, sub = string.find, string.match, string.sub
+
+-- The count that the record gets when its run ends, for each status.
+local COUNTED = {COMPLETED = ' run=1', FAILED = ' failed=1', TIMEOUT = ' failed=1', STOPPED = ''}
+
+local simple = {}
+
+-- Takes the pairs that many tasks share: those after the times, without a unique key. Returns them
+-- as the fields of a decoded record, or nil unless they are simple and in their order. The field
+-- n_before_count says how many bytes of the text stand before the count of runs.
+local rules_of = memo.of(function(text)
+    for key in string.gmatch(text, ' (%l+)=') do
+        if not fields.SIMPLE[key] then
+            return nil
+        end
+    end
+    local rules = records.decode_pairs(text)
+    if rules.start_time or rules.stop_time or rules.unique
+        or records.encode_pairs(rules) ~= text then
+        return nil
+    end
+    rules.times_run = '1'
+    rules.n_before_count = find(records.encode_pairs(rules), COUNTED.COMPLETED, 1, true) - 1
+    rules.times_run = nil
+    return rules
+end)
+
+-- Reads the pairs of a record, which begin at text[from]. Returns a false value unless the task is
+-- simple. Otherwise it returns:
+--   1. the result of rules_of(), which must not be changed
+--   2. the position of those rules in the text
+--   3. a true value if the record has a start_time
+--   4. its stop_time, and 5. its unique key, if it has them
+local function read_pairs(text, from)
+    if from > #text then
+        return rules_of(''), from
+    elseif find(text, ' limits=', from, true) then
+        return nil
+    end
+    local after_start = match(text, '^ begin=%d+()', from)
+    local stop_time, at = match(text, '^ expire=(%d+)()', after_start or from)
+    at = at or after_start or from
+    at = match(text, '^ queued=%d+()', at) or at
+    local key_at, last = find(text, ' unique=', at, true)
+    if not key_at then
+        return rules_of(sub(text, at)), at, after_start, stop_time
+    end
+    local after = find(text, ' ', last, true) or #text + 1
+    return rules_of(sub(text, at, key_at - 1) .. sub(text, after)), at, after_start, stop_time,
+        sub(text, last + 1, after - 1)
+end
+
+-- Reads a QUEUED task. `text` is its record. A task without one needs its `score`, and the `batch`
+-- that its payload names. Returns a false value unless the task is simple and no worker has had it.
+-- Otherwise it returns the task's rules, and as text its due time, its pairs and its stop_time.
+function simple.read_queued(text, score, batch)
+    if not text then
+        local tail = batch and ' batch=' .. batch or ''
+        return rules_of(tail), whole(score), tail
+    end
+    local due, from = match(text, '^QUEUED 0 %- %- (%d+) 0 0()')
+    if due then
+        local rules, _, _, stop_time = read_pairs(text, from)
+        return rules, due, sub(text, from), stop_time
+    end
+end
+
+-- Takes the record of a RUNNING task whose run has ended with `status` at the time `stop` (text).
+-- `from` is the position of the due time in the record. Returns nil unless the task is simple and
+-- ends with that status. Otherwise it returns the new record, the task's rules, when the run began,
+-- and the task's unique key. The caller adds the field `counted` for a member of a batch.
+function simple.ended(text, from, status, stop)
+    local after_due, start, after_head = match(text, '^%d+() (%d+) 0()', from)
+    if not start or status ~= 'COMPLETED' and after_head <= #text then
+        return nil -- The rules may ask for a retry.
+    end
+    local rules, at, has_start_time, _, unique_key = read_pairs(text, after_head)
+    if not rules then
+        return nil
+    end
+    local head = sub(text, #'RUNNING ', has_start_time and from - 1 or after_due - 1)
+    -- With a start_time, the record says when a next run would be due: see judge_success.
+    local due = has_start_time and num(math.min(start + 0, stop + 0) + series.PERIOD) or ''
+    at = at + rules.n_before_count
+    return status .. head .. due .. ' ' .. start .. ' ' .. stop .. sub(text, after_head, at - 1)
+        .. COUNTED[status] .. sub(text, at), rules, start, unique_key
+end
+
+return simple
