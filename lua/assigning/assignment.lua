@@ -2,7 +2,8 @@
 -- `a`. This file also has take() and take_simple(), which give tasks to the calling worker.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
-local num = require('base.numbers').num
+local memo = require 'base.memo'
+local clock_texts = require('base.numbers').clock_texts
 local payloads = require 'base.payloads'
 local records = require 'base.records'
 local writer = require 'base.writer'
@@ -21,15 +22,23 @@ local assignment = {}
 -- How many bytes of payloads a call may read. Redis needs 5 ms to hand out a MiB.
 assignment.BYTES_MAX = 524288
 
+-- Parses the argument `room` of assign.
+local read_room = memo.of(function(text)
+    local n_run, suspect, rests, collects, copies = string.match(text, '^(%d+) ?(s?)(r?)(o?) ?(%d*)$')
+    return {n_run = tonumber(n_run),
+            n_copies = rests == '' and (tonumber(copies) or bounds.COPIES_MAX) or 0,
+            has_suspect = suspect ~= '', rests = rests ~= '', collects = collects ~= ''}
+end)
+
 function assignment.new(base, argv, now, now_us)
-    local n_run, suspect, rests, collects, copies = string.match(
-        argv[5], '^(%d+) ?(s?)(r?)(o?) ?(%d*)$')
-    local w, worker, fence, known = hooks.writer(base, 'assign'), argv[3], num(now_us), {}
+    local w, worker, known = hooks.writer(base, 'assign'), argv[3], {}
+    local k, room, n_prefetch = keys.of(base), read_room(argv[5]), argv[6] + 0
+    local fence, now_text = clock_texts(now_us)
     for i = 7, #argv do
         known[argv[i]] = true
     end
     return {
-        w = w, base = base, argv = argv, now = now, now_us = now_us, now_text = num(now),
+        w = w, base = base, k = k, argv = argv, now = now, now_us = now_us, now_text = now_text,
 
         -- What the worker asks for.
         worker = worker, token = argv[4], fence = fence,
@@ -37,27 +46,25 @@ function assignment.new(base, argv, now, now_us)
         -- The names of the functions that the worker knows. Each name maps to true at first, and
         -- later to the function's tally: see tally_for().
         known = known,
-        n_run = tonumber(n_run),
-        n_wanted = tonumber(n_run) + tonumber(argv[6]),
-        n_copies = rests == '' and (tonumber(copies) or bounds.COPIES_MAX) or 0,
-        has_suspect = suspect ~= '', rests = rests ~= '', collects = collects ~= '',
+        n_run = room.n_run, n_wanted = room.n_run + n_prefetch, n_copies = room.n_copies,
+        has_suspect = room.has_suspect, rests = room.rests, collects = room.collects,
 
         -- What the worker has got so far. `states`, `running` and `assigned` are lists of the
         -- writer, so the flush writes whatever is appended to them.
-        reply = {fence, '0', '0'},
+        reply = {fence, '0', '0', nil, nil, nil}, -- with room for one task
         taken = 0,        -- how many tasks, not counting copies of broadcasts
         bytes = 0,        -- how many bytes of payloads count against BYTES_MAX
         has_more = false, -- whether another call might get more tasks at once
-        states = list(w, 'HSET', base .. keys.STATE),
+        states = list(w, 'HSET', k.STATE),
         running = list(w, 'SADD', base .. keys.RUNNING_OF .. worker),
-        assigned = list(w, 'SADD', base .. keys.ASSIGNED_OF .. worker),
+        assigned = n_prefetch > 0 and list(w, 'SADD', base .. keys.ASSIGNED_OF .. worker),
         -- assigning/queues.lua adds fields that describe the group.
     }
 end
 
 function assignment.has_lease(a)
-    local lease = redis.call('ZSCORE', a.base .. keys.WORKERS, a.worker)
-    return lease and tonumber(lease) >= a.now
+    local lease = redis.call('ZSCORE', a.k.WORKERS, a.worker)
+    return lease and lease + 0 >= a.now
 end
 
 -- Returns nil if the worker cannot run the task, because it lacks the function, the key or
@@ -121,12 +128,12 @@ end
 -- when the worker has no more room to start tasks. Returns the index at which it has stopped.
 function assignment.take_simple(a, due, from)
     local w, ids, texts, scores, tasks = a.w, due.ids, due.states, due.scores, due.tasks
-    local states, reply, expired, last = a.states, a.reply, a.expired, #ids
+    local states, reply, expired = a.states, a.reply, a.expired
     local status, held, start = 'ASSIGNED', a.assigned, '0'
     if a.taken < a.n_run then
         status, held, start = 'RUNNING', a.running, a.now_text
-        last = math.min(last, from + a.n_run - a.taken - 1)
     end
+    local last = math.min(#ids, from - 1 - a.taken + (held == a.running and a.n_run or a.n_wanted))
     local i, n_held, n_states, n_reply = from, #held, #states, #reply
     local text, score, batch, rules, due_at, tail, stop_time, record
     local tally, event, expiry

@@ -6,7 +6,6 @@
 -- A call ends when the worker has all the tasks that it asked for, or when one of two budgets
 -- is used up. One budget is assignment.BYTES_MAX. The other bounds the work on limits, and
 -- features/limits.lua sets w.is_spent when that budget is used up.
-local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
 local reads = require 'base.reads'
@@ -40,7 +39,7 @@ end
 -- stays.
 local function drop_what_does_not_fit(a, ids)
     for i = 1, a.has_large and #ids or 0 do
-        a.bytes = a.bytes + redis.call('HSTRLEN', a.base .. keys.TASK, ids[i])
+        a.bytes = a.bytes + redis.call('HSTRLEN', a.k.TASK, ids[i])
         if a.bytes > assignment.BYTES_MAX and (i > 1 or a.taken > 0) then
             for j = #ids, i, -1 do
                 ids[j] = nil
@@ -66,7 +65,7 @@ local function highest_score(a, at)
             time = math.min(time, tonumber(ranges.first_score(other.key) or time))
         end
     end
-    return '(' .. num(time + 1)
+    return string.format('(%d', time + 1)
 end
 
 local function take_from(a, at)
@@ -87,7 +86,7 @@ local function take_from(a, at)
     end
     local n = hand_out.tasks(a, {ids = ids, scores = scores,
                                  states = reads.fetch(a.states.key, ids),
-                                 tasks = reads.fetch(a.base .. keys.TASK, ids)})
+                                 tasks = reads.fetch(a.k.TASK, ids)})
     a.states.is_ours = true -- :state was just read as a hash, so flush need not check its type.
     if newest or (a.n_expired or 0) > 0 then
         for i = 1, n do
@@ -121,7 +120,7 @@ local function collect_page(a, key, from, fn)
         ids[i / 2] = found[i - 1]
     end
     drop_what_does_not_fit(a, ids)
-    local tasks = reads.fetch(a.base .. keys.TASK, ids)
+    local tasks = reads.fetch(a.k.TASK, ids)
     local due, n = {ids = {}, scores = {}, tasks = {}}, 0
     for i, id in ipairs(ids) do
         local task = tasks[i] or ''

@@ -18,15 +18,13 @@ local queues = {}
 -- Sets a.is_paused, a.has_large, a.has_settings and a.is_plain. A group is *plain* if all its
 -- work is in the main queue. Most groups are plain, and a single EXISTS finds that out.
 function queues.survey(a)
-    local base = a.base
-    local n = redis.call('EXISTS', base .. keys.SUSPECTS, base .. keys.CAST_OF .. a.worker,
-                         base .. keys.LEVELS, base .. keys.EXPIRY, base .. keys.BROADCAST,
-                         base .. keys.BREAKERS, base .. keys.GATES,
-                         base .. keys.LARGE, base .. keys.SETTINGS)
+    local k = a.k
+    local n = redis.call('EXISTS', k.SUSPECTS, a.base .. keys.CAST_OF .. a.worker, k.LEVELS, k.EXPIRY,
+                         k.BROADCAST, k.BREAKERS, k.GATES, k.LARGE, k.SETTINGS)
     if n > 0 then
-        a.has_large = reads.has_large(base)
-        a.has_settings = redis.call('EXISTS', base .. keys.SETTINGS) == 1
-        a.is_paused = a.has_settings and reads.paused_since(base)
+        a.has_settings = redis.call('EXISTS', k.SETTINGS) == 1
+        a.has_large = n > (a.has_settings and 1 or 0) and reads.has_large(a.base)
+        a.is_paused = a.has_settings and reads.paused_since(a.base)
     end
     a.is_plain = n == (a.has_large and 1 or 0) + (a.has_settings and 1 or 0)
     if not a.has_settings then
@@ -79,7 +77,7 @@ end
 -- level (task/priorities.lua), and the function `fn` if the set holds parked tasks. Sets
 -- a.breakers if the group has circuit breakers that are open or closing.
 function queues.put_in_order(a)
-    local main = {key = a.base .. keys.QUEUED}
+    local main = {key = a.k.QUEUED}
     if a.is_plain then
         a.queues = {main}
         return

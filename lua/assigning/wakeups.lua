@@ -14,28 +14,11 @@ local NONE = {}
 
 local wakeups = {}
 
--- pass_on() writes after the flush. This function makes the flush check the types of the keys
--- that pass_on() will write.
-function wakeups.announce_keys(a)
-    local demands = a.w.demands
-    demands[a.base .. keys.WAKE] = 'zset'
-    if a.is_plain then
-        return
-    end
-    demands[a.base .. keys.WAKE_OF .. placement.SUSPECTS] = 'zset'
-    for key in pairs(a.passed_on or NONE) do
-        demands[key] = 'zset'
-    end
-    for _, queue in ipairs(a.queues) do
-        if queue.fn then
-            demands[a.base .. keys.WAKE_OF .. queue.fn] = 'zset'
-        end
-    end
-end
-
--- Sets a marker to `time` (text), unless the marker already has an earlier time.
+-- Sets a marker to `time` (text), unless the marker already has an earlier time. The call has
+-- written its tasks by now, so it must not fail. A marker of a wrong type makes queue_task and the
+-- worker's wait fail, and fsck reports it.
 local function set_marker(key, time)
-    redis.call('ZADD', key, 'LT', time, 'w')
+    redis.pcall('ZADD', key, 'LT', time, 'w')
 end
 
 -- Returns the earlier of two times. The first may be nil.
@@ -47,18 +30,20 @@ end
 -- nil. Queues of parked tasks and of suspects do not count for that time.
 local function wake_for_queues(a)
     local next_due
-    for _, queue in ipairs(a.queues) do
+    for i = 1, #a.queues do
+        local queue = a.queues[i]
         local time = not queue.has_suspects and first_score(queue.key)
         if time and a.breakers and a.breakers[queue.key] then
             time = breaker.due(a.breakers[queue.key], time)
         end
         if time then
-            a.has_more = a.has_more or a.n_wanted > 0 and tonumber(time) <= a.now
+            local ms = time + 0
+            a.has_more = a.has_more or a.n_wanted > 0 and ms <= a.now
             if queue.fn then
                 set_marker(a.base .. keys.WAKE_OF .. queue.fn, time)
             else
-                set_marker(a.base .. keys.WAKE, time)
-                next_due = earlier(next_due, tonumber(time))
+                set_marker(a.k.WAKE, time)
+                next_due = earlier(next_due, ms)
             end
         end
     end
@@ -77,7 +62,7 @@ local function wake_for_duty(a, name, delay, next_due)
     -- If the time has already come, no marker is needed: the reply makes this worker call again
     -- at once. A worker that rests does not call again, so the marker has to wake another one.
     if time > a.now or a.rests then
-        set_marker(a.base .. keys.WAKE, num(time))
+        set_marker(a.k.WAKE, num(time))
     end
     return earlier(next_due, time)
 end
@@ -98,7 +83,7 @@ end
 
 -- Sets all markers. Returns when the worker should call again, or nil if nothing is waiting.
 function wakeups.pass_on(a)
-    for key, time in pairs(a.passed_on or NONE) do
+    for key, time in next, a.passed_on or NONE do
         set_marker(key, time)
     end
     local suspect_due = not a.is_plain and first_score(a.base .. keys.SUSPECTS)

@@ -10,6 +10,8 @@
 -- speed. Queues are sorted sets, because a stream cannot hold a task back until its start time,
 -- and a list cannot find a task by its id. The suffixes are constants because a function for each
 -- key would cost a call for each use.
+local memo = require 'base.memo'
+
 local keys = {}
 
 keys.NONE = ':' -- this key never exists; has_key in base/protocol.lua explains its use
@@ -112,5 +114,18 @@ keys.SESSIONS = ':sessions'         -- zset: logins
 keys.RELEASES = ':releases'         -- zset: release -> when its first worker started
 keys.MEMORY = ':memory'             -- hash: when ended tasks give way, and where memory is short
 keys.AUDIT = ':audit'               -- zset: changes by administrators
+
+-- Returns a table with the full names of the keys of `base`: keys.of(base).STATE is base ..
+-- keys.STATE. Joining nine names costs as much as a command, so the busiest verbs use this table.
+keys.of = memo.of(function(base)
+    local full = {}
+    for _, name in ipairs({'NONE', 'TASK', 'STATE', 'RUN', 'EXPIRY', 'QUEUED', 'SUSPECTS', 'BROADCAST',
+                           'FINISHED', 'LEVELS', 'SETTINGS', 'PARTS', 'ENDED', 'LARGE', 'WORKERS',
+                           'WAKE', 'IDLE', 'OFFERS', 'GATES', 'BREAKERS'}) do
+        local key = keys[name]
+        full[name] = base .. key
+    end
+    return full
+end)
 
 return keys

@@ -3,7 +3,7 @@
 -- below 2^53, where a double is exact. Times are in ms unless their name ends in _us.
 local memo = require 'base.memo'
 
-local find, format, match = string.find, string.format, string.match
+local format, match = string.format, string.match
 
 local numbers = {}
 
@@ -15,6 +15,12 @@ numbers.num = memo.of(function(n)
     return n == 0 and '0' or format(n % 1 == 0 and '%d' or '%.0f', n)
 end)
 
+-- Returns the time of a call as text, in us and in ms.
+function numbers.clock_texts(now_us)
+    local text = format('%d', now_us)
+    return text, #text > 3 and string.sub(text, 1, -4) or '0'
+end
+
 -- Returns the whole part of a score, as text. That part is a time in ms. The fraction, which is
 -- dropped, only orders the tasks that are due in the same ms (base/turns.lua). If `score` is nil
 -- or false, that value is returned.
@@ -25,7 +31,8 @@ end
 -- Reads a time that a client has passed: MS since the epoch, or +MS or -MS from now.
 -- Returns the time as text, or nil if it is malformed or out of range.
 function numbers.read_time(text, now)
-    local ms = find(text or '', '^[-+]?%d+$') and text + (find(text, '^[-+]') and now or 0)
+    local sign = match(text or '', '^([-+]?)%d+$')
+    local ms = sign and text + (sign ~= '' and now or 0)
     return ms and ms >= 0 and ms < 2 ^ 52 and format('%d', ms) or nil
 end
 

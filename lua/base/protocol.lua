@@ -59,7 +59,7 @@ function protocol.enter(argv, base)
         protocol.has_key(base, keys.PARTS)
     end
     if argv[2] ~= '0' then
-        local ms = tonumber(argv[2])
+        local ms = argv[2] + 0
         return floor(ms), floor(ms * 1000 + 0.5)
     end
     local t = redis.call('TIME')

@@ -30,7 +30,7 @@ function writer.new(base, verb, hooks)
         base = base,
         verb = verb,  -- the verb's name, as it appears in events
         hooks = hooks,
-        order = {},   -- the commands, in the order of their first use: see list()
+        order = {nil, nil, nil, nil}, -- the commands, in the order of their first use: see list()
         by = {},      -- key -> its newest command; a command's same_key leads to the one before
         heads = {},   -- {key, n}: remove the first n members of a sorted set
         runs = {},    -- {key, text, n}: push the text to a list, and keep the newest n entries
@@ -51,7 +51,11 @@ function writer.list(w, cmd, key)
         l = l.same_key
     end
     if not l then
-        l = {cmd = cmd, key = key, pass = PASS_OF[cmd] or ADDITIONS, same_key = w.by[key]}
+        -- The two nils make room for one entry, so that the list need not grow for a single task.
+        l = {nil, nil, cmd = cmd, key = key, pass = PASS_OF[cmd] or ADDITIONS, is_ours = false}
+        if w.by[key] then
+            l.same_key = w.by[key]
+        end
         if (cmd == 'HSET' or cmd == 'HDEL')
             and (key == w.base .. keys.STATE or key == w.base .. keys.TASK) then
             l.pass = writer.RECORDS
@@ -93,7 +97,7 @@ end
 -- Returns true if the key is :queued:LEVEL, which holds the tasks of one priority or the parked
 -- tasks of one function (task/priorities.lua).
 local function is_level(base, key)
-    return find(key, keys.QUEUED_OF, #base + 1, true) == #base + 1
+    return #key > #base + #keys.QUEUED_OF and find(key, keys.QUEUED_OF, #base + 1, true) == #base + 1
 end
 
 -- Fails unless the key has that type or does not exist.
@@ -121,77 +125,86 @@ local check_type, TYPE_FOR = writer.check_type, writer.TYPE_FOR
 -- key of another type under one of these names, the script would otherwise stop halfway through
 -- its writes.
 function writer.check_types(w)
-    local checked, has_level = w.checked, false
-    for _, l in ipairs(w.order) do
-        local kind = #l > 0 and not l.is_ours and TYPE_FOR[l.cmd]
+    local base, order, heads, runs, checked = w.base, w.order, w.heads, w.runs, w.checked
+    local has_level = false
+    for k = 1, #order do
+        local l = order[k]
+        local kind = l[1] and not l.is_ours and TYPE_FOR[l.cmd]
         if kind then
             if not checked[l.key] then
                 checked[l.key] = true
                 check_type(l.key, kind)
             end
-            has_level = has_level or is_level(w.base, l.key)
+            has_level = has_level or kind == 'zset' and is_level(base, l.key)
         end
     end
-    for _, head in ipairs(w.heads) do -- The call has read these sets, so their type is right.
-        has_level = has_level or is_level(w.base, head[1])
+    for k = 1, #heads do -- The call has read these sets, so their type is right.
+        has_level = has_level or is_level(base, heads[k][1])
     end
     if has_level then
-        check_type(w.base .. keys.LEVELS, 'zset')
+        check_type(base .. keys.LEVELS, 'zset')
     end
-    for _, run in ipairs(w.runs) do
-        check_type(run[1], 'list')
+    for k = 1, #runs do
+        check_type(runs[k][1], 'list')
     end
     if next(w.counts) then
-        check_type(w.base .. keys.ENDED, 'hash')
+        check_type(base .. keys.ENDED, 'hash')
     end
-    for key in pairs(w.wakes) do
+    for key in next, w.wakes do
         check_type(key, 'zset')
     end
     w.hooks.check_types(w)
-    for key, kind in pairs(w.demands) do
+    for key, kind in next, w.demands do
         check_type(key, kind)
     end
 end
 
--- Deletes the keys of all UNLINK commands together.
-local function unlink_all(order)
-    local unlinked = {}
+-- Sends the commands of one pass, and returns the next pass that has commands, or nil. The keys of
+-- all UNLINK commands go out together.
+local function send_pass(order, pass)
+    local following, unlinked
     for k = 1, #order do
-        if order[k].cmd == 'UNLINK' then
-            unlinked[#unlinked + 1] = order[k].key
+        local l = order[k]
+        if l.pass > pass then
+            following = following and following < l.pass and following or l.pass
+        elseif l.pass == pass and l.cmd == 'UNLINK' then
+            unlinked = unlinked or {}
+            unlinked[#unlinked + 1] = l.key
+        elseif l.pass == pass then
+            local n = #l
+            for i = 1, n, 1000 do
+                redis.call(l.cmd, l.key, unpack(l, i, i + 999 < n and i + 999 or n))
+            end
         end
     end
-    for i = 1, #unlinked, 1000 do
+    for i = 1, unlinked and #unlinked or 0, 1000 do
         redis.call('UNLINK', unpack(unlinked, i, math.min(i + 999, #unlinked)))
+    end
+    return following
+end
+
+-- Removes a queue from keys.LEVELS if the queue is empty.
+local function drop_empty_level(w, key)
+    if is_level(w.base, key) and redis.call('EXISTS', key) == 0 then
+        redis.call('ZREM', w.base .. keys.LEVELS, sub(key, #w.base + #keys.QUEUED_OF + 1))
     end
 end
 
 -- Sends the commands that have been collected so far. Verbs call flush() instead.
 function writer.write(w)
-    local order, shrunk = w.order, {}
-    for _, head in ipairs(w.heads) do
-        -- Remove by rank first, because any other write could shift the ranks.
-        redis.call('ZREMRANGEBYRANK', head[1], '0', num(head[2] - 1))
-        shrunk[#shrunk + 1] = head[1]
+    local order, heads, pass = w.order, w.heads, 0
+    for k = 1, #heads do -- Remove by rank first, because any other write could shift the ranks.
+        redis.call('ZREMRANGEBYRANK', heads[k][1], '0', num(heads[k][2] - 1))
     end
-    unlink_all(order)
-    for pass = 1, writer.LAST_PASS do
-        for k = 1, #order do
-            local l = order[k]
-            if l.pass == pass and l[1] then
-                local n = #l
-                for i = 1, n, 1000 do
-                    redis.call(l.cmd, l.key, unpack(l, i, i + 999 < n and i + 999 or n))
-                end
-                if l.cmd == 'ZREM' then
-                    shrunk[#shrunk + 1] = l.key
-                end
-            end
-        end
+    while pass do
+        pass = send_pass(order, pass)
     end
-    for _, key in ipairs(shrunk) do -- Remove queues that are now empty from keys.LEVELS.
-        if is_level(w.base, key) and redis.call('EXISTS', key) == 0 then
-            redis.call('ZREM', w.base .. keys.LEVELS, sub(key, #w.base + #keys.QUEUED_OF + 1))
+    for k = 1, #heads do
+        drop_empty_level(w, heads[k][1])
+    end
+    for k = 1, #order do
+        if order[k].cmd == 'ZREM' and order[k][1] then
+            drop_empty_level(w, order[k].key)
         end
     end
     w.heads, w.order, w.by = {}, {}, {}
@@ -206,15 +219,16 @@ function writer.flush(w, now)
     hooks.before_write(w, now)
     writer.write(w)
     hooks.after_write(w, now)
-    for _, run in ipairs(w.runs) do
+    for k = 1, #w.runs do
+        local run = w.runs[k]
         if redis.call('LPUSH', run[1], run[2]) > run[3] then
             redis.call('LTRIM', run[1], '0', num(run[3] - 1))
         end
     end
-    for status, n in pairs(w.counts) do
+    for status, n in next, w.counts do
         redis.call('HINCRBY', w.base .. keys.ENDED, status, num(n))
     end
-    for key, at in pairs(w.wakes) do
+    for key, at in next, w.wakes do
         redis.call('ZADD', key, 'LT', num(at), 'w')
     end
     hooks.after_flush(w, now)

@@ -1,15 +1,15 @@
 -- The last phase of queue_task: puts the new tasks into the writer.
 --
 -- `q` is the call. task/request.lua describes its fields, and queueing/validate.lua fills most
--- of them in. A plain task has no rules, no stop_time and no children. It needs only its
--- payload and its place in the queue. Any other task gets a record, and goes through
--- moves.requeue().
+-- of them in. A *plain* task has no stop_time and no children, and no rule that decides where it
+-- waits. It needs only its payload, its place in the main queue and perhaps a record, which is made
+-- as text. Any other task goes through moves.requeue().
 --
 -- The tasks of a call that enter the same set with the same start time form a *row*. They have to
 -- run in the order of the call, so each gets a turn, which is a fraction in its score
 -- (base/turns.lua). A row is a table with the id, the turn and the score of the last task that
--- has joined it. A plain task does need a record if its turn is above 0, or to say when it was
--- queued. row.record has the text for it.
+-- has joined it. A plain task without rules needs a record only if its turn is above 0, or to say
+-- when it was queued.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -21,6 +21,7 @@ local writer = require 'base.writer'
 local moves = require 'task.moves'
 local placement = require 'task.placement'
 local request = require 'task.request'
+local simple = require 'task.simple'
 local callers = require 'features.callers'
 local events = require 'features.events'
 local hooks = require 'features.hooks'
@@ -58,8 +59,9 @@ local function join_row(q, out, key, start, id)
     -- has several tasks and only this one has that start time, so such a task gets turn 0 without
     -- the command. A start time in whole seconds is an exception, because other calls are likely
     -- to name the same time.
-    if q.n > 1 and q.start_counts[start] == 1 and string.sub(due, -3) ~= '000' then
-        return {id = id, turn = 0, score = due}
+    if q.n > 1 and q.start_counts[start] == 1 and due % 1000 ~= 0 then
+        out.own_row.score = due
+        return out.own_row
     end
     local row = out.rows[key .. start]
     if row then
@@ -69,38 +71,34 @@ local function join_row(q, out, key, start, id)
         out.rows[key .. start] = row
     end
     row.id, row.score = id, turns.score_of(due, row.turn)
-    row.record = row.turn > 0 and 'QUEUED 0 - - ' .. due .. ' 0 0'
     return row
 end
 
--- Returns true if task i is plain. A small task whose only rule is batch= counts as plain, too,
--- if its payload names the same batch.
-local function is_plain(q, i)
+-- Returns the pairs of the record if task i is plain, and otherwise a false value. A small task
+-- whose only rule is batch= counts as plain, if its payload names the same batch. The pair for the
+-- batch is then left out.
+local function pairs_if_plain(q, i, start, due)
     local rules, batch, task = q.argv[6 * i + RULES], q.batches[i], q.tasks[i]
-    return q.argv[6 * i + STOP] == '' and not q.has_children[i]
-        and (rules == '' or batch and #rules == #'batch=' + #batch and #task <= bounds.LARGE
-                            and payloads.batch_of(task) == batch)
+    if q.argv[6 * i + STOP] ~= '' or q.has_children[i] then
+        return nil
+    elseif rules == '' or batch and #rules == #'batch=' + #batch and #task <= bounds.LARGE
+        and payloads.batch_of(task) == batch then
+        return start ~= '+0' and needs_queued_time(q, due + 0) and ' queued=' .. num(q.now) or ''
+    end
+    return rules == q.rules[i] and simple.first_pairs(rules, due, num(q.now))
 end
 
--- Stores the plain task i, and perhaps following tasks that are like it (fast/alike.lua).
--- Returns the index of the last task that it has stored.
-local function store_plain(w, q, out, i)
-    local id, fn, start = q.ids[i], q.argv[6 * i + FUNCTION], q.argv[6 * i + START]
-    local queued, states, row = out.queued, out.states, out.last_row
-    if start == out.last_start and turns.IN_BYTES and row.id < id then
-        row.id = id -- This id sorts after the previous one, so both tasks can have the same score.
-    else
-        row = join_row(q, out, queued.key, start, id)
-        out.last_row, out.last_start = row, start
-        out.first_due = math.min(out.first_due or 2 ^ 52, time_of(q, start))
-        if start ~= '+0' and needs_queued_time(q, time_of(q, start) + 0) then
-            row.record = string.format('QUEUED 0 - - %s 0 0 queued=%s', time_of(q, start),
-                                       num(q.now))
-        end
+-- Stores the plain task i, and perhaps following tasks that are like it (fast/alike.lua). `tail`
+-- has the pairs of its record. Returns the index of the last task that it has stored.
+local function store_plain(w, q, out, i, start, due, tail)
+    local id, fn, queued, states = q.ids[i], q.argv[6 * i + FUNCTION], out.queued, out.states
+    local row = join_row(q, out, queued.key, start, id)
+    if due ~= out.last_due then
+        out.last_due, out.first_due = due, math.min(out.first_due or 2 ^ 52, due + 0)
     end
     local n = #queued
     queued[n + 1], queued[n + 2] = row.score, id
-    local record = row.record
+    local record = (tail ~= '' or row.turn > 0) and 'QUEUED 0 - - ' .. due .. ' 0 0' .. tail
     if record then
         record = q.batches[i] and string.format('%s batch=%s', record, q.batches[i]) or record
         n = #states
@@ -223,6 +221,7 @@ function store.all_tasks(w, q)
         queued = writer.list(w, 'ZADD', q.base .. keys.QUEUED),
         states = writer.list(w, 'HSET', q.base .. keys.STATE),
         rows = {},
+        own_row = {turn = 0}, -- for each task that has a row to itself
         alike_until = 0, -- up to this index, the tasks differ from task i only in id and payload
     }
     local i, tasks, has_large = 1, out.tasks, false
@@ -232,7 +231,10 @@ function store.all_tasks(w, q)
             local n = #tasks
             tasks[n + 1], tasks[n + 2] = q.ids[i], q.tasks[i]
             has_large = has_large or #q.tasks[i] > bounds.LARGE
-            i = (is_plain(q, i) and store_plain or store_with_record)(w, q, out, i)
+            local start = q.argv[6 * i + START]
+            local due = time_of(q, start)
+            local tail = pairs_if_plain(q, i, start, due)
+            i = tail and store_plain(w, q, out, i, start, due, tail) or store_with_record(w, q, out, i)
         end
         i = i + 1
     end

@@ -10,6 +10,7 @@ local memo = require 'base.memo'
 local num = require('base.numbers').num
 local whole = require('base.numbers').whole
 local records = require 'base.records'
+local parse_rules = require('task.rules').parse
 local series = require 'task.series'
 
 local find, match, sub = string.find, string.match, string.sub
@@ -62,6 +63,17 @@ local function read_pairs(text, from)
     local after = find(text, ' ', last, true) or #text + 1
     return rules_of(sub(text, at, key_at - 1) .. sub(text, after)), at, after_start, stop_time,
         sub(text, last + 1, after - 1)
+end
+
+-- Returns the pairs for the record of a new task that has these rules, which must be valid, and is
+-- queued at `now_text` for the time `due`. All are text. Returns nil unless the task waits in the main
+-- queue.
+function simple.first_pairs(rules, due, now_text)
+    local parsed = parse_rules(rules)
+    if parsed.is_ordinary and not parsed.start_time and not parsed.priority then
+        return due == now_text and ' begin=' .. due .. parsed.text
+            or ' begin=' .. due .. ' queued=' .. now_text .. parsed.text
+    end
 end
 
 -- Reads a QUEUED task. `text` is its record. A task without one needs its `score`, and the `batch`

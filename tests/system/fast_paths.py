@@ -14,7 +14,8 @@ from server import Connection  # noqa: E402
 # What each shortcut returns when it declines.
 DECLINES = {
     "alike.validate": "(select(2, ...))", "alike.store": "(select(3, ...))",
-    "simple.read_queued": "nil", "simple.ended": "nil",
+    "simple.first_pairs": "nil", "simple.read_queued": "nil",
+    "simple.ended": "nil",
     "lone.queue": "nil", "lone.report": "nil", "new_step.complete": "nil"}
 BASES = {"fast": "{fast:main}", "slow": "{slow:main}"}
 RULES = ["", "", "", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",

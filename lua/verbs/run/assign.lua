@@ -75,7 +75,6 @@ return function(KEYS, ARGV)
     end
 
     -- Write, and wake other workers for the tasks that are left.
-    wakeups.announce_keys(a)
     writer.flush(a.w, now)
     local next_due = wakeups.pass_on(a)
     a.reply[2], a.reply[3] = num(next_due or 0), a.has_more and '1' or '0'
