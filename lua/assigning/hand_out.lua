@@ -145,7 +145,7 @@ end
 -- Gives the worker its copies of broadcasts, and then makes the copies of broadcasts that
 -- have become due. The worker gets the new copies with its next call.
 function hand_out.broadcasts(a)
-    if a.is_plain then
+    if not a.has_rare_tasks then
         return
     end
     take_copies(a)

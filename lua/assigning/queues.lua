@@ -34,6 +34,13 @@ function queues.survey(a)
     end
 end
 
+-- Returns true if the group has suspects or broadcasts, or the worker has copies of broadcasts.
+-- Few groups have any, and this one command saves asking each of the three sets for its tasks.
+function queues.has_rare_tasks(a)
+    return not a.is_plain and redis.call('EXISTS', a.k.SUSPECTS, a.k.BROADCAST,
+                                         a.base .. keys.CAST_OF .. a.worker) > 0
+end
+
 -- Does the work that has become due since the last call. Tasks whose limits have room now enter
 -- the queues. Tasks that are past their stop_time expire, and a.expired has their ids. The
 -- expired tasks stay in the queues until the flush, so the later phases have to skip them.
@@ -75,7 +82,7 @@ end
 -- Sets a.queues to the sorted sets that the worker may take from, in the order in which the
 -- worker tries them. Each entry has the `key` of the set. It also has `level` if the set is a
 -- level (task/priorities.lua), and the function `fn` if the set holds parked tasks. Sets
--- a.breakers if the group has circuit breakers that are open or closing.
+-- a.breakers if the group has circuit breakers that are open or closing, and a.has_rare_tasks.
 function queues.put_in_order(a)
     local main = {key = a.k.QUEUED}
     if a.is_plain then
@@ -86,8 +93,9 @@ function queues.put_in_order(a)
     if a.known['!zone'] then
         leave_zoned_levels(a, levels)
     end
+    a.has_rare_tasks = queues.has_rare_tasks(a)
     a.breakers = a.has_settings and breaker.read_for_assign(a.w, a.now, levels, a.known)
-    if not a.has_suspect and a.n_run > 0 then
+    if a.has_rare_tasks and not a.has_suspect and a.n_run > 0 then
         order[1] = {key = a.base .. keys.SUSPECTS, has_suspects = true}
     end
     for i = #levels - 1, 1, -2 do -- from the highest priority down

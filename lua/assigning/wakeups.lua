@@ -9,6 +9,7 @@ local num = require('base.numbers').num
 local first_score = require('base.ranges').first_score
 local placement = require 'task.placement'
 local breaker = require 'features.breaker'
+local queues = require 'assigning.queues'
 
 local NONE = {}
 
@@ -86,7 +87,8 @@ function wakeups.pass_on(a)
     for key, time in next, a.passed_on or NONE do
         set_marker(key, time)
     end
-    local suspect_due = not a.is_plain and first_score(a.base .. keys.SUSPECTS)
+    local has_rare_tasks = queues.has_rare_tasks(a) -- The call itself may have added some.
+    local suspect_due = has_rare_tasks and first_score(a.base .. keys.SUSPECTS)
     if suspect_due then
         set_marker(a.base .. keys.WAKE_OF .. placement.SUSPECTS, suspect_due)
     end
@@ -94,12 +96,14 @@ function wakeups.pass_on(a)
     if not a.is_plain or a.w.is_gated then
         -- A task may still start at its stop_time, so it expires 1 ms later.
         next_due = wake_for_duty(a, keys.EXPIRY, 1, next_due)
+    end
+    if has_rare_tasks or a.is_plain and a.w.is_gated then
         next_due = wake_for_duty(a, keys.BROADCAST, 0, next_due)
     end
     if a.has_gates or a.w.is_gated then
         next_due = wake_for_duty(a, keys.GATES, 0, next_due)
     end
-    if not a.is_plain then
+    if has_rare_tasks then
         next_due = wake_for_copies(a, next_due)
     end
     return next_due

@@ -40,13 +40,15 @@ end
 -- score in :idle, or nil. Offers of live workers that lack the function are put back, and those
 -- of dead workers are dropped. Callers pass 0 as `n_seen`, which counts the offers tried.
 function offers.take(base, fn, now, n_seen)
-    local first = redis.pcall('ZPOPMIN', base .. keys.IDLE)
+    local k = keys.of(base)
+    local first = redis.pcall('ZPOPMIN', k.IDLE)
     local worker, score = first[1], first[2]
     if not worker then
         return
     end
-    local lease = tonumber(redis.pcall('ZSCORE', base .. keys.WORKERS, worker))
-    local functions = lease and lease >= now and redis.pcall('HGET', base .. keys.OFFERS, worker)
+    local lease = redis.pcall('ZSCORE', k.WORKERS, worker)
+    local functions = type(lease) == 'string' and lease + 0 >= now
+        and redis.pcall('HGET', k.OFFERS, worker)
     if type(functions) == 'string' and find(functions, ' ' .. fn .. ' ', 1, true) then
         return worker, score
     end

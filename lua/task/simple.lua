@@ -40,28 +40,41 @@ local rules_of = memo.of(function(text)
     return rules
 end)
 
+local NO_RULES = rules_of('')
+
 -- Reads the pairs of a record, which begin at text[from]. Returns a false value unless the task is
 -- simple. Otherwise it returns:
 --   1. the result of rules_of(), which must not be changed
 --   2. the position of those rules in the text
---   3. a true value if the record has a start_time
+--   3. true if the record has a start_time
 --   4. its stop_time, and 5. its unique key, if it has them
 local function read_pairs(text, from)
-    if from > #text then
-        return rules_of(''), from
-    elseif find(text, ' limits=', from, true) then
+    local at, has_start_time, stop_time = from, false, nil
+    while at <= #text do
+        local key = sub(text, at, at + 6)
+        if key == ' begin=' then
+            has_start_time = true
+        elseif key == ' expire' then
+            stop_time = match(text, '^ expire=(%d+)', at)
+            if not stop_time then
+                return nil
+            end
+        elseif key ~= ' queued' or sub(text, at + 7, at + 7) ~= '=' then
+            break
+        end
+        at = find(text, ' ', at + 1, true) or #text + 1
+    end
+    if at > #text then
+        return NO_RULES, at, has_start_time, stop_time
+    elseif find(text, ' limits=', at, true) then
         return nil
     end
-    local after_start = match(text, '^ begin=%d+()', from)
-    local stop_time, at = match(text, '^ expire=(%d+)()', after_start or from)
-    at = at or after_start or from
-    at = match(text, '^ queued=%d+()', at) or at
     local key_at, last = find(text, ' unique=', at, true)
     if not key_at then
-        return rules_of(sub(text, at)), at, after_start, stop_time
+        return rules_of(sub(text, at)), at, has_start_time, stop_time
     end
     local after = find(text, ' ', last, true) or #text + 1
-    return rules_of(sub(text, at, key_at - 1) .. sub(text, after)), at, after_start, stop_time,
+    return rules_of(sub(text, at, key_at - 1) .. sub(text, after)), at, has_start_time, stop_time,
         sub(text, last + 1, after - 1)
 end
 

@@ -33,6 +33,8 @@
 -- Refuses: INVALID
 -- end generated: call
 local keys = require 'base.keys'
+local memo = require 'base.memo'
+local clock_texts = require('base.numbers').clock_texts
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -57,28 +59,29 @@ local unique = require 'features.unique'
 local workflows = require 'features.workflows'
 local lone = require 'fast.lone'
 
-local find, match = string.find, string.match
+local find, match, sub = string.find, string.match, string.sub
 
 local PRUNE_MAX = 50 -- how many old tasks a call deletes; the verb prune does the rest
 
 -- Returns the table `c`, which holds what the functions below share during one call.
 local function new_call(base, worker, argv, now, now_us)
-    local w, ids = hooks.writer(base, 'report'), {}
+    local w, ids, k = hooks.writer(base, 'report'), {}, keys.of(base)
+    local time, now_text = clock_texts(now_us)
     for i = 1, #argv / 4 do
         ids[i] = argv[4 * i]
     end
     return {
-        w = w, worker = worker, argv = argv, now = now, now_text = num(now), ids = ids,
-        records = reads.fetch(base .. keys.STATE, ids), -- as text
-        reply = {num(now_us)},
+        w = w, worker = worker, argv = argv, now = now, now_text = now_text, ids = ids,
+        records = reads.fetch(k.STATE, ids), -- as text
+        reply = {time},
         seen = {},    -- the ids whose results this call has counted
         results = {}, -- the results that this call has parsed, by their text
         -- The turn (base/turns.lua) of the next task that is queued again. It rises with each
         -- such task, so that the tasks keep the order in which they were reported.
         turn = now_us % 1000,
-        states = writer.list(w, 'HSET', base .. keys.STATE),
+        states = writer.list(w, 'HSET', k.STATE),
         running = writer.list(w, 'SREM', base .. keys.RUNNING_OF .. worker),
-        finished = writer.list(w, 'ZADD', base .. keys.FINISHED),
+        finished = writer.list(w, 'ZADD', k.FINISHED),
     }
 end
 
@@ -87,27 +90,35 @@ local function is_advice(advice, status)
         or #advice <= 13 and match(advice, '^!%d+$')
 end
 
--- Parses `text`, the worker's result for task i, and returns it as a table. All tasks with the
--- same text share that table, so it also serves as their tally, in which features/measures.lua
--- counts and times the runs. The table's field is_ruled says that the result needs special
--- treatment. Then even a simple task must go through end_run.
-local function read_result(w, text, i)
+-- Splits the argument `ending` into its words. `head` is the status with MATCH and ADVICE.
+local words_of = memo.of(function(text)
     local head, fn = match(text, '^(.-) ?@([%w_.:/-]+)$')
     head = head or text
     local rest, digest = match(head, '^(.-) #(%x+)$')
     head = fn and digest and #digest <= 40 and rest or head
     local before, late = match(head, '^(.-) ~(%d+)$')
     local status, next_match, advice = match(before or head, '^(%u+) ?(%d*) ?(!?%w*)$')
-    local step = status == 'CONTINUED' and steps.read_result(before or head, fn, workflows.ENDINGS)
+    return {head = before or head, status = status, next_match = tonumber(next_match),
+            advice = advice, late = tonumber(late), digest = digest, fn = fn}
+end)
+
+-- Parses `text`, the worker's result for task i, and returns it as a table. All tasks with the
+-- same text share that table, so it also serves as their tally, in which features/measures.lua
+-- counts and times the runs. The table's field is_ruled says that the result needs special
+-- treatment. Then even a simple task must go through end_run.
+local function read_result(w, text, i)
+    local words = words_of(text)
+    local status, fn = words.status, words.fn
+    local step = status == 'CONTINUED' and steps.read_result(words.head, fn, workflows.ENDINGS)
     if step then
         return step
     elseif not measures.ENDS[status or ''] or #(fn or '') > 128
-        or not is_advice(advice, status) then
+        or not is_advice(words.advice, status) then
         error({err = 'INVALID report: not a status: ' .. num(i)})
     end
     local result = measures.new_tally(w, measures.ENDS[status], fn or '')
-    result.status, result.next_match, result.advice = status, tonumber(next_match), advice
-    result.late, result.digest = tonumber(late), digest
+    result.status, result.next_match, result.advice = status, words.next_match, words.advice
+    result.late, result.digest = words.late, words.digest
     result.has_failed = status == 'FAILED' or status == 'TIMEOUT'
     result.is_watched = result.has_failed and breaker.is_set(w)
     result.is_ruled = result.late or result.is_watched
@@ -310,6 +321,8 @@ local function report_all(base, worker, argv, now, now_us)
         unique.drop_keys(c.w, c.unique.keys, c.unique.ids)
     end
     prune_some(c)
+    -- The call has read these two keys, so the flush need not check their types.
+    c.states.is_ours, c.finished.is_ours = c.ids[1] ~= nil, true
     writer.flush(c.w, now)
     if c.w.posted or c.w.must_settle and redis.call('EXISTS', base .. keys.ENDINGS) == 1 then
         c.reply[#c.reply + 1] = 'MORE'
@@ -320,7 +333,8 @@ end
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV)
-    local worker, offer = match(ARGV[3], '^(%S*) ?(.*)$')
+    local blank = find(ARGV[3], ' ', 1, true) or #ARGV[3] + 1
+    local worker, offer = sub(ARGV[3], 1, blank - 1), sub(ARGV[3], blank + 1)
     local reply = #ARGV == 7 and lone.report(base, worker, ARGV, now, now_us)
         or report_all(base, worker, ARGV, now, now_us)
     if offer ~= '' then
