@@ -11,6 +11,7 @@
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local memo = require 'base.memo'
+local clock_texts = require('base.numbers').clock_texts
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local read_time = require('base.numbers').read_time
@@ -50,22 +51,10 @@ end
 
 -- Returns true if a sorted set has a member that is due at `now`, or if the command fails.
 local function has_due(key, now, from)
-    return redis.pcall('ZCOUNT', key, from or '-inf', '(' .. num(now + 1)) ~= 0
+    return redis.pcall('ZCOUNT', key, from or '-inf', format('(%d', now + 1)) ~= 0
 end
 
 -- ---- queue_task -------------------------------------------------------------------
-
--- Returns the full names of the group's keys that queue_task uses here. Joining them anew for
--- each call would cost as much as a command.
-local keys_of = memo.of(function(base)
-    local k = {}
-    for _, name in ipairs({'NONE', 'QUEUED', 'PARTS', 'SETTINGS', 'LEVELS', 'GATES', 'SUSPECTS',
-                           'BREAKERS', 'TASK', 'STATE', 'EXPIRY', 'WAKE'}) do
-        local key = keys[name]
-        k[name] = base .. key
-    end
-    return k
-end)
 
 -- Returns the payload if the task is small, and its id, function and JSON are valid.
 local function payload_of(id, fn, task)
@@ -99,7 +88,7 @@ end
 -- (base/turns.lua) that puts the new task `id` after that task. The second result says whether
 -- the queue has any such task. Returns nil if the key has a wrong type.
 local function look_at_end(key, due, id)
-    local last = redis.pcall('ZRANGE', key, '(' .. num(due + 1), '-inf',
+    local last = redis.pcall('ZRANGE', key, format('(%d', due + 1), '-inf',
                              'BYSCORE', 'REV', 'LIMIT', '0', '1', 'WITHSCORES')
     if not last[1] then
         return not last.err and 0 or nil, false
@@ -125,18 +114,23 @@ local function survey(base, k, id, fn, due, now)
         return nil
     end
     local turn, has_earlier = look_at_end(k.QUEUED, due, id)
-    local is_next = due == now and not has_earlier
     if not turn then
         return nil
-    elseif n_keys == (has_earlier and 1 or redis.call('EXISTS', k.QUEUED)) then
-        return '1', 0, turn, is_next -- Only the main queue exists.
     end
-    local parts = redis.call('GET', k.PARTS) or '1'
+    local is_next = due == now and not has_earlier
+    local n_others = n_keys - (has_earlier and 1 or redis.call('EXISTS', k.QUEUED))
+    if n_others == 0 then
+        return '1', 0, turn, is_next
+    end
     local events_kept, hours, paused = kept_ids.read_settings(base, now)
     if kept_ids.find_kept(base, hours, id) then
         return nil
+    elseif n_others == 1 and (events_kept > 0 or hours[1]) then
+        -- The other key is :settings. Every group has it once its first tasks have been deleted.
+        return '1', events_kept, turn, is_next and not paused
     end
-    return parts, events_kept, turn, is_next and not paused and not has_other_work(base, fn, now)
+    return redis.call('GET', k.PARTS) or '1', events_kept, turn,
+        is_next and not paused and not has_other_work(base, fn, now)
 end
 
 -- Starts the task on a worker that has offered to run a task (features/offers.lua). Returns that
@@ -222,7 +216,7 @@ function lone.queue(base, argv, now, now_us, waiter)
         or stop_text ~= '' and (not stop or request.is_in_seconds(stop_text)) then
         return nil
     end
-    local k = keys_of(base)
+    local k = keys.of(base)
     local parts, events_kept, turn, is_next = survey(base, k, id, fn, due, now)
     if parts ~= (#argv[3] == 1 and '1' or sub(argv[3], 3)) or line and parts ~= '1' then
         return nil
@@ -257,16 +251,16 @@ end
 
 -- Makes all writes that complete a task, except that of the task's record. Returns false, with
 -- nothing changed, if one of the keys has a wrong type.
-local function complete(base, worker, id, outcome, kept_until)
-    local running, finished = base .. keys.RUNNING_OF .. worker, base .. keys.FINISHED
+local function complete(base, k, worker, id, outcome, kept_until)
+    local running, finished = base .. keys.RUNNING_OF .. worker, k.FINISHED
     if redis.pcall('SREM', running, id) ~= 1 then
         return false
     elseif is_done(redis.pcall('ZADD', finished, format('%d', kept_until), id))
-        and (outcome == '' or is_done(redis.pcall('HSET', base .. keys.RUN, id, outcome)))
-        and is_done(redis.pcall('HINCRBY', base .. keys.ENDED, 'COMPLETED', '1')) then
+        and (outcome == '' or is_done(redis.pcall('HSET', k.RUN, id, outcome)))
+        and is_done(redis.pcall('HINCRBY', k.ENDED, 'COMPLETED', '1')) then
         return true
     end
-    redis.pcall('HDEL', base .. keys.RUN, id)
+    redis.pcall('HDEL', k.RUN, id)
     redis.pcall('ZREM', finished, id)
     redis.call('SADD', running, id)
     return false
@@ -285,31 +279,36 @@ local function read_running(text, ticket, worker)
     return waiter and sub(text, 1, at - 1) or text, #prefix + 1, waiter
 end
 
+-- Returns the function if the argument `ending` of report has only that and COMPLETED.
+local completed_function = memo.of(function(ending)
+    local fn = match(ending, '^COMPLETED @([%w_.:/-]+)$')
+    return fn and #fn <= 128 and fn
+end)
+
 -- Ends one task whose run has COMPLETED. All fields of its record must be simple
 -- (schema/record.toml), and it must have no batch, unique key or children. Returns the reply of
 -- report.
 function lone.report(base, worker, argv, now, now_us)
-    local id, ticket = argv[4], argv[5]
-    local fn = match(argv[6], '^COMPLETED @([%w_.:/-]+)$')
-    if not fn or #fn > 128 then
+    local id, ticket, fn, k = argv[4], argv[5], completed_function(argv[6]), keys.of(base)
+    if not fn then
         return nil
     end
-    local old, from, waiter = read_running(redis.call('HGET', base .. keys.STATE, id),
-                                           ticket, worker)
+    local old, from, waiter = read_running(redis.call('HGET', k.STATE, id), ticket, worker)
     if not old or now_us % lone.PRUNE_EVERY == 0
-        and has_due(base .. keys.FINISHED, now, retention.BORDER) then
+        and has_due(k.FINISHED, now, retention.BORDER) then
         return nil
     end
-    local text, rules, start, unique_key = simple.ended(old, from, 'COMPLETED', format('%d', now))
+    local time, now_text = clock_texts(now_us)
+    local text, rules, start, unique_key = simple.ended(old, from, 'COMPLETED', now_text)
     if not text or unique_key or rules.batch or rules.has_children then
         return nil
     end
     local outcome = rules.discard_results and '' or argv[7]
-    if not complete(base, worker, id, outcome, now + (rules.result_ttl or DAY)) then
+    if not complete(base, k, worker, id, outcome, now + (rules.result_ttl or DAY)) then
         return nil
     end
     text = waiter and text .. ' woke=' .. waiter or text
-    redis.call('HSET', base .. keys.STATE, id, text)
+    redis.call('HSET', k.STATE, id, text)
     if waiter then -- Send a small result along, so that the waiting client need not fetch it.
         watch.post(base, waiter,
                    #outcome < bounds.LARGE and id .. '\n' .. text .. '\n' .. outcome or id)
@@ -320,7 +319,7 @@ function lone.report(base, worker, argv, now, now_us)
         events.add_event(base, events_kept, 'report', 1, 'COMPLETED ' .. worker .. ' '
                          .. match(ticket, '^%d+') .. ' ' .. fn .. ' ' .. id)
     end
-    return {format('%d', now_us), 'OK'}
+    return {time, 'OK'}
 end
 
 return lone
