@@ -125,7 +125,7 @@ local function survey(base, k, id, fn, due, now)
     local events_kept, hours, paused = kept_ids.read_settings(base, now)
     if kept_ids.find_kept(base, hours, id) then
         return nil
-    elseif n_others == 1 and (events_kept > 0 or hours[1]) then
+    elseif n_others == 1 and (events_kept ~= events.EVENTS_KEPT or hours[1]) then
         -- The other key is :settings. Every group has it once its first tasks have been deleted.
         return '1', events_kept, turn, is_next and not paused
     end

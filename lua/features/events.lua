@@ -43,6 +43,12 @@ function events.add_event(base, kept, verb, n, tasks)
                 'verb', verb, 'n', num(n), 'tasks', tasks)
 end
 
+-- Tells the writer the result of events_kept(). A call that has read the settings anyway saves a
+-- command by this.
+function events.note_kept(w, kept)
+    w.kept, w.events = kept, kept > 0 and {}
+end
+
 -- Returns a list to which the caller appends the ids of tasks that have got this status, worker
 -- and fence. Returns nil if events are off. The function `fn` may be nil.
 --
@@ -51,8 +57,7 @@ end
 -- first use, and false if events are off.
 function events.id_list(w, status, worker, fence, fn)
     if w.events == nil then
-        w.kept = events.events_kept(w.base)
-        w.events = w.kept > 0 and {}
+        events.note_kept(w, events.events_kept(w.base))
     end
     if not w.events then
         return nil

@@ -52,8 +52,7 @@ local function needs_queued_time(q, due)
 end
 
 -- Adds the task `id` to its row in the set `key`, and returns the row.
-local function join_row(q, out, key, start, id)
-    local due = time_of(q, start)
+local function join_row(q, out, key, start, due, id)
     -- Finding a task's turn takes a command to Redis, which adds half to the cost of queueing the
     -- task. A turn matters only if another task is due in the same ms. That is unlikely if a call
     -- has several tasks and only this one has that start time, so such a task gets turn 0 without
@@ -92,7 +91,7 @@ end
 -- has the pairs of its record. Returns the index of the last task that it has stored.
 local function store_plain(w, q, out, i, start, due, tail)
     local id, fn, queued, states = q.ids[i], q.argv[6 * i + FUNCTION], out.queued, out.states
-    local row = join_row(q, out, queued.key, start, id)
+    local row = join_row(q, out, queued.key, start, due, id)
     if due ~= out.last_due then
         out.last_due, out.first_due = due, math.min(out.first_due or 2 ^ 52, due + 0)
     end
@@ -104,7 +103,7 @@ local function store_plain(w, q, out, i, start, due, tail)
         n = #states
         states[n + 1], states[n + 2] = id, record
     end
-    if fn ~= out.last_function then
+    if w.events and fn ~= out.last_function then
         out.last_function, out.event = fn, events.id_list(w, 'QUEUED', '-', '0', fn)
     end
     if out.event then
@@ -153,7 +152,8 @@ local function queue_with_record(w, q, out, i, r, due)
     local id = q.ids[i]
     local row_in_line = r.limits and meet_limits(w, q, i, r, due)
     local row = not r.slot and row_in_line
-        or join_row(q, out, placement.queued_set(q.base, r, q.tasks[i]), q.argv[6 * i + START], id)
+        or join_row(q, out, placement.queued_set(q.base, r, q.tasks[i]), q.argv[6 * i + START],
+                    due, id)
     local turn = row.turn
     if r.limits and (row_in_line or row).turn > 0 then
         r.turn = num((row_in_line or row).turn)
@@ -217,7 +217,8 @@ end
 
 function store.all_tasks(w, q)
     local out = { -- the writer's lists, and what the functions above remember between tasks
-        tasks = {cmd = 'HSET', key = q.base .. keys.TASK, pass = writer.RECORDS},
+        -- queueing/duplicates.lua has read :task, so the flush need not check its type.
+        tasks = {cmd = 'HSET', key = q.base .. keys.TASK, pass = writer.RECORDS, is_ours = true},
         queued = writer.list(w, 'ZADD', q.base .. keys.QUEUED),
         states = writer.list(w, 'HSET', q.base .. keys.STATE),
         rows = {},

@@ -1,6 +1,7 @@
 -- The first phase of queue_task: checks the form of each task, and copies it into `q`
 -- (task/request.lua). It does not read Redis.
 local bounds = require 'base.bounds'
+local memo = require 'base.memo'
 local request = require 'task.request'
 local parse_rules = require('task.rules').parse
 local declared = require 'features.declared'
@@ -17,6 +18,11 @@ local OPEN, CLOSE = byte('{'), byte('}')
 
 local validate = {}
 
+-- Returns the function with a blank after it, or false if its name is not valid.
+local prefix_of = memo.of(function(fn)
+    return request.opening_of(fn) and fn .. ' '
+end)
+
 local function check_id(q, i, id)
     if #id > 128 or not find(id, request.ID_PATTERN) then
         refuse(q, i, 'INVALID', 'id', 'must be 1 to 128 of A-Za-z0-9_.:-')
@@ -29,11 +35,7 @@ end
 -- Checks the function and the JSON of task i, and puts its payload into q.tasks. Returns true if
 -- `text` already begins with the function's name, which is the form in which Redis stores it.
 local function check_payload(q, i, fn, text)
-    if fn ~= q.last_function then -- Most tasks have the same function as the previous task.
-        q.last_function = fn
-        q.last_prefix = #fn > 0 and #fn <= 128 and not find(fn, '[^%w_.:/-]') and fn .. ' '
-    end
-    local prefix = q.last_prefix
+    local prefix = prefix_of(fn)
     local has_prefix = prefix and find(text, prefix, 1, true) == 1
     q.tasks[i] = has_prefix and text or fn .. ' ' .. text
     if not prefix then
@@ -118,6 +120,7 @@ function validate.all_tasks(q)
         error({err = 'INVALID queue_task takes six arguments a task'})
     end
     local argv, n, i = q.argv, q.n, 1
+    local featureless -- the last rules in which no feature has found a rule of its own
     while i <= n do
         local at = 6 * i + request.ID
         local id, fn, start = argv[at], argv[at + 1], argv[at + 2]
@@ -128,7 +131,8 @@ function validate.all_tasks(q)
             check_times(q, i, start, stop)
         end
         if rules ~= '' then
-            check_rules(q, i, read_feature_rules(q, i, rules))
+            check_rules(q, i, rules == featureless and rules or read_feature_rules(q, i, rules))
+            featureless = q.rules[i] == rules and rules or featureless
         end
         -- Following tasks that are like this one need only a short check, provided that this task
         -- is valid and has no parents. argv[at + 8] and argv[at + 10] are the

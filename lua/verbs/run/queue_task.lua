@@ -65,6 +65,7 @@ local protocol = require 'base.protocol'
 local writer = require 'base.writer'
 local request = require 'task.request'
 local callers = require 'features.callers'
+local events = require 'features.events'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.kept_ids'
 local owners = require 'features.owners'
@@ -105,6 +106,7 @@ return function(KEYS, ARGV)
     duplicates.check_unique_keys(q)
     parents.look_up(q)
     local w = hooks.writer(base, 'queue_task')
+    events.note_kept(w, q.events_kept)
     admission.check_limits(w, q)
     admission.join_batches(w, q)
     if request.has_faults(q) then
