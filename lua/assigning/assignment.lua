@@ -24,7 +24,8 @@ assignment.BYTES_MAX = 524288
 
 -- Parses the argument `room` of assign.
 local read_room = memo.of(function(text)
-    local n_run, suspect, rests, collects, copies = string.match(text, '^(%d+) ?(s?)(r?)(o?) ?(%d*)$')
+    local n_run, suspect, rests, collects, copies = string.match(
+        text, '^(%d+) ?(s?)(r?)(o?) ?(%d*)$')
     return {n_run = tonumber(n_run),
             n_copies = rests == '' and (tonumber(copies) or bounds.COPIES_MAX) or 0,
             has_suspect = suspect ~= '', rests = rests ~= '', collects = collects ~= ''}

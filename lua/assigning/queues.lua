@@ -19,8 +19,8 @@ local queues = {}
 -- work is in the main queue. Most groups are plain, and a single EXISTS finds that out.
 function queues.survey(a)
     local k = a.k
-    local n = redis.call('EXISTS', k.SUSPECTS, a.base .. keys.CAST_OF .. a.worker, k.LEVELS, k.EXPIRY,
-                         k.BROADCAST, k.BREAKERS, k.GATES, k.LARGE, k.SETTINGS)
+    local n = redis.call('EXISTS', k.SUSPECTS, a.base .. keys.CAST_OF .. a.worker, k.LEVELS,
+                         k.EXPIRY, k.BROADCAST, k.BREAKERS, k.GATES, k.LARGE, k.SETTINGS)
     if n > 0 then
         a.has_settings = redis.call('EXISTS', k.SETTINGS) == 1
         a.has_large = n > (a.has_settings and 1 or 0) and reads.has_large(a.base)

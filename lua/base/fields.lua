@@ -52,7 +52,7 @@ fields.NAMES = {
     'woke'
 }
 
--- The keys of the fields that the shortcuts in fast/ can handle.
+-- The keys of the fields that task/simple.lua and fast/ can handle.
 fields.SIMPLE = {
     begin = true, expire = true, queued = true, retry = true, delay = true,
     backoff = true, cap = true, level = true, ttl = true, discard = true,

@@ -115,13 +115,13 @@ keys.RELEASES = ':releases'         -- zset: release -> when its first worker st
 keys.MEMORY = ':memory'             -- hash: when ended tasks give way, and where memory is short
 keys.AUDIT = ':audit'               -- zset: changes by administrators
 
--- Returns a table with the full names of the keys of `base`: keys.of(base).STATE is base ..
--- keys.STATE. Joining nine names costs as much as a command, so the busiest verbs use this table.
+-- Returns a table with the full names of the most used keys of `base`: keys.of(base).STATE is
+-- base .. keys.STATE. Joining nine names costs as much as a command.
 keys.of = memo.of(function(base)
     local full = {}
-    for _, name in ipairs({'NONE', 'TASK', 'STATE', 'RUN', 'EXPIRY', 'QUEUED', 'SUSPECTS', 'BROADCAST',
-                           'FINISHED', 'LEVELS', 'SETTINGS', 'PARTS', 'ENDED', 'LARGE', 'WORKERS',
-                           'WAKE', 'IDLE', 'OFFERS', 'GATES', 'BREAKERS'}) do
+    for _, name in ipairs({'NONE', 'TASK', 'STATE', 'RUN', 'EXPIRY', 'QUEUED', 'SUSPECTS',
+                           'BROADCAST', 'FINISHED', 'LEVELS', 'SETTINGS', 'PARTS', 'ENDED', 'LARGE',
+                           'WORKERS', 'WAKE', 'IDLE', 'OFFERS', 'GATES', 'BREAKERS'}) do
         local key = keys[name]
         full[name] = base .. key
     end

@@ -97,7 +97,8 @@ end
 -- Returns true if the key is :queued:LEVEL, which holds the tasks of one priority or the parked
 -- tasks of one function (task/priorities.lua).
 local function is_level(base, key)
-    return #key > #base + #keys.QUEUED_OF and find(key, keys.QUEUED_OF, #base + 1, true) == #base + 1
+    return #key > #base + #keys.QUEUED_OF
+        and find(key, keys.QUEUED_OF, #base + 1, true) == #base + 1
 end
 
 -- Fails unless the key has that type or does not exist.

@@ -235,7 +235,8 @@ function store.all_tasks(w, q)
             local start = q.argv[6 * i + START]
             local due = time_of(q, start)
             local tail = pairs_if_plain(q, i, start, due)
-            i = tail and store_plain(w, q, out, i, start, due, tail) or store_with_record(w, q, out, i)
+            i = tail and store_plain(w, q, out, i, start, due, tail)
+                or store_with_record(w, q, out, i)
         end
         i = i + 1
     end

@@ -79,8 +79,8 @@ local function read_pairs(text, from)
 end
 
 -- Returns the pairs for the record of a new task that has these rules, which must be valid, and is
--- queued at `now_text` for the time `due`. All are text. Returns nil unless the task waits in the main
--- queue.
+-- queued at `now_text` for the time `due`. All are text. Returns nil unless the task waits in the
+-- main queue.
 function simple.first_pairs(rules, due, now_text)
     local parsed = parse_rules(rules)
     if parsed.is_ordinary and not parsed.start_time and not parsed.priority then

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# The shortcuts in lua/fast give the same replies and leave the same data as the
-# general path. fast_paths.py makes the calls.
+# The shortcuts in lua/fast and the edits of lua/task/simple.lua give the same
+# replies and leave the same data as decoded records do. fast_paths.py makes the
+# calls.
 . "$(dirname "$0")/lib.sh"
 
 start_redis "$tmp/redis.sock"

@@ -25,7 +25,7 @@ def write(source: Source) -> str:
               (f"'{f.key}'" for f in fields)),
         table('NAMES', 'The names, in the same order.',
               (f"'{f.name}'" for f in fields)),
-        table('SIMPLE', 'The keys of the fields that the shortcuts in fast/ '
+        table('SIMPLE', 'The keys of the fields that task/simple.lua and fast/ '
               'can handle.',
               (f'{f.key} = true' for f in fields if f.simple)),
         table('RULES', 'The name of each field that a client may pass to '

@@ -209,7 +209,7 @@ local function end_simple(c, from)
     -- Neighbours often have the same record or the same result, and then share the work on it.
     local first = from -- the first of the tasks that share both
     while argv[4 * i + 1] == ticket and texts[i] and not seen[ids[i]] do
-        local id, outcome = ids[i], argv[4 * i + 3]
+        local id, outcome = ids[i], argv[4 * i + 3] or ''
         if texts[i] ~= text or argv[4 * i + 2] ~= word then
             if i > first then
                 count_simple(c, result, rules, start, i - first)
@@ -223,7 +223,8 @@ local function end_simple(c, from)
                 if find(text, c.prefix, 1, true) ~= 1 then
                     break
                 end
-                record, rules, start, unique_key = simple.ended(text, #c.prefix + 1, status, c.now_text)
+                record, rules, start, unique_key = simple.ended(text, #c.prefix + 1, status,
+                                                                c.now_text)
                 if not record then
                     break
                 end
