@@ -32,7 +32,7 @@ static int64_t count_of(const struct stint_stats *t, size_t i)
     return *(const int64_t *)(const void *)((const char *)t + counts[i].at);
 }
 
-json_t *api_totals(void)
+static json_t *totals_new(void)
 {
     json_t *o = json_new_object();
     for (size_t i = 0; i < COUNTS; i++)
@@ -104,7 +104,7 @@ int api_groups_look(stint *s, const char *group, struct api_groups *to,
 {
     *to = (struct api_groups){.groups = json_new_array(),
                               .idle = json_new_object(),
-                              .totals = api_totals()};
+                              .totals = totals_new()};
     if ((stint_stats(s, group, stats_add, to, err) &&
          api_spare(&to->missing, !group && json_array_size(to->groups), err)) ||
         groups_complete(s, group, to, err)) {

@@ -16,8 +16,6 @@ struct api_groups {
 int api_groups_look(stint *s, const char *group, struct api_groups *to,
                     struct stint_err *err);
 void api_groups_free(struct api_groups *g);
-/* The totals of nothing. */
-json_t *api_totals(void);
 
 /* Adds the rates of each group to the object by_name, under its name
  * (api_history.c). On an error it has the groups that answered. */

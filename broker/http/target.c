@@ -1,20 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "target.h"
 
+#include <openssl/crypto.h>
 #include <string.h>
 
 #include "text/utf8.h"
 
 /* ---- Decoding ------------------------------------------------------------ */
-
-static int hex_value(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
 
 /* The text ends with a NUL. */
 static int text_is_clean(const char *text, size_t len, int blanks)
@@ -38,8 +30,8 @@ static char *text_decode(char **to, const char *from, size_t len,
     char *start = *to, *p = start;
     for (size_t i = 0; i < len; i++) {
         if (from[i] == '%') {
-            int high = len - i > 2 ? hex_value(from[i + 1]) : -1;
-            int low = high >= 0 ? hex_value(from[i + 2]) : -1;
+            int high = len - i > 2 ? OPENSSL_hexchar2int(from[i + 1]) : -1;
+            int low = high >= 0 ? OPENSSL_hexchar2int(from[i + 2]) : -1;
             if (low < 0)
                 return NULL;
             *p++ = (char)(high << 4 | low);

@@ -117,7 +117,7 @@ static void listen_tell(struct server *s, struct evconnlistener *l)
              s->config.base_path);
     server_say(s, STINT_LOG_INFO, "listen", log_text("url", url));
     if (s->o->listening != NULL)
-        s->o->listening(url, s->o->listening_arg);
+        s->o->listening(url);
 }
 
 static int server_listen_at(struct server *s, const char *text,

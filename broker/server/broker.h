@@ -26,8 +26,7 @@ struct broker_options {
     stint_log_fn log; /* NULL: no log */
     void *log_arg;
     /* Called with each URL it listens on, "http://127.0.0.1:7420". */
-    void (*listening)(const char *url, void *arg);
-    void *listening_arg;
+    void (*listening)(const char *url);
 };
 
 /* Serves until SIGTERM or SIGINT. SIGHUP reads users and tokens again. Starts

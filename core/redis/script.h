@@ -199,10 +199,6 @@ struct script_caller {
 void script_caller_init(struct script_caller *c, struct store *store,
                         const char *name_space);
 
-/* Sends the script to the node of `key` if c->lacks names it. script_call does
- * this itself. */
-void script_supply(struct script_caller *c, enum script_id id, const char *key);
-
 /* Loads the scripts into Redis if it has none, or older ones. Call this after
  * each connect, before others. In a cluster it loads the node with the group's
  * keys; NULL: the fleet's. */

@@ -55,9 +55,8 @@ const char cmd_broker_usage[] =
     "At SIGHUP, it reads the users and tokens again. At SIGTERM or SIGINT,\n"
     "it finishes its answers for up to 5 s, and ends.\n";
 
-static void address_print(const char *url, void *arg)
+static void address_print(const char *url)
 {
-    (void)arg;
     printf("%s\n", url);
     fflush(stdout);
 }

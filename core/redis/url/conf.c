@@ -5,6 +5,7 @@
  * hold a password. */
 #include "conf.h"
 
+#include <openssl/crypto.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,17 +29,6 @@ static struct slice slice_until(const char *at, const char *stops)
     return slice_to(at, at + strcspn(at, stops));
 }
 
-static int hex_value(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F')
-        return c - 'A' + 10;
-    return -1;
-}
-
 int conf_decode(const char *at, size_t len, char *out, size_t cap,
                 const char *what, struct stint_err *err)
 {
@@ -48,8 +38,8 @@ int conf_decode(const char *at, size_t len, char *out, size_t cap,
     for (size_t i = 0; i < s.len; i++) {
         int c = (unsigned char)s.at[i];
         if (c == '%') {
-            int hi = i + 2 < s.len ? hex_value(s.at[i + 1]) : -1;
-            int lo = hi >= 0 ? hex_value(s.at[i + 2]) : -1;
+            int hi = i + 2 < s.len ? OPENSSL_hexchar2int(s.at[i + 1]) : -1;
+            int lo = hi >= 0 ? OPENSSL_hexchar2int(s.at[i + 2]) : -1;
             if (hi < 0 || lo < 0)
                 return err_set(err, STINT_INVALID,
                                "the %s of the URL has a %% "
