@@ -26,6 +26,20 @@ exits "unknown option of list" 2 "$STINT" list --frobnicate
 exits "option without its value" 2 "$STINT" queue-task hello --args
 exits "no function" 2 "$STINT" queue-task
 
+# An option has the names that it has in the packages and over HTTP.
+exits "the usual names" 0 "$STINT" queue-task --dry-run f --tag a,b --tag c \
+    --limit api/x --retry-failed 2 --task-name n --group-name g
+usual=$out
+exits "the other names" 0 "$STINT" queue-task --dry_run --function f --tags a,b \
+    --tag c --limits=api/x --retryFailed 2 --task_name n --groupName g
+equal "make the same task" "$usual" "$out"
+exits "two functions" 2 "$STINT" queue-task f --function g
+exits "--since is --from" 0 "$STINT" cron next @daily --since 2030-05-06T07:00:00Z
+contains "from then on" 2030-05-07 "$out"
+exits "--limits is no count" 2 "$STINT" list --limits 5
+exits "--tags is no filter" 2 "$STINT" list --tags a,b
+exits "capitals" 2 "$STINT" list --JSON
+
 # Queueing and looking.
 exits "queue a task" 0 "$STINT" queue-task hello --args '["a b", 1]' \
     --vars '{"k": null}'

@@ -22,6 +22,7 @@ const char cmd_queue_task_usage[] =
     "usage: stint queue-task FUNCTION [options]\n"
     "       stint queue-task [FUNCTION] --file FILE "
     "[options]\n" TASK_OPTIONS_HELP "\nHow to queue:\n"
+    "  --function NAME       Another way to give the FUNCTION.\n"
     "  --file FILE           Queue the tasks of this file; - is stdin.\n"
     "                        The file holds JSON objects, an array of\n"
     "                        them, or CSV whose first row names the\n"
@@ -493,6 +494,7 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
     struct queue_options q;
     memcpy(&q, &no_options, sizeof q);
     const struct option_row own[] = {
+        {"function", OPTION_WORDS, &common.words},
         {"replace", OPTION_FLAG, &q.replaces},
         {"dry-run", OPTION_FLAG, &q.dry_run},
         {"wait", OPTION_FLAG, &q.waits},

@@ -28,6 +28,7 @@ const char cmd_schedules_usage[] =
     "  --owner NAME      The application to which the schedules belong.\n"
     "  --dry-run         Only print what would change.\n"
     "  --yes             Let an empty file remove all schedules of the owner.\n"
+    "  --allow-empty     The same.\n"
     "  --keep-newer      Change nothing if later schedules have replaced\n"
     "                    these. Use it where each worker runs the command.\n"
     "  --release NAME    The release that has this file. Default:\n"
@@ -162,7 +163,7 @@ static const struct subcommand {
     const char *options; /* those that it takes, each between blanks */
 } subcommands[] = {
     {"list", schedules_list_run, " group trouble "},
-    {"sync", schedules_sync_run, " owner dry-run yes keep-newer release "},
+    {"sync", schedules_sync_run, " owner dry-run yes allow-empty keep-newer release "},
     {"forget", schedules_forget_run, " owner "},
     {"import", schedules_import_run, " group config timezone user-column "},
 };
@@ -205,6 +206,7 @@ int cmd_schedules_run(const struct command *c, int argc, char **argv)
         {"owner", OPTION_TEXT, &o.owner},
         {"dry-run", OPTION_FLAG, &o.dry_run},
         {"yes", OPTION_FLAG, &o.yes},
+        {"allow-empty", OPTION_FLAG, &o.yes},
         {"keep-newer", OPTION_FLAG, &o.keeps_newer},
         {"release", OPTION_TEXT, &o.release},
         {"config", OPTION_TEXT, &o.config},

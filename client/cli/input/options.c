@@ -3,6 +3,7 @@
 #include "cli.h"
 #include "typed_time.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <math.h>
 #include <stdarg.h>
@@ -136,25 +137,52 @@ static bool option_store(const struct option_row *row, const char *value)
     return false;
 }
 
+/* The names that an option has in the packages, HTTP or worker.json, where they
+ * differ. A name for a list never stands for a count or a filter. */
+static const struct {
+    const char *given, *name;
+    bool is_list;
+} synonyms[] = {
+    {"group", "group-name", false}, {"group-name", "group", false},
+    {"since", "from", false},       {"groups", "group", true},
+    {"limits", "limit", true},      {"tags", "tag", true},
+};
+
+/* Compares a name with the first len bytes of `given`, which may spell it as
+ * start-time, start_time or startTime. */
+static bool name_matches(const char *name, const char *given, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        unsigned char c = given[i];
+        if (isupper(c) && *name++ != '-')
+            return false;
+        if (*name++ != (c == '_' ? '-' : tolower(c)))
+            return false;
+    }
+    return *name == '\0';
+}
+
 static const struct option_row *option_find(const struct option_row *rows,
                                             size_t n, const char *name,
                                             size_t len)
 {
     for (size_t i = 0; i < n; i++)
-        if (strlen(rows[i].name) == len && !memcmp(rows[i].name, name, len))
+        if (name_matches(rows[i].name, name, len))
             return &rows[i];
     return NULL;
 }
 
-/* Tasks have a --group-name, workers a --group. Accepts one for the other. */
 static const struct option_row *option_synonym(const struct option_row *rows,
                                                size_t n, const char *name,
                                                size_t len)
 {
-    static const char *const pair[] = {"group", "group-name"};
-    for (size_t i = 0; i < 2; i++)
-        if (strlen(pair[i]) == len && !memcmp(pair[i], name, len))
-            return option_find(rows, n, pair[1 - i], strlen(pair[1 - i]));
+    for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++) {
+        const char *own = synonyms[i].name;
+        const struct option_row *row = option_find(rows, n, own, strlen(own));
+        if (row && name_matches(synonyms[i].given, name, len) &&
+            (!synonyms[i].is_list || row->kind == OPTION_WORDS))
+            return row;
+    }
     return NULL;
 }
 
