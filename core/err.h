@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Errors (for the world) and check() (for us). */
+/* Errors are for what goes wrong in the world. check() is for our own bugs. */
 #ifndef STINT_CORE_ERR_H
 #define STINT_CORE_ERR_H
 
@@ -14,22 +14,25 @@ int err_wrap(struct stint_err *err, const char *fmt, ...)
 /* Sets SYSTEM with strerror(errno). Returns -1. */
 int err_errno(struct stint_err *err, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-/* INVALID: what `names` lists may not be NULL. Returns -1. */
-int err_null(struct stint_err *err, const char *names);
-/* Is the array NULL, or one of its n pointers? An empty one may be NULL. */
-int has_null(const void *pointers, size_t n);
-/* From an error reply of Redis: its first word is looked up in STINT_CODES
- * (WRONGPASS and NOPERM are AUTH, MASTERDOWN and NOREPLICAS are READONLY).
+/* Sets INVALID, and says that the arguments in `names` must not be NULL.
  * Returns -1. */
+int err_null(struct stint_err *err, const char *names);
+/* Returns 1 if the array or one of its n pointers is NULL. An empty array may
+ * be NULL. */
+int has_null(const void *pointers, size_t n);
+/* Sets the error from an error reply of Redis, by looking up its first word in
+ * STINT_CODES. WRONGPASS and NOPERM become AUTH, and MASTERDOWN and NOREPLICAS
+ * become READONLY. Returns -1. */
 int err_from_reply(struct stint_err *err, const char *text, size_t len);
 /* Redis 6 puts words of its own before the error of a command in a script.
  * Returns the length of these, if the error is one that callers act on. */
 size_t err_script_prefix(const char *text, size_t len);
 /* Returns 1 if Redis has refused a connection because it has too many. */
 int err_is_maxclients(const struct stint_err *err);
-/* A public function begins with ERR_OWN(err): `err` is an empty one of its own
- * from there on, so that nothing depends on what the caller's holds. When the
- * function returns, an error goes to the caller's, unless that is NULL. */
+/* A public function begins with ERR_OWN(err). From there on, `err` is an empty
+ * error of its own, so that nothing depends on what the caller's holds. When
+ * the function returns, an error is copied to the caller's, unless that is
+ * NULL. */
 struct err_own {
     struct stint_err own, *callers;
 };
@@ -43,7 +46,8 @@ void err_own_end(struct err_own *e);
 void errors_add(struct stint_errors *errors, const char *field, const char *fmt,
                 ...) __attribute__((format(printf, 3, 4)));
 
-/* Never compiled out: file, line, condition, abort. */
+/* Aborts with the file, line and condition if that is false. It is never
+ * compiled out. */
 #define check(x) ((x) ? (void)0 : check_failed(__FILE__, __LINE__, #x))
 _Noreturn void check_failed(const char *file, int line, const char *what);
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* For each group: ask `wake` (which also puts a lost marker back) when each
- * duty is due, do the duties that are, ask again at the next of these times or
- * after a period. One call at a time and group. */
+/* For each group, the reaper asks the verb wake when each duty is due, and does
+ * those that are. It asks again when the next one is due, or after a period.
+ * wake also puts a lost marker back. Each group has one call under way at a
+ * time. */
 #include "reaper.h"
 
 #include <hiredis/hiredis.h>
@@ -19,7 +20,7 @@
 #define RETAINED_MAX 1000000 /* ended tasks kept per group, all its parts */
 #define MESSAGES_MAX 100     /* on their way at once */
 
-/* The first ones in the order in which wake tells when they are due. */
+/* The first four are in the order in which wake tells when they are due. */
 enum duty {
     DUTY_EXPIRE = 1,
     DUTY_RECOVER = 2,
@@ -32,12 +33,12 @@ enum duty {
     DUTY_ASK_OLD = 256
 };
 
-/* No worker is there for a broadcast: try again after this time. */
+/* How long to wait if a broadcast has found no worker. */
 #define FIRE_AGAIN_MS 1000
 
-/* Steps back of Redis's clock by more than so many leases are corrected. After
- * a smaller step the reaper waits, because leases from before it look like
- * leases renewed since. */
+/* A step back of Redis's clock is corrected if it is longer than this many
+ * leases. After a smaller step the reaper waits, because leases from before it
+ * look like leases that were renewed since. */
 #define STEP_LEASES     4
 #define REWIND_AGAIN_MS 200 /* after a failure */
 
@@ -71,11 +72,11 @@ static struct reaper_clock *reaper_clock_find(struct reaper *r,
     struct reaper_group *g = r->apart ? reaper_find(r, group) : NULL;
     return !r->apart   ? &r->clock_of_all
            : g != NULL ? &g->clock
-                       : NULL; /* not looked after yet */
+                       : NULL; /* It does not look after that group yet. */
 }
 
-/* The former leader has followed the clock back meanwhile. Drop what was not
- * begun. */
+/* Drops the corrections that have not begun in time. The former leader has made
+ * them meanwhile. */
 static void reaper_forget_back(struct reaper *r, int64_t now_ms)
 {
     if (!r->is_back || now_ms <= r->back_until_mono_ms)
@@ -155,7 +156,7 @@ void reaper_missed(struct reaper *r, const char *group)
         r->groups[i]->missed = 1;
 }
 
-/* It answers. */
+/* Notes that the group has answered. */
 static void reaper_met(struct reaper_group *g, int64_t now_ms)
 {
     if (g->missed) {
@@ -165,9 +166,9 @@ static void reaper_met(struct reaper_group *g, int64_t now_ms)
     g->missed = 0;
 }
 
-/* Returns Redis's time (ms), as computed from its last reply and our own clock;
- * 0: no reply yet. Only leases that ended before it have expired. Redis's clock
- * itself may jump before the next call. */
+/* Returns Redis's time in ms, as computed from its last reply and our own
+ * clock, or 0 before the first reply. Only leases that ended before it have
+ * expired. Redis's clock itself may jump before the next call. */
 static int64_t reaper_sees_ms(const struct reaper_group *g)
 {
     const struct reaper *r = g->reaper;
@@ -180,7 +181,8 @@ static int64_t reaper_sees_ms(const struct reaper_group *g)
 /* On its first look at Redis's clock, the reaper cannot tell a dead worker from
  * one whose lease ended by a step of the clock. A live worker sends a heartbeat
  * soon, or a second one if the first is lost. So leases that ended before the
- * returned time (ms by Redis; 0: none) are left alone until *until_ms. */
+ * returned time are left alone until *until_ms. That time is Redis's, or 0 if
+ * no lease is spared. */
 static int64_t reaper_spares(const struct reaper_group *g, int64_t now_ms,
                              int64_t *until_ms)
 {
@@ -254,7 +256,8 @@ static void reaper_on_duty(const struct redisReply *reply,
     if (g->doing == SCRIPT_SAMPLE)
         g->is_in_touch = reply != NULL;
     if (reply == NULL) {
-        /* NOSCRIPT only means: call again. Samples may be missed. */
+        /* After NOSCRIPT the call is simply repeated, and a sample may be
+         * lost. */
         if (err->code != STINT_NOSCRIPT && g->doing != SCRIPT_SAMPLE)
             g->missed = 1;
         g->due = 0;
@@ -272,7 +275,7 @@ static void reaper_on_duty(const struct redisReply *reply,
         } else if (r->caller->no_functions) {
             g->due |= DUTY_ASK_OLD;
         }
-        reaper_next(g, now_ms); /* the next look is at its time */
+        reaper_next(g, now_ms); /* The next look keeps its time. */
         return;
     }
     int64_t moved = reply_i64(reply, 1);
@@ -282,19 +285,20 @@ static void reaper_on_duty(const struct redisReply *reply,
     if (g->doing == SCRIPT_FIRE && moved == 0)
         g->fire_mono_ms = now_ms + FIRE_AGAIN_MS;
     if (g->doing == SCRIPT_RECOVER && moved == 0)
-        (void)reaper_spares(g, now_ms, &g->hold_mono_ms); /* the others */
+        /* Only spared leases are left. */
+        (void)reaper_spares(g, now_ms, &g->hold_mono_ms);
     if (moved > 0)
         log_at(r->log,
                g->doing == SCRIPT_RECOVER ? STINT_LOG_INFO : STINT_LOG_DEBUG,
                log_event(lua_scripts[g->doing].name),
                log_text("group", g->name), log_n("tasks", moved));
-    if (reply_i64(reply, 2) == 1 && moved > 0) /* more of it */
+    if (reply_i64(reply, 2) == 1 && moved > 0) /* More is due. */
         g->due |= g->doing == SCRIPT_EXPIRE    ? DUTY_EXPIRE
                   : g->doing == SCRIPT_RECOVER ? DUTY_RECOVER
                   : g->doing == SCRIPT_FIRE    ? DUTY_FIRE
                   : g->doing == SCRIPT_SETTLE  ? DUTY_SETTLE
                                                : DUTY_PRUNE;
-    g->look_mono_ms = now_ms; /* when is the next? */
+    g->look_mono_ms = now_ms; /* Ask when the next duty is due. */
     reaper_next(g, now_ms);
 }
 
@@ -304,7 +308,7 @@ static void reaper_on_duty(const struct redisReply *reply,
  * so it may arrive twice. */
 struct message {
     struct reaper_group *from;
-    char group[STINT_NAME_LEN + 1]; /* that it is for */
+    char group[STINT_NAME_LEN + 1]; /* the group that it is for */
     char text[];
 };
 
@@ -314,7 +318,7 @@ static void message_end(struct message *m)
     free(m);
     if (--g->busy > 0)
         return;
-    g->look_mono_ms = g->reaper->clock(); /* are there more? */
+    g->look_mono_ms = g->reaper->clock(); /* There may be more. */
     reaper_go_on(g);
 }
 
@@ -322,8 +326,8 @@ static void reaper_on_receipt(const struct redisReply *reply,
                               const struct stint_err *err, void *arg)
 {
     struct message *m = arg;
-    (void)err;                             /* not forgotten: delivered again */
-    m->from->looks_again |= reply != NULL; /* there may be more */
+    (void)err; /* If the sender keeps it, it is delivered again. */
+    m->from->looks_again |= reply != NULL; /* There may be more. */
     message_end(m);
 }
 
@@ -344,7 +348,7 @@ static void reaper_on_delivered(const struct redisReply *reply,
     args_add_str(&a, m->text);
     reaper_send(r, SCRIPT_MESSAGES, m->from->name, &a, reaper_on_receipt, m);
     args_close(&a);
-    reaper_look(r, m->group); /* it may have an answer */
+    reaper_look(r, m->group); /* That group may have an answer. */
 }
 
 static void message_send(struct reaper_group *g, const char *text, size_t len)
@@ -410,8 +414,8 @@ static void reaper_deliver(struct reaper_group *g)
 
 /* ---- Samples --------------------------------------------------------------- */
 
-/* Returns whether a sample is due: once a step in groups where something
- * happens, rarely in idle ones. word: from `wake`; redis_ms: the time. Shortens
+/* Makes a sample due once a step in groups where something happens, and rarely
+ * in idle ones. `word` is what wake says of the group's activity. Shortens
  * *wait_ms if the next sample is due earlier, except for a group that is seen
  * for the first time. */
 static void reaper_plan_sample(struct reaper_group *g, const char *word,
@@ -431,7 +435,7 @@ static void reaper_plan_sample(struct reaper_group *g, const char *word,
         *wait_ms = SAMPLE_AGAIN_MS;
 }
 
-/* May a sample be taken now? All groups share one limit. */
+/* Returns 1 if a sample may be taken now. All groups share one limit. */
 static int reaper_may_sample(struct reaper_group *g, int64_t now_ms)
 {
     struct reaper *r = g->reaper;
@@ -497,7 +501,7 @@ static void reaper_call(struct reaper_group *g, enum script_id id)
     if (id == SCRIPT_RECOVER)
         args_add_i64(&a, reaper_sees_ms(g));
     if (id == SCRIPT_RECOVER && spares_ms > 0) {
-        args_add_str(&a, ""); /* nobody saw a worker die */
+        args_add_str(&a, ""); /* Nobody has seen a worker die. */
         args_add_str(&a, "");
         args_add_i64(&a, spares_ms);
     }
@@ -566,7 +570,7 @@ static void reaper_on_fleet_rewound(const struct redisReply *reply,
                                     const struct stint_err *err, void *arg)
 {
     struct reaper *r = arg;
-    (void)err; /* tried again */
+    (void)err; /* After a failure, it is tried again. */
     r->fleet_busy = 0;
     r->fleet_mono_ms = r->clock() + REWIND_AGAIN_MS;
     if (reply == NULL)
@@ -597,7 +601,7 @@ static void reaper_follow_back(struct reaper *r, int64_t now_ms)
 
 static void reaper_ask(struct reaper_group *g, int64_t now_ms);
 
-/* The next duty that is due, if any. */
+/* Begins the next duty that is due, if there is one. */
 static void reaper_next(struct reaper_group *g, int64_t now_ms)
 {
     static const struct {
@@ -663,7 +667,7 @@ static void reaper_on_wake(const struct redisReply *reply,
         size_t len;
         reply_str(reply, i, &len);
         if (len == 0)
-            continue; /* none */
+            continue; /* That duty is never due. */
         if (i == WAKE_REPLY_FIRE && at_ms <= redis_ms &&
             now_ms < g->fire_mono_ms)
             continue;
@@ -710,7 +714,7 @@ void reaper_look(struct reaper *r, const char *group)
 {
     struct reaper_group *g = reaper_get(r, group);
     if (g->busy)
-        g->looks_again = 1; /* the look under way may be too early */
+        g->looks_again = 1; /* The look under way may be too early. */
     else
         reaper_ask(g, r->clock());
 }

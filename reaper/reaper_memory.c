@@ -50,7 +50,8 @@ void reaper_memory_close(struct reaper *r)
 
 /* ---- The shards ------------------------------------------------------------- */
 
-/* Returns the shard with this name, which may be new. NULL: there are too many. */
+/* Returns the shard with this name, which may be new, or NULL if there are too
+ * many. */
 static struct shard *memory_shard(struct reaper *r, const char *name)
 {
     struct reaper_memory *m = r->memory;

@@ -9,8 +9,8 @@
 
 #define DEFAULT_SLOTS_MAX 64 /* one a core, up to this */
 
-/* A run for each core, or as many as a pool asks for. Threads that serve all
- * functions replace the cores. */
+/* Returns one run for each core, or as many as a pool asks for. Threads that
+ * serve all functions replace the cores. */
 static int concurrency_default(const struct config *c)
 {
     int cores = cores_count();
@@ -63,7 +63,7 @@ static int options_add(const stint_worker *sw, struct config *c,
     return 0;
 }
 
-/* In the order in which they were registered. */
+/* Adds them in the order in which they were registered. */
 static int functions_add(const struct registered *r, struct config *c,
                          struct stint_err *err)
 {

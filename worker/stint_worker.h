@@ -23,17 +23,18 @@
 struct children;
 struct event;
 
-/* A C function that stint_worker_register named: part of each configuration. */
+/* A C function that stint_worker_register has named. Every configuration gets
+ * it. */
 struct registered {
     struct registered *next;
     char *name;
     stint_handler_fn fn;
     void *arg;
-    struct stint_function_options o; /* settings: owned */
+    struct stint_function_options o; /* Its `settings` are owned. */
 };
 
-/* What is written to stop_fd, a byte each. WORD_STOPS(n): the supervisor was
- * asked to stop n times in all, at most WORD_STOPS_MAX. */
+/* The bytes that may be written to stop_fd. WORD_STOPS(n) says that the
+ * supervisor was asked to stop n times in all, at most WORD_STOPS_MAX. */
 #define WORD_STOP      'x'
 #define WORD_RELOAD    'r'
 #define WORD_STOPS(n)  ('0' + (n))
@@ -52,59 +53,71 @@ struct stint_worker {
     struct log log;
     struct log_limit log_limit;
 
-    /* Options, as given: owned, or NULL. */
+    /* The options as they were given. Each text is owned, or NULL. */
     char *url;
     char *name_space;
     char *config_path;
     char *tasks;
     char *watch;
-    char **groups;   /* NULL: the file's */
-    int concurrency; /* 0: the file's */
+    char **groups;   /* NULL means those of the file. */
+    int concurrency; /* 0 means that of the file. */
     char *directory;
-    int64_t start_timeout_ms;      /* 0: none */
-    struct registered *registered; /* a list, the last first */
+    int64_t start_timeout_ms;      /* 0 means no limit. */
+    struct registered *registered; /* a list, the newest first */
 
     /* Configurations: reload.c */
-    struct config *config;     /* owned; new runs go by it */
-    struct config *next;       /* owned; it waits for the functions of "*" */
-    struct stint_err unloaded; /* why the first one never got them */
-    int old_directory_fd; /* to go back to if `next` is refused; -1: none */
-    struct config *older; /* owned, a list: some runs still go by these */
-    struct config *first; /* the one that C functions in processes were forked
-                               with; it stays */
-    int64_t files_open;   /* open files at the start; 0: not counted yet */
+    struct config *config; /* New runs use this one. It is owned. */
+    /* This one waits until a child has named the functions of "*". It is
+     * owned. */
+    struct config *next;
+    /* Why the first configuration never got those functions. */
+    struct stint_err unloaded;
+    /* The directory to go back to if `next` is refused, or -1. */
+    int old_directory_fd;
+    /* The list of replaced ones that runs still use. They are owned. */
+    struct config *older;
+    /* The one with which the processes for C functions were forked. It is never
+     * replaced. */
+    struct config *first;
+    /* How many files were open at the start, or 0 before they are counted. */
+    int64_t files_open;
 
     /* Watched files: sources.c */
-    int64_t sources_mono_ms; /* the next look; 0: there was none */
+    int64_t sources_mono_ms; /* when to look next; 0 before the first look */
     uint64_t sources_sum;
 
     /* What the service manager is told: announce.c */
     int announces;
     int is_ready, says_stopping;
     int64_t status_mono_ms, watchdog_ms, watchdog_mono_ms;
-    int news_fd; /* to the supervisor, who passes it on; -1: tell it directly.
-                     Owned */
+    /* The socket to the supervisor, which passes the news on. It is owned. With
+     * -1, the worker tells the service manager directly. */
+    int news_fd;
 
-    /* Words: loop.c */
-    int stop_fd[2];    /* stint_worker_stop writes, the loop reads */
-    int stops_heard;   /* words from anybody */
-    int stops_told;    /* the supervisor's count */
-    int stops_counted; /* how many of them w.stop.n_asked has */
-    int hello_fd;      /* the supervisor reads names of groups there; -1 */
+    /* Requests to stop or to reload: loop.c */
+    /* stint_worker_stop writes to this pipe, and the loop reads it. */
+    int stop_fd[2];
+    int stops_heard;   /* how many WORD_STOP have come */
+    int stops_told;    /* the last n of WORD_STOPS(n) */
+    int stops_counted; /* how many of these w.stop.n_asked includes */
+    /* The supervisor reads the names of groups from here. It is -1 without
+     * one. */
+    int hello_fd;
 
     /* Connections: connections.c */
     struct conf conf;    /* with the namespace */
     struct store *store; /* for calls */
     struct script_caller caller;
     struct wait_connection *waits; /* owned, a list */
-    struct event *again;           /* pending: load the functions again */
-    enum stint_code told;          /* why they could not be loaded, as logged */
-    int has_warned;                /* of Redis's settings */
+    /* This timer loads the Lua library again after a failure. */
+    struct event *again;
+    enum stint_code told; /* The last such failure that the log has shown. */
+    int has_warned;       /* The log has warned of Redis's settings. */
 
     /* Executors: executors.c */
     int64_t keys_mono_ms;      /* when to read the key file again */
-    struct grant access;       /* of runs to Redis */
-    struct children *children; /* NULL: none */
+    struct grant access;       /* the access of runs to Redis */
+    struct children *children; /* may be NULL */
     struct echo *echo;
     int guard_fd;
     pid_t guard;
@@ -114,15 +127,16 @@ struct stint_worker {
     struct event *timer, *stop, *end;
     stint_worker_end_fn on_end;
     void *end_arg;
-    int has_run;  /* it can run once only */
-    int is_stuck; /* a function never returned: what it uses is never freed */
-    struct bed *bed; /* testing.c; NULL: no test drives it */
+    int has_run; /* A worker can run only once. */
+    /* A function has never returned, so what it uses is never freed. */
+    int is_stuck;
+    struct bed *bed; /* The test that drives the worker (testing.c), or NULL. */
     void (*leave_bed)(stint_worker *sw); /* set together with bed */
 };
 
 /* loop.c. Connects, makes the executors and adds the worker's events to
- * sw->base. Calls sw->on_end at its end, when all is closed. On an error
- * nothing is left. */
+ * sw->base. When the worker has ended and all is closed, it calls sw->on_end.
+ * After an error, nothing is left open. */
 int loop_open(stint_worker *sw, struct stint_err *err);
 
 /* connections.c. Reads URL and options into sw->conf, and tries to connect
@@ -131,33 +145,36 @@ int connections_check(stint_worker *sw, struct stint_err *err);
 int connections_open(stint_worker *sw, struct stint_err *err);
 void connections_close(stint_worker *sw);
 
-/* executors.c. Makes the executors of sw->config, and what watches over their
- * processes, which is closed last. */
+/* executors.c. Makes the executors of sw->config, and the watchers of their
+ * processes. Close the watchers last. */
 int executors_open(stint_worker *sw, struct stint_err *err);
 void executors_close(stint_worker *sw);
 void watchers_close(stint_worker *sw);
-/* Does it serve a process that it has not started? */
+/* Returns 1 if the worker serves a process that it has not started. */
 int executors_are_attached(const stint_worker *sw);
-/* At the end: tells children to exit. Returns 1 when none is left to wait
- * for. */
+/* Tells the child processes to exit, at the worker's end. Returns 1 when none
+ * is left to wait for. */
 int executors_dismiss(stint_worker *sw);
-/* What runs a configuration's tasks of that kind. NULL: err is set. */
+/* Makes the configuration's executor of that kind. Returns NULL after an
+ * error. */
 struct executor *executor_make(stint_worker *sw, struct config *c,
                                enum executor_kind kind, struct stint_err *err);
-/* Gives a configuration's functions access to Redis, where they may have it.
- * Only warns where they can do without. */
+/* Gives a configuration's functions the access to Redis that they may have. If
+ * that fails and they can do without, it only warns. */
 int executors_grant(stint_worker *sw, struct config *c, struct stint_err *err);
 /* files.c. Makes sure that there are enough open files for the slots of c, and
  * sets c->casts by what is left. It only warns if the limit is too low: a worker
  * that never fills its slots can do with that. */
 void files_reserve(stint_worker *sw, struct config *c);
 
-/* config_build.c. The configuration by options, file and registered functions.
- * Free it by config_free. NULL: err is set. */
+/* config_build.c. Builds the configuration from the file, the options and the
+ * registered functions. Free it with config_free. Returns NULL after an
+ * error. */
 struct config *config_build(const stint_worker *sw, struct stint_err *err);
 
-/* discover.c. Adds the functions that a child of "*" has named to c. 1: there
- * are new ones. 0: no news. -1: a child did not start, or its list is wrong. */
+/* discover.c. Adds to c the functions that a child of "*" has named. Returns 1
+ * if there are new ones, 0 if there are none, and -1 if a child did not start
+ * or its list is wrong. */
 int discover_read(stint_worker *sw, struct config *c, struct stint_err *err);
 /* other_redis.c. Warns if the application queues into another Redis than the
  * worker serves. child_url is from a child's hello, and may be NULL. */
@@ -172,9 +189,10 @@ int directory_enter(const stint_worker *sw, struct stint_err *err);
 void reload_now(stint_worker *sw);
 /* Follows watched files and the functions of "*". Returns the next deadline. */
 int64_t reload_tick(stint_worker *sw, int64_t now_ms);
-/* Frees configurations that nothing runs by any more. */
+/* Frees the old configurations that no run uses any more. */
 void reload_settle(stint_worker *sw);
-/* At the end: closes the executors of old configurations; then frees all. */
+/* At the worker's end, the first closes the executors of old configurations,
+ * and the second frees all configurations. */
 void reload_close(stint_worker *sw);
 void reload_free(stint_worker *sw);
 
@@ -186,16 +204,18 @@ int64_t announce_tick(stint_worker *sw, int64_t now_ms);
 
 /* ---- For the supervisor: stint_worker.c ---------------------------------- */
 
-/* Writes a word; async-signal-safe. fd -1: does nothing. */
+/* Writes one of the WORD_ bytes, unless fd is -1. It is async-signal-safe. */
 void word_write(int fd, char word);
 const char *worker_name_of(const stint_worker *sw);
-/* By index; NULL: no more. */
+/* Returns the name of the i-th group, or NULL if there are not so many. */
 const char *worker_group_of(const stint_worker *sw, int i);
-/* A line "G NAME" for each group that comes later is written there. */
+/* Has the worker write a line "G NAME" to fd for each group that it serves
+ * later. */
 void worker_hello_to(stint_worker *sw, int fd);
-/* Words come through this pipe. Takes it. */
+/* Has the worker read the WORD_ bytes from this pipe, which it takes. */
 void worker_words_from(stint_worker *sw, const int fds[2]);
-/* News for the service manager go there. Takes the socket. */
+/* Has the worker send its news for the service manager to this socket, which it
+ * takes. */
 void worker_news_to(stint_worker *sw, int fd);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The handlers of /api/v1, a row of routes.c each, and what they check requests
- * with. */
+/* The handlers of /api/v1, and the functions with which they check requests.
+ * Each handler has a row in routes.c. */
 #ifndef STINT_BROKER_API_H
 #define STINT_BROKER_API_H
 
@@ -8,13 +8,13 @@
 
 /* Bounds of what may be asked for. */
 enum {
-    API_LIMIT = 100,      /* rows of a page, */
-    API_LIMIT_MAX = 1000, /* and at most */
+    API_LIMIT = 100,      /* rows of a page, by default */
+    API_LIMIT_MAX = 1000, /* rows of a page, at most */
     API_WAIT_MAX = 60,    /* seconds of a long poll */
     API_SCHEDULES_MAX = 10000,
     API_TIMES_MAX = 1000,   /* times of a cronline */
     API_GRAPH_MAX = 2000,   /* tasks of a graph */
-    API_WORKERS_MAX = 10000 /* rows, of a fleet gone wrong */
+    API_WORKERS_MAX = 10000 /* workers in one answer */
 };
 
 /* ---- Looking at what came -------------------------------------------------
@@ -22,10 +22,11 @@ enum {
  * handler then has no more to do and returns 0. Names are one string, with a
  * blank between. */
 
-/* The query and the body have only these names. A `body` of NULL allows any.
- * The server checks this before it calls a handler, by schema/calls.toml. */
+/* Checks that the query and the body have only these names. A `body` of NULL
+ * allows any. The server calls this before a handler, with the names of
+ * schema/calls.toml. */
 bool request_allows(struct http_call *c, const char *query, const char *body);
-/* The object has only these names. */
+/* Checks that the object has only these names. */
 bool object_allows(struct http_call *c, const json_t *o, const char *names);
 /* Reads a number of the query; *n is `otherwise` if it is not there. */
 bool query_number(struct http_call *c, const char *name, int64_t least,
@@ -35,8 +36,8 @@ bool query_limit(struct http_call *c, int64_t most, int64_t otherwise,
                  int64_t *n);
 /* Reads 1, true, 0 or false; *on is 0 if it is not there. */
 bool query_flag(struct http_call *c, const char *name, int *on);
-/* Read members of `o`. *text is borrowed, and NULL if there is none or it is
- * null. */
+/* These read members of `o`. *text is borrowed, and is NULL if the member is
+ * missing or null. */
 bool member_text(struct http_call *c, const json_t *o, const char *name,
                  const char **text);
 bool member_number(struct http_call *c, const json_t *o, const char *name,
@@ -50,9 +51,9 @@ void api_namesakes_put(stint *s, json_t *answer, stint_task *const *tasks,
 /* Checks a time that a person may have typed, see stint_time_check. */
 bool input_time(struct http_call *c, const char *name, const char *text,
                 bool has_zone);
-/* The same for a time of the query, which may be 0. */
+/* Does the same for a time of the query, which may be 0. */
 bool query_time(struct http_call *c, const char *name);
-/* 400 with one wrong field; always false. */
+/* Answers 400 with one wrong field, and returns false. */
 bool input_refuse(struct http_call *c, const char *name, const char *format,
                   ...) __attribute__((format(printf, 3, 4)));
 

@@ -15,9 +15,9 @@
 
 enum {
     IDS_MAX = 10000,  /* of a request */
-    STEP_TASKS = 200, /* changed in a step */
-    STEP_LOOK = 2000, /* looked at in a step that changes */
-    DRY_LOOK = 10000  /* and in one that only counts */
+    STEP_TASKS = 200, /* how many a step changes */
+    STEP_LOOK = 2000, /* how many such a step looks at */
+    DRY_LOOK = 10000  /* how many a dry run's step looks at */
 };
 
 /* A step, and the reason of its last failure. */
@@ -93,7 +93,7 @@ static int step_run(stint *s, struct http_call *c, struct step *st,
     return 0;
 }
 
-/* What the bodies of both have. */
+/* Reads the members that actions and purges have in common. */
 static bool step_read(struct http_call *c, struct step *st)
 {
     return member_flag(c, call_body(c), "dry_run", &st->o.dry_run) &&
@@ -117,7 +117,7 @@ static void named_hear(const struct stint_requeued *t, void *arg)
     task_hear(t->group_name, t->id, t->why, &n->step);
 }
 
-/* Also turns integers into their texts. */
+/* Checks the ids, and turns integers into their texts. */
 static bool ids_check(struct http_call *c, json_t *ids)
 {
     size_t n = json_array_size(ids);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Groups as JSON, for several handlers. */
+/* Writes groups as JSON, for several handlers. */
 #ifndef STINT_BROKER_API_GROUPS_H
 #define STINT_BROKER_API_GROUPS_H
 
@@ -7,12 +7,12 @@
 
 struct api_groups {
     json_t *idle;    /* the names of the idle groups, as keys */
-    json_t *groups;  /* array */
-    json_t *totals;  /* object: the counts of all of them */
-    size_t n_known;  /* that hold something, or have workers */
-    json_t *missing; /* see api_spare; NULL: nothing is */
+    json_t *groups;  /* an array */
+    json_t *totals;  /* an object with the counts of all groups */
+    size_t n_known;  /* how many have tasks or workers */
+    json_t *missing; /* See api_spare. It is NULL if nothing is missing. */
 };
-/* One group, or all of them: NULL. */
+/* Reads one group, or with NULL all groups. */
 int api_groups_look(stint *s, const char *group, struct api_groups *to,
                     struct stint_err *err);
 void api_groups_free(struct api_groups *g);
@@ -21,7 +21,7 @@ void api_groups_free(struct api_groups *g);
  * (api_history.c). On an error it has the groups that answered. */
 int api_rates(stint *s, const char *group, json_t *by_name,
               struct stint_err *err);
-/* The same for an idle group, without asking Redis. */
+/* Does the same for an idle group, without asking Redis. */
 void api_rates_idle(const char *group, json_t *by_name);
 
 #endif

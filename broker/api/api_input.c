@@ -13,7 +13,7 @@
 #include "text/time_text.h"
 #include "text/word_distance.h"
 
-/* Refuses at most so many names at once. */
+/* The most names that one answer refuses. */
 enum { WRONG_MAX = 32 };
 
 static bool words_have(const char *words, const char *word)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Is anything wrong? */
+/* Answers whether anything is wrong. */
 #include "api.h"
 #include "api_json.h"
 #include "task/public_json.h"

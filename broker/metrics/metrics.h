@@ -7,19 +7,21 @@
 #include "http/call.h"
 
 int metrics_get(stint *s, struct http_call *c, struct stint_err *err);
-/* 200 with the troubles as warnings if Redis takes calls, and otherwise 503. */
+/* Answers 200, with the troubles as warnings, if Redis takes calls. Otherwise
+ * it answers 503. */
 int health_ready(stint *s, struct http_call *c, struct stint_err *err);
 int autoscale_get(stint *s, struct http_call *c, struct stint_err *err);
 
 /* What is known of a group, for the advice. */
 struct scale_input {
     int64_t due, running, assigned;
-    int64_t workers;       /* live ones that take its tasks */
-    double concurrency;    /* of each of them, 0: there is none to ask */
-    double arrivals_per_s; /* that are due */
-    double run_mean_s;     /* 0: not known */
-    double target_s;       /* longest queue time that is wanted */
-    int64_t least, most;   /* workers; most 0: no limit */
+    int64_t workers;       /* live workers that take its tasks */
+    double concurrency;    /* That of each worker, or 0 if there is none. */
+    double arrivals_per_s; /* tasks that become due */
+    double run_mean_s;     /* 0 if it is not known */
+    double target_s;       /* the longest queue time that is wanted */
+    /* The bounds on the workers. A `most` of 0 means no limit. */
+    int64_t least, most;
 };
 /* Returns how many workers the group should have; *reason is a constant. */
 int64_t scale_recommend(const struct scale_input *in, const char **reason);

@@ -14,8 +14,11 @@ struct broker_list {
 struct broker_options {
     const char *url; /* as in stint_options */
     const char *name_space;
-    const char *config_path;   /* JSON; NULL: none. Options below override it */
-    struct broker_list listen; /* "[::1]:0"; none: the file's, or the default */
+    /* A file of JSON, or NULL. The options below override it. */
+    const char *config_path;
+    /* Addresses such as "[::1]:0". Without any, those of the file or the
+     * default hold. */
+    struct broker_list listen;
     const char *users_path;
     const char *tokens_path;
     const char *certificate_path;
@@ -23,9 +26,10 @@ struct broker_options {
     const char *base_path, *user_header, *groups_header;
     /* These add to the file's. */
     struct broker_list hosts, hide, origins, proxies, proxy_roles;
-    stint_log_fn log; /* NULL: no log */
+    stint_log_fn log; /* NULL for no log */
     void *log_arg;
-    /* Called with each URL it listens on, "http://127.0.0.1:7420". */
+    /* This is called with each URL that it listens on, such as
+     * "http://127.0.0.1:7420". */
     void (*listening)(const char *url);
 };
 

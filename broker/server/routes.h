@@ -7,10 +7,11 @@
 
 struct target;
 
-/* NULL: there is no i-th. */
+/* Returns the i-th route, or NULL if there are not so many. */
 const struct route *route_at(size_t i);
-/* Finds the route of a request; HEAD uses that of GET. NULL: none, and `allow`
- * has the methods of the path ("GET, POST"), "" for an unknown path. */
+/* Returns the route of a request. HEAD uses that of GET. If it returns NULL,
+ * `allow` has the methods of the path, such as "GET, POST", or "" for an
+ * unknown path. */
 const struct route *route_find(const char *method, const struct target *t,
                                char allow[static 64]);
 
@@ -18,7 +19,7 @@ const struct route *route_find(const char *method, const struct target *t,
 struct route_arguments {
     const char *method, *path;
     const char *query;
-    const char *body; /* NULL: it has none, or the body is a task */
+    const char *body; /* NULL if it has no body, or the body is a task */
 };
 /* They come from schema/calls.toml. The last row has no method. */
 extern const struct route_arguments route_arguments[];

@@ -18,10 +18,10 @@
 enum {
     KNOWN_MAX = 500,         /* errors in the notes */
     NEW_ERRORS_MAX = 20,     /* of a look; the next look sends more */
-    QUIET_MS = 7 * 86400000, /* an error is new again after so long */
+    QUIET_MS = 7 * 86400000, /* after which an error counts as new again */
     SCAN_MORE = 1000,        /* tasks, beyond those that have ended lately */
-    SILENCE_MS = 3000,       /* an answer that takes so long shows an outage */
-    RETURN_MS = 10000,       /* so long workers have to connect after one */
+    SILENCE_MS = 3000,       /* A slower answer shows an outage. */
+    RETURN_MS = 10000, /* how long workers get to connect after an outage */
     HASH_LEN = 12,
     KEY_CAP = STINT_NAME_LEN + 32
 };
@@ -35,13 +35,14 @@ struct look {
     const struct webhook_config *c;
     const char *who;
     struct keyring keys;
-    json_t *notes, *known, *firing; /* the last two are members of the first */
-    json_t *groups;                 /* name -> its counts now */
-    int64_t renewed_ms;             /* mono: when the lease was last renewed */
+    json_t *notes, *known, *firing; /* The last two are members of the first. */
+    json_t *groups; /* the present counts of each group, by name */
+    /* when the lease was last renewed, by the monotonic clock */
+    int64_t renewed_ms;
     int64_t now_ms;
     int64_t newest_ms; /* the latest failure that was found in a group */
     size_t n_new;      /* errors in the page */
-    bool is_behind;    /* a new error had no room in the page */
+    bool is_behind;    /* A new error had no room in the page. */
     bool lacks_memory;
 };
 
@@ -50,7 +51,7 @@ static int64_t number_of(const json_t *o, const char *name)
     return json_integer_value(json_object_get(o, name));
 }
 
-/* Takes the body. The page must have room. */
+/* Adds an alert to the page, which must have room. It takes the body. */
 static void alert_add(struct look *l, const char *alert, const char *subject,
                       bool fires, json_t *body)
 {
@@ -84,7 +85,8 @@ static void known_shrink(struct look *l)
     json_object_del(l->known, oldest);
 }
 
-/* With keys the hash is keyed: else readers of Redis could guess the error. */
+/* With encryption the hash is keyed, so that readers of Redis cannot guess the
+ * error. */
 static void error_hash(struct look *l, const struct stint_failure *f,
                        char hash[static 41])
 {

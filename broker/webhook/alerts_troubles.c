@@ -205,7 +205,8 @@ static void gap_note(struct check *x, const struct stint_trouble *t)
     }
 }
 
-/* Has the schedule's last run succeeded, and is no other one due? */
+/* Returns true if the schedule's last run has succeeded, and no other one is
+ * due. */
 static bool has_recovered(stint *s, const struct key_parts *k)
 {
     struct stint_status *t =

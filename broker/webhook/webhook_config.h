@@ -33,41 +33,45 @@ enum late_reason {
 };
 extern const char *const late_reasons[LATE_REASONS];
 
-/* The object "alerts" of a hook: docs/http.md. */
+/* The object "alerts" of a hook, which docs/http.md describes. */
 struct alert_config {
     int new_error;
-    int schedules; /* 0, 1 if it is asked for, or -1: on by default */
-    int troubles;  /* 0: none but those, 1: all, or -1: also the faults */
-    double failure_rate, wait_s;   /* thresholds; 0: not given */
+    /* 1 if it is asked for, -1 if it is on by default, and 0 if it is off. */
+    int schedules;
+    /* With 1, all troubles are sent. With 0, only those of the other members
+     * are, and with -1 the faults too. */
+    int troubles;
+    double failure_rate, wait_s;   /* thresholds, or 0 if not given */
     double window_s, min_failures; /* of the failure rate */
     double every_s;                /* between two looks */
-    unsigned wait_for; /* of long_wait: a bit for each enum late_reason */
+    /* The reasons for long_wait: a bit for each enum late_reason. */
+    unsigned wait_for;
 };
 
 struct webhook_config {
     char name[WEBHOOK_NAME_MAX + 1];
     int is_https;
-    char *host; /* owned, all of these; without brackets */
+    char *host; /* It has no brackets. All these texts are owned. */
     int port;
     char *path; /* with the query, "/" at least */
     char *host_header;
     unsigned char secret[WEBHOOK_SECRET_MAX];
-    size_t secret_len;                     /* 0: what is sent is not signed */
+    size_t secret_len;                     /* With 0, posts are not signed. */
     json_t *groups, *functions, *statuses; /* arrays of strings, or NULL */
     double timeout_s;                      /* of one try */
-    int has_alerts;                        /* it posts alerts, and no ends */
+    int has_alerts; /* It posts alerts instead of the ends of tasks. */
     struct alert_config alerts;
-    int hides_error; /* --hide names "error" */
+    int hides_error; /* --hide names "error". */
 };
 
-/* Fills a row of the array; webhook_config_close it in any case. -1: err,
- * INVALID with the name or number of the hook. */
+/* Reads one hook of the configuration. Call webhook_config_close even after an
+ * error. Errors: INVALID, with the name or number of the hook. */
 int webhook_config_read(struct webhook_config *c, const json_t *object,
                         size_t number, struct stint_err *err);
 void webhook_config_close(struct webhook_config *c);
-/* 1: the list has the word, or is NULL. */
+/* Returns 1 if the list has the word, or is NULL. */
 int webhook_list_has(const json_t *list, const char *word);
-/* 1: it is to be told of. */
+/* Returns 1 if the hook is to be told of this. */
 int webhook_config_fits(const struct webhook_config *c,
                         const struct stint_event *e);
 

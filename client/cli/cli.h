@@ -34,17 +34,18 @@ struct command {
     const char *name;
     int (*run)(const struct command *c, int argc, char **argv);
     const char *help; /* one line */
-    /* For --help, without the common options. Completions are made of it, too:
-     * a first word like a|b after the name is one of these; "  --name VALUE"
-     * begins a description, and the VALUE is FILE, one of a|b, or other. */
+    /* The text of --help, without the common options. Completions are made from
+     * it, too. If the first word after the command's name is like a|b, they
+     * offer a and b. "  --name VALUE" begins an option, for which they offer
+     * files if VALUE is FILE, and the choices if it is like a|b. */
     const char *usage;
     /* NULL for a normal run. Otherwise options_parse calls it for each option,
      * and the command ends with EXIT_DONE. */
     const struct option_visit *visit;
-    enum change_id change; /* of cmd_change_run */
+    enum change_id change; /* for cmd_change_run */
 };
 
-/* Returns the i-th command; NULL: there are not so many. */
+/* Returns the i-th command, or NULL if there are not so many. */
 const struct command *command_at(size_t i);
 
 /* ---- One row for each command ------------------------------------------ */
@@ -114,13 +115,15 @@ size_t item_len(const char *list, const char *between, bool is_limit);
 enum option_kind {
     OPTION_FLAG,   /* int */
     OPTION_TEXT,   /* const char * */
-    OPTION_FILTER, /* const char *: another value behind it is refused */
+    OPTION_FILTER, /* const char *; a second value is refused */
     OPTION_NUMBER, /* double, finite */
     OPTION_COUNT,  /* int64_t */
     OPTION_TIME,   /* const char *; gives the command --timezone */
     OPTION_WORDS,  /* struct words: may be given again */
-    OPTION_LIST,   /* const char *: all values, with commas; two a command */
-    OPTION_MAYBE   /* const char *: the value, or "" without one */
+    /* const char * with all values between commas; a command may have two such
+     * options */
+    OPTION_LIST,
+    OPTION_MAYBE /* const char *: the value, or "" without one */
 };
 
 struct option_row {
@@ -132,29 +135,30 @@ struct option_row {
 /* What every command takes. */
 struct common {
     const char *url;
-    char url_read[32768]; /* a copy of url, whose password is starred in argv */
+    /* A copy of `url`, because its password is overwritten in argv. */
+    char url_read[32768];
     const char *name_space;
     int json;
     const char *color; /* NULL, auto, always, never */
-    const char *spool; /* of the commands that have one; NULL: none */
+    const char *spool; /* for commands that have a spool, or NULL */
     int64_t spool_max;
-    const char *timezone; /* of a command with an OPTION_TIME; NULL: none */
-    char times[2][TIME_TEXT_LEN]; /* those that were read in that zone */
+    const char *timezone; /* for commands with an OPTION_TIME, or NULL */
+    char times[2][TIME_TEXT_LEN]; /* the times that were read in that zone */
     struct {
-        const char **option; /* NULL: the slot is free */
+        const char **option; /* NULL while this entry is free */
         char text[256];
     } lists[2];         /* the values of each OPTION_LIST */
-    struct words words; /* what is no option */
+    struct words words; /* the arguments that are no options */
 };
 
-/* Parses argv[0..argc). Returns -1 to go on, otherwise the exit status: 0 after
- * --help or c->visit, 2 after a message about a wrong option. */
+/* Parses the arguments. Returns -1 to go on, and otherwise the exit status: 0
+ * after --help or c->visit, and 2 after a message about a wrong option. */
 int options_parse(const struct command *c, const struct option_row *rows,
                   size_t n_rows, struct common *common, int argc, char **argv);
-/* Read a decimal number. The whole text must be one, without blanks. */
+/* These read a decimal number. The whole text must be one, without blanks. */
 bool number_parse(const char *text, double *number);
 bool count_parse(const char *text, int64_t *count);
-/* "100/60"; or "0", which leaves *per_s as it is. */
+/* Reads a rate such as "100/60". "0" leaves *per_s as it is. */
 bool rate_parse(const char *text, int64_t *count, double *per_s);
 /* Prints a message and a hint to --help; returns 2. */
 int usage_fail(const struct command *c, const char *format, ...)
@@ -165,30 +169,31 @@ int ids_group_check(const struct command *c, const char *group,
                     const struct words *ids);
 /* Returns the group to pass with one id of a list: NULL if it names its own. */
 const char *id_group(const char *group, const char *id);
-/* Without --spool it is STINT_SPOOL. */
+/* Takes the spool from STINT_SPOOL, unless --spool was given. */
 void common_spool(struct common *common);
 /* Copies the common options to *o. Returns EXIT_DONE or the exit status. */
 int common_options(const struct common *common, struct stint_options *o);
-/* Opens with the common options; NULL: *status is the exit status. */
+/* Opens a handle with the common options. If it returns NULL, *status is the
+ * exit status. */
 stint *common_open(const struct common *common, int *status);
 
 /* ---- Printing ---------------------------------------------------------- */
 
 /* Prints "stint: …" on stderr, control bytes escaped. */
 void message(const char *format, ...) __attribute__((format(printf, 1, 2)));
-/* The exit status that fits a code. */
+/* Returns the exit status that fits a code. */
 int error_status(enum stint_code code);
 /* Prints the message of an error; returns its exit status. */
 int error_print(const struct stint_err *err);
 void usage_print(const struct command *c, FILE *to);
-/* The part of it that is the same for every command. */
+/* The part of --help that is the same for every command. */
 extern const char common_usage[];
 /* calloc that ends the program when there is no memory. */
 void *memory_new(size_t n, size_t size);
 void *memory_grow(void *old, size_t n, size_t size);
 char *text_copy(const char *text, size_t len);
 
-/* "250 ms", "12.3 s", "3 min 5 s", "13 d 4 h". */
+/* Writes a duration such as "250 ms", "12.3 s", "3 min 5 s" or "13 d 4 h". */
 const char *age_text(int64_t ms, char text[TIME_TEXT_LEN]);
 
 /* The next character of a text as a terminal gets it. What is not UTF-8 or
@@ -199,20 +204,21 @@ struct text_piece {
 };
 /* Fills *piece from `text`, which is not empty. Returns the bytes it read. */
 size_t text_step(const char *text, struct text_piece *piece);
-/* The columns that text_print would take. */
+/* Returns how many columns text_print would take. */
 size_t text_columns(const char *text);
 /* Prints text with control bytes as \xNN; returns its columns. */
 size_t text_print(FILE *to, const char *text);
-/* The same, but keeps line feeds and tabs. Indents lines after the first by
- * `indent` (> 0) blanks. */
+/* Does the same, but keeps line feeds and tabs. It indents the lines after the
+ * first by `indent` blanks, which must be above 0. */
 size_t text_print_lines(FILE *to, const char *text, int indent);
 /* As text_print on stdout, filled with blanks to `width` columns. */
 void cell_print(const char *text, size_t width);
-/* A line "key  value", or several; nothing for NULL or "". */
+/* field_print prints "key  value" in one or more lines. It prints nothing for
+ * NULL or "". */
 enum { FIELD_INDENT = 18 }; /* where values begin */
 void field_print(const char *key, const char *value);
 
-/* JSON as a line of stdout. Takes the reference. */
+/* Prints JSON as one line of stdout, and takes the reference. */
 void json_print(json_t *v);
 
 /* ---- Colours and tables ------------------------------------------------ */
@@ -225,14 +231,16 @@ enum paint {
     PAINT_WARN, /* STOPPED */
     PAINT_BAD,  /* FAILED */
 };
-/* The colour of a state's word. */
+/* Returns the colour of a status. */
 enum paint paint_of(const char *word);
-/* The escape sequence that begins it; "" for none. */
+/* Returns the escape sequence that begins the colour, or "" if it has none. */
 const char *paint_code(enum paint paint);
-/* --color; with auto: stdout is a terminal that can, and NO_COLOR is not set. */
+/* Returns true if tables get colours. With --color auto they do if stdout is a
+ * terminal that has colours, and NO_COLOR is not set. */
 bool colour_on(const struct common *common);
 
-/* An aligned table on stdout; zeroed, but for colour. At most 64 columns. */
+/* An aligned table on stdout, of at most 64 columns. Zero it, and set
+ * `colour`. */
 struct table {
     bool colour;
     size_t columns;
@@ -241,22 +249,24 @@ struct table {
         char *text;
         enum paint paint;
     } *cells;
-    uint64_t right; /* bit i: column i is aligned at the right */
-    size_t *width; /* of each column at least; NULL: as wide as what is in it */
+    uint64_t right; /* If bit i is set, column i is aligned at the right. */
+    /* The least width of each column. With NULL, each is as wide as its
+     * cells. */
+    size_t *width;
 };
 /* Sets the number of columns and their heads. */
 void table_heads(struct table *t, const char *const *heads, size_t n);
 /* For a table without heads: sets the columns and their least widths. */
 void table_widths(struct table *t, const size_t *widths, size_t n);
-/* The cells of a row in their order. NULL and "": a dash. */
+/* Adds the next cell of a row. NULL and "" become a dash. */
 void table_add(struct table *t, const char *cell);
-/* A state, in its colour. */
+/* Adds a status in its colour. */
 void table_add_word(struct table *t, const char *word);
-/* Aligned at the right. */
+/* Adds a cell that is aligned at the right. */
 void table_add_right(struct table *t, const char *cell, enum paint paint);
-/* A number; painted if it is not 0. */
+/* Adds a number, which is painted unless it is 0. */
 void table_add_count(struct table *t, int64_t n, enum paint paint);
-/* As it is, also "". */
+/* Adds a cell as it is, even if it is "". */
 void table_add_cell(struct table *t, const char *cell, enum paint paint);
 /* Prints the rows and forgets them; the widths are kept for what follows. */
 void table_print(struct table *t);
@@ -265,19 +275,19 @@ void table_free(struct table *t);
 /* ---- Progress ---------------------------------------------------------- */
 
 struct progress {
-    bool on; /* stderr is a terminal */
+    bool on; /* stderr is a terminal. */
     bool drawn;
     double started_s;
     double drawn_s;
-    size_t first; /* done when it started */
+    size_t first; /* how much was done when the bar began */
     size_t base;  /* added to what the callback says */
-    size_t total; /* 0: what the callback says */
+    size_t total; /* 0 means the total of the callback. */
     char note[400];
 };
-/* Seconds by the clock of all bars. */
+/* Returns the time in seconds, by the clock that all bars use. */
 double progress_now_s(void);
 void progress_start(struct progress *p, size_t total);
-/* A stint_progress_fn; arg is the struct progress. */
+/* This is a stint_progress_fn. `arg` is the struct progress. */
 void progress_update(size_t done, size_t total, void *arg);
 /* Draws the progress that a task reports itself. */
 void progress_percent(struct progress *p, double percent);

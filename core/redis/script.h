@@ -176,9 +176,9 @@ enum {
 };
 /* end generated: positions */
 
-/* reply: an array with at least one element, or NULL and err. Every call can be
- * repeated safely. After NOSCRIPT call again: the scripts were missing, and are
- * being loaded. */
+/* Gets either a reply, which is an array with at least one element, or NULL and
+ * an error. Every call can be repeated safely. After NOSCRIPT, call again: the
+ * scripts were missing, and are being loaded. */
 typedef void (*script_done_fn)(const struct redisReply *reply,
                                const struct stint_err *err, void *arg);
 
@@ -189,19 +189,21 @@ struct script_meter {
 };
 
 struct script_caller {
-    struct store *store;           /* borrowed */
-    int no_functions;              /* 1: EVALSHA */
-    unsigned char lacks[SCRIPT_N]; /* then: scripts to send before their call */
-    char base[STINT_NAME_LEN + 8]; /* namespace, for keys of the fleet */
-    struct script_meter *meter;    /* borrowed; NULL: they are not counted */
+    struct store *store; /* borrowed */
+    int no_functions;    /* The server has no FUNCTION, so calls use EVALSHA. */
+    /* With EVALSHA, the scripts that must be sent before their next call. */
+    unsigned char lacks[SCRIPT_N];
+    char base[STINT_NAME_LEN + 8]; /* the namespace, for keys of the fleet */
+    /* It is borrowed. With NULL, calls are not counted. */
+    struct script_meter *meter;
 };
 
 void script_caller_init(struct script_caller *c, struct store *store,
                         const char *name_space);
 
-/* Loads the scripts into Redis if it has none, or older ones. Call this after
- * each connect, before others. In a cluster it loads the node with the group's
- * keys; NULL: the fleet's. */
+/* Loads the scripts into Redis if it has none, or older ones. Call this first
+ * after each connect. In a cluster, it loads the node with the group's keys, or
+ * with NULL that of the fleet. */
 void script_load(struct script_caller *c, const char *group, script_done_fn fn,
                  void *arg);
 
@@ -210,15 +212,16 @@ void script_load(struct script_caller *c, const char *group, script_done_fn fn,
 void script_ask_old(struct script_caller *c, const char *group,
                     store_reply_fn fn, void *arg);
 
-/* Returns the text of a script for SCRIPT LOAD, which the caller frees; NULL:
- * out of memory. */
+/* Returns the text of a script for SCRIPT LOAD, which the caller frees. Returns
+ * NULL without memory. */
 char *script_text(enum script_id id);
 
-/* Calls a script on the keys of a group; NULL: of the fleet. args are those
- * behind protocol and time, which this function puts before them. */
+/* Calls a script on the keys of a group, or with NULL on those of the fleet. It
+ * puts the protocol and the time before `args`. */
 void script_call(struct script_caller *c, enum script_id id, const char *group,
                  const struct args *args, script_done_fn fn, void *arg);
-/* As script_call, but the script takes now_ms for the time. 0: Redis's clock. */
+/* As script_call, but the script takes now_ms for the time. With 0, it reads
+ * Redis's clock. */
 void script_call_at(struct script_caller *c, enum script_id id,
                     const char *group, int64_t now_ms, const struct args *args,
                     script_done_fn fn, void *arg);
@@ -237,24 +240,25 @@ int script_shard_of(const struct script_caller *c, const char *group,
 void script_ask_info(struct script_caller *c, const char *group,
                      const char *section, store_reply_fn fn, void *arg);
 
-/* Writes the key that an idle worker waits for; function NULL: that of the
- * group. Returns its length. */
+/* Writes the key of the marker for a function, or with NULL for the group.
+ * Returns its length. */
 int script_wake_key(const struct script_caller *c, char *key, size_t cap,
                     const char *group, const char *function);
-/* Writes the key that makes a worker send a heartbeat at once; group NULL: to
- * the fleet. Returns its length. */
+/* Writes the key that makes a worker send a heartbeat at once: to the group, or
+ * with NULL to the fleet. Returns its length. */
 int script_signal_key(const struct script_caller *c, char *key, size_t cap,
                       const char *group, const char *worker);
-/* Writes a key without a meaning, for a write in the slot of the group. Returns
- * its length. */
+/* Writes a key without a meaning, for a write in the hash slot of the group.
+ * Returns its length. */
 int script_written_key(const struct script_caller *c, char *key, size_t cap,
                        const char *group);
 
-/* Does Redis say that it has no such command? Redis 6 and several services have
- * no FUNCTION and no FCALL. */
+/* Returns 1 if Redis says that it has no such command. Redis 6 and several
+ * services have no FUNCTION and no FCALL. */
 int reply_lacks_command(const struct redisReply *r);
 
-/* Read an element of a reply. "" or 0: out of range, or of another type. */
+/* These read the elements of a reply. For one that is out of range or of
+ * another type, they return "", 0 or NULL. */
 size_t reply_n(const struct redisReply *r);
 const char *reply_str(const struct redisReply *r, size_t i, size_t *len);
 int64_t reply_i64(const struct redisReply *r, size_t i);

@@ -32,15 +32,19 @@ struct change {
     enum change_id id;
     const char *name; /* in stint_act_options, and in HTTP */
     enum script_id script;
-    const char *states; /* a task in another one cannot be changed so */
-    const char *busy;   /* or only not yet, as a worker has it; may be "" */
-    /* A repeated call may fail because the first one has worked. Then the task is
-     * in one of these states, a blank before each; " GONE": it is deleted. */
+    const char *states; /* the statuses in which a task can be changed so */
+    /* The statuses in which that must wait, because a worker has the task. It
+     * may be "". */
+    const char *busy;
+    /* A repeated call may fail because the first one has worked. Then the task
+     * has one of these statuses. Each has a blank before it, and GONE stands
+     * for a deleted task. */
     const char *done;
-    int frees; /* 1: may release or fail the tasks that depend on it */
-    const char *postpones; /* the word for postpone_task; NULL: it needs none */
-    const char *word;      /* printed behind the id: "STOPPED" */
-    const char *became;    /* "3 tasks stopped" */
+    int frees; /* It may release or fail the tasks that depend on the task. */
+    /* The word for postpone_task, or NULL if it needs none. */
+    const char *postpones;
+    const char *word;   /* printed behind the id, such as "STOPPED" */
+    const char *became; /* as in "3 tasks stopped" */
 };
 
 extern const struct change changes[CHANGES];
@@ -49,8 +53,8 @@ extern const struct change changes[CHANGES];
 typedef int (*change_fn)(stint *s, const char *group, const char *id,
                          struct stint_err *err);
 
-/* Does the change end tasks or runs for good? Then an empty value must not widen
- * its filter. A new action counts as such until it is named here. */
+/* Returns 1 if the change ends tasks or runs for good. Then an empty value must
+ * not widen its filter. A new action counts as such until it is named here. */
 static inline int change_destroys(const struct change *change)
 {
     return change->id != CHANGE_REQUEUE && change->id != CHANGE_RESUME &&
@@ -58,7 +62,7 @@ static inline int change_destroys(const struct change *change)
            change->id != CHANGE_PRIORITY && change->id != CHANGE_RUN_NOW;
 }
 
-/* Does a change of many tasks leave this one out? */
+/* Returns 1 if a change of many tasks leaves this one out. */
 int change_skips(const struct change *change, const struct stint_status *task);
 
 /* Returns since when runs have been due that a resume or requeue of the task would
@@ -66,7 +70,7 @@ int change_skips(const struct change *change, const struct stint_status *task);
 int64_t change_skips_runs_since(const struct stint_status *task,
                                 int64_t now_ms);
 
-/* NULL: there is none of that name (or name is NULL). */
+/* Returns the change of that name, or NULL. `name` may be NULL. */
 const struct change *change_find(const char *name);
 
 #endif

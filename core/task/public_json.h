@@ -10,18 +10,19 @@
 #include <stddef.h>
 #include <stint/stint.h>
 
-/* A flag beside STINT_WITH_OUTPUT and STINT_WITH_RUNS: with the error of the last
- * run, but without its output. For lists. */
+/* A flag beside STINT_WITH_OUTPUT and STINT_WITH_RUNS, for lists. It shows the
+ * error of the last run, but not its output. */
 enum { TASK_JSON_ERROR = 1 << 16 };
 
 #define JSON_HIDDEN "(hidden)" /* in the place of a value */
 
-/* How much of a task is shown. 0 and NULL: no limit, nothing is hidden. */
+/* How much of a task is shown. With 0 and NULL, there is no limit and nothing
+ * is hidden. */
 struct task_json {
     unsigned flags;
-    size_t payload_max; /* bytes; longer args and vars are left out, and "cut"
-                           names them */
-    int depth_max;      /* values with more levels are not shown */
+    /* Args and vars of more bytes are left out, and "cut" names them. */
+    size_t payload_max;
+    int depth_max; /* Values with more levels are not shown. */
     /* Returns whether to hide fields of this name: args, vars, result, output,
      * error, evidence, and the members of their values at any depth. */
     bool (*hides)(const void *arg, const char *name);
@@ -30,10 +31,12 @@ struct task_json {
 json_t *task_json(const struct stint_status *t, const struct task_json *how);
 json_t *step_json(const struct stint_step *t, const struct task_json *how);
 
-/* A sentence for each wrong field, the first one if it has several. */
+/* Returns a sentence for each wrong field. Of several for one field, it takes
+ * the first. */
 json_t *errors_json(const struct stint_errors *errors);
 json_t *worker_json(const struct stint_worker_status *w);
-/* A stint_breaker_fn that adds to a JSON array; breakers_json takes that. */
+/* This stint_breaker_fn adds to a JSON array, which breakers_json then
+ * takes. */
 int breaker_json_add(const struct stint_breaker *b, void *functions);
 json_t *breakers_json(int64_t failures, double window_s, json_t *functions);
 json_t *event_json(const struct stint_event *e);
@@ -51,12 +54,12 @@ json_t *kinds_json(void);
 void kinds_json_add(const char *kind, int64_t tasks, void *o);
 json_t *release_json(const struct stint_release *r);
 json_t *limit_json(const struct stint_limit *t);
-/* A finding of stint_doctor, and the word for its state. */
+/* These return a finding of stint_doctor, and the word for its state. */
 json_t *finding_json(const struct stint_finding *f);
 json_t *trouble_json(const struct stint_trouble *t, bool hides_error);
 const char *finding_word(const struct stint_finding *f);
-/* What stint_signal_named returned: {"id", "signal": WOKEN, KEPT or AGAIN}, and
- * "waits_for" unless `awaited` is empty. */
+/* Returns the result of stint_signal_named: "id", "signal" (WOKEN, KEPT or
+ * AGAIN), and "waits_for" unless `awaited` is empty. */
 json_t *signal_json(const char *id, int what, const char *awaited);
 const char *signal_word(int what);
 

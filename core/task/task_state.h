@@ -8,12 +8,13 @@
 #include <stdint.h>
 #include <stint/stint.h>
 
-/* What was queued is kept as "FUNCTION {the rest as JSON}". Where the JSON
- * begins, and how long the name is; NULL: it is nothing of the kind ("-", what
- * is left of a pruned task). */
+/* Redis keeps what was queued as "FUNCTION {the rest as JSON}". Returns where
+ * the JSON begins, and sets the length of the name. Returns NULL for any other
+ * text, such as the "-" that is left of a pruned task. */
 const char *task_text_split(const char *text, size_t len, size_t *name_len);
-/* The whole as one object, "function" first; owned by the caller. NULL: errno
- * is ENOMEM without memory, and 0 if it is not that. */
+/* Returns such a text as one object with "function" first, which the caller
+ * owns. If it returns NULL, errno is ENOMEM without memory, and 0 for a wrong
+ * text. */
 struct json_t *task_text_load(const char *text, size_t len);
 
 enum { PARKED_UNKNOWN = 1, PARKED_BY_BREAKER };
@@ -28,7 +29,7 @@ struct task_state {
     char status[12];
     uint64_t fence;
     char ticket[40];                 /* "fence token", as report shows it */
-    char worker[STINT_NAME_LEN + 1]; /* "-": none */
+    char worker[STINT_NAME_LEN + 1]; /* "-" without a worker */
     int64_t next_ms, start_ms, stop_ms;
     int priority, immediate; /* both from the field `level` */
     int n_limits;            /* how many limits the task names */
@@ -180,27 +181,28 @@ struct task_state {
     /* end generated: fields */
     /* clang-format on */
 };
-/* text NULL or len 0: a task nobody has touched: QUEUED, all defaults.
- * -1: not a record. */
+/* Decodes a record. NULL or an empty text stands for a QUEUED task with all
+ * defaults. Returns -1 if the text is no record. */
 int task_state_decode(struct task_state *st, const char *text, size_t len);
 
-/* The options that a task was queued with, as a JSON object: all that there
- * are, by name, with what holds for those that were not given (null: nothing of
- * the task's own). Without its names, args, vars and times. task: as
- * task_text_load has it, may be NULL; record: what st was decoded from, a C
- * string. free() it; NULL: out of memory. */
+/* Returns all options of a task as a JSON object, but for its names, args, vars
+ * and times. An option that was not given has its default, or null if the task
+ * has no value of its own. `task` is from task_text_load, and may be NULL.
+ * `record` is the C string from which st was decoded. The caller frees the
+ * text. Returns NULL without memory. */
 char *task_options_write(const json_t *task, const struct task_state *st,
                          const char *record, size_t len);
-/* Which try of this run of the series it is, from 1 on. */
+/* Returns the attempt of the current run, from 1 on. */
 int64_t task_attempt(const struct task_state *st);
 /* Returns 1 if no retry is left for this run. Redis decides the same in
  * series.has_retry. */
 int task_attempt_is_last(const struct task_state *st);
 
-/* The whole task as JSON for a run's stdin: what was queued plus id,
- * group_name, fence, attempt, is_last_attempt, run_id, times_run, times_failed,
- * start_time, and for some tasks scheduled_time, queued_time and workflow. New
- * reference, or NULL (not JSON, or out of memory). */
+/* Returns the whole task as a run gets it: what was queued, and id, group_name,
+ * fence, attempt, is_last_attempt, run_id, times_run, times_failed and
+ * start_time. Some tasks also get scheduled_time, queued_time and workflow. The
+ * caller owns the object. Returns NULL if the task is no JSON, or without
+ * memory. */
 json_t *task_run_json(const char *id, const char *group, const char *task,
                       size_t task_len, const struct task_state *st);
 

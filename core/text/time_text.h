@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Times as people write them. */
+/* Reads and writes times as people write them. */
 #ifndef STINT_CORE_TIME_TEXT_H
 #define STINT_CORE_TIME_TEXT_H
 
@@ -8,24 +8,31 @@
 
 #define TIME_TEXT_LEN 40
 
-/* Reads "now", "+45s", "-60s", "+2h" (units ms s m h d w, fraction allowed,
- * no unit: seconds), a date with its offset, or seconds since the epoch with
- * fraction. A date is in RFC 3339, or as spreadsheets and databases save it, such
- * as 2027/3/4 9:30 PM +0000. *relative = 1: *ms is an offset to Redis's clock;
- * 0: *ms is since the epoch. Range: years 1970 to 9999. -1: not a time. */
+/* Reads a time of the years 1970 to 9999, and returns -1 if the text is none of
+ * these:
+ * - "now", or an offset such as "+45s", "-60s" or "+2h". The units are ms, s,
+ *   m, h, d and w, and seconds by default. A fraction is allowed.
+ * - A date with its zone: in RFC 3339, or as spreadsheets and databases save
+ *   it, such as 2027/3/4 9:30 PM +0000.
+ * - Seconds since the epoch, which may have a fraction.
+ *
+ * If *relative is 1, *ms is an offset to Redis's clock. Otherwise it counts
+ * from the epoch. */
 int time_text_read(const char *text, int64_t *ms, int *relative);
 /* Reads such a date without an offset, as if it were in UTC. A day alone means
- * midnight. -1: the text is anything else. */
+ * midnight. Returns -1 for any other text. */
 int time_text_read_local(const char *text, int64_t *ms);
-/* Was that refused because of its year, or is it a number far beyond? */
+/* Returns 1 if the text was refused for its year, or is a number far out of
+ * range. */
 int time_text_is_out(const char *text);
-/* Has this time ten digits as seconds since the epoch? That is 2001 to 2286. */
+/* Returns 1 if the time has ten digits as seconds since the epoch, as from 2001
+ * to 2286. */
 static inline int time_has_ten_digits(int64_t ms)
 {
     return ms >= INT64_C(1000000000000) && ms < INT64_C(10000000000000);
 }
-/* Do the seconds of this time spell a date from 1900 to 2099, as 20261225 and
- * 202612251030 do? */
+/* Returns 1 if the seconds of this time spell a date from 1900 to 2099, as
+ * 20261225 and 202612251030 do. */
 static inline int time_spells_date(int64_t ms)
 {
     int64_t n = ms / 1000 > 99999999 ? ms / 1000 / 10000 : ms / 1000;
@@ -33,7 +40,7 @@ static inline int time_spells_date(int64_t ms)
     return ms % 1000 == 0 && n / 10000 >= 1900 && n / 10000 <= 2099 &&
            month >= 1 && month <= 12 && day >= 1 && day <= 31;
 }
-/* Is the text a time as a number that spells no date? */
+/* Returns 1 if the text is a time as a number that spells no date. */
 int time_text_is_seconds(const char *text);
 /* Writes RFC 3339 in UTC with milliseconds: "2026-11-23T20:02:50.123Z". Returns
  * text. */

@@ -16,7 +16,7 @@ static void on_progress(const struct redisReply *reply,
 {
     struct worker *w = arg;
     w->redis.publishing--;
-    if (reply == NULL) /* the next one says more */
+    if (reply == NULL) /* The next call makes up for it. */
         log_debug(w->log, log_event("call"), log_text("verb", "progress"),
                   log_text("error", err->text));
     worker_wake(w);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A worker's configuration, by its file and options. A worker may have several
- * in its life, see reload.c. */
+/* A worker's configuration, from its file and its options. A worker may have
+ * several in its life: see reload.c. */
 #ifndef STINT_WORKER_CONFIG_H
 #define STINT_WORKER_CONFIG_H
 
@@ -16,42 +16,50 @@ struct json_t;
 struct task_type {
     char name[STINT_NAME_LEN + 1];
     enum executor_kind runs_on;
-    struct program program;   /* EXECUTOR_PROGRAM; argv owned */
-    struct child_pool *pool;  /* EXECUTOR_CHILDREN, EXECUTOR_FORKS; in
-                                 config.pools */
-    struct function function; /* of C functions, wherever they run */
-    int64_t timeout_ms;       /* 0: the task's own */
+    struct program program; /* for EXECUTOR_PROGRAM; its argv is owned */
+    /* For EXECUTOR_CHILDREN and EXECUTOR_FORKS. It is one of config.pools. */
+    struct child_pool *pool;
+    struct function function; /* for a C function, wherever it runs */
+    int64_t timeout_ms;       /* 0 means that of the task. */
     struct {
-        int tasks;       /* in one call, at most; 0: it does not collect */
-        int64_t wait_ms; /* for more, from the first one on */
+        /* The most tasks in one call, or 0 if it does not collect. */
+        int tasks;
+        int64_t wait_ms; /* how long the first task waits for more */
     } collect;
     struct run_settings settings;
     enum echo_mode log_output;
-    char module[MODULE_BYTES_MAX + 1]; /* that defines it; "": not known */
-    int is_irreplaceable; /* no later run repeats the work of one that began */
-    int64_t source;       /* a checksum of that module's file; 0: not known */
-    /* -- decide/rooms.c -- */
-    int room;       /* runs that can start now; or ROOM_DOWN */
-    int is_omitted; /* an assign has left it out: its tasks may wait */
+    /* The module that defines it, or "" if that is not known. */
+    char module[MODULE_BYTES_MAX + 1];
+    /* No later run repeats the work of a run that has begun. */
+    int is_irreplaceable;
+    /* A checksum of that module's file, or 0 if that is not known. */
+    int64_t source;
+    /* The rest is for decide/rooms.c. */
+    int room;       /* how many runs can start now, or ROOM_DOWN */
+    int is_omitted; /* An assign has left it out, so its tasks may wait. */
 };
 
 struct config {
     char groups[GROUPS_MAX][STINT_NAME_LEN + 1]; /* as given, with repeats */
     int n_groups;
     int concurrency;
-    int casts;               /* runs of broadcasts beside those */
+    int casts; /* how many runs of broadcasts it may have besides */
     struct task_type *types; /* owned */
     int n_types;
-    struct task_type any; /* the entry "*"; without one its pool is NULL */
-    int awaits_functions; /* its child has not named them yet */
-    struct child_pool *pools[FUNCTIONS_MAX + 1]; /* owned; types share them */
+    /* The entry "*". Without such an entry, its pool is NULL. */
+    struct task_type any;
+    /* The child of "*" has not named its functions yet. */
+    int awaits_functions;
+    /* These are owned. Several types may share one. */
+    struct child_pool *pools[FUNCTIONS_MAX + 1];
     int n_pools;
     void *modules[FUNCTIONS_MAX]; /* dlopen handles, closed with the config */
     int n_modules;
-    /* -- what uses it -- */
-    struct executor *executors[EXECUTOR_N]; /* borrowed; NULL: not needed */
-    int n_uses;           /* tasks in hand and assigns under way: at 0 it may
-                              be freed */
+    /* The rest says what uses the configuration. */
+    /* These are borrowed. One that is not needed is NULL. */
+    struct executor *executors[EXECUTOR_N];
+    /* How many held tasks and assigns use it. At 0, it may be freed. */
+    int n_uses;
     struct config *older; /* the next in the worker's list of old ones */
 };
 
@@ -61,12 +69,14 @@ void config_init(struct config *c);
 int config_load(struct config *c, const char *path, struct stint_err *err);
 /* Adds entries of "tasks" from JSON text. Errors: INVALID, EXISTS, NOMEM. */
 int config_add_tasks(struct config *c, const char *json, struct stint_err *err);
-/* Adds a function that the child of "*" has, unless an entry names it. settings:
- * what its hello says of the function, or NULL. Errors: INVALID, NOMEM. */
+/* Adds a function that the child of "*" has, unless an entry names it.
+ * `settings` is what the hello says of the function, or NULL. Errors: INVALID,
+ * NOMEM. */
 int config_add_reported(struct config *c, const char *name,
                         const struct json_t *settings, struct stint_err *err);
 int config_add_group(struct config *c, const char *name, struct stint_err *err);
-/* Adds a C function. `o` NULL: all defaults. Errors: INVALID, EXISTS, NOMEM. */
+/* Adds a C function. If `o` is NULL, it gets the defaults. Errors: INVALID,
+ * EXISTS, NOMEM. */
 int config_add_function(struct config *c, const char *name, stint_handler_fn fn,
                         void *arg, const struct stint_function_options *o,
                         struct stint_err *err);
@@ -74,22 +84,23 @@ int config_add_function(struct config *c, const char *name, stint_handler_fn fn,
  * in one call to Redis. Errors: INVALID. */
 int config_fits_keys(const struct config *c, size_t n_keys,
                      struct stint_err *err);
-/* The function of that name; NULL: there is none. */
+/* Returns the function of that name, or NULL. */
 const struct task_type *config_find(const struct config *c, const char *name,
                                     size_t len);
-/* The C function of that name; NULL: there is none. For executors. */
+/* Returns the C function of that name, or NULL. It is a callback of the
+ * executors. */
 const struct function *config_find_function(const char *name, void *config);
-/* How the executor runs it: `how` of struct run. */
+/* Returns the `how` of struct run for the function. */
 const void *config_how(const struct task_type *t);
-/* How many functions run there; "*" counts as one more. */
+/* Returns how many functions that executor runs. "*" counts as one more. */
 int config_count(const struct config *c, enum executor_kind kind);
 void config_close(struct config *c);
-/* Of one that was allocated; NULL: does nothing. */
+/* Closes and frees a configuration that was allocated. It accepts NULL. */
 void config_free(struct config *c);
 
 /* config_task.c. Fills t, whose name is set, from its entry in "tasks". If t
- * has a C function, the entry need not name one. Errors: INVALID, NOMEM; then
- * config_close frees what t has got. */
+ * has a C function, the entry need not name one. Errors: INVALID, NOMEM. After
+ * an error, config_close frees what t has got. */
 int config_read_task(struct config *c, struct task_type *t,
                      const struct json_t *spec, struct stint_err *err);
 /* Changes t by what a child's hello says of its function. Ignores unknown keys.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Has executors run the tasks in hand, and hears from them how runs end. */
+/* Has executors run the held tasks, and hears from them how runs end. */
 #include <jansson.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -12,7 +12,7 @@
 #include "task/task_run_text.h"
 #include "text/json_text.h"
 
-#define MISSED_MS 60000 /* a cron run that begins later was missed */
+#define MISSED_MS 60000 /* A cron run that begins later is missed. */
 
 static struct executor *held_executor(const struct held *h)
 {
@@ -21,7 +21,8 @@ static struct executor *held_executor(const struct held *h)
 
 /* ---- Starting ------------------------------------------------------------ */
 
-/* Returns the text of the whole task, and keeps it parsed. NULL: it is no JSON. */
+/* Returns the text of the whole task, and keeps it parsed. Returns NULL if it
+ * is no JSON. */
 static char *held_parse(struct held *h)
 {
     h->run.task = task_run_json(h->run.id, h->group->shown, h->queued,
@@ -145,14 +146,14 @@ void held_drop(struct worker *w, struct held *h)
         held_free(w, h);
     } else if (is_starting && h->parents.stage == PARENTS_ASKED) {
         h->is_lost = 1;
-    } /* else: the reply that is under way says the same */
+    } /* Otherwise the reply that is under way says the same. */
 }
 
 void held_stop(struct worker *w, struct held *h)
 {
     if (h->is_stopping)
         return;
-    h->is_stopping = 1; /* one that is STARTING ends in held_run */
+    h->is_stopping = 1; /* A task that is STARTING ends in held_run. */
     if (h->state == HELD_RUNNING) {
         log_info(w->log, log_event("stop_task"), log_text("id", h->run.id),
                  log_text("function", h->run.function));
@@ -205,7 +206,7 @@ static void held_try_alone(const struct worker *w, struct held *h,
     h->is_released = 1;
 }
 
-/* The run is reported, and not released. */
+/* Counts the end of a run that is reported, and not released. */
 static void held_count_end(struct worker *w, struct held *h,
                            const struct run_result *result)
 {

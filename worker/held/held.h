@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The lowest layer: the tasks in a worker's hands. They live from the reply of
+/* The lowest layer keeps the tasks that the worker holds, from the reply of
  * assign until Redis has taken their report. The list DONE is the outbox: it
  * keeps results while Redis is away. */
 #ifndef STINT_WORKER_HELD_H
@@ -7,7 +7,7 @@
 
 #include "state/worker.h"
 
-/* A task as assign brought it.  */
+/* The texts of a task in the reply of assign. */
 struct held_given {
     const char *id, *record, *task;
     size_t id_len, record_len, task_len;
@@ -15,92 +15,95 @@ struct held_given {
 
 /* ---- held.c: the lists --------------------------------------------------- */
 
-/* Takes a task on, STARTING or ASSIGNED; the texts are copied. NULL: it cannot
- * be read. */
+/* Makes a held task that is STARTING or ASSIGNED, and copies the texts. Returns
+ * NULL if they cannot be read. */
 struct held *held_new(struct worker *w, struct worker_group *g,
                       struct config *config, const struct held_given *given);
 void held_move(struct held_tasks *tasks, struct held *h, enum held_state to);
 void held_free(struct worker *w, struct held *h);
-/* Moves ASSIGNED tasks to DONE without a status, so they are released: those
- * of a group, or of all (NULL). */
+/* Moves the group's ASSIGNED tasks to DONE without a status, so that they are
+ * released. If g is NULL, it moves those of all groups. */
 void held_release_assigned(struct held_tasks *tasks,
                            const struct worker_group *g);
-/* Moves a RUNNING task to OVERSTAYED. Returns its stand-in, RUNNING, which
- * takes the result. */
+/* Moves a RUNNING task to OVERSTAYED. Returns a RUNNING stand-in, which takes
+ * the result. */
 struct held *held_overstay(struct held_tasks *tasks, struct held *h);
-/* ticket NULL: any. */
+/* Returns the task, or NULL. If `ticket` is NULL, any ticket fits. */
 struct held *held_find(struct held_tasks *tasks, const char *id,
                        const char *ticket);
-/* How many of the group's tasks are ours, as far as we know. */
+/* Returns how many of the group's tasks the worker believes that it holds. */
 int held_count(const struct held_tasks *tasks, const struct worker_group *g);
 /* Frees all tasks but those that overstayed. */
 void held_close(struct worker *w);
-/* Frees only what is kept for the next tasks. */
+/* Frees only the memory that is kept for the next tasks. */
 void held_close_spare(struct held_tasks *tasks);
 
 /* ---- execute.c: from start to end ---------------------------------------- */
 
-/* Redis counts the task as running: starts it, or first asks for its state and
- * the results of its parents. */
+/* Begins a task that Redis counts as running. If it has a state or parents,
+ * this first asks Redis for them. */
 void held_begin(struct worker *w, struct held *h);
 /* Gives the task to its executor. */
 void held_run(struct worker *w, struct held *h);
-/* stop_task was called: ends the run, and reports it as STOPPED. */
+/* Cancels the run because stop_task was called. It is reported as STOPPED. */
 void held_stop(struct worker *w, struct held *h);
-/* The task is not ours any more: ends its run, and reports nothing. */
+/* Gives up a task that this worker has lost. It ends the run at once, and
+ * reports nothing. */
 void held_drop(struct worker *w, struct held *h);
-/* The worker leaves: cancels all runs, and releases their tasks when they have
- * ended. Returns the longest grace period of those that it cancels now. */
+/* For a shutdown: cancels all runs, and releases their tasks when they have
+ * ended. Returns the longest grace period of the runs that this call
+ * cancels. */
 int64_t held_recall_all(struct worker *w);
-/* The worker leaves: ends all runs at once, and releases their tasks. */
+/* For a shutdown: kills all runs at once, and releases their tasks. */
 void held_kill_all(struct worker *w);
-/* For executors; arg is the worker. */
+/* These are callbacks of the executors. `arg` is the worker. */
 void held_on_done(struct run *run, const struct run_result *result, void *arg);
 void held_on_progress(struct run *run, void *arg);
 void held_on_return(struct run *run, void *arg);
 
 /* ---- outcome.c: what report says ----------------------------------------- */
 
-/* Fills status and payload. */
+/* Fills h->status and h->payload. */
 void held_set_outcome(struct worker *w, struct held *h,
                       const struct run_result *result);
 /* Counts and logs the end of a run. */
 void held_note_end(struct worker *w, const struct held *h,
                    const struct run_result *r);
-/* Looks again for the dates of next runs that could not be told. `anyway`: the
- * worker leaves, so reports them without: these tasks run a `period` later.
- * Returns the next deadline. */
+/* Tries again to work out the times of next runs that could not be found. With
+ * `anyway`, which is for a shutdown, such tasks are reported without a time,
+ * and run one `period` later. Returns the next deadline. */
 int64_t held_tick_undated(struct worker *w, int64_t now_ms, int anyway);
 
 /* ---- sealed.c: encryption ------------------------------------------------ */
 
-/* Returns FUNCTION@KEY for these functions and each key: by these names
- * a worker asks for encrypted tasks. A NUL ends each, and an empty name the
- * list. free() it; NULL: there are no keys. */
+/* Returns the names by which the worker asks for encrypted tasks: FUNCTION@KEY
+ * for each function and key. Each name ends with a NUL, and an empty name ends
+ * the list. The caller frees it. Returns NULL if the worker has no keys. */
 char *sealed_names(const struct worker *w, const struct task_type *types,
                    int n_types);
-/* Decrypts what was queued, if it is encrypted; or locks the task. */
+/* Decrypts what was queued, if it is encrypted. If that fails, it locks the
+ * task. */
 void held_unseal(const struct worker *w, struct held *h);
 /* Makes the task's run fail before its function is called. */
 void held_lock(const struct worker *w, struct held *h, const char *why);
-/* Notes the key of a state or signal, as Redis has it, if the worker lacks that
- * key. Returns 1 then. */
+/* Returns 1 if the worker lacks the key of `text`, a state or signal as Redis
+ * has it. It notes that key in the task then. */
 int held_lacks_key(const struct worker *w, struct held *h, const char *text);
 /* If the run has failed for lack of a key, releases the task instead: it waits
  * for a worker that has the key. */
 void held_await_key(const struct worker *w, struct held *h,
                     const struct run_result *r);
 /* Takes the JSON of an object, and returns it as Redis may keep it: encrypted,
- * if the worker has keys. free() it. NULL stays NULL. */
+ * if the worker has keys. The caller frees it. For NULL it returns NULL. */
 char *held_seal(const struct worker *w, const struct held *h, char *json);
 
 /* ---- step.c: the state of a task ----------------------------------------- */
 
-/* Must its state or signal be loaded before it runs? */
+/* Returns 1 if its state or signal must be loaded before it runs. */
 int held_lacks_step(const struct held *h);
-/* For executors; arg is the worker. */
+/* This is a callback of the executors. `arg` is the worker. */
 void held_on_save(struct run *run, const char *state, size_t len, void *arg);
-/* Nothing is left to save. */
+/* Drops the state that waits to be saved. */
 void held_forget_unsaved(struct worker *w, struct held *h);
 /* Puts the state in front of the payload of a run that is CONTINUED. */
 void held_add_state(const struct worker *w, struct held *h,
@@ -108,25 +111,27 @@ void held_add_state(const struct worker *w, struct held *h,
 
 /* ---- step_calls.c: the steps of workflows -------------------------------- */
 
-/* For executors; arg is the worker. */
+/* This is a callback of the executors. `arg` is the worker. */
 void held_on_step(struct run *run, const struct step_ask *ask, void *arg);
-/* Has a call sent for a task that has h->step.caller. `ask` is borrowed. */
+/* Queues a call to Redis for a task that has h->step.caller. `ask` is
+ * borrowed. */
 void held_add_step_call(struct worker *w, struct held *h,
                         const struct step_ask *ask);
-/* The worker shuts down: tells all runs to begin no new step. */
+/* Tells all runs to begin no new step, because the worker shuts down. */
 void held_leave_steps(struct worker *w);
-/* Must its report wait until Redis has its steps? */
+/* Returns 1 if its report must wait until Redis has its steps. */
 static inline int held_has_step_calls(const struct held *h)
 {
     return h->step.caller != NULL && h->step.caller->n_calls > 0;
 }
-/* A task with h->step.caller is freed: its calls are not needed any more. */
+/* Call it before a task with h->step.caller is freed. Its calls are not needed
+ * then. */
 void held_forget_steps(struct held *h);
 /* Frees all calls that wait in a list. */
 void held_close_steps(struct worker *w);
-/* Does its run still wait for the answer? */
+/* Returns 1 if its run still waits for the answer. */
 int step_call_is_awaited(const struct step_call *call);
-/* Is it still worth sending? */
+/* Returns 1 if the call is still worth sending. */
 int step_call_is_needed(const struct step_call *call);
 /* Gives the run call->answer, if there is one, and frees the call. */
 void step_call_end(struct step_call *call);
@@ -136,7 +141,8 @@ struct step_call *step_list_take(struct step_list *list);
 
 /* ---- step_clock.c: the timeout of a workflow's run ----------------------- */
 
-/* Follows a frame "step" of the run, or with NULL the answer to one. */
+/* Updates the run's timeout after a frame "step". If `ask` is NULL, such a
+ * frame has been answered. */
 void step_clock_hear(const struct worker *w, struct held *h,
                      const struct step_ask *ask);
 /* Stops the clock while a saved state waits for Redis. Does nothing for a run
@@ -162,8 +168,9 @@ const struct run_result *step_end_amend(const struct worker *w,
                                         const struct held *h,
                                         const struct run_result *r,
                                         struct step_end *end);
-/* The end of the run counts against its task. If it has timed out, this fails the
- * steps that were late. If it has failed, this fails all that were under way. */
+/* Call it if the end of the run counts against its task. After a timeout, it
+ * fails the steps that were late. After a failure, it fails all that were under
+ * way. */
 void step_end_blame(struct worker *w, struct held *h,
                     const struct run_result *r);
 /* Publishes the last progress of a workflow that may go on. */
@@ -175,18 +182,21 @@ void step_end_keep_progress(struct worker *w, struct held *h,
 /* Returns whether the task's cronline needs such a zone. If so, the worker has
  * the trouble "zone". */
 int zones_lack(struct worker *w, const struct held *h);
-/* Does the worker leave tasks that are parked for their zone to others now? */
+/* Returns 1 while the worker leaves tasks that are parked for their zone to
+ * others. */
 int zones_are_avoided(const struct worker *w);
-/* Looks whether the zone has come. Returns the next deadline. */
+/* Looks whether the missing zone has been installed. Returns the next
+ * deadline. */
 int64_t zones_tick(struct worker *w, int64_t now_ms);
 
 /* ---- common_signal.c ----------------------------------------------------- */
 
-/* 1: a signal ended the run together with the worker, so release its task. 0:
- * report it; where h->doubt is set, later. */
+/* Returns 1 if the task must be released, because one Unix signal has hit both
+ * the run and the worker. Returns 0 if the run is to be reported. If that is
+ * not certain yet, it sets h->doubt, and the report waits. */
 int common_signal_judge(struct worker *w, struct held *h,
                         const struct run_result *r);
-/* Ends the doubts; returns the next deadline. */
+/* Decides the cases in doubt whose time is up. Returns the next deadline. */
 int64_t common_signal_tick(struct worker *w, int64_t now_ms);
 
 #endif

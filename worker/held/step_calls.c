@@ -104,7 +104,7 @@ void step_call_end(struct step_call *call)
     struct worker *w = call->caller->worker;
     struct held *h = step_call_is_awaited(call) ? call->caller->held : NULL;
     if (h == NULL)
-        worker_wake(w); /* its report may wait */
+        worker_wake(w); /* Its report may be waiting. */
     else if (call->answer != NULL)
         held_answer(h, call->ask.n, call->answer);
     step_call_free(call);

@@ -90,7 +90,7 @@ static const char *start_over(const struct worker *w, const struct held *h,
 
 /* ---- The result ---------------------------------------------------------- */
 
-/* Has this step run out of time, and so ended its run? */
+/* Returns 1 if this step has run out of time, and so has ended its run. */
 static int is_late(const struct step_clock *clock, const struct open_step *step,
                    int64_t now_ms)
 {

@@ -9,16 +9,16 @@
 #define AGAIN_STATUS   75 /* EX_TEMPFAIL */
 #define AGAIN_COLLECTS "collect does not go with steps"
 
-/* Fills *again, which borrows the state (NULL: none). Errors: INVALID, TOO_BIG,
- * NOMEM. */
+/* Fills *again, which borrows the state. That may be NULL. Errors: INVALID,
+ * TOO_BIG, NOMEM. */
 int again_fill(struct run_again *again, double after_s, const char *state,
                size_t len, struct stint_err *err);
-/* The same from {"after": S, "signal": BOOL, "state": V} and its text. All keys
- * are optional. With {"workflow": true} it is a pause, unless it has
- * "start_over" or "left", and the others are ignored. */
+/* Fills it from the frame {"after": S, "signal": BOOL, "state": V} and its
+ * text. All keys are optional. With {"workflow": true} these three are ignored,
+ * and it is a pause unless it has "start_over" or "left". */
 int again_of_frame(struct run_again *again, const struct json_t *frame,
                    const char *json, struct stint_err *err);
-/* The same from any text. It refuses other keys. */
+/* Fills it from a text that may be no JSON. It refuses other keys. */
 int again_of_text(struct run_again *again, const char *json, size_t len,
                   struct stint_err *err);
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* What runs tasks: programs (program.c), processes that stay (pools.c:
- * programs, or forks of the worker for C functions), and C functions on
- * threads (thread.c). All calls and callbacks happen on the thread of the
- * event loop. */
+/* An executor runs tasks. There are three: program.c starts a program for each
+ * run, pool/pools.c has processes that stay, and thread.c runs C functions on
+ * threads. All calls and callbacks happen on the thread of the event loop. */
 #ifndef STINT_WORKER_EXECUTOR_H
 #define STINT_WORKER_EXECUTOR_H
 
@@ -48,26 +47,31 @@ enum retry_advice { RETRY_AS_ASKED, RETRY_AFTER, RETRY_NEVER };
 /* How a task goes on after a run that is RUN_CONTINUED. */
 struct run_again {
     int64_t after_ms;
-    int for_signal;    /* a signal ends the wait sooner */
-    const char *state; /* checked JSON text; NULL: it stays */
+    int for_signal; /* A signal ends the wait sooner. */
+    /* The new state as checked JSON, or NULL if the state stays as it is. */
+    const char *state;
     size_t state_len;
-    int is_pause; /* of a workflow: its journal says what it waits for */
-    int has_left; /* a workflow goes on at once, because the worker shuts down */
-    int starts_over; /* a workflow does; `state` is unchecked, and has args and vars */
+    /* A workflow pauses, and its journal says what it waits for. */
+    int is_pause;
+    /* A workflow has left for a shutdown, and goes on elsewhere at once. */
+    int has_left;
+    /* A workflow starts over. `state` has its new args and vars, unchecked. */
+    int starts_over;
 };
 
-/* How a run ended. Borrowed during on_done. */
+/* How a run has ended. It is borrowed during on_done. A text that the run does
+ * not have is NULL. */
 struct run_result {
     enum run_outcome outcome;
-    const char *result; /* JSON text, NULL: none */
+    const char *result; /* JSON text */
     size_t result_len;
-    const char *output; /* UTF-8 (invalid bytes replaced), NULL: none */
+    const char *output; /* UTF-8, with invalid bytes replaced */
     size_t output_len;
-    const char *error;       /* why it did not complete; NULL: none */
-    const char *error_class; /* of the exception that failed it; NULL: none */
-    /* When a failed run wants its retry. */
+    const char *error;       /* why it did not complete */
+    const char *error_class; /* the class of its exception */
     enum retry_advice retry;
-    int is_step_timeout; /* FAILED by the stored timeout of a step: a final TIMEOUT */
+    /* The timeout of a step has failed it, so the task ends as TIMEOUT. */
+    int is_step_timeout;
     /* With RETRY_AFTER, how long after the end of the run. */
     int64_t retry_ms;
     /* Its function goes on, and uses the run until on_return comes. */
@@ -78,7 +82,7 @@ struct run_result {
     /* It has failed before it reached its function, so the task is released. */
     int is_unrun;
     struct run_again again;
-    const struct run_progress *progress; /* its last; NULL: unknown */
+    const struct run_progress *progress; /* its last progress, or NULL */
 
     /* The rest is about a process that has failed. */
 
@@ -88,13 +92,13 @@ struct run_result {
     /* If has_exit is 0, this is the signal that ended the run according to its
      * child, or 0. */
     int signal;
-    int64_t max_rss_kb;      /* 0: unknown */
-    const char *stderr_tail; /* its last lines, UTF-8; NULL: none */
+    int64_t max_rss_kb;      /* 0 if it is not known */
+    const char *stderr_tail; /* its last lines, as UTF-8 */
 };
 typedef void (*executor_done_fn)(struct run *run,
                                  const struct run_result *result, void *arg);
 typedef void (*executor_run_fn)(struct run *run, void *arg);
-/* The run saves a state: checked JSON text, borrowed. */
+/* The run saves a state. That is checked JSON text, and is borrowed. */
 typedef void (*executor_save_fn)(struct run *run, const char *state, size_t len,
                                  void *arg);
 /* The run of a workflow stores a step, or loads its journal. ask is borrowed. */
@@ -103,31 +107,34 @@ typedef void (*executor_step_fn)(struct run *run, const struct step_ask *ask,
 
 /* Output and progress of a run that goes on. */
 struct run_news {
-    struct buf *output; /* gets the output so far: valid UTF-8, at most
-                            OUTPUT_BYTES_MAX */
+    /* This gets the output so far: valid UTF-8 of at most OUTPUT_BYTES_MAX. */
+    struct buf *output;
     int has_progress;
-    double percent; /* < 0: not given */
+    double percent; /* below 0 if none was given */
     char text[PROGRESS_BYTES_MAX + 1];
     /* The word for the verb progress if the run waits in the worker, or
      * NULL. */
     const char *waits;
 };
 
-/* What the settings of its function say about a run. 0: nothing. */
+/* What the settings of its function say about a run. 0 means that they are
+ * silent. */
 struct run_settings {
     int64_t grace_ms;
-    int64_t max_tasks;     /* runs of the function in one process */
-    int64_t max_rss_bytes; /* of its process, after the run */
+    int64_t max_tasks; /* how many runs of the function one process may do */
+    /* how much memory its process may use after the run */
+    int64_t max_rss_bytes;
 };
 
-/* A run. Owned by the worker, valid until on_done returns. */
+/* A run. The worker owns it, and it is valid until on_done returns. */
 struct run {
     const char *id; /* task id */
     const char *function;
     uint64_t fence;
-    int attempt;              /* 1, 2, … */
-    int64_t scheduled_ms;     /* see task_scheduled_ms */
-    const char *traceparent;  /* W3C, from whoever queued it; NULL: none */
+    int attempt;          /* 1, 2, … */
+    int64_t scheduled_ms; /* see task_scheduled_ms */
+    /* The W3C trace context of the client that has queued it, or NULL. */
+    const char *traceparent;
     int64_t timeout_ms;       /* > 0 */
     int64_t deadline_wall_ms; /* start + timeout by Redis's clock */
     /* How long it has waited for its process. Its timeout and its deadline
@@ -142,20 +149,20 @@ struct run {
      * says why these are missing. It is NULL for a task without parents. The
      * worker owns it. */
     struct json_t *parents;
-    const void *how; /* what to run: struct program, child_pool or
-                             function */
+    /* What to run: a struct program, child_pool or function. */
+    const void *how;
     /* The executor keeps its own data here while it has the run. */
     void *slot;
     /* If this is one call for many tasks, these tasks. Otherwise it is NULL. */
     struct collection *collection;
     struct run_settings settings;
-    int is_alone;  /* it must have its process to itself, and its end counts */
-    int is_secret; /* its task is encrypted */
-    int is_echoed; /* its output goes to the worker's, too */
+    int is_alone;  /* It must have its process to itself, and its end counts. */
+    int is_secret; /* Its task is encrypted. */
+    int is_echoed; /* Its output also goes to the worker's. */
     /* The pool may give it back as "unrun" if it waits long for a process. */
     int may_go_back;
-    int is_recalled; /* it is stopped because the worker shuts down */
-    int must_leave;  /* the worker shuts down: it is to begin no new step */
+    int is_recalled; /* It is cancelled because the worker shuts down. */
+    int must_leave;  /* The worker shuts down, so it must begin no new step. */
 };
 
 #define ROOM_DOWN (-1) /* the function cannot run here at present */
@@ -177,12 +184,13 @@ struct room_query {
     int n_taken;
     /* It can start none, and the end of a run would not change that. */
     int is_down;
-    int is_loading; /* no process is ready, and their start takes long */
-    int is_stalled; /* retired processes have long kept it from taking runs */
-    int is_brisk;   /* its processes have just ended runs */
-    /* If it is brisk, so many more runs may wait, because they are quick. */
+    int is_loading; /* No process is ready, and their start takes long. */
+    int is_stalled; /* Retired processes have long kept it from taking runs. */
+    int is_brisk;   /* Its processes have just ended runs. */
+    /* How many more runs may wait while it is brisk, because they are quick. */
     int n_ahead;
-    const char *fault; /* why its processes do not start; borrowed, or NULL */
+    /* Why its processes do not start. It is borrowed, or NULL. */
+    const char *fault;
     /* Why they cannot run this function. It is borrowed, or NULL. */
     const char *lack;
 };
@@ -191,31 +199,32 @@ struct executor_ops {
     const char *name;
     /* Starts the run. on_done comes exactly once, never inside start. */
     void (*start)(struct executor *e, struct run *run);
-    /* Ends a run early: processes get SIGTERM or a frame, and SIGKILL after the
-     * grace period, or at_once; functions on threads see that they are
-     * cancelled. on_done still comes. */
+    /* Cancels a run. A process gets SIGTERM or a frame, and SIGKILL after the
+     * grace period, or with at_once immediately. A function on a thread sees
+     * that it is cancelled. on_done still comes. */
     void (*stop)(struct executor *e, struct run *run, int at_once);
     /* Ends runs whose timeout or grace period is over. Returns the next
-     * deadline (mono ms; INT64_MAX: none). */
+     * deadline. */
     int64_t (*tick)(struct executor *e, int64_t now_mono_ms);
-    /* Frees it. The worker has ended all runs; waits for functions on
-     * threads. */
+    /* Frees the executor, after the worker has ended all runs. It waits for
+     * functions on threads. */
     void (*close)(struct executor *e);
     /* Fills news and returns 1 if anything is new since the last call. */
     int (*news)(struct executor *e, struct run *run, struct run_news *news);
-    /* Tells the run that Redis has its n-th state. May be NULL. */
+    /* Tells the run that Redis has its n-th state. This may be NULL. */
     void (*saved)(struct executor *e, struct run *run, int64_t n);
     /* Answers a room_query. An executor without this function can start as many
      * runs as the worker has slots. */
     void (*room)(struct executor *e, struct room_query *q);
-    /* Answers the run's step_ask with this n. answer is a JSON object with what
-     * the frame "stepped" says. NULL: it never calls on_step. */
+    /* Answers the run's step_ask with this n. `answer` is a JSON object with
+     * what the frame "stepped" says. This is NULL if the executor never calls
+     * on_step. */
     void (*stepped)(struct executor *e, struct run *run, int64_t n,
                     const char *answer);
-    /* Moves the timeout of a workflow's run, unless the run is ending. due_ms
-     * is mono ms; INT64_MAX: never. May be NULL. */
+    /* Moves the timeout of a workflow's run to due_ms on the monotonic clock,
+     * unless the run is ending. INT64_MAX means never. This may be NULL. */
     void (*set_due)(struct executor *e, struct run *run, int64_t due_ms);
-    /* run->must_leave was set: tells the run. May be NULL. */
+    /* Tells the run that run->must_leave was set. This may be NULL. */
     void (*leave)(struct executor *e, struct run *run);
 };
 
@@ -228,28 +237,31 @@ struct executor_options {
     struct event_base *base;
     int64_t grace_ms;
     const char *worker;        /* STINT_WORKER */
-    struct children *children; /* not for threads */
+    struct children *children; /* Threads do not need it. */
     executor_done_fn on_done;
     executor_save_fn on_save;
     executor_step_fn on_step;
-    executor_run_fn on_progress; /* the run has progress; may come often */
-    executor_run_fn on_return;   /* a function that overstayed has returned: the
-                                    run is the worker's again */
-    void (*on_child)(void *arg); /* a pool has news, or more room */
+    /* The run has new progress. This may be called often. */
+    executor_run_fn on_progress;
+    /* A function that overstayed has returned, so the worker may free its
+     * run. */
+    executor_run_fn on_return;
+    void (*on_child)(void *arg); /* A pool has news, or more room. */
     void *arg;
-    const struct conf *conf; /* thread.c: the worker's Redis, for clients in C
-                                 functions; NULL: none */
+    /* The worker's Redis, for the clients of C functions on threads, or
+     * NULL. */
+    const struct conf *conf;
     /* The worker's concurrency. It is the number of threads, and the most
      * processes of a pool that sets no number. */
     int n_threads;
-    const struct log *log; /* NULL: none */
-    struct echo *echo;     /* NULL: none */
-    /* pools.c: for pools that do not say. A timeout of 0 is none. */
+    const struct log *log; /* may be NULL */
+    struct echo *echo;     /* may be NULL */
+    /* These two hold for pools that set none. A timeout of 0 means no limit. */
     enum echo_mode log_output;
     int64_t start_timeout_ms;
-    /* pools.c: the pools, valid as long as the executor; and the C function of
-     * a name, or NULL. Children see find_arg as it was when the executor was
-     * made. */
+    /* The settings of the pools, which must outlive the executor. `find`
+     * returns the C function of a name, or NULL. Child processes see find_arg
+     * as it was when the executor was made. */
     struct child_pool *const *pools;
     int n_pools;
     const struct function *(*find)(const char *name, void *find_arg);
@@ -270,10 +282,12 @@ static inline int64_t run_grace_ms(const struct run *run,
 
 /* A program of the configuration: "exec": ["a", "{args.0}", …]. */
 struct program {
-    char **argv;            /* owned; a template, see placeholder.h */
+    /* The command with its placeholders (placeholder.h). It is owned. */
+    char **argv;
     struct confine confine; /* owned */
-    int keeps_background;   /* processes that a successful run leaves live on */
-    int has_steps; /* it may save a state, and exit with AGAIN_STATUS */
+    /* Processes that a successful run has left live on. */
+    int keeps_background;
+    int has_steps; /* It may save a state, and exit with AGAIN_STATUS. */
 };
 /* Checks the template. Errors: INVALID. */
 int program_check(const struct program *p, struct stint_err *err);
@@ -289,24 +303,28 @@ struct executor *thread_executor_new(const struct executor_options *o,
                                      struct stint_err *err);
 /* Adds threads until there are n. Errors: NOMEM, SYSTEM. */
 int thread_executor_grow(struct executor *e, int n, struct stint_err *err);
-/* Instead of close, if a function does not return: never frees what it uses. No
- * callback comes any more. */
+/* Call this instead of close if a function does not return. It frees nothing
+ * that the function uses, and no further callback comes. */
 void thread_executor_abandon(struct executor *e);
 
 /* The settings of a pool of processes that stay. */
 struct child_pool {
     /* The command, owned and ended by NULL. A pool of C functions has none. */
     char **argv;
-    int processes;   /* the most that it has; 0: the worker's concurrency */
-    int n_kept;      /* how many it keeps even without work; 0: all */
-    int concurrency; /* the most runs that share one process; 0: one */
-    int reports; /* the worker serves the functions that its children name */
+    /* The most processes that it may have. 0 means the worker's concurrency. */
+    int processes;
+    int n_kept;      /* How many it keeps even without work. 0 means all. */
+    int concurrency; /* The most runs that share one process. 0 means one. */
+    /* The worker serves the functions that its processes name in their
+     * hellos. */
+    int reports;
     /* The child is asked to run plain functions on this many threads. */
     int threads;
-    int preloads; /* its processes are forks of one that has loaded the tasks */
+    /* Its processes are forks of a template that has loaded the tasks. */
+    int preloads;
     /* The socket of an application that has started the worker, or 0. */
     int attach_fd;
-    int64_t start_timeout_ms; /* 0: the executor's */
+    int64_t start_timeout_ms; /* 0 means that of the executor. */
     enum echo_mode log_output;
     /* A process is replaced after this many runs. 0 means never. */
     int64_t max_tasks;
@@ -321,15 +339,16 @@ static inline int child_pool_is_of_functions(const struct child_pool *p)
 {
     return p->argv == NULL && p->attach_fd == 0;
 }
-/* Starts the processes. With C functions, make it before there are threads
- * (nursery.h). Errors: NOMEM, SYSTEM. */
+/* Makes the executor of the pools, and starts their processes. With C
+ * functions, call it before there are threads (nursery.h). Errors: NOMEM,
+ * SYSTEM. */
 struct executor *children_executor_new(const struct executor_options *o,
                                        struct stint_err *err);
-/* Its configuration was replaced: its processes exit as soon as they have no
- * run. */
+/* Has each process exit as soon as it has no run. Call it when the executor's
+ * configuration was replaced. */
 void children_executor_retire(struct executor *e);
-/* How a child of the pool that reports has started. Borrowed until the event
- * loop goes on. */
+/* How a process has started, in the pool with `reports`. This is borrowed until
+ * the event loop goes on. */
 struct child_news {
     /* An object whose keys name the functions of its hello. */
     struct json_t *functions;
@@ -342,8 +361,8 @@ struct child_news {
     /* With an error, the last lines of its stderr. */
     const char *stderr_tail;
 };
-/* Returns 1 and fills news if there is any since the last call. Of failures in
- * a row only the first is news. */
+/* Returns 1 and fills `news` if there is any since the last call. If several
+ * starts fail in a row, only the first is news. */
 int children_executor_news(struct executor *e, struct child_news *news);
 /* Tells an attached process, once, that the worker serves. */
 void children_executor_ready(struct executor *e);
@@ -351,9 +370,10 @@ void children_executor_ready(struct executor *e);
 void children_executor_declare(struct executor *e);
 /* Tells the templates, once, that the worker takes no more tasks. */
 void children_executor_terminating(struct executor *e);
-/* Has an attached process closed its socket unasked? Its runs never end. */
+/* Returns 1 if an attached process has closed its socket unasked. Its runs
+ * never end then. */
 int children_executor_is_deserted(const struct executor *e);
-/* Are all its processes gone? Then close does not wait. */
+/* Returns 1 if all its processes are gone, so that close does not wait. */
 int children_executor_is_gone(const struct executor *e);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* It works on the text of the frame: so a plain frame is never parsed, and a
+/* This works on the text of the frame. So a plain frame is never parsed, and a
  * value is stored as the child wrote it. */
 #include "step_ask.h"
 
@@ -14,7 +14,7 @@
 #include "text/json_text.h"
 #include "text/utf8.h"
 
-#define N_DIGITS_MAX 16 /* 2^53 has so many */
+#define N_DIGITS_MAX 16 /* as many as 2^53 has */
 
 static const char *const ops[STEP_OP_N] = {
     [STEP_OP_COMPLETE] = "complete", [STEP_OP_FAIL] = "fail",

@@ -23,18 +23,19 @@ enum step_op {
     STEP_OP_BEGIN,
     STEP_OP_BEGIN_CALL,
     STEP_OP_ABANDON,
-    STEP_OP_PROGRESS, /* the worker's own; no frame has it */
+    STEP_OP_PROGRESS, /* Only the worker uses this one, and no frame has it. */
     STEP_OP_N
 };
 
 struct step_ask {
-    int64_t n; /* the answer repeats it; -1: the frame has none */
+    int64_t n; /* The answer repeats this. It is -1 if the frame has none. */
     enum step_op op;
-    int is_brief;       /* the answer may be "stored" */
-    int64_t timeout_ms; /* of a step that begins; 0: that of its task */
+    int is_brief; /* The answer may be "stored". */
+    /* The timeout of a step that begins. 0 means that of its task. */
+    int64_t timeout_ms;
     char name[STINT_STEP_NAME_LEN + 1];
     char detail[STEP_DETAIL_LEN + 1];
-    const char *value; /* a checked JSON object, borrowed; NULL: none */
+    const char *value; /* A checked JSON object. It is borrowed, or NULL. */
     size_t value_len;
     char *children; /* with blanks between; owned, or NULL */
 };
@@ -44,9 +45,9 @@ struct step_ask {
 int step_ask_read(struct step_ask *ask, const char *json,
                   struct stint_err *err);
 
-/* Returns the answer to a call that was refused, a JSON object; free it. */
+/* Returns the answer to a refused call, a JSON object that the caller frees. */
 char *step_refusal_write(const char *code, const char *text);
-/* The same with the code and the text of an error. */
+/* Does the same with the code and the text of an error. */
 char *step_error_write(const struct stint_err *err);
 
 #endif

@@ -13,42 +13,47 @@
 struct held;
 struct worker;
 
-/* A step whose function is under way. Times are mono ms. */
+/* A step whose function is under way. Its times are of the monotonic clock. */
 struct open_step {
     struct open_step *prev, *next;
     int64_t began_ms, timeout_ms, due_ms;
-    int is_call; /* it only talks to Redis, so it fails with no run */
+    int is_call; /* It only talks to Redis, so it does not fail with its run. */
     char name[STINT_STEP_NAME_LEN + 1];
-    char detail[STEP_DETAIL_LEN + 1]; /* ends the detail of its failure */
+    char detail[STEP_DETAIL_LEN + 1]; /* the end of the detail of its failure */
 };
 
 /* See held/step_clock.c. */
 struct step_clock {
     struct open_step *first,
-        *last; /* owned; the one that is due first, first */
+        *last; /* An owned list. The step that is due first comes first. */
     int n_open;
-    int64_t stretch_due_ms; /* counts while no step is under way */
-    int64_t saving_ms;      /* since when a state waits for Redis; 0: none */
-    int64_t due_ms;         /* as the executor was told; 0: not yet */
+    /* The timeout that holds while no step is under way. */
+    int64_t stretch_due_ms;
+    int64_t saving_ms; /* since when a state waits for Redis, or 0 */
+    int64_t due_ms;    /* what the executor was last told, or 0 */
 };
 
-/* A run that has made such calls. It outlives its task until these end. */
+/* A run that has made such calls. It outlives its task until these have
+ * ended. */
 struct step_caller {
     struct worker *worker;
-    struct held *held; /* NULL: the worker has dropped the task */
-    int n_calls;       /* that have not ended: the report waits for them */
-    size_t bytes;      /* of these */
-    int replicas;      /* so many must have a step before the run hears of it */
+    struct held *held; /* NULL if the worker has dropped the task */
+    int n_calls; /* How many calls have not ended. The report waits for them. */
+    size_t bytes; /* the size of those calls */
+    /* How many replicas must have a step before the run hears of it. */
+    int replicas;
     struct step_clock clock;
 };
 
 struct step_call {
     struct step_call *next;
     struct step_caller *caller;
-    struct step_ask ask; /* its value is in `value` */
+    struct step_ask ask; /* Its value is in `value`. */
     char *value;         /* as Redis may keep it; owned, or NULL */
-    size_t bytes;        /* of its value and children, as the run sent them */
-    char *answer;        /* that waits for the replicas; owned, or NULL */
+    /* The size of its value and children, as the run has sent them. */
+    size_t bytes;
+    /* The answer while it waits for the replicas. It is owned, or NULL. */
+    char *answer;
 };
 
 /* First in, first out. */
@@ -58,14 +63,14 @@ struct step_list {
 
 struct step_calls {
     struct step_list unsent;
-    struct step_list failed; /* they are sent again at again_mono_ms */
+    struct step_list failed; /* These are sent again at again_mono_ms. */
     int64_t again_mono_ms;
     int64_t sent_mono_ms; /* when the last one was sent */
     size_t sent_bytes;    /* what the calls that wait for a reply count as */
     struct {              /* calls that need replicas: calls/steps_confirm.c */
         struct step_list unsent, answered;
-        int is_waiting; /* WAIT is under way */
-        int has_marked; /* the write before it has succeeded */
+        int is_waiting; /* WAIT is under way. */
+        int has_marked; /* The write before WAIT has succeeded. */
         int64_t again_mono_ms;
     } durable;
 };

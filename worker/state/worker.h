@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/* What a worker knows. The code that uses it has three layers; each calls the
+/* What a worker knows. The code that uses it has three layers. Each calls the
  * ones below it, and never one above:
  *
- *     decide/   decides what is due: worker_tick. The time is an argument.
- *     calls/    talks to Redis: one function a call, and one for its reply.
- *     held/     the tasks in hand: has executors (run/) run them.
+ *     decide/   decides what is due, in worker_tick. The time is an argument.
+ *     calls/    talks to Redis, with one function a call and one a reply.
+ *     held/     keeps the held tasks, and has executors (run/) run them.
  *
- * This header is below all three. A reply or the end of a run only stores what
- * it says here and asks for a tick (worker_wake); the tick decides. */
+ * This header is below all three. A reply or the end of a run only stores its
+ * news here, and asks for a tick (worker_wake). The tick decides.
+ *
+ * A time that ends in _mono_ms is one of the monotonic clock. */
 #ifndef STINT_WORKER_WORKER_H
 #define STINT_WORKER_WORKER_H
 
@@ -26,25 +28,27 @@
 #include "trouble.h"
 
 #define WORKER_NAME_LEN STINT_NAME_LEN
-#define UNBLOCK_MS      20  /* until Redis knows that we stopped waiting */
-#define ASSIGNING_MAX   2   /* assigns of a group under way at once */
-#define FOLLOW_MIN      100 /* free slots for a second assign under way */
+#define UNBLOCK_MS      20  /* until Redis knows that a wait has ended */
+#define ASSIGNING_MAX   2   /* the most assigns of a group at once */
+#define FOLLOW_MIN      100 /* free slots that justify a second assign */
 
 struct gathering;
 struct worker;
 struct worker_group;
 
-/* ---- Tasks in hand: held/ ------------------------------------------------ */
+/* ---- Held tasks: held/ --------------------------------------------------- */
 
 enum held_state {
-    HELD_ASSIGNED, /* prefetched: Redis does not count it as running yet */
-    HELD_STARTING, /* start, or the results of its parents, are under way */
-    HELD_RUNNING,  /* an executor has it */
-    HELD_DONE,     /* waits to be reported or released: the outbox */
-    HELD_SENT,     /* its report or release is under way */
+    /* It is prefetched, and Redis does not count it as running. */
+    HELD_ASSIGNED,
+    /* It waits for the verb start, or for its state or its parents' results. */
+    HELD_STARTING,
+    HELD_RUNNING, /* An executor has it. */
+    HELD_DONE,    /* It is in the outbox, to be reported or released. */
+    HELD_SENT,    /* Its report or release is under way. */
     HELD_N,
-    /* Reported, but its C function does not return. It keeps its slot, and is
-     * not counted in held_tasks.n. */
+    /* It was reported, but its function does not return. It keeps its slot, and
+     * is not counted in held_tasks.n. */
     HELD_OVERSTAYED = HELD_N,
     HELD_LISTS
 };
@@ -52,73 +56,91 @@ enum held_state {
 #define TRACEPARENT_LEN 55 /* 00-(32 hex)-(16 hex)-(2 hex) */
 #define STATUS_LEN      96
 
-/* The results of the tasks that a task depends on: calls/parent_results.c.
- * Before them, its state goes through the same stages: calls/state.c. */
+/* How far the worker is with loading the results of a task's parents
+ * (calls/parent_results.c). Before that, `stage` serves for loading the task's
+ * state (calls/state.c). */
 struct held_parents {
-    int64_t lacked_key; /* of a result; 0: none */
+    int64_t lacked_key; /* a key that a result needs and we lack, or 0 */
     enum { PARENTS_KNOWN, PARENTS_WANTED, PARENTS_ASKED } stage;
-    int n_calls;     /* outstanding */
+    int n_calls;     /* calls that wait for their replies */
     size_t given;    /* bytes of results so far */
     size_t withheld; /* bytes that the last calls had no room for */
-    int has_doubted; /* a parent was not found, so the fleet was asked again
-                         which groups and parts there are */
-    int n_groups;    /* parents named without a group were looked for in so many
-                         groups of the fleet; 0: in the task's own only */
+    /* A parent was not found, so the fleet was asked again for its groups and
+     * parts. */
+    int has_doubted;
+    /* In how many groups of the fleet we have looked for parents that name no
+     * group. With 0, we have looked only in the task's own. */
+    int n_groups;
 };
 
-/* The state of a task: held/step.c, calls/state.c. */
+/* The saved state of a task, and its steps: held/step.c, calls/state.c. */
 struct held_step {
-    json_t *given;   /* "state" and "signal" for the run; owned, or NULL */
-    char *unsaved;   /* the last state, until Redis has it: the report waits;
-                      owned, or NULL */
-    int64_t n_saves; /* by this run */
-    int continues;   /* the run is CONTINUED */
-    int is_saving;   /* a call is under way */
-    struct step_caller *caller; /* of a workflow's steps; NULL: none so far */
+    /* An object with "state" and "signal" for the run. It is owned, or NULL. */
+    json_t *given;
+    /* The last state, until Redis has it. The report waits for that. It is
+     * owned, or NULL. */
+    char *unsaved;
+    int64_t n_saves; /* how many states this run has saved */
+    int continues;   /* The run has ended as CONTINUED. */
+    int is_saving;   /* A call of save_state is under way. */
+    /* The calls for a workflow's steps, or NULL before the first. */
+    struct step_caller *caller;
 };
 
-/* A task in this worker's hands, from the reply of assign until Redis has its
+/* A task that this worker holds, from the reply of assign until Redis has its
  * report. */
 struct held {
-    struct run run; /* what executors see; first, as they hand it back */
+    /* What executors see. It must be the first member, because they hand it
+     * back. */
+    struct run run;
     struct held *prev, *next; /* in the list of its state */
     enum held_state state;
     struct worker_group *group;
-    struct config *config; /* the one that it runs by */
+    struct config *config; /* the configuration under which it runs */
     const struct task_type *type;
     struct task_state record; /* as assigned, with the ticket */
-    char *text;               /* id, NUL, what was queued, NUL; owned */
+    /* The id and what was queued, each ended by a NUL. It is owned. */
+    char *text;
     size_t text_cap;
-    const char *queued; /* in text */
+    const char *queued; /* points into `text` */
     char *json;         /* the task for programs; owned, or NULL */
     char *locked;       /* why it cannot be decrypted; owned, or NULL */
-    int64_t lacked_key; /* of its arguments, state or signal; 0: none */
+    /* A key that its arguments, state or signal need and we lack, or 0. */
+    int64_t lacked_key;
     char traceparent[TRACEPARENT_LEN + 1];
     struct held_parents parents;
-    struct {                  /* RUNNING, of a function that collects */
-        struct gathering *in; /* NULL: it is not */
+    struct { /* This is for a RUNNING task whose function collects. */
+        struct gathering *in; /* NULL for any other task */
         int at;               /* its index there */
         int64_t mono_ms;      /* when it joined */
-        int64_t n_news;       /* of the call, as last published */
+        int64_t n_news;       /* how much of the call's news is published */
     } gathered;
     struct held_step step;
-    int is_cast;          /* a run of a broadcast */
-    int is_stopping;      /* stop_task was called for it */
-    int is_lost;          /* not ours any more: free it when its run ends */
-    int is_released;      /* the worker leaves: release it when its run ends */
-    int is_killed;        /* and it was told to end at once */
-    int64_t live_ms;      /* publish its output so often; 0: at its end */
-    int64_t live_mono_ms; /* when next */
-    /* HELD_DONE: */
-    int lacks_zone;          /* it is released for a worker that has its zone */
-    int is_missed;           /* its cron run is too late, and is left out */
-    char status[STATUS_LEN]; /* the words for report; "": release it */
-    char release[64];        /* ticket and reason for release; "": no reason */
-    char *payload;           /* JSON for report; owned, or NULL */
+    int is_cast;     /* It is a run of a broadcast. */
+    int is_stopping; /* stop_task was called for it. */
+    /* Redis has taken it from us, so it is freed when its run ends. */
+    int is_lost;
+    int is_released; /* It is released instead of reported when its run ends. */
+    int is_killed;   /* Its executor was told to end it at once. */
+    /* How often its output is published. With 0, that happens only at its
+     * end. */
+    int64_t live_ms;
+    int64_t live_mono_ms; /* when that is due next */
+    /* The rest is for a task in HELD_DONE. */
+    int lacks_zone; /* It is released for a worker that has its time zone. */
+    int is_missed;  /* Its cron run is too late, and is left out. */
+    /* The words for the verb report. If this is "", the task is released. */
+    char status[STATUS_LEN];
+    /* The ticket and the reason for the verb release, or "" without a
+     * reason. */
+    char release[64];
+    char *payload; /* JSON for report; owned, or NULL */
     size_t payload_len;
-    int is_undated;      /* its next run has no date yet: the report waits */
-    struct doubt *doubt; /* the report waits, see held/common_signal.c; owned,
-                             or NULL */
+    /* The time of its next run is not known yet, so the report waits. */
+    int is_undated;
+    /* If this is not NULL, the report waits: see held/common_signal.c. It is
+     * owned. */
+    struct doubt *doubt;
 };
 
 struct held_list {
@@ -129,102 +151,113 @@ struct held_list {
 struct held_tasks {
     struct held_list in[HELD_LISTS]; /* by state */
     int n;                           /* in all states but OVERSTAYED */
-    int suspects;  /* that were lost with a worker, and may end this one */
-    int casts;     /* runs of broadcasts, in hand or asked for */
-    int slotless;  /* of these, running programs: they take no slot */
-    int n_live;    /* RUNNING ones whose output is published */
-    int n_undated; /* DONE ones without a date */
-    int n_doubted; /* DONE ones with a doubt */
-    int n_unsaved; /* RUNNING and DONE ones with a state to save */
-    int64_t undated_mono_ms; /* when to look for dates again */
-    struct held *spare;      /* kept for the next tasks; by next */
+    int suspects;                    /* tasks that may have killed a worker */
+    int casts;     /* runs of broadcasts that we hold or have asked for */
+    int slotless;  /* those of them that run as programs, and take no slot */
+    int n_live;    /* RUNNING tasks whose output is published */
+    int n_undated; /* DONE tasks with is_undated */
+    int n_doubted; /* DONE tasks with a doubt */
+    int n_unsaved; /* RUNNING and DONE tasks with a state to save */
+    int64_t undated_mono_ms; /* when to try the undated tasks again */
+    struct held *spare;      /* a list of memory for the next tasks */
     int n_spare;
-    struct gathering *gatherings; /* owned, a list */
-    int n_gatherings;             /* each takes a slot */
-    int n_uncalled;               /* of these, whose call has not begun */
-    int n_gathered;               /* their tasks, which take none */
+    struct gathering *gatherings; /* an owned list */
+    int n_gatherings;             /* Each of them takes a slot. */
+    int n_uncalled;               /* those whose call has not begun */
+    int n_gathered;               /* their tasks, which take no slots */
 };
 
 /* The time zone that the worker has last found missing: held/zones.c. */
 struct missing_zone {
     char name[ZONE_NAME_LEN + 1];
-    int64_t look_mono_ms;  /* when to look for it again; 0: none is missing */
-    int64_t avoid_mono_ms; /* until then it takes no task that is parked for its
-                              zone; 0: it takes them */
+    /* When to look for it again, or 0 if no zone is missing. */
+    int64_t look_mono_ms;
+    /* Until then, the worker takes no task that is parked for its zone. With 0,
+     * it takes them. */
+    int64_t avoid_mono_ms;
 };
 
 /* ---- Groups: calls/groups.c ---------------------------------------------- */
 
 enum group_stay {
     GROUP_SERVED,
-    GROUP_LEAVING, /* the configuration dropped it: its runs are finished */
-    GROUP_GONE     /* Redis knows that we left it; it may come back */
+    GROUP_LEAVING, /* The configuration has dropped it, and its runs finish. */
+    /* Redis knows that we have left it. A reload may bring it back. */
+    GROUP_GONE
 };
 
 /* A group, or a part of one. */
 struct worker_group {
-    char name[STINT_NAME_LEN + 1];  /* the part's, for Redis */
-    char shown[STINT_NAME_LEN + 1]; /* the group's, for people and programs */
+    char name[STINT_NAME_LEN + 1]; /* the name of the part, for Redis */
+    /* The name of the group, for people and programs. */
+    char shown[STINT_NAME_LEN + 1];
     struct worker *worker;
     struct worker_group *head; /* part 0 of the group */
     enum group_stay stay;
-    int64_t leave_mono_ms; /* LEAVING since */
+    int64_t leave_mono_ms; /* when it began to be GROUP_LEAVING */
 
-    /* Due tasks. Of the workers that wait, Redis wakes one by a marker, which
-     * says when the next task is due. Who took it must pass it on. */
-    int is_hungry;           /* there may be due tasks */
-    int has_marker;          /* we took the marker */
-    int has_function_marker; /* that of tasks which were set aside */
-    int has_passed_on;       /* LEAVING: and gave it back */
-    int has_casts;           /* runs of broadcasts wait for us */
-    int has_more;            /* the last assign was full, and there is more */
-    int64_t due_mono_ms;     /* when the next task is due; INT64_MAX: unknown */
+    /* These are about due tasks. Redis wakes one of the waiting workers by a
+     * marker, which says when the next task is due. The worker that has taken
+     * the marker must pass it on. */
+    int is_hungry;           /* There may be due tasks. */
+    int has_marker;          /* We have taken the marker. */
+    int has_function_marker; /* We have taken a marker of parked tasks. */
+    int has_passed_on;       /* We leave, and have passed the marker on. */
+    int has_casts;           /* Runs of broadcasts wait for us. */
+    int has_more;            /* The last assign was full, and has left tasks. */
+    /* When the next task is due, or INT64_MAX if we do not know. */
+    int64_t due_mono_ms;
     struct {
-        int n;                       /* tasks it asked for */
-        int may_be_suspect;          /* it may bring a suspect */
-        int casts;                   /* runs of broadcasts it may bring */
-        struct config *config;       /* with its functions */
-        struct gathering *gathering; /* that it is to fill, or NULL */
-    } asks[ASSIGNING_MAX];           /* assigns under way, the oldest first */
-    int assigning;                   /* how many of them */
+        int n;                 /* how many tasks it asks for */
+        int may_be_suspect;    /* It may bring a suspect. */
+        int casts;             /* How many runs of broadcasts it may bring. */
+        struct config *config; /* the one whose functions it names */
+        struct gathering *gathering; /* the one that it is to fill, or NULL */
+    } asks[ASSIGNING_MAX];           /* the assigns under way, oldest first */
+    int assigning;                   /* how many of these there are */
     int sending; /* offers, starts, reports and releases under way */
     struct {
-        int weight;  /* how often the configuration names the group */
-        int credit;  /* see decide/share.c; as the next two, of part 0 */
-        int n_parts; /* that want slots */
+        int weight; /* how often the configuration names the group */
+        /* See decide/share.c. Only part 0 has this and the next two. */
+        int credit;
+        int n_parts; /* how many parts want slots */
         int turn;    /* the part that is next */
-        int slots;   /* to be filled from this part now */
+        int slots;   /* how many slots this part is to fill now */
     } share;
 
-    struct { /* a slot for the next task that is queued: calls/offer.c */
+    /* An offer keeps a slot for the next task that is queued: calls/offer.c. */
+    struct {
         enum { OFFER_NONE, OFFER_OPEN, OFFER_CLOSING } stage;
-        int64_t number;    /* of the last one */
-        int64_t mono_ms;   /* when it began, or ended */
-        int has_functions; /* Redis knows those of our configuration */
-        int was_named;     /* it was told those of some configuration */
-        int is_denied;     /* our Redis user may not offer */
+        int64_t number;  /* that of the last offer */
+        int64_t mono_ms; /* when it began or ended */
+        /* Redis knows the functions of our present configuration. */
+        int has_functions;
+        int was_named; /* Redis was told the functions of some configuration. */
+        int is_denied; /* Our Redis user may not offer. */
     } offer;
 
     /* The lease, which heartbeats renew. */
     int has_lease;
-    int had_lease;          /* so a missing one was lost */
-    int is_beating;         /* a heartbeat is under way */
-    int is_nudged;          /* send one now: somebody has news for us */
-    int is_parting;         /* the one under way is the last */
-    int must_list;          /* the next one lists what we hold */
-    int is_listing;         /* the one under way does */
-    int n_lists;            /* so many in a row did */
-    int64_t heard_us;       /* Redis's clock in the last reply; 0: none */
-    int64_t leased_mono_ms; /* when the last one that renewed it was sent */
-    int64_t sent_mono_ms;   /* when the one under way was sent */
-    int64_t pause_mono_ms;  /* a call failed: no heartbeat before, and so
-                                nothing else */
-    int64_t redis_off_us;   /* Redis's clock - ours, a little less by the way
-                                of the reply; 0: unknown */
+    int had_lease;  /* If Redis has no lease now, we have lost it. */
+    int is_beating; /* A heartbeat is under way. */
+    int is_nudged;  /* Redis has news for us, so a heartbeat is due at once. */
+    int is_parting; /* The heartbeat under way is the last. */
+    int must_list;  /* The next heartbeat lists what we hold. */
+    int is_listing; /* The heartbeat under way has such a list. */
+    int n_lists;    /* how many in a row have had one */
+    int64_t heard_us; /* Redis's time in the last reply, or 0 */
+    /* When we sent the last heartbeat that renewed the lease. */
+    int64_t leased_mono_ms;
+    int64_t sent_mono_ms; /* When we sent the heartbeat that is under way. */
+    /* A call has failed, so we call this group no sooner than then. */
+    int64_t pause_mono_ms;
+    /* Redis's clock minus ours, or 0 if that is not known. It is too small by
+     * the time that the reply took. */
+    int64_t redis_off_us;
 
-    struct {             /* for drain */
-        int is_asked;    /* stats are under way */
-        int64_t left;    /* tasks that may run; -1: unknown */
+    struct {             /* what --drain has counted */
+        int is_asked;    /* A call of stats is under way. */
+        int64_t left;    /* tasks that may run, or -1 if unknown */
         int64_t waiting; /* tasks that depend on others */
         int64_t ended;   /* how many have ended, ever */
         int64_t unknown; /* tasks of functions that no worker knows */
@@ -232,10 +265,10 @@ struct worker_group {
 };
 
 struct served_groups {
-    struct worker_group *at; /* owned; they never move */
+    struct worker_group *at; /* An owned array, whose elements never move. */
     int n;                   /* at most SERVED_MAX */
-    int report_turn;         /* who reports first */
-    int cast_turn;           /* who asks for broadcasts first */
+    int report_turn;         /* the group that reports first */
+    int cast_turn;           /* the group that asks for broadcasts first */
 };
 
 /* ---- Redis: calls/ ------------------------------------------------------- */
@@ -243,66 +276,76 @@ struct served_groups {
 struct worker_redis {
     struct script_caller *caller; /* borrowed */
     int is_connected;
-    int is_cluster;          /* groups may live at different primaries */
-    int sending;             /* reports and releases under way */
-    int publishing;          /* calls with live output under way */
-    int64_t parents_mono_ms; /* no call for parents or states before */
+    int is_cluster; /* Groups may live at different primaries. */
+    int sending;    /* reports and releases under way */
+    int publishing; /* calls with live output under way */
+    /* We ask for parents or states no sooner than then. */
+    int64_t parents_mono_ms;
     struct script_meter meter;
 };
 
-/* A connection that blocks for groups that one command can name. */
+/* A connection that blocks until Redis has a marker or a signal for the worker.
+ * It serves as many groups as one command can name. */
 struct worker_wait {
     struct worker *worker;
     struct script_caller *caller; /* borrowed */
-    int for_work;                 /* 1: for markers, 0: for signals */
-    int for_fleet;                /* 1: for the fleet's signals, too */
-    int first, n;                 /* the groups; n may be 0, or -1: all */
+    int for_work;  /* It waits for markers, or with 0 for signals. */
+    int for_fleet; /* It also waits for the fleet's signals. */
+    int first, n; /* The indexes of its groups. n may be 0, and -1 means all. */
     int is_connected;
-    int is_waiting;        /* BZPOPMIN is under way */
-    int no_suspects;       /* it does not wait for suspects */
-    int no_parked;         /* nor for parked tasks: held/zones.c */
-    int is_dropped;        /* we have ended it ourselves */
-    int64_t sent_mono_ms;  /* when it was sent */
-    int64_t block_ms;      /* and for how long it may block */
-    int64_t again_mono_ms; /* after an error: not before */
-    int64_t rest_mono_ms;  /* after a hand-over: not before, unless we offer */
-    int64_t away_mono_ms;  /* since when it is not connected; 0: unknown */
-    /* calls/unwoken.c */
-    int n_failed;           /* calls in a row */
-    struct stint_err why;   /* they failed */
-    int64_t missed_mono_ms; /* a heartbeat found something for the call under
-                               way; 0: none has */
+    int is_waiting;  /* BZPOPMIN is under way. */
+    int no_suspects; /* It does not wait for suspects. */
+    int no_parked;   /* It does not wait for parked tasks: see held/zones.c. */
+    int is_dropped;  /* We have ended the call ourselves. */
+    int64_t sent_mono_ms; /* when the call was sent */
+    int64_t block_ms;     /* how long the call may block */
+    /* After an error, it waits again no sooner than then. */
+    int64_t again_mono_ms;
+    /* After a hand-over, it waits again no sooner than then, unless we
+     * offer. */
+    int64_t rest_mono_ms;
+    /* When the connection was lost, or 0 if that is not known. */
+    int64_t away_mono_ms;
+    /* The rest is for calls/unwoken.c. */
+    int n_failed;         /* how many calls in a row have failed */
+    struct stint_err why; /* the error of those calls */
+    /* When a heartbeat found something that should have woken the call under
+     * way, or 0. */
+    int64_t missed_mono_ms;
 };
 
 struct wakeups {
-    struct worker_wait *at; /* owned; they never move */
+    struct worker_wait *at; /* An owned array, whose elements never move. */
     int n;
-    int is_apart;         /* each group has connections of its own */
-    int64_t poll_mono_ms; /* calls/unwoken.c: the next look for tasks */
+    int is_apart;         /* Each group has connections of its own. */
+    int64_t poll_mono_ms; /* When calls/unwoken.c polls for tasks next. */
 };
 
 /* The fleet, as far as this worker knows: calls/fleet_heartbeat.c. */
 struct worker_fleet {
-    int is_known;         /* it has answered: we know all parts of our groups */
-    int is_leader;        /* our reaper looks after all groups */
-    int is_beating;       /* its heartbeat is under way */
-    int64_t due_mono_ms;  /* the next one */
-    int64_t last_command; /* number of the last one that we obeyed */
+    int is_known;   /* It has answered, so we know all parts of our groups. */
+    int is_leader;  /* Our reaper is elected. */
+    int is_beating; /* A heartbeat to it is under way. */
+    int64_t due_mono_ms;    /* when the next heartbeat is due */
+    int64_t last_command;   /* the number of the last one that we obeyed */
     int64_t heard_redis_ms; /* Redis's clock in its last answer */
-    int64_t data_lost_ms;   /* the same when it had forgotten us; 0: never */
-    int must_declare;       /* our processes have to declare again */
+    int64_t data_lost_ms;   /* Redis's clock when it had forgotten us, or 0. */
+    int must_declare; /* Our processes have to declare their schedules again. */
 };
 
-/* A look for workers with our function names in other modules:
+/* A search for workers that have our function names in other modules:
  * calls/namesakes.c. */
 struct namesakes {
-    int64_t due_mono_ms; /* the next page */
+    int64_t due_mono_ms; /* when to read the next page */
     int is_asking;
     int has_found;
-    int has_other_code;    /* this look has seen it in a module of ours */
-    int64_t other_wall_ms; /* all looks have since then; 0: the last has not */
-    char cursor[64];       /* of fleet_list; "": the first page */
-    int64_t n_workers, bytes; /* of their records, so far */
+    /* This search has seen other code in a module of ours. */
+    int has_other_code;
+    /* Since when all searches have seen that, or 0 if the last one has not. */
+    int64_t other_wall_ms;
+    char cursor[64]; /* for fleet_list; "" at the first page */
+    /* The number and size of the records that it has read. */
+    int64_t n_workers, bytes;
 };
 
 /* What people see of a worker: calls/record.c. */
@@ -314,85 +357,98 @@ struct worker_record {
     int64_t n_runs, n_failed;
     int64_t reconnects, leases_lost;
     int64_t run_lost_ms;  /* when a run was last taken away, by Redis's clock */
-    double (*load)(void); /* of the host; NULL: unknown */
-    int64_t (*rss_kb)(void); /* our memory; NULL: unknown */
+    double (*load)(void); /* Returns the host's load. It may be NULL. */
+    int64_t (*rss_kb)(void); /* Returns our memory. It may be NULL. */
 };
 
 /* ---- Decisions: decide/ -------------------------------------------------- */
 
 /* decide/drain.c */
 struct drain {
-    int is_wanted; /* end when nothing is left to do */
+    int is_wanted; /* The worker ends when nothing is left to do. */
     enum { DRAIN_RESTS, DRAIN_COUNTS, DRAIN_LOOKS } stage;
-    int64_t next_mono_ms;  /* RESTS: until then */
-    int64_t quiet_mono_ms; /* looks have found nothing since; 0: the last one
-                               did */
-    int64_t ended;         /* so many tasks had ended then */
-    int is_denied;         /* our Redis user may not call awaited */
-    /* LOOKS: for whom do the waiting tasks of our groups wait? */
-    int is_asking;  /* a call is under way */
+    int64_t next_mono_ms; /* when DRAIN_RESTS ends */
+    /* Since when the looks have found nothing, or 0 if the last one has found
+     * something. */
+    int64_t quiet_mono_ms;
+    int64_t ended; /* how many tasks had ended by then */
+    int is_denied; /* Our Redis user may not call awaited. */
+    /* The rest is for DRAIN_LOOKS, which finds out what the waiting tasks of
+     * our groups wait for. */
+    int is_asking;  /* A call is under way. */
     int group;      /* the group that is asked */
-    int64_t at;     /* and from which task on */
-    json_t *refs;   /* a list of GROUP/ID that are waited for; owned */
-    json_t *seen;   /* the same, as keys */
-    size_t n_asked; /* of refs */
-    int has_moving; /* one of them may end */
+    int64_t at;     /* the task of that group with which the call begins */
+    json_t *refs;   /* The awaited tasks, as an owned list of GROUP/ID. */
+    json_t *seen;   /* an object that has the same texts as keys */
+    size_t n_asked; /* how many of `refs` we have asked about */
+    int has_moving; /* One of them may end. */
 };
 
 /* How many tasks to take. */
 struct worker_slots {
     int prefetch;           /* tasks to hold beside those that run */
     int64_t called_mono_ms; /* when the last tick could call Redis */
-    int never_offers;       /* in the testing mode tasks wait until it runs */
-    int follow_min;         /* FOLLOW_MIN, or fewer in the simulator */
-    int ahead;              /* tasks to take beyond the slots, where C functions
-                              take microseconds */
-    int64_t rate_mono_ms;   /* since when n_ended counts */
+    /* In the testing mode, tasks wait until the test runs the worker. */
+    int never_offers;
+    int follow_min; /* FOLLOW_MIN, or fewer in the simulator */
+    /* How many tasks to take beyond the slots, while C functions take only
+     * microseconds. */
+    int ahead;
+    int64_t rate_mono_ms; /* since when n_ended counts */
     int n_ended;
 };
 
-/* What executors can start, where that is less than the free slots:
+/* What the executors can start, if that is less than the free slots:
  * decide/rooms.c. */
 struct worker_rooms {
-    int is_tight; /* 0: every function can fill the slots; the rest is unused */
-    int widest;   /* the most room of a function; ROOM_DOWN: all are down */
-    int narrowest; /* the least room above 0; 0: none has room */
-    int n_full;    /* functions with no room, but not down */
+    /* If this is 0, every function can fill the slots, and the rest is
+     * unused. */
+    int is_tight;
+    /* The most room that a function has, or ROOM_DOWN if all are down. */
+    int widest;
+    int narrowest; /* The least room above 0, or 0 if no function has room. */
+    int n_full;    /* functions that have no room, but are not down */
     int n_down;
-    int least;     /* the next assign names functions with so much room */
-    int n_wide;    /* assigns in a row that left out functions with room */
-    int took_wide; /* the last task was of a function with the most room */
+    /* The next assign names the functions with at least this room. */
+    int least;
+    /* How many assigns in a row have left out functions with room. */
+    int n_wide;
+    int took_wide; /* The last task was of a function with the most room. */
     int64_t look;
-    int64_t rest_mono_ms; /* no wait for work before */
+    int64_t rest_mono_ms; /* The worker waits for work no sooner than then. */
 };
 
-/* max_empty_runs: end after so many looks that found nothing. */
+/* For max_empty_runs: the worker ends after `max` looks that have found
+ * nothing. */
 struct worker_empty {
-    int max; /* 0: never */
+    int max; /* 0 means never. */
     int n;
-    int64_t mono_ms; /* the next look */
-    int64_t n_runs;  /* record.n_runs at the last one */
+    int64_t mono_ms; /* when to look next */
+    int64_t n_runs;  /* record.n_runs at the last look */
 };
 
 enum worker_phase {
     WORKER_ACTIVE,
-    WORKER_TERMINATING, /* takes nothing new */
-    WORKER_LEAVING,     /* its last heartbeats are under way */
+    WORKER_TERMINATING, /* It takes no new tasks. */
+    WORKER_LEAVING,     /* Its last heartbeats are under way. */
     WORKER_GONE
 };
 
 /* decide/stop.c */
 struct worker_stop {
-    int n_asked; /* how often stop was asked for; 2: at once */
+    /* How often it was asked to stop. From 2 on, it stops at once. */
+    int n_asked;
     enum worker_phase phase;
-    int64_t mono_ms;   /* when the first came */
-    int is_patient;    /* its runs may take as long as they need */
-    int64_t grace_ms;  /* the longest of the runs that it has cancelled */
-    int is_deserted;   /* the application that it serves is gone */
-    int has_passed_on; /* our markers went to others */
-    int is_spent;      /* it ends as all slots are lost to functions that do
-                           not return */
-    int is_overloaded; /* it ends as its groups have over SERVED_MAX parts */
+    int64_t mono_ms; /* when it was first asked */
+    int is_patient;  /* Its runs may take as long as they need. */
+    /* The longest grace period of the runs that it has cancelled. */
+    int64_t grace_ms;
+    int is_deserted;   /* The application that it serves is gone. */
+    int has_passed_on; /* It has passed its markers on. */
+    /* It ends because functions that do not return have all its slots. */
+    int is_spent;
+    /* It ends because its groups have more than SERVED_MAX parts. */
+    int is_overloaded;
 };
 
 /* ---- The worker ---------------------------------------------------------- */
@@ -400,7 +456,7 @@ struct worker_stop {
 struct worker_times {
     int64_t heartbeat_ms;
     int64_t lease_ms;
-    int64_t shutdown_ms; /* for runs, from stop to their cancel */
+    int64_t shutdown_ms; /* from the request to stop to the cancel of runs */
     int64_t grace_ms;    /* from a cancel to the kill */
 };
 
@@ -408,30 +464,34 @@ struct worker_clock {
     int64_t (*mono_ms)(void);
     int64_t (*mono_us)(void); /* the same clock */
     int64_t (*wall_ms)(void); /* since the epoch; for people only */
-    int64_t redis_off_us;     /* as in worker_group, of whoever answered last */
+    /* As in worker_group, but from the last reply of any group. */
+    int64_t redis_off_us;
 };
 
-/* Who drives the worker: an event loop (loop.c), a test (testing.c), the
+/* What drives the worker: an event loop (loop.c), a test (testing.c) or the
  * simulator. */
 struct worker_driver {
     void (*want_tick)(void *arg); /* see worker_wake */
-    /* Gives the wait a caller. NULL: it has one. */
+    /* Gives the wait a script_caller. This is NULL if each wait has one
+     * already. */
     int (*open_wait)(struct worker_wait *wait, void *arg,
                      struct stint_err *err);
-    /* Did our other processes get SIGTERM or SIGINT? NULL: unknown. */
+    /* Returns 1 if our other processes have got SIGTERM or SIGINT. This is NULL
+     * if the driver cannot know. */
     int (*is_signalled)(void *arg);
     void *arg;
 };
 
 struct worker {
-    char name[WORKER_NAME_LEN + 1]; /* with the incarnation: STINT_WORKER */
-    struct config *config;          /* borrowed; new runs go by it */
-    const struct log *log;          /* borrowed */
-    int log_runs;                   /* log the start and the end of each */
-    enum echo_mode log_output;      /* of functions that do not say */
-    int is_disabled;                /* it takes nothing new */
-    int64_t reload_mono_ms;         /* when SIGHUP last came; 0: never */
-    struct keyring keys;            /* of STINT_KEY_FILE, as last read */
+    /* Its name with the incarnation, as in STINT_WORKER. */
+    char name[WORKER_NAME_LEN + 1];
+    struct config *config;     /* New runs use it. It is borrowed. */
+    const struct log *log;     /* borrowed */
+    int log_runs;              /* It logs the start and end of each run. */
+    enum echo_mode log_output; /* for functions that set none */
+    int is_disabled;           /* It takes no new tasks. */
+    int64_t reload_mono_ms;    /* when SIGHUP last came, or 0 */
+    struct keyring keys;       /* of STINT_KEY_FILE, as last read */
     struct worker_driver driver;
     struct worker_clock clock;
     struct worker_times times;
@@ -459,23 +519,24 @@ static inline void worker_wake(const struct worker *w)
     w->driver.want_tick(w->driver.arg);
 }
 
-/* Does it take nothing new? Then broadcasts leave it out. */
+/* Returns 1 if the worker takes no new tasks. Broadcasts leave it out then. */
 int worker_rests(const struct worker *w);
-/* ACTIVE, DISABLED, TERMINATING or KILLED. */
+/* Returns ACTIVE, DISABLED, TERMINATING or KILLED. */
 const char *worker_status(const struct worker *w);
-/* Slots that runs have, and keep for now. */
+/* Returns how many slots its runs take. */
 int worker_used_slots(const struct worker *w);
-/* Slots that offers keep. */
+/* Returns how many slots its offers keep. */
 int worker_offered_slots(const struct worker *w);
-/* Slots that offers and assigns under way may fill. */
+/* Returns how many slots the offers and assigns under way may fill. */
 int worker_asked_slots(const struct worker *w);
-/* How many tasks, and how many runs of broadcasts, may be asked for. */
+/* These return how many tasks, and how many runs of broadcasts, it may ask
+ * for. */
 int worker_free_slots(const struct worker *w);
 int worker_free_casts(const struct worker *w);
-/* Redis's clock, as far as we know it: ms since the epoch. */
+/* Returns our estimate of Redis's clock, in ms since the epoch. */
 int64_t worker_redis_ms(const struct worker *w);
-/* When the group's Redis reaches that time, by our clock. Rounded up: who asks
- * too early asks twice. */
+/* Returns when, by our monotonic clock, the group's Redis reaches that time. It
+ * rounds up, because a call that comes too early has to be repeated. */
 int64_t worker_group_mono_ms(const struct worker_group *g, int64_t redis_ms);
 
 #endif

@@ -47,10 +47,10 @@ const char cmd_group_usage[] =
 
 struct showing {
     bool json;
-    json_t *all, *each; /* json */
+    json_t *all, *each; /* for --json */
     struct table table;
     int parts;
-    bool paused; /* any of them */
+    bool paused; /* One of its parts is paused. */
     bool is_cluster;
 };
 
@@ -208,13 +208,14 @@ static int parts_show(stint *s, const char *group, bool json, bool colour,
 
 struct group_options {
     const char *group;
-    int64_t parts;       /* 0: not given */
-    int64_t keep;        /* events; -1: as it is */
-    int64_t retention;   /* seconds; -1: as it is */
-    const char *breaker; /* NULL: as it is; else these two: */
+    int64_t parts;     /* 0 if it is not given */
+    int64_t keep;      /* how many events; -1 leaves it as it is */
+    int64_t retention; /* in seconds; -1 leaves it as it is */
+    /* The text of --breaker, from which the next two are read, or NULL. */
+    const char *breaker;
     int64_t failures;
     double window_s;
-    const char *close; /* the function whose breaker is to close; NULL */
+    const char *close; /* the function whose breaker is to close, or NULL */
     int pause, resume, purge;
     struct matching m; /* for purge */
 };
@@ -298,7 +299,7 @@ static bool retention_parse(const char *text, int64_t *seconds)
     return ms % 1000 == 0;
 }
 
-/* -1: go on. */
+/* Returns -1 to go on, and otherwise the exit status. */
 static int group_check(const struct command *c, struct group_options *g,
                        const char *parts)
 {

@@ -88,7 +88,8 @@ static void on_kind(const char *kind, int64_t tasks, void *arg)
 }
 
 /* Changes all tasks that fit, step by step, sets *all, and adds to old_values.
- * Without old_values, it only counts. total: how many there are; 0: unknown. */
+ * Without old_values, it only counts. `total` is how many there are, or 0 if
+ * that is not known. */
 static int all_steps(stint *s, struct matching *m, json_t *old_values,
                      uint64_t total, struct sum *all, struct stint_err *err)
 {

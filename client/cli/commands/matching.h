@@ -9,10 +9,12 @@
 
 struct matching {
     const struct change *change;
-    struct stint_act_options act; /* priority and reset; the rest is set here */
+    /* The caller sets priority and reset, and matching_run the rest. */
+    struct stint_act_options act;
     struct stint_search_options filter;
     int dry_run, yes;
-    bool is_purge; /* it counts by kind, and asks about those that are kept */
+    /* It counts by kind, and asks about the tasks that are kept. */
+    bool is_purge;
 };
 
 #define MATCHING_USAGE                                                         \
@@ -23,8 +25,8 @@ struct matching {
     "  --dry-run         Only count the tasks.\n"                              \
     "  --yes             Do not ask. Without it, stdin must be a terminal.\n"
 
-/* Returns -1 to go on. Otherwise nobody can be asked, and it returns the exit
- * status. */
+/* Returns -1 to go on. If a question is needed and nobody can be asked, it
+ * returns the exit status. */
 int matching_check(const struct command *c, const struct matching *m);
 /* Returns the exit status: 1 if any task could not be changed, or the answer
  * was no. */

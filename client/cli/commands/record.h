@@ -7,16 +7,16 @@
 #include "input/filter.h"
 
 struct record {
-    const char *action; /* "delete" */
+    const char *action; /* such as "delete" */
     /* "tasks", "groups", "workers", "batches", "limits" or "memory" */
     const char *kind;
-    const char *name;                    /* of one of these; NULL: of several */
-    int64_t n_tasks;                     /* 0: not known, or not about tasks */
-    struct stint_search_options *filter; /* NULL: none */
-    const char *group;                   /* of the task or limit; NULL: any */
-    json_t *old;                         /* see record_begin */
-    const struct words *ids;             /* of several tasks, or NULL */
-    json_t *bulk_changes; /* see settings_bulk_note; borrowed, or NULL */
+    const char *name; /* The name of one of these, or NULL for several. */
+    int64_t n_tasks;  /* 0 if it is not known, or not about tasks */
+    struct stint_search_options *filter; /* may be NULL */
+    const char *group;       /* that of the task or limit, or NULL for any */
+    json_t *old;             /* see record_begin */
+    const struct words *ids; /* of several tasks, or NULL */
+    json_t *bulk_changes;    /* see settings_bulk_note; borrowed, or NULL */
 };
 
 /* Call it before a change of named tasks, a group or a limit. It returns `r` with the
@@ -26,8 +26,8 @@ struct record record_begin(stint *s, struct record r);
 /* Records the change if it is done, and frees what record_begin has read. */
 void record_end(stint *s, struct record r, bool is_done);
 
-/* Never fails: the change is done, and not every user of Redis may write the
- * audit log. */
+/* Records a change that is done. It never fails, because not every user of
+ * Redis may write the audit log. */
 void record_change(stint *s, struct record r);
 
 #endif

@@ -18,13 +18,14 @@
 /* ---- Columns ------------------------------------------------------------------ */
 
 struct csv_column {
-    char *name; /* owned, as it stands there; "": none */
+    char *name; /* The name as the file has it, or "". It is owned. */
     enum field_form form;
     enum { TO_TASK, TO_ARGS, TO_VARS } to;
     size_t place;    /* in args */
     const char *key; /* in the task or in vars; part of `own` */
     char *own;
-    bool is_list; /* of an export: other columns have the same name */
+    /* It is in an export, and other columns have the same name. */
+    bool is_list;
 };
 
 static void fault_add(struct stint_errors *errors, const char *field,
@@ -46,7 +47,7 @@ static void fault_add_cell(struct stint_errors *errors, size_t cell,
     fault_add(errors, field, text);
 }
 
-/* Without blanks at both ends. */
+/* Returns the text without blanks at its ends. */
 static char *trimmed(const char *text)
 {
     text += strspn(text, " \t\n");
@@ -56,8 +57,8 @@ static char *trimmed(const char *text)
     return text_copy(text, len);
 }
 
-/* As the library writes it: "Start Time" and "start-time" are start_time. What
- * stands behind "vars." stays. */
+/* Returns the name as the library writes it: "Start Time" and "start-time"
+ * become start_time. What stands behind "vars." stays as it is. */
 static char *option_name(const char *cell)
 {
     char *name = trimmed(cell);
@@ -79,7 +80,8 @@ static const char *unknown_write(char text[static STINT_ERROR_LEN],
     return text;
 }
 
-/* args.0, vars.NAME, perhaps with :json; or an option. NULL: fine. */
+/* Reads the name of a column: an option, or args.0 or vars.NAME with an
+ * optional :json. Returns what is wrong with it, or NULL. */
 static const char *column_read(struct csv_column *col,
                                char why[static STINT_ERROR_LEN])
 {
@@ -107,7 +109,8 @@ static const char *column_read(struct csv_column *col,
     return *col->key ? NULL : "must be vars.NAME";
 }
 
-/* Any name is that of a var, perhaps with :json. NULL: fine. */
+/* In an export, every name is that of a var, with an optional :json. Returns
+ * what is wrong with it, or NULL. */
 static const char *export_column_read(struct csv_column *col)
 {
     size_t len = strlen(col->own);
@@ -123,7 +126,8 @@ static const char *export_column_read(struct csv_column *col)
     return why;
 }
 
-/* Do both say the same thing of a task, or one the whole and one a part? */
+/* Returns true if both columns set the same thing, or one sets a part of the
+ * other. */
 static bool columns_clash(const struct csv_column *a,
                           const struct csv_column *b)
 {
@@ -172,7 +176,8 @@ bool csv_head_is(const struct csv *row)
     return false;
 }
 
-/* An address, a URL, a path, a UUID, a number, a date or a telephone number. */
+/* Returns true for an address, a URL, a path, a UUID, a number, a date or a
+ * telephone number. */
 static bool is_like_data(const char *cell)
 {
     const char *at = strchr(cell, '@');
@@ -245,7 +250,7 @@ static json_t *number_value(const char *text)
     return number_parse(text, &number) ? json_real(number) : json_string(text);
 }
 
-/* Such as 1,5 and -1.000,25. */
+/* Returns true for numbers such as 1,5 and -1.000,25. */
 static bool has_decimal_comma(const char *text)
 {
     text += *text == '-';
@@ -254,7 +259,7 @@ static bool has_decimal_comma(const char *text)
            !comma[1 + strspn(comma + 1, DIGITS)];
 }
 
-/* TRUE is how spreadsheets write it. */
+/* It also accepts TRUE, which spreadsheets write. */
 static json_t *flag_value(const char *text)
 {
     if (!strcasecmp(text, "true") || !strcmp(text, "1"))
@@ -292,8 +297,8 @@ static json_t *list_value(const char *text, bool is_limit, const char **doubt)
     return list;
 }
 
-/* What is wrong for its option stays text, which the library refuses by name.
- * NULL: *why. */
+/* Returns the value of a cell, or NULL and *why. A value that is wrong for its
+ * option stays text, so that the library refuses it by name. */
 static json_t *cell_value(const struct csv_column *col, const char *cell,
                           const char **doubt, char why[static STINT_ERROR_LEN])
 {
@@ -301,7 +306,7 @@ static json_t *cell_value(const struct csv_column *col, const char *cell,
     json_t *value = NULL;
     snprintf(why, STINT_ERROR_LEN, NOT_UTF8);
     if (col->to != TO_TASK && col->form == FORM_TEXT)
-        return json_string(cell); /* blanks within quotes are meant */
+        return json_string(cell); /* Blanks within quotes are meant. */
     char *text = trimmed(cell);
     if ((col->form == FORM_COUNT || col->form == FORM_NUMBER ||
          col->form == FORM_JSON) &&
@@ -354,7 +359,8 @@ static void value_put(json_t *task, const struct csv_column *col, json_t *value)
         json_object_set_new(to, col->key, value);
         return;
     }
-    /* Those before it that are not set keep its place. */
+    /* Earlier arguments that are not set get a filler, so that this one keeps
+     * its place. */
     while (json_array_size(to) <= col->place)
         json_array_append_new(to, json_string(""));
     json_array_set_new(to, col->place, value);

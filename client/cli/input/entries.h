@@ -18,32 +18,36 @@
 struct entries {
     struct source in;
     /* Set these before the first entry. See entry_options.h. */
-    json_t *options; /* borrowed; NULL: none */
-    bool is_export;  /* each row or object is the vars of a task */
+    json_t *options; /* borrowed, or NULL */
+    bool is_export;  /* Each row or object is the vars of a task. */
     enum {
         ENTRIES_NEW,
         ENTRIES_JSON,
         ENTRIES_ARRAY,
-        ENTRIES_END, /* nothing follows */
+        ENTRIES_END, /* Nothing follows. */
         ENTRIES_CSV
     } form;
-    char *text; /* of the entry that was read last, with a 0 behind it */
+    char *text; /* The entry that was read last, ended by a NUL. */
     size_t len, room;
-    size_t number, column; /* of the line where it begins, and there, from 1 */
+    /* The line and column at which it begins, both from 1. */
+    size_t number, column;
     struct csv csv;
     struct csv_head head;
-    const char *doubt; /* about the first row of an export; NULL: none */
-    struct stint_errors errors; /* of a row: the text is empty then */
-    char fault[200]; /* why there are no more; "": the file has ended */
-    size_t count;    /* of entries so far */
+    /* A warning about the first row of an export, or NULL. */
+    const char *doubt;
+    /* What is wrong with a row. The text is empty then. */
+    struct stint_errors errors;
+    /* Why there are no more entries, or "" if the file has ended. */
+    char fault[200];
+    size_t count; /* how many entries were read so far */
 };
 
-/* "-" is stdin. -1: errno tells why. */
+/* Opens the file, or stdin for "-". After -1, errno tells why it cannot. */
 int entries_open(struct entries *e, const char *path);
-/* Reads the next entry; returns its length, or -1: see e->fault. One that is too
- * long is a fault as soon as so much of it was read. */
+/* Reads the next entry, and returns its length. After -1, see e->fault. An
+ * entry that is too long is a fault as soon as that much of it is read. */
 ssize_t entries_next(struct entries *e);
-/* Begins anew, once all were read. */
+/* Goes back to the first entry, after all were read. */
 void entries_rewind(struct entries *e);
 void entries_close(struct entries *e);
 

@@ -9,12 +9,12 @@
 enum { FILTER_ROWS = 16 };
 /* end generated: filter */
 
-/* Fills FILTER_ROWS rows, which store into *o (STINT_SEARCH_OPTIONS_INIT
- * before), and returns that number. */
+/* Fills FILTER_ROWS rows, which store into *o, and returns that number. Set *o
+ * to STINT_SEARCH_OPTIONS_INIT first. */
 size_t filter_rows(struct option_row *rows, struct stint_search_options *o);
 /* Unsets an option whose value is "", and returns its name, or else NULL. */
 const char *filter_drop_empty(struct stint_search_options *o);
-/* Is there any of them? */
+/* Returns true if any filter is set. */
 bool filter_is_given(const struct stint_search_options *o);
 
 #define KIND_USAGE                                                             \
@@ -22,7 +22,7 @@ bool filter_is_given(const struct stint_search_options *o);
     "                    Only QUEUED tasks of this kind. Separate several\n"   \
     "                    with commas.\n"
 
-/* Their part of a command's usage. */
+/* The filters' part of a command's --help. */
 #define FILTER_USAGE                                                           \
     "  --status "                                                              \
     "QUEUED|ASSIGNED|RUNNING|COMPLETED|FAILED|TIMEOUT|STOPPED|EXPIRED\n"       \

@@ -217,8 +217,9 @@ static int option_take(const struct command *c, const struct option_row *row,
     return -1;
 }
 
-/* Is the first of these n words the value of an OPTION_MAYBE? Not if it could be
- * the command's one word: that must stand before the option, or follow. */
+/* Returns true if the first of these n words is the value of an OPTION_MAYBE.
+ * It is not if it could be the command's one argument, so that must stand
+ * before the option, or follow the value. */
 static bool is_value(const struct common *common, char **rest, int n)
 {
     return n > 0 && rest[0][0] != '-' &&
@@ -257,7 +258,8 @@ static void url_hide(struct common *common, char *url)
         }
 }
 
-/* Adds *value to the earlier ones, and points it to all. false: too long. */
+/* Adds *value to the earlier ones, and points it to all. Returns false if they
+ * are too long. */
 static bool list_join(struct common *common, const char **value)
 {
     size_t i = common->lists[0].option && common->lists[0].option != value;
@@ -396,7 +398,7 @@ int common_options(const struct common *common, struct stint_options *o)
     o->audit_as = "CLI";
     o->spool = common->spool;
     o->spool_max_bytes = common->spool_max;
-    if (url && !strcmp(url, "memory:")) { /* it would end with us */
+    if (url && !strcmp(url, "memory:")) { /* It would end with this process. */
         message("memory: is for tests inside of one program");
         return EXIT_USAGE;
     }

@@ -39,24 +39,24 @@
 #include "sized.h"
 
 #define ACT_MAX       500
-#define ORDERED_MAX   10000  /* tasks of a page whose order counts */
-#define ORDERED_SCAN  100000 /* that such a page looks at */
+#define ORDERED_MAX   10000  /* The most tasks of a page whose order matters. */
+#define ORDERED_SCAN  100000 /* how many such a page looks at */
 #define FLIGHT        100    /* calls at once */
 #define ASKS_MAX      3      /* questions whether another part needs a task */
 #define READERS_STEPS 10000  /* calls that check the dependents of one task */
 
-/* See above. The cursor has the number. */
+/* The phases that are described above. The cursor has the number. */
 enum act_phase { PHASE_FIRST, PHASE_WALK = 2, PHASE_SWEEP };
 
 struct act_task {
     group_name group;
     char id[STINT_ID_LEN + 1];
     const char *kind; /* NULL if it has none, or is counted already */
-    int is_spared;    /* it is deleted only if nothing needs it */
-    int is_by_kind;   /* and only while it is QUEUED */
-    /* For a requeue: */
-    int follows; /* it is requeued after its parents */
-    int is_held; /* it is requeued already, and to be released */
+    int is_spared;    /* It is deleted only if nothing needs it. */
+    int is_by_kind;   /* It is deleted only while it is QUEUED. */
+    /* The rest is for a requeue. */
+    int follows; /* It is requeued after its parents. */
+    int is_held; /* It is requeued already, and has to be released. */
     int64_t order[REQUEUE_ORDER_LEN];
     struct client_answer answer;
 };
@@ -64,16 +64,16 @@ struct act_task {
 struct acting {
     struct change_order order;
     enum act_phase phase;
-    int64_t began_ms; /* the first step, by Redis's clock */
+    int64_t began_ms; /* when the first step began, by Redis's clock */
     struct stint_act_options o;
-    const struct group_list *groups; /* NULL: as the filter says */
+    const struct group_list *groups; /* NULL means those of the filter. */
     struct stint_acted sum;
     struct search q;
     char how[48]; /* of the search */
     struct act_task *tasks;
     size_t n, room, most;
     int lacks_memory;
-    int is_under_way; /* a page was read, by this step or an earlier one */
+    int is_under_way; /* This step or an earlier one has read a page. */
 };
 
 static int act_is(const struct acting *a, enum change_id id)
@@ -96,7 +96,7 @@ static int64_t act_doom_ms(const struct acting *a)
     return a->began_ms + POSTPONE_MS;
 }
 
-/* Has an earlier phase doomed or held the task? */
+/* Returns 1 if an earlier phase has doomed or held the task. */
 static int act_has_marked(const struct task_state *st, void *arg)
 {
     const struct acting *a = arg;
@@ -105,8 +105,8 @@ static int act_has_marked(const struct task_state *st, void *arg)
                : act_dooms(a) && st->doomed_ms == act_doom_ms(a);
 }
 
-/* Is the task not yet as the change would make it? The sweep leaves out
- * what the walk has met, even if the task looks as it did before. */
+/* Returns 1 if the task is not yet as the change would make it. The sweep
+ * leaves out what the walk has met, even if the task looks as it did before. */
 static int act_is_due(const struct acting *a, const struct stint_status *t)
 {
     const struct task_state *st = a->q.st;
@@ -137,7 +137,7 @@ static int act_is_due(const struct acting *a, const struct stint_status *t)
     }
 }
 
-/* Is the first phase for this task? */
+/* Returns 1 if the first phase has to prepare this task. */
 static int act_prepares(const struct acting *a, const struct task_state *st)
 {
     if (act_is(a, CHANGE_ENABLE))
@@ -158,7 +158,8 @@ static void act_note_order(struct acting *a, struct act_task *t)
     }
 }
 
-/* Does the filter's id end within a number of this id, as order-1 in order-10? */
+/* Returns 1 if the filter's id ends within a number of this id, as order-1 does
+ * in order-10. */
 static int cuts_number(const char *beginning, const char *id)
 {
     size_t n = strlen(beginning);
@@ -203,7 +204,7 @@ static int act_collect(const struct stint_status *t, void *arg)
 
 /* ---- The calls --------------------------------------------------------------- */
 
-/* Fills the arguments; args_close them. Returns the script. */
+/* Fills the arguments, which the caller closes. Returns the script. */
 static enum script_id act_args(const struct acting *a, const struct act_task *t,
                                struct args *args)
 {
@@ -236,8 +237,8 @@ static void act_send(struct acting *a, struct act_task *t)
     args_close(&args);
 }
 
-/* Repeats a call whose outcome is unknown. -1: Redis is lost, so the others
- * need no try. */
+/* Repeats a call whose outcome is unknown. Returns -1 if Redis is lost, so that
+ * the other calls need no try. */
 static int act_again(struct acting *a, struct act_task *t,
                      struct stint_err *err)
 {
@@ -256,8 +257,9 @@ static int act_again(struct acting *a, struct act_task *t,
     return 0;
 }
 
-/* Dooming fails only if the task has changed meanwhile. That another task has
- * the unique key of one, the walk has told. */
+/* Counts the outcome for one task. Dooming fails only if the task has changed
+ * meanwhile. If another task has its unique key, the walk has reported that
+ * already. */
 static void act_count(struct acting *a, const char *group, const char *id,
                       const struct stint_err *why)
 {
@@ -304,7 +306,7 @@ static int act_settle_need(struct acting *a, struct act_task *t, int is_last,
     return 0;
 }
 
-/* n of them at once. */
+/* Changes n tasks with calls that are under way at once. */
 static int act_flight(struct acting *a, struct act_task *t, size_t n,
                       struct stint_err *err)
 {
@@ -365,7 +367,8 @@ static void act_ref(const struct acting *a, size_t i,
     requeue_join(ref, part, a->tasks[i].id);
 }
 
-/* Was the task requeued as an ancestor of an earlier one of the page? */
+/* Returns 1 if the task was requeued as an ancestor of an earlier one of the
+ * page. */
 static int act_has_seen(const struct acting *a, const struct requeueing *q,
                         size_t i)
 {
@@ -452,7 +455,8 @@ static int act_read(struct acting *a, const struct stint_act_options *o,
 
 /* ---- Phases ------------------------------------------------------------------- */
 
-/* No group begins so: our part of the cursor, then the search's. */
+/* This begins our part of the cursor, which stands before that of the search.
+ * No group's name begins so. */
 #define MARK '@'
 
 /* Reads what act_cursor wrote. Returns the cursor of the search. */
@@ -475,7 +479,7 @@ static const char *act_resume(struct acting *a)
     return *end == MARK ? end + 1 : at;
 }
 
-/* NULL: out of memory. */
+/* Returns the cursor for the next step, or NULL without memory. */
 static char *act_cursor(const struct acting *a)
 {
     char text[SEARCH_CURSOR_CAP + 48];
@@ -552,7 +556,8 @@ static int is_for_later(const struct acting *a, const struct stint_err *why)
            (why->code == STINT_UNREACHABLE || why->code == STINT_UNKNOWN);
 }
 
-/* Finds the tasks of a page. -1: err; 1: `missing`, but some may be found. */
+/* Finds the tasks of a page. Returns -1 after an error. If only the search has
+ * failed, it returns 1 and sets `missing`, and the page may have some tasks. */
 static int act_find(struct acting *a, stint *s, const char *cursor,
                     struct stint_err *missing, struct stint_err *err)
 {
@@ -574,8 +579,8 @@ static int act_find(struct acting *a, stint *s, const char *cursor,
     return rc != 0;
 }
 
-/* Does one page of a phase. -1: err; 1: err, but the tasks found are
- * changed. */
+/* Does one page of a phase. Returns -1 after an error. If only the search has
+ * failed, it changes the tasks that were found, sets err and returns 1. */
 static int act_page(struct acting *a, stint *s, const char *cursor,
                     struct stint_err *err)
 {
@@ -593,7 +598,7 @@ static int act_page(struct acting *a, stint *s, const char *cursor,
     return 1;
 }
 
-/* Is there more to do? */
+/* Returns 1 if there is more to do. */
 static int act_goes_on(struct acting *a)
 {
     if (a->q.is_exact)

@@ -71,7 +71,7 @@ static int doctor_walk(struct doctor *d, const struct doctor_look *looks)
     for (; looks->name != NULL; looks++) {
         struct finding f = {STINT_FINDING_OK, "", ""};
         if (trouble_has_told(&shards, looks->name))
-            continue; /* the trouble says more */
+            continue; /* The trouble says more. */
         if (missing_note(&d->missing, looks->name, looks->look(d, &f), d->err))
             return -1;
         if (doctor_tell_own(d, looks->name, &f))
@@ -107,7 +107,7 @@ int stint_doctor(stint *s, int durability, stint_finding_fn fn, void *arg,
         err_set(err, why.code, "%s", why.text);
     if (rc == 0 && d.missing.n == 0)
         rc = doctor_walk(&d, doctor_server_looks);
-    missing_end(&d.missing, -1, err); /* a trouble tells what is missing */
+    missing_end(&d.missing, -1, err); /* A trouble tells what is missing. */
     if (rc == 0)
         rc = doctor_show_health(&d);
     *n_faults = d.n_faults;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Inside of stint_doctor. Its looks check how Redis is set up. How Redis and the
- * fleet are doing, it takes from stint_troubles. */
+/* The parts of stint_doctor. Its looks check how Redis is set up. It asks
+ * stint_troubles how Redis and the fleet are doing. */
 #ifndef STINT_LIB_DOCTOR_H
 #define STINT_LIB_DOCTOR_H
 
@@ -8,17 +8,18 @@
 #include "handle/missing.h"
 
 struct finding {
-    enum stint_finding_state state; /* OK until said otherwise */
+    enum stint_finding_state state; /* OK until a look sets another */
     char text[500];
-    char advice[400]; /* "": none */
+    char advice[400]; /* "" if there is none */
 };
 
 /* What the looks have in common. */
 struct doctor {
     struct stint *s;
-    const char *info;       /* INFO's text; "" where it is not allowed */
-    int wanted;             /* level of durability, 0: any */
-    int level;              /* that Redis is set up for, as far as seen */
+    const char *info; /* The text of INFO, or "" if our user may not call it. */
+    int wanted;       /* the level of durability; 0 accepts any */
+    /* The level that Redis is set up for, as far as the looks have seen. */
+    int level;
     struct missing missing; /* looks that a silent primary spoils */
     struct stint_err *err;
     stint_finding_fn fn;
@@ -26,7 +27,7 @@ struct doctor {
     size_t n_faults;
 };
 
-/* One thing to look at. -1: the connection failed, d->err says how. */
+/* One check. It returns -1 and sets d->err if the connection has failed. */
 struct doctor_look {
     const char *name;
     int (*look)(struct doctor *d, struct finding *f);
@@ -44,26 +45,28 @@ int look_disk(struct doctor *d, struct finding *f);
 int look_replicas(struct doctor *d, struct finding *f);
 int look_durability(struct doctor *d, struct finding *f);
 
-/* doctor_version.c. What is known of a release, the worse the later. */
+/* doctor_version.c. What is known of a release of Redis, from the best to the
+ * worst. */
 enum release_state {
-    RELEASE_FIXED,   /* has all the fixes that we know of */
-    RELEASE_UNKNOWN, /* newer than what we know, or no number */
-    RELEASE_LEFT,    /* of a line that gets no more fixes */
-    RELEASE_BEHIND   /* later releases of its line close holes */
+    RELEASE_FIXED,   /* It has all the fixes that we know of. */
+    RELEASE_UNKNOWN, /* It is newer than what we know, or has no number. */
+    RELEASE_LEFT,    /* Its line gets no more fixes. */
+    RELEASE_BEHIND   /* Later releases of its line close holes. */
 };
 enum release_state release_judge(int is_valkey, const char *version);
 int look_version(struct doctor *d, struct finding *f);
 
-/* Pass a finding to d->fn, and return 1 if it wants no more. The second one skips
- * a finding without a text. */
+/* These pass a finding to d->fn, and return 1 if that wants no more. The second
+ * skips a finding without a text. */
 int doctor_tell(struct doctor *d, const struct stint_finding *f);
 int doctor_tell_own(struct doctor *d, const char *name,
                     const struct finding *f);
-/* Say what was found; the advice may be NULL. */
+/* These fill in the finding. The advice may be NULL. */
 void finding_say(struct finding *f, enum stint_finding_state state,
                  const char *advice, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-/* As ask_setting; where it cannot be seen the finding says so. */
+/* Reads a setting as ask_setting does. If Redis does not show it, the finding
+ * says so. */
 int doctor_setting(struct doctor *d, struct finding *f, const char *name,
                    char value[SETTING_CAP]);
 

@@ -22,7 +22,8 @@
 int look_policy(struct doctor *d, struct finding *f)
 {
     char policy[SETTING_CAP] = "";
-    /* More users may INFO than CONFIG GET. Of a cluster, take one that evicts. */
+    /* This reads INFO, which more users may call than CONFIG GET. In a cluster,
+     * it looks for a primary that evicts. */
     for (const char *at = d->info;
          (at = info_find(at, "maxmemory_policy")) != NULL;)
         if (*policy == '\0' || strcmp(policy, "noeviction") == 0)
@@ -98,7 +99,7 @@ static void replicas_judge_hidden(struct doctor *d, struct finding *f)
 {
     const struct url_facts *url = &d->s->learnt->url;
     int is_told = info_find(d->info, "connected_slaves") != NULL;
-    int has_none = 0; /* one of the primaries */
+    int has_none = 0; /* One of the primaries has none. */
     for (const char *at = d->info;
          (at = info_find(at, "connected_slaves")) != NULL;)
         has_none |= *at == '0';
@@ -168,8 +169,9 @@ int look_disk_state(struct doctor *d, struct finding *f)
                     "the append-only file is being rewritten");
         return 0;
     }
-    /* A log that was cut in the middle of a script keeps that open, and the
-     * start after next carries a part of it out (seen with 7.0.15). */
+    /* If the append-only file was cut in the middle of a script, that script
+     * stays open in it, and the start after next carries out a part of it (seen
+     * with 7.0.15). */
     char rewritten[16];
     info_text(d->info, "aof_last_rewrite_time_sec", rewritten,
               sizeof(rewritten));

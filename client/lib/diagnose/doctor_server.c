@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* How Redis is set up. Of a cluster INFO has the lines of
- * all primaries, and a setting must be the same everywhere. */
+/* Checks how Redis is set up. In a cluster, INFO has the lines of all
+ * primaries, and a setting must be the same everywhere. */
 #include <hiredis/hiredis.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -42,10 +42,10 @@ static int look_clock(struct doctor *d, struct finding *f)
     return 0;
 }
 
-/* A number of Redis's settings, and what it must not be. */
+/* A numeric setting of Redis, and the values that are fine. */
 struct limit_row {
     const char *setting;
-    long least, most; /* that are fine */
+    long least, most;
     const char *advice;
 };
 static const struct limit_row limit_rows[] = {
@@ -72,7 +72,7 @@ static int look_limits(struct doctor *d, struct finding *f)
         if (strcmp(row->setting, "tcp-keepalive") == 0 &&
             info_find(d->info, "tcp_port") != NULL &&
             info_count(d->info, "tcp_port") == 0)
-            continue; /* unix sockets need no keepalive */
+            continue; /* Unix sockets need no keepalive. */
         int rc = doctor_setting(d, f, row->setting, value);
         if (rc < 0)
             return -1;
@@ -102,11 +102,11 @@ static int is_loopback(const char *bind)
             return 0;
         at += len;
     }
-    return *bind != '\0'; /* empty: all addresses */
+    return *bind != '\0'; /* An empty one means all addresses. */
 }
 
-/* May anybody do anything? Of ACL LIST the line of user default. Also tells
- * whether that user lacks rights. */
+/* Looks in ACL LIST whether the user `default` lets anybody do anything. It
+ * also tells whether that user lacks rights. */
 static int default_is_open(struct doctor *d, int *is_narrow,
                            struct stint_err *why)
 {
@@ -128,9 +128,9 @@ static int default_is_open(struct doctor *d, int *is_narrow,
     return is_open;
 }
 
-/* May only this host come in? INFO's tcp_port is the tls-port where there is no
- * other. Each primary of a cluster may be bound to an address of its own. 0: no,
- * or *f says that it is not known. */
+/* Looks whether only this host can connect. It returns 0 if others can, or if
+ * *f says that this is not known. INFO's tcp_port is the tls-port if there is
+ * no other. Each primary of a cluster may be bound to an address of its own. */
 static int door_is_near(struct doctor *d, struct finding *f,
                         char bind[SETTING_CAP])
 {
@@ -148,7 +148,7 @@ static int door_is_near(struct doctor *d, struct finding *f,
     return is_loopback(bind);
 }
 
-/* Does a port ask each client for a certificate, and is there no other? */
+/* Looks whether the only port asks each client for a certificate. */
 static int door_asks(struct doctor *d)
 {
     char port[SETTING_CAP], asks[SETTING_CAP];
@@ -222,7 +222,8 @@ static int look_debug(struct doctor *d, struct finding *f)
     int rc = ask_setting(d->s, "enable-debug-command", value, &why);
     if (rc < 0)
         return *d->err = why, -1;
-    if (rc == 1 && strcmp(value, "no") != 0) /* before 7.0 there is none */
+    /* Redis before 7.0 has no such setting. */
+    if (rc == 1 && strcmp(value, "no") != 0)
         finding_say(f, WARNING, "enable-debug-command no, in redis.conf",
                     "DEBUG is allowed (%.20s)", value);
     return 0;

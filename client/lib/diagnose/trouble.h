@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Inside of stint_troubles. trouble_table.c has the words for each code, and the
- * other files trouble_*.c decide which troubles there are. Nothing else in Stint
- * judges the health of a fleet. */
+/* The parts of stint_troubles. trouble_table.c has the words for each code, and
+ * the other files trouble_*.c decide which troubles there are. Nothing else in
+ * Stint judges the health of a fleet. */
 #ifndef STINT_LIB_TROUBLE_H
 #define STINT_LIB_TROUBLE_H
 
@@ -89,7 +89,7 @@ void trouble_write(char *to, size_t cap, const char *template,
 struct trouble_group {
     group_name name;
     struct stint_stats stats; /* without its `group` */
-    int has_room;             /* one of its active workers could start a task */
+    int has_room; /* One of its active workers could start a task. */
 };
 
 /* One call of stint_troubles. */
@@ -99,18 +99,20 @@ struct trouble_look {
     stint_trouble_fn fn;
     void *arg;
     struct stint_err *err;
-    int64_t now_ms;               /* by Redis's clock; 0: not asked for yet */
+    int64_t now_ms;               /* Redis's time, or 0 before it is read */
     struct trouble_group *groups; /* owned, and sorted by name */
     size_t n_groups, groups_cap;
     size_t n_active, n_resting; /* live workers that take tasks, and others */
-    char release[STINT_RELEASE_LEN + 1]; /* if it is new, and otherwise "" */
+    char release[STINT_RELEASE_LEN + 1]; /* A release that is new, or "". */
     int64_t release_ms;                  /* when it was first seen */
     int64_t n_scanned; /* tasks that the looks for errors may have read */
-    int64_t uptime_ms; /* of the primary that has started last; 0: unknown */
-    size_t n_awaited;  /* workers that may be about to connect again */
+    /* The uptime of the primary that has started last, or 0 if that is not
+     * known. */
+    int64_t uptime_ms;
+    size_t n_awaited; /* workers that may be about to connect again */
     size_t n_told[TROUBLE_CODES];
-    int is_partial; /* a primary of a cluster is away */
-    int is_stopped; /* fn wants no more */
+    int is_partial; /* A primary of a cluster is away. */
+    int is_stopped; /* fn wants no more troubles. */
     int lacks_memory;
 };
 
@@ -119,7 +121,8 @@ struct trouble_look {
 int troubles_find(struct trouble_look *l);
 /* Passes one trouble to l->fn. */
 void trouble_tell(struct trouble_look *l, const struct trouble_facts *f);
-/* The same for workers_behind. It adds the remedy for the function facts.name. */
+/* Does the same for workers_behind, and adds the remedy for the function
+ * facts.name. */
 void trouble_tell_flood(struct trouble_look *l, struct trouble_facts facts);
 /* Returns 1 if a trouble of this check of doctor was told. */
 int trouble_has_told(const struct trouble_look *l, const char *check);

@@ -138,7 +138,8 @@ static struct redisReply *history_call(stint *s, const char *group, int part,
     return r;
 }
 
-/* Of the reply, from 0, which is now; 0: done. */
+/* Reads sample i of the reply. Sample 0 has the present counts. Returns 0 if it
+ * has succeeded. */
 static int history_sample(const struct redisReply *r, size_t i,
                           struct sample *s)
 {

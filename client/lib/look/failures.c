@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Groups what searches for failed and retried tasks find. Redis keeps no index of errors:
- * so reports pay nothing, and counts agree with lists after every requeue,
- * delete and pruning. */
+/* Searches for failed and retried tasks, and groups them by their errors. Redis
+ * keeps no index of errors. So reports pay nothing, and the counts agree with
+ * lists after every requeue, deletion and pruning. */
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,7 +21,7 @@ enum {
     ROWS_MAX = 500,
     LINE_BYTES_MAX = 300,
     SCAN_USUAL = 100000,
-    SCAN_PAGE = 5000, /* the time is checked after each page */
+    SCAN_PAGE = 5000, /* The time is checked after each page. */
     PAGE_FAILURES = 1000,
     LOOK_MS_MAX = 3000,
     HOUR_MS = 3600000,
@@ -83,7 +83,7 @@ static void key_write(char key[static KEY_CAP], const struct stint_status *t)
     snprintf(key + ERROR_DIGEST_LEN, STINT_NAME_LEN + 1, "%s", t->function);
 }
 
-/* Finds or adds the row of a task. NULL: there is no room. */
+/* Finds or adds the row of a task. Returns NULL if there is no room. */
 static struct row *tally_row(struct tally *y, const struct stint_status *t)
 {
     char key[KEY_CAP] = "";

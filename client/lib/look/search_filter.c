@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What fits is decided here, on what has been decoded. Every comparison takes
- * time in proportion to the text, whatever is looked for. */
+/* Decides whether a decoded task fits a filter. Every comparison takes time in
+ * proportion to the text, whatever is looked for. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* memmem */
 #endif
@@ -278,7 +278,8 @@ void search_filter_settle(struct search_filter *f, int64_t now_ms)
 
 /* ---- Deciding --------------------------------------------------------------- */
 
-/* Is `text` (lower case) in those bytes? -1: out of memory. */
+/* Returns 1 if those bytes contain `text`, which is in lower case, and -1
+ * without memory. */
 static int bytes_have(const char *bytes, size_t len, const char *text)
 {
     char small[1024];
@@ -328,7 +329,7 @@ static int object_has(const json_t *v, const char *text, int depth)
     return has;
 }
 
-/* In a string, a name or a number of it? */
+/* Returns 1 if a string, a name or a number in the value contains the text. */
 static int tree_has(const json_t *v, const char *text, int depth)
 {
     size_t i;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Waiting for tasks to end. It looks at those that have not ended, watches the
- * last of them, and sleeps until one of these ends. Each is looked for in its own
- * group once that is known. Of a few ids all groups are asked first, in case that
- * several have one; of many only until one is found, as that would take too
- * long. */
+/* Waits for tasks to end. It looks at those that have not ended, watches the
+ * last of them, and sleeps until one of these ends. Once the group of a task is
+ * known, it is looked for only there. With a few ids, all groups are asked
+ * first, because several may have the same id. With many, that would take too
+ * long, so the first group that has an id counts. */
 #include "wait.h"
 
 #include <hiredis/hiredis.h>
@@ -34,9 +34,11 @@ struct waiting {
     struct watch *watch;
     const char *const *ids;
     size_t n, ended, not_completed;
-    int *where;   /* index of its group, or one of the above */
-    int *holder;  /* the same, also when it has ended; NULL: they are many */
-    size_t twice; /* one that a second group has, too: its index + 1 */
+    int *where; /* index of its group, or one of the above */
+    /* As `where`, but it stays when the task has ended. It is NULL with many
+     * ids. */
+    int *holder;
+    size_t twice; /* The index plus 1 of an id that two groups have, or 0. */
     int second;
     unsigned short *slots; /* part_slot of each */
     group_name *groups;
@@ -121,7 +123,8 @@ static int wait_ask(struct waiting *w, int group, int from,
     client_limit(w->s, w->limit_ms);
     for (int k = 0; k < parts && rc == 0; k++)
         rc = wait_ask_part(w, group, k, parts, from, err);
-    client_limit(w->s, 0); /* what fn calls has its own time */
+    /* Calls that fn makes have a time limit of their own. */
+    client_limit(w->s, 0);
     return rc;
 }
 
@@ -153,8 +156,8 @@ static int wait_locate(struct waiting *w, struct stint_err *err)
     return 0;
 }
 
-/* Picks the last open tasks of one part: mostly they end last. To watch all
- * would slow down their workers. */
+/* Picks the last open tasks of one part, because they usually end last.
+ * Watching all would slow down their workers. */
 static void wait_pick(struct waiting *w)
 {
     struct watch *watch = w->watch;

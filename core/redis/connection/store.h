@@ -32,46 +32,50 @@ typedef void (*store_reply_fn)(const struct redisReply *reply,
                                const struct stint_err *err, void *arg);
 
 struct store_ops {
-    /* Borrowed: argv and what it points to, during the call. A call always
-     * succeeds; what goes wrong comes through fn. */
+    /* Sends a command, and borrows argv and its texts until it returns. It
+     * cannot fail: all errors go to fn. */
     void (*call)(struct store *s, int argc, const char *const *argv,
                  const size_t *argv_len, store_reply_fn fn, void *arg);
-    /* Sends the commands and runs callbacks until all are answered. NULL: this
-     * store does not block. */
+    /* Sends the commands, and runs callbacks until all are answered. This is
+     * NULL in a store that does not block. */
     void (*wait)(struct store *s);
-    /* Fails outstanding commands (callbacks run), closes and frees. */
+    /* Fails the commands under way and runs their callbacks. Then it closes and
+     * frees the store. */
     void (*close)(struct store *s);
-    /* As call, but goes to the node of a cluster that has `key`. NULL: this is
-     * no cluster. */
+    /* As `call`, but it goes to the node of a cluster that has `key`. This is
+     * NULL without a cluster. */
     void (*call_at)(struct store *s, const char *key, int argc,
                     const char *const *argv, const size_t *argv_len,
                     store_reply_fn fn, void *arg);
-    /* 1: a cluster. NULL: it is one if there is a call_at. */
+    /* Returns 1 for a cluster. If this is NULL, a store with call_at is a
+     * cluster. */
     int (*is_cluster)(const struct store *s);
-    /* Lets other calls run for ms, or less if this one is cancelled. NULL:
-     * there are no others, the caller sleeps. */
+    /* Lets other calls run for `ms`, or for less if this call is cancelled. If
+     * this is NULL, there are no other calls, and the caller sleeps. */
     void (*pause)(struct store *s, int64_t ms);
-    /* For looking at many groups of a cluster: wait for a reply ms at most, and
-     * do not ask a node again that did not answer. 0: as usual. NULL: does not
-     * matter. */
+    /* Has the store wait at most `ms` for a reply, and not ask again a node
+     * that has not answered. This is for looking at many groups of a cluster,
+     * and 0 switches it off. It may be NULL. */
     void (*hurry)(struct store *s, int64_t ms);
-    /* Drops the connection (outstanding commands: UNKNOWN) and makes a new one.
-     * NULL: has none to drop. */
+    /* Drops the connection and makes a new one. Commands under way fail with
+     * UNKNOWN. This is NULL in a store without a connection. */
     void (*reset)(struct store *s);
-    /* Asks for the map of the cluster soon. NULL: there is none. */
+    /* Asks for the map of the cluster soon. This is NULL without a cluster. */
     void (*refresh)(struct store *s);
-    /* Returns the map of the cluster, valid until the next call or reply. NULL,
-     * or no such function: this is no cluster. */
+    /* Returns the map of the cluster, which is valid until the next call or
+     * reply. Without a cluster, this is NULL or returns NULL. */
     const struct slots *(*map)(const struct store *s);
 };
 
 struct store {
-    const struct store_ops *ops; /* implementations embed this struct first */
-    /* Set by the caller, by clock_mono_ms: `wait` fails what is not answered by
-     * then. 0: the deadline of the store. */
+    /* Each implementation has this struct as its first member. */
+    const struct store_ops *ops;
+    /* The caller may set this to a time of clock_mono_ms. `wait` then fails
+     * what is not answered by that time. With 0, the store's own timeout
+     * holds. */
     int64_t until_ms;
-    /* Set by the caller of a blocking store: a reply may take so much longer,
-     * as its command blocks. */
+    /* The caller of a blocking store sets this to how long its command may
+     * block. The reply may take that much longer. */
     int64_t block_ms;
 };
 
@@ -82,8 +86,8 @@ static inline void store_call(struct store *s, int argc,
     s->ops->call(s, argc, argv, argv_len, fn, arg);
 }
 
-/* For commands that name no key: the one Redis, or in a cluster the node that
- * has `key`, a C string. */
+/* Sends a command that names no key. In a cluster, it goes to the node that has
+ * `key`, a C string. */
 static inline void store_call_at(struct store *s, const char *key, int argc,
                                  const char *const *argv,
                                  const size_t *argv_len, store_reply_fn fn,
@@ -134,7 +138,7 @@ static inline void store_async_refresh(struct store *s)
  * next try finds the new node. Never close the store of a cluster in a
  * callback. */
 
-/* The error reply if they are not the same. */
+/* The error reply if the primaries answer CONFIG differently. */
 #define STORE_DIFFERS "ERR the primaries of the cluster are not set up alike"
 
 /* In a cluster, each primary's part of INFO begins with a line of this name, whose
@@ -146,8 +150,8 @@ static inline void store_async_refresh(struct store *s)
  * than timeout_ms drops the connection (UNKNOWN). */
 struct store *store_sync_open(const struct conf *conf, int64_t timeout_ms,
                               struct stint_err *err);
-/* The same without connecting: calls do, and fail with the errors of
- * store_sync_open until one succeeds. NULL: NOMEM. */
+/* As store_sync_open, but it does not connect yet. Calls do that, and fail with
+ * the errors of store_sync_open until one succeeds. Errors: NOMEM. */
 struct store *store_sync_open_later(const struct conf *conf, int64_t timeout_ms,
                                     struct stint_err *err);
 
