@@ -2,8 +2,8 @@
 /* Queues, declares or edits one task; or queues many, one a line.
  *
  * Requests can be repeated with the same ids: a task that is there already with
- * the same content counts as queued. Lines are queued in batches, which bounds
- * memory. If some lines of a batch are refused, the others are queued again
+ * the same content counts as queued. Lines are queued in chunks, which bounds
+ * memory. If some lines of a chunk are refused, the others are queued again
  * without them; if many are, task by task. So are lines that may replace the
  * task of their own id: they are no repetitions. Parents must be on lines before
  * their children. */
@@ -16,9 +16,9 @@
 #include "task/public_json.h"
 
 enum {
-    BATCH_LINES = 500,
-    BATCH_BYTES = 1024 * 1024, /* of lines, about; a line more may be in it */
-    BATCH_TRIES = 8,           /* more bad lines: it goes task by task */
+    CHUNK_LINES = 500,
+    CHUNK_BYTES = 1024 * 1024, /* of lines, about; a line more may be in it */
+    CHUNK_TRIES = 8,           /* more bad lines: it goes task by task */
     LINES_MAX = 100000,        /* of a request: the answer is held in memory */
     WRONG_TOLD_MAX = 1000 /* bad lines with all fields; later ones have one */
 };
@@ -257,10 +257,10 @@ struct line {
 struct bulk {
     stint *s;
     struct http_call *c;
-    size_t n; /* lines of the batch */
-    struct line lines[BATCH_LINES];
+    size_t n; /* lines of the chunk */
+    struct line lines[CHUNK_LINES];
     size_t n_wrong;
-    bool family;          /* a task of the batch may depend on others */
+    bool family;          /* a task of the chunk may depend on others */
     bool replaces;        /* one may replace the task of its id */
     struct stint_err why; /* Redis is lost */
     char *answer;
@@ -294,13 +294,13 @@ static bool has_word(const char *text, size_t len, const char *word)
 }
 
 /* Takes the next lines; false: there are none. */
-static bool batch_take(struct bulk *b)
+static bool chunk_take(struct bulk *b)
 {
     size_t len, bytes = 0;
     const char *text;
     b->n = 0;
     b->family = b->replaces = false;
-    while (b->n < BATCH_LINES && bytes < BATCH_BYTES &&
+    while (b->n < CHUNK_LINES && bytes < CHUNK_BYTES &&
            (text = call_line(b->c, &len))) {
         struct line *line = &b->lines[b->n++];
         struct stint_errors errors = {0};
@@ -352,10 +352,10 @@ static int lines_queue(struct bulk *b, enum line_state state)
 
 /* Queues all waiting tasks in one call. 0: all are queued, or one more line is
  * settled; -1: b->why. *n: how many waited. */
-static int batch_try(struct bulk *b, size_t *n)
+static int chunk_try(struct bulk *b, size_t *n)
 {
-    stint_task *tasks[BATCH_LINES];
-    size_t of[BATCH_LINES], done = 0, bad = 0;
+    stint_task *tasks[CHUNK_LINES];
+    size_t of[CHUNK_LINES], done = 0, bad = 0;
     struct stint_err err = {0};
     *n = 0;
     for (size_t i = 0; i < b->n; i++)
@@ -377,7 +377,7 @@ static int batch_try(struct bulk *b, size_t *n)
         b->lines[of[i]].state = LINE_QUEUED;
     if (!rc || bad >= *n)
         return 0;
-    if (err.code == STINT_EXISTS) /* or it stands in the batch twice */
+    if (err.code == STINT_EXISTS) /* or it stands in the chunk twice */
         b->lines[of[bad]].state = LINE_TWICE;
     else
         line_refuse(b, &b->lines[of[bad]],
@@ -385,12 +385,12 @@ static int batch_try(struct bulk *b, size_t *n)
     return 0;
 }
 
-static int batch_queue(struct bulk *b)
+static int chunk_queue(struct bulk *b)
 {
     size_t n = !b->replaces;
     int rc = 0;
-    for (int tries = 0; tries < BATCH_TRIES && n && !rc; tries++)
-        rc = batch_try(b, &n);
+    for (int tries = 0; tries < CHUNK_TRIES && n && !rc; tries++)
+        rc = chunk_try(b, &n);
     if (!rc)
         rc = lines_queue(b, LINE_WAITS);
     return rc ? rc : lines_queue(b, LINE_TWICE);
@@ -443,7 +443,7 @@ static void line_answer(struct bulk *b, struct line *line)
     free(lost);
 }
 
-static void batch_free(struct bulk *b)
+static void chunk_free(struct bulk *b)
 {
     for (size_t i = 0; i < b->n; i++) {
         stint_task_free(b->lines[i].task);
@@ -453,11 +453,11 @@ static void batch_free(struct bulk *b)
     b->n = 0;
 }
 
-static void batch_answer(struct bulk *b)
+static void chunk_answer(struct bulk *b)
 {
     for (size_t i = 0; i < b->n; i++)
         line_answer(b, &b->lines[i]);
-    batch_free(b);
+    chunk_free(b);
 }
 
 static bool is_untouched(const struct bulk *b)
@@ -475,15 +475,15 @@ static int bulk_run(struct bulk *b, struct stint_err *err)
 {
     bool lost = false;
     size_t lines = 0;
-    while (lines < LINES_MAX && batch_take(b)) {
-        if (!lost && batch_queue(b)) {
+    while (lines < LINES_MAX && chunk_take(b)) {
+        if (!lost && chunk_queue(b)) {
             lost = true;
             *err = b->why;
             if (lines == 0 && is_untouched(b))
                 return -1;
         }
         lines += b->n;
-        batch_answer(b);
+        chunk_answer(b);
     }
     size_t len;
     char text[120];
@@ -507,7 +507,7 @@ int api_queue_lines(stint *s, struct http_call *c, struct stint_err *err)
     b->c = c;
     int rc = bulk_run(b, err);
     if (rc)
-        batch_free(b);
+        chunk_free(b);
     else
         call_bytes(c, 200, "application/x-ndjson", b->answer ? b->answer : "",
                    b->len);

@@ -214,7 +214,7 @@ static int topic_work(stint *s, void *arg, struct stint_err *err)
     struct stint_events_options o = STINT_EVENTS_OPTIONS_INIT;
     o.group = t->group[0] != '\0' ? t->group : NULL;
     o.after = t->cursor;
-    o.limit = STREAM_BATCH;
+    o.limit = STREAM_CHUNK;
     int rc = stint_events(s, &o, topic_note, t, cursor, err);
     if (rc == 0 && cursor[0] != '\0')
         snprintf(t->cursor, sizeof(t->cursor), "%s", cursor);
@@ -273,7 +273,7 @@ static void streams_ask(struct streams *all)
         t = t->next;
     if (t == NULL) {
         for (t = all->topics; t != NULL; t = t->next) {
-            has_more |= t->n_new >= STREAM_BATCH;
+            has_more |= t->n_new >= STREAM_CHUNK;
             t->asked = 0;
         }
         /* Rest a millisecond a client, or many clients would take a core. */

@@ -20,7 +20,7 @@ struct topic;
 #define STREAM_BEAT_MS  15000  /* a comment, so that proxies see life */
 #define STREAM_LIFE_MS  900000 /* then it comes again, and says who it is */
 #define STREAM_CHECK_MS 1000   /* between two looks at who may still follow */
-#define STREAM_BATCH    500    /* events a question */
+#define STREAM_CHUNK    500    /* events that one call reads */
 
 struct streams {
     stint_async *async;   /* borrowed */

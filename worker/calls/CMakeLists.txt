@@ -2,8 +2,8 @@
 # A worker's calls to Redis.
 target_sources(stintworker PRIVATE
   assign.c
-  batch.c
   call.c
+  chunk.c
   data_lost.c
   fleet_heartbeat.c
   groups.c

@@ -17,7 +17,7 @@ static int is_ready(const struct worker_group *g)
 }
 
 /* A second assign may follow one that is under way, so that Redis is never
- * idle: if there is more than the first one takes, and room for a batch worth a
+ * idle: if there is more than the first one takes, and room for a chunk worth a
  * call. */
 static int may_follow(const struct worker_group *g, int slots)
 {

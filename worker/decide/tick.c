@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* One tick looks at everything and does what is due: first heartbeats, then
  * reports and assigns (written together, so they travel in one packet), then
- * the wait for more work. Results gather while calls are under way: so batches
+ * the wait for more work. Results gather while calls are under way: so chunks
  * grow with the load, and a lone task waits for nobody. */
 #include "decide/decide.h"
 

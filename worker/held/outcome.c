@@ -17,7 +17,7 @@
 #include "text/json_text.h"
 
 #define DATE_AGAIN_MS 1000 /* after a date that could not be told */
-/* Shorter waits are not reported: then the statuses of a batch are equal,
+/* Shorter waits are not reported: then the statuses of a chunk are equal,
  * and are sent once. */
 #define LATE_MS 20
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Runs C functions on threads. Two lists carry runs, both under `lock`:
  * `waiting` to the threads, each with a semaphore, and `back` to the loop, with an
- * eventfd that is written only if the list was empty, so a batch costs one
+ * eventfd that is written only if the list was empty, so a burst costs one
  * wake-up.
  *
  * A run belongs to the loop's thread, or to the thread that executes it. Both
@@ -173,7 +173,7 @@ static int back_add(struct thread_pool *p, struct slot *r)
 }
 
 /* The thread to wake, or NULL. Only one at a time: it wakes the next if there is
- * more than it takes. So a batch of short runs costs few wake-ups, and long
+ * more than it takes. So a burst of short runs costs few wake-ups, and long
  * runs still get all threads. */
 static struct sleeper *pool_wants_thread(struct thread_pool *p)
 {
@@ -291,7 +291,7 @@ static void pool_start(struct executor *e, struct run *run)
     *p->waiting_end = r;
     p->waiting_end = &r->next;
     pthread_mutex_unlock(&p->lock);
-    /* The first run of a batch wakes a thread at once, the others together when
+    /* The first run of a burst wakes a thread at once, the others together when
      * the loop goes on: a thread would take the CPU for each by itself. */
     if (p->n_started == 0)
         thread_wake(p);

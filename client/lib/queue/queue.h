@@ -8,7 +8,7 @@
  *   queue_declared.c  does a declaration mean what Redis has?
  *   queue_order.c   parents before children
  *   queue_cycle.c   no member may wait for its own batch
- *   queue_send.c    sends batches until all tasks are in Redis
+ *   queue_send.c    sends chunks until all tasks are in Redis
  *   queue_confirm.c waits for replicas, for tasks that ask for it */
 #ifndef STINT_LIB_QUEUE_H
 #define STINT_LIB_QUEUE_H

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* The third step of queueing. A window is the next stretch of the tasks; all of
  * it must be in Redis before the next one begins, so memory is bounded. Its
- * tasks go out in batches, one call each, many at a time, each to the part of
+ * tasks go out in chunks, one call each, many at a time, each to the part of
  * the group where its tasks belong.
  *
- * A batch whose answer got lost is sent again with a flag: an equal task that
- * is there counts as queued then. Redis refuses a batch that assumes a wrong
+ * A chunk whose answer got lost is sent again with a flag: an equal task that
+ * is there counts as queued then. Redis refuses a chunk that assumes a wrong
  * number of parts and writes nothing; its tasks are dealt out anew. */
 #include "queue.h"
 
@@ -23,7 +23,7 @@
 #include "redis/part.h"
 #include "time/clock.h"
 
-#define FLIGHT_MAX 4    /* full batches in flight */
+#define FLIGHT_MAX 4    /* full chunks in flight */
 #define WINDOW_MAX 8192 /* tasks in flight to several groups or parts */
 #define BYTES_MAX  ((size_t)FLIGHT_MAX * BATCH_BYTES_MAX)
 #define NEWS_MAX   8 /* new numbers of parts heard before we take a rest */
@@ -35,7 +35,7 @@ enum task_state_of_window {
 };
 
 /* Tasks for one call. */
-struct batch {
+struct chunk {
     const char *group; /* borrowed from the first task */
     int part, parts;   /* where it goes: part number `part` of `parts` */
     int again;         /* its tasks are UNKNOWN */
@@ -51,12 +51,12 @@ struct window {
     struct queueing *q;
     size_t room, n;       /* tasks, counted from q->done on */
     unsigned char *state; /* of each task */
-    size_t *next;         /* the task behind it in its batch */
-    struct batch *batches;
-    size_t n_batches, batches_room;
-    size_t most;           /* batches in flight; few once a connection was
+    size_t *next;         /* the task behind it in its chunk */
+    struct chunk *chunks;
+    size_t n_chunks, chunks_room;
+    size_t most;           /* chunks in flight; few once a connection was
                               lost with many */
-    size_t heard;          /* batches queued by the last sending */
+    size_t heard;          /* chunks queued by the last sending */
     struct stint_err last; /* why some must be sent again */
 };
 
@@ -91,7 +91,7 @@ static int has_other_rule(const char *rules, const char *before,
 /* How many of a call's bytes the task takes: also a share for each limit, and
  * for each batch that the task before it does not name, and one if it has a
  * unique key or parents. */
-static size_t task_weight(const struct window *w, const struct batch *b,
+static size_t task_weight(const struct window *w, const struct chunk *b,
                           const struct stint_task *t)
 {
     if (*t->rules == '\0' && t->depends == NULL)
@@ -107,7 +107,7 @@ static size_t task_weight(const struct window *w, const struct batch *b,
            is_tied * (BATCH_BYTES_MAX / BATCH_TIED_MAX);
 }
 
-/* ---- Batches ------------------------------------------------------------ */
+/* ---- Chunks ------------------------------------------------------------- */
 
 /* "rules after=PART/ID after=…", owned by the caller. NULL: out of memory. */
 static char *rules_with_parents(struct stint *s, const struct stint_task *t)
@@ -128,7 +128,7 @@ static char *rules_with_parents(struct stint *s, const struct stint_task *t)
     return text;
 }
 
-static int batch_prepare(const struct window *w, struct batch *b,
+static int chunk_prepare(const struct window *w, struct chunk *b,
                          struct stint_err *err)
 {
     const stint_task *tasks[BATCH_TASKS_MAX];
@@ -147,7 +147,7 @@ static int batch_prepare(const struct window *w, struct batch *b,
     return batch_join(w->q->s, base, tasks, n, b->head, &b->tickets, err);
 }
 
-static void batch_send(const struct window *w, struct batch *b)
+static void chunk_send(const struct window *w, struct chunk *b)
 {
     struct args a;
     group_name base;
@@ -183,7 +183,7 @@ static void batch_send(const struct window *w, struct batch *b)
 }
 
 /* Those that were not queued, as another task has their unique key. */
-static void batch_note_duplicates(const struct window *w, const struct batch *b)
+static void chunk_note_duplicates(const struct window *w, const struct chunk *b)
 {
     const struct redisReply *r = b->answer.reply;
     size_t len, k = 0, at = b->first;
@@ -204,15 +204,15 @@ static int is_duplicate(const char *word)
     return strcmp(word, "KEPT") == 0 || strcmp(word, "REPLACED") == 0;
 }
 
-static int batch_is_queued(const struct batch *b)
+static int chunk_is_queued(const struct chunk *b)
 {
     size_t len, n = reply_n(b->answer.reply);
     return n > 0 &&
            (n < 5 || is_duplicate(reply_str(b->answer.reply, 2, &len)));
 }
 
-/* Reads the answer to a batch. -1: a task was refused. */
-static int batch_judge(const struct window *w, const struct batch *b,
+/* Reads the answer to a chunk. -1: a task was refused. */
+static int chunk_judge(const struct window *w, const struct chunk *b,
                        struct stint_err *err)
 {
     const struct redisReply *r = b->answer.reply;
@@ -221,7 +221,7 @@ static int batch_judge(const struct window *w, const struct batch *b,
     if (n < 5)
         return 0;
     if (is_duplicate(reply_str(r, 2, &len))) {
-        batch_note_duplicates(w, b);
+        chunk_note_duplicates(w, b);
         return 0;
     }
     for (size_t i = 1; i + 3 < n && q->errors != NULL; i += 4)
@@ -242,7 +242,7 @@ static int batch_judge(const struct window *w, const struct batch *b,
                    reply_str(r, 3, &len), reply_str(r, 4, &len));
 }
 
-static void batch_mark(struct window *w, const struct batch *b, int state)
+static void chunk_mark(struct window *w, const struct chunk *b, int state)
 {
     for (size_t k = 0, i = b->first; k < b->n; k++, i = w->next[i])
         w->state[i] = (unsigned char)state;
@@ -250,14 +250,14 @@ static void batch_mark(struct window *w, const struct batch *b, int state)
 
 /* No answer came. Only if Redis may have carried out the call does the next try
  * accept an equal task. */
-static void batch_doubt(struct window *w, const struct batch *b)
+static void chunk_doubt(struct window *w, const struct chunk *b)
 {
     if (b->answer.err.code == STINT_UNKNOWN)
-        batch_mark(w, b, TASK_UNKNOWN);
+        chunk_mark(w, b, TASK_UNKNOWN);
 }
 
 /* Redis has another number of parts, or is changing it: "PARTS N", N 0. */
-static int batch_reroute(struct window *w, const struct batch *b,
+static int chunk_reroute(struct window *w, const struct chunk *b,
                          struct stint_err *err)
 {
     const char *text = strchr(b->answer.err.text, ' ');
@@ -275,28 +275,28 @@ static int batch_reroute(struct window *w, const struct batch *b,
     return 0;
 }
 
-/* Notes what became of the batch: its tasks are DONE, or must be sent again.
+/* Notes what became of the chunk: its tasks are DONE, or must be sent again.
  * -1: queueing has failed. */
-static int batch_hear(struct window *w, struct batch *b, struct stint_err *err)
+static int chunk_hear(struct window *w, struct chunk *b, struct stint_err *err)
 {
     const struct stint_err *why = &b->answer.err;
     if (b->answer.reply != NULL || why->code != STINT_UNREACHABLE)
         w->q->sent = 1;
     if (b->answer.reply != NULL) {
-        if (batch_judge(w, b, err))
+        if (chunk_judge(w, b, err))
             return -1;
-        batch_mark(w, b, TASK_DONE);
+        chunk_mark(w, b, TASK_DONE);
         w->heard++;
         return 0;
     }
     w->q->away = b->group;
     if (why->code == STINT_PARTS)
-        return batch_reroute(w, b, err);
+        return chunk_reroute(w, b, err);
     if (!client_may_retry(why->code))
         return err_set(err, why->code, "%s", why->text);
     w->last = *why;
     w->most = FLIGHT_MAX;
-    batch_doubt(w, b);
+    chunk_doubt(w, b);
     return 0;
 }
 
@@ -323,38 +323,38 @@ static size_t window_size(const struct window *w)
     return i;
 }
 
-static struct batch *batch_new(struct window *w, const struct stint_task *t,
+static struct chunk *chunk_new(struct window *w, const struct stint_task *t,
                                int part)
 {
-    if (ARRAY_RESERVE(&w->batches, &w->batches_room, w->n_batches + 1))
+    if (ARRAY_RESERVE(&w->chunks, &w->chunks_room, w->n_chunks + 1))
         return NULL;
-    struct batch *b = &w->batches[w->n_batches++];
-    *b = (struct batch){.group = t->group,
+    struct chunk *b = &w->chunks[w->n_chunks++];
+    *b = (struct chunk){.group = t->group,
                         .part = part,
                         .parts = parts_of(w->q->s, t->group),
                         .is_open = 1};
     return b;
 }
 
-/* The open batch for that part of the group, or NULL. */
-static struct batch *batch_open(struct window *w, const char *group, int part)
+/* The open chunk for that part of the group, or NULL. */
+static struct chunk *chunk_open(struct window *w, const char *group, int part)
 {
-    for (size_t k = w->n_batches; k-- > 0;) {
-        struct batch *b = &w->batches[k];
+    for (size_t k = w->n_chunks; k-- > 0;) {
+        struct chunk *b = &w->chunks[k];
         if (b->is_open && b->part == part && strcmp(b->group, group) == 0)
             return b;
     }
     return NULL;
 }
 
-/* Finds the batch for task i. *found is NULL if task i, and with it all later
+/* Finds the chunk for task i. *found is NULL if task i, and with it all later
  * ones for the same part, must wait for the next sending. -1: out of memory. */
-static int window_batch(struct window *w, size_t i, struct batch **found)
+static int window_chunk(struct window *w, size_t i, struct chunk **found)
 {
     const struct stint_task *t = window_task(w, i);
     int parts = parts_of(w->q->s, t->group);
     int part = part_of_id(t->id, parts);
-    struct batch *b = batch_open(w, t->group, part);
+    struct chunk *b = chunk_open(w, t->group, part);
     int again = w->state[i] == TASK_UNKNOWN;
     if (b != NULL && !t->is_declared && b->parts == parts &&
         b->again == again && b->n < BATCH_TASKS_MAX &&
@@ -366,9 +366,9 @@ static int window_batch(struct window *w, size_t i, struct batch **found)
     *found = NULL;
     if (b != NULL)
         b->is_open = 0; /* no later task may overtake this one */
-    if (w->n_batches >= w->most)
+    if (w->n_chunks >= w->most)
         return 0;
-    b = batch_new(w, t, part);
+    b = chunk_new(w, t, part);
     if (b == NULL)
         return -1;
     b->again = again;
@@ -377,18 +377,18 @@ static int window_batch(struct window *w, size_t i, struct batch **found)
     return 0;
 }
 
-/* Deals the tasks that are not in Redis yet out to batches. */
+/* Deals the tasks that are not in Redis yet out to chunks. */
 static int window_deal(struct window *w, struct stint_err *err)
 {
-    w->n_batches = 0;
+    w->n_chunks = 0;
     for (size_t i = 0; i < w->n; i++) {
         if (w->state[i] == TASK_DONE)
             continue;
         if (!w->q->is_dry &&
             client_register(w->q->s, window_task(w, i)->group, err))
             return -1;
-        struct batch *b;
-        if (window_batch(w, i, &b))
+        struct chunk *b;
+        if (window_chunk(w, i, &b))
             return err_set(err, STINT_NOMEM, "out of memory");
         if (b == NULL)
             continue;
@@ -403,7 +403,7 @@ static int window_deal(struct window *w, struct stint_err *err)
     return 0;
 }
 
-/* Sends the batches and reads all answers, also behind one that has failed, so
+/* Sends the chunks and reads all answers, also behind one that has failed, so
  * that what is in Redis is counted. The first error wins. */
 static int window_send(struct window *w, struct stint_err *err)
 {
@@ -411,27 +411,27 @@ static int window_send(struct window *w, struct stint_err *err)
     int rc = 0;
     for (size_t i = 0; i < w->n; i++)
         done += w->state[i] == TASK_DONE;
-    for (size_t k = 0; k < w->n_batches && rc == 0; k++)
-        rc = batch_prepare(w, &w->batches[k], err);
-    for (size_t k = 0; k < w->n_batches; k++) {
+    for (size_t k = 0; k < w->n_chunks && rc == 0; k++)
+        rc = chunk_prepare(w, &w->chunks[k], err);
+    for (size_t k = 0; k < w->n_chunks; k++) {
         if (rc == 0)
-            batch_send(w, &w->batches[k]);
-        free(w->batches[k].tickets);
+            chunk_send(w, &w->chunks[k]);
+        free(w->chunks[k].tickets);
     }
     if (rc)
         return -1;
     w->q->s->store->ops->wait(w->q->s->store);
     w->heard = 0;
     w->last = (struct stint_err){0};
-    for (size_t k = 0; k < w->n_batches; k++) {
-        struct batch *b = &w->batches[k];
+    for (size_t k = 0; k < w->n_chunks; k++) {
+        struct chunk *b = &w->chunks[k];
         size_t n = b->n;
         if (rc == 0)
-            rc = batch_hear(w, b, err);
-        else if (batch_is_queued(b))
-            batch_mark(w, b, TASK_DONE);
+            rc = chunk_hear(w, b, err);
+        else if (chunk_is_queued(b))
+            chunk_mark(w, b, TASK_DONE);
         else
-            batch_doubt(w, b);
+            chunk_doubt(w, b);
         if (rc == 0 && w->state[b->first] == TASK_DONE) {
             done += n;
             if (w->q->fn != NULL)
@@ -486,7 +486,7 @@ static int window_queue(struct window *w, struct stint_err *err)
             tries = news = 0;
         }
         if (w->last.code == STINT_OK && (w->heard > 0 || ++news < NEWS_MAX))
-            continue; /* more batches, or other parts: no reason to wait */
+            continue; /* more chunks, or other parts: no reason to wait */
         if (client_pause(w->q->s, ++tries, until_ms))
             return err_set(err, w->last.code ? w->last.code : STINT_BUSY, "%s",
                            w->last.code ? w->last.text
@@ -520,6 +520,6 @@ int queue_send(struct queueing *q, struct stint_err *err)
     }
     free(w.state);
     free(w.next);
-    free(w.batches);
+    free(w.chunks);
     return rc;
 }

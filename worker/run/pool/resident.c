@@ -19,7 +19,7 @@
 #include "text/utf8.h"
 
 #define DRAIN_READS 32    /* of what is left at the end */
-#define BATCH_BYTES 32768 /* of frames in one write */
+#define WRITE_BYTES 32768 /* of frames in one write */
 #define NAP_US      400
 #define SHOWN_BYTES 400 /* logged of output between runs */
 
@@ -206,7 +206,7 @@ static int unsent_write(struct resident *r)
     size_t n = socket_write(r, r->unsent.data, r->unsent.len);
     r->unsent.len -= n;
     memmove(r->unsent.data, r->unsent.data + n, r->unsent.len);
-    if (r->unsent.len == 0 && r->unsent.cap > 2 * BATCH_BYTES)
+    if (r->unsent.len == 0 && r->unsent.cap > 2 * WRITE_BYTES)
         buf_close(&r->unsent);
     /* Each time: libevent does not add an event while it is active. */
     if (r->unsent.len > 0)
@@ -251,7 +251,7 @@ void resident_send(struct resident *r, const struct buf *frame)
 
 void resident_send_soon(struct resident *r, const struct buf *frame)
 {
-    unsent_add(r, frame, BATCH_BYTES);
+    unsent_add(r, frame, WRITE_BYTES);
 }
 
 /* ---- The end ------------------------------------------------------------- */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Starts, reports and releases tasks in hand, many in one call. A batch that
+/* Starts, reports and releases held tasks, many in one call. A chunk that
  * got no reply is sent again. */
 #include "calls/calls.h"
 
@@ -15,7 +15,7 @@
 #define MEMBERS_MAX   150 /* of batches in a report: each may end its own */
 #define ZONE_LABEL    " !zone"
 
-struct batch {
+struct chunk {
     struct worker *worker;
     struct worker_group *group;
     enum script_id script;
@@ -24,10 +24,10 @@ struct batch {
     struct held *held[BATCH_TASKS_MAX];
 };
 
-static struct batch *batch_new(struct worker *w, struct worker_group *g,
+static struct chunk *chunk_new(struct worker *w, struct worker_group *g,
                                enum script_id script)
 {
-    struct batch *b = malloc(sizeof(*b));
+    struct chunk *b = malloc(sizeof(*b));
     check(b != NULL);
     b->worker = w;
     b->group = g;
@@ -39,10 +39,10 @@ static struct batch *batch_new(struct worker *w, struct worker_group *g,
 
 /* ---- The reply ----------------------------------------------------------- */
 
-static void on_batch(const struct redisReply *reply,
+static void on_chunk(const struct redisReply *reply,
                      const struct stint_err *err, void *arg)
 {
-    struct batch *b = arg;
+    struct chunk *b = arg;
     struct worker *w = b->worker;
     int is_start = b->script == SCRIPT_START;
     w->redis.sending--;
@@ -79,7 +79,7 @@ static void on_batch(const struct redisReply *reply,
 /* ---- The call ------------------------------------------------------------ */
 
 /* Texts of the form "WORD @FUNCTION", which tell Redis whose run it counts.
- * Most tasks of a batch have the same text as the one before, and share it. */
+ * Most tasks of a chunk have the same text as the one before, and share it. */
 struct labels {
     char *room, *at; /* the texts, one behind the other */
     const char *last;
@@ -88,16 +88,16 @@ struct labels {
 };
 
 /* What a task's label says: its status for report, else its ticket. */
-static const char *batch_word(const struct batch *b, const struct held *h)
+static const char *chunk_word(const struct chunk *b, const struct held *h)
 {
     return b->script == SCRIPT_REPORT ? h->status : h->record.ticket;
 }
 
-static void labels_init(struct labels *l, const struct batch *b)
+static void labels_init(struct labels *l, const struct chunk *b)
 {
     size_t cap = 1;
     for (int i = 0; i < b->n; i++)
-        cap += strlen(batch_word(b, b->held[i])) +
+        cap += strlen(chunk_word(b, b->held[i])) +
                strlen(b->held[i]->type->name) + sizeof(ZONE_LABEL);
     *l = (struct labels){.room = malloc(cap)};
     check(l->room != NULL);
@@ -132,7 +132,7 @@ static const char *labels_add_zone(struct labels *l, const struct held *h)
     return text;
 }
 
-static const char *labels_add_ticket(struct labels *l, const struct batch *b,
+static const char *labels_add_ticket(struct labels *l, const struct chunk *b,
                                      const struct held *h)
 {
     if (b->script == SCRIPT_START)
@@ -142,7 +142,7 @@ static const char *labels_add_ticket(struct labels *l, const struct batch *b,
     return h->lacks_zone ? labels_add_zone(l, h) : h->record.ticket;
 }
 
-static void batch_call(struct batch *b)
+static void chunk_call(struct chunk *b)
 {
     struct worker *w = b->worker;
     struct args a;
@@ -165,16 +165,16 @@ static void batch_call(struct batch *b)
     }
     w->redis.sending++;
     b->group->sending++;
-    script_call(w->redis.caller, b->script, b->group->name, &a, on_batch, b);
+    script_call(w->redis.caller, b->script, b->group->name, &a, on_chunk, b);
     args_close(&a);
     free(l.room);
 }
 
-/* Calls, unless the batch is empty. */
-static void batch_send(struct batch *b)
+/* Calls, unless the chunk is empty. */
+static void chunk_send(struct chunk *b)
 {
     if (b->n > 0)
-        batch_call(b);
+        chunk_call(b);
     else
         free(b);
 }
@@ -187,7 +187,7 @@ static size_t limits_bytes(const struct held *h)
 
 void call_start(struct worker *w, struct worker_group *g, int n)
 {
-    struct batch *b = batch_new(w, g, SCRIPT_START);
+    struct chunk *b = chunk_new(w, g, SCRIPT_START);
     struct held *next;
     size_t bytes = 0;
     for (struct held *h = w->held.in[HELD_ASSIGNED].first;
@@ -202,7 +202,7 @@ void call_start(struct worker *w, struct worker_group *g, int n)
         held_move(&w->held, h, HELD_STARTING);
         b->held[b->n++] = h;
     }
-    batch_send(b);
+    chunk_send(b);
 }
 
 /* Sends tasks that are DONE: those with a status to report, or those
@@ -210,7 +210,7 @@ void call_start(struct worker *w, struct worker_group *g, int n)
 static void done_send(struct worker *w, struct worker_group *g,
                       enum script_id script, int with_offer)
 {
-    struct batch *b = batch_new(w, g, script);
+    struct chunk *b = chunk_new(w, g, script);
     b->with_offer = with_offer;
     int has_status = script == SCRIPT_REPORT;
     struct held *next;
@@ -231,7 +231,7 @@ static void done_send(struct worker *w, struct worker_group *g,
         held_move(&w->held, h, HELD_SENT);
         b->held[b->n++] = h;
     }
-    batch_send(b);
+    chunk_send(b);
 }
 
 void call_report(struct worker *w, struct worker_group *g, int with_offer)
