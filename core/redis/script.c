@@ -152,7 +152,8 @@ static int script_load_one(struct script_caller *c, const char *key,
 }
 
 /* Sends the script to the node of `key` if c->lacks names it. */
-static void script_supply(struct script_caller *c, enum script_id id, const char *key)
+static void script_supply(struct script_caller *c, enum script_id id,
+                          const char *key)
 {
     if (!c->no_functions || !c->lacks[id])
         return;

@@ -163,7 +163,8 @@ static const struct subcommand {
     const char *options; /* those that it takes, each between blanks */
 } subcommands[] = {
     {"list", schedules_list_run, " group trouble "},
-    {"sync", schedules_sync_run, " owner dry-run yes allow-empty keep-newer release "},
+    {"sync", schedules_sync_run,
+     " owner dry-run yes allow-empty keep-newer release "},
     {"forget", schedules_forget_run, " owner "},
     {"import", schedules_import_run, " group config timezone user-column "},
 };
