@@ -11,6 +11,7 @@ local simple = require 'task.simple'
 local damage = require 'features.damage'
 local events = require 'features.events'
 local hooks = require 'features.hooks'
+local limits = require 'features.limits'
 local measures = require 'features.measures'
 
 local byte, find, list = string.byte, string.find, writer.list
@@ -136,7 +137,7 @@ function assignment.take_simple(a, due, from)
     end
     local last = math.min(#ids, from - 1 - a.taken + (held == a.running and a.n_run or a.n_wanted))
     local i, n_held, n_states, n_reply = from, #held, #states, #reply
-    local text, score, batch, rules, due_at, tail, stop_time, record
+    local text, score, batch, rules, due_at, tail, stop_time, line, record
     local tally, event, expiry
     -- Neighbours often have the same record or the same function, and then share the work on it.
     local first = from -- the first of the tasks that share both
@@ -155,10 +156,14 @@ function assignment.take_simple(a, due, from)
             first = i
             if is_new then
                 text, score, batch = texts[i], scores[i], its_batch
-                rules, due_at, tail, stop_time = simple.read_queued(text, score, batch)
-                if not rules or stop_time and stop_time + 0 < a.now then
+                local under, running
+                rules, due_at, tail, stop_time, line, under, running =
+                    simple.read_queued(text, score, batch)
+                if not rules or stop_time and stop_time + 0 < a.now
+                    or line and under ~= limits.settings_of(w, line) then
                     break
                 end
+                tail = running and held == a.running and running or tail
                 record = status .. a.holder .. due_at .. ' ' .. start .. ' 0' .. tail
                 expiry = stop_time and held == a.running and list(w, 'ZREM', a.base .. keys.EXPIRY)
             end
@@ -174,6 +179,13 @@ function assignment.take_simple(a, due, from)
         i, n_held, n_states, n_reply = i + 1, n_held + 1, n_states + 2, n_reply + 3
         if expiry then
             expiry[#expiry + 1] = id
+        end
+        if line then
+            limits.charge(w, line)
+            last = w.is_spent and 0 or last
+            if held == a.running then
+                limits.count_start(w, id, line, a.fence, a.now)
+            end
         end
         if event then
             event[#event + 1] = id

@@ -80,7 +80,7 @@ end
 local function decide(a, id, score, text, task)
     local r = text and records.decode(text) or records.fresh(score, task)
     if r.limits then
-        limits.charge(a.w, r)
+        limits.charge(a.w, r.limits)
     end
     if not task or task == damage.LOST or r.status == 'BROKEN' then
         fail_damaged(a, id, r, task)

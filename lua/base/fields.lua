@@ -55,7 +55,7 @@ fields.NAMES = {
 -- The keys of the fields that task/simple.lua and fast/ can handle.
 fields.SIMPLE = {
     begin = true, expire = true, queued = true, retry = true, delay = true,
-    backoff = true, cap = true, level = true, ttl = true, discard = true,
+    backoff = true, cap = true, level = true, ttl = true, turn = true, discard = true,
     crashes = true, seal = true, parents = true, kids = true, caller = true,
     callrest = true, detached = true, unique = true, hold = true, since = true,
     dup = true, batch = true

@@ -67,17 +67,16 @@ function turns.next_turn(key, due, id)
     return turn_behind(last_due_at(key, due), id)
 end
 
--- Works like next_turn(), but asks Redis only once in a call for each set and time. So use it
--- only before the writer `w` has written anything. The second result is a true value if the set
--- has a task that will come before the task `id`.
-function turns.stored_turn(w, key, due, id)
-    w.last_due = w.last_due or {}
-    local last = w.last_due[due .. key]
-    if not last then
+-- Finds the last task in the sorted set `key` that is due by the time `due`, a number. Returns its
+-- id, or nil. If that task is due in the same ms, its turn follows.
+function turns.last_by(key, due)
+    local last = redis.pcall('ZRANGE', key, '-1', '-1', 'WITHSCORES') -- the usual answer
+    local score = last[1] and last[2] + 0
+    if score and score >= due + 1 or not score and last.err then
         last = last_due_at(key, due, '-inf')
-        w.last_due[due .. key], w.checked[key] = last, true
+        score = last[1] and last[2] + 0
     end
-    return last[1] and last[2] + 0 >= due + 0 and turn_behind(last, id) or 0, last[1]
+    return last[1], score and score >= due and turns.turn_of(score)
 end
 
 return turns

@@ -286,8 +286,8 @@ local completed_function = memo.of(function(ending)
 end)
 
 -- Ends one task whose run has COMPLETED. All fields of its record must be simple
--- (schema/record.toml), and it must have no batch, unique key or children. Returns the reply of
--- report.
+-- (schema/record.toml), and it must have no batch, unique key or children. No task may wait for
+-- its slots. Returns the reply of report.
 function lone.report(base, worker, argv, now, now_us)
     local id, ticket, fn, k = argv[4], argv[5], completed_function(argv[6]), keys.of(base)
     if not fn then
@@ -299,8 +299,10 @@ function lone.report(base, worker, argv, now, now_us)
         return nil
     end
     local time, now_text = clock_texts(now_us)
-    local text, rules, start, unique_key = simple.ended(old, from, 'COMPLETED', now_text)
-    if not text or unique_key or rules.batch or rules.has_children then
+    local text, rules, start, unique_key, line = simple.ended(old, from, 'COMPLETED', now_text)
+    local names = line and limits.names(line)
+    if not text or unique_key or rules.batch or rules.has_children
+        or names and limits.are_awaited(base, names) then
         return nil
     end
     local outcome = rules.discard_results and '' or argv[7]
@@ -309,6 +311,9 @@ function lone.report(base, worker, argv, now, now_us)
     end
     text = waiter and text .. ' woke=' .. waiter or text
     redis.call('HSET', k.STATE, id, text)
+    for i = 1, names and #names or 0 do -- A key of a wrong type holds no slots.
+        redis.pcall('ZREM', base .. keys.SLOTS_OF .. names[i], id)
+    end
     if waiter then -- Send a small result along, so that the waiting client need not fetch it.
         watch.post(base, waiter,
                    #outcome < bounds.LARGE and id .. '\n' .. text .. '\n' .. outcome or id)

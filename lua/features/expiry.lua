@@ -31,7 +31,7 @@ function expiry.expire_due(w, now, limit)
             n = i - 1
             break
         elseif r and r.limits then
-            limits.charge(w, r)
+            limits.charge(w, r.limits)
         end
         if r and r.parked and tasks[i] == reads.HEAD then
             -- The task is parked, so its queue is named after its function. Read the large

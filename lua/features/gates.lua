@@ -3,8 +3,8 @@
 -- open_gates(), at the end of the file.
 --
 -- Nothing polls the lines. The set :gates lists what has to be looked at, and when (see
--- limits.touch). A call that frees a slot adds the limit to it, and a task that is due later
--- adds its line, with the time when the task is due.
+-- limits.touch). For example, a task that is due later adds its line, with the time when the task
+-- is due. A call that frees a slot looks at the limit itself, as far as its budget goes.
 --
 -- If the first task of a line cannot pass, the line waits at the one limit that stops it. The
 -- three rules below ensure that no line waits for ever. tests/model/limits.pml checks them.
@@ -40,12 +40,14 @@ local records = require 'base.records'
 local turns = require 'base.turns'
 local writer = require 'base.writer'
 local placement = require 'task.placement'
+local simple = require 'task.simple'
 local limits = require 'features.limits'
 local obstacles = require 'features.obstacles'
 
-local byte, match, sub = string.byte, string.match, string.sub
+local byte, find, match, sub = string.byte, string.find, string.match, string.sub
 
-local GATES_STEP = 20    -- how many looks a call takes; each costs about 20 us
+local GATES_STEP = 40    -- the budget of a call for its looks; each unit costs about 15 us
+local LOOK_COST = 2      -- of a look; one at a line that is alone costs 1
 local LINES_STEP = 50    -- how many lines one look at an entry *LINE adds to :gates
 local STARTS_STEP = 1000 -- how many outdated entries of :starts:LIMIT one look deletes
 local HOLDERS_STEP = 5   -- how many tasks of each limit free_old_slots reads
@@ -209,20 +211,26 @@ local function score_at_end(w, key, id, now)
 end
 
 -- Takes the record of a task in `line`, as text, and the task's score there. Returns the text of
--- the record with which the task has its slots, and the decoded record. Returns nil if the record
--- says that the task does not belong in this line.
+-- the record with which the task has its slots, and the decoded record, or only its rules if the
+-- task is simple. Returns nil if the record says that the task does not belong in this line.
 --
 -- A client that is about to stop many tasks first sets r.doomed_until on them
 -- (verbs/change/postpone_task.lua). Such a task does not pass, and blocks its line. The results
 -- are then nil, nil and that time.
 local function with_slots(w, line, text, score, now)
+    local turn = find(score, '.', 1, true) and turns.turn_of(score) or 0
+    local ending = limits.pair_of(line)
+    local rules = text and sub(text, -#ending) == ending
+        and simple.read_queued(sub(text, 1, -#ending - 1))
+    if rules then
+        return text .. limits.pairs_of_slots(w, line, turn, now), rules
+    end
     local r = text and records.decode(text)
     if not r or limits.line_of(r) ~= line then
         return nil
     elseif r.doomed_until and tonumber(r.doomed_until) > now then
         return nil, nil, tonumber(r.doomed_until)
     end
-    local turn = turns.turn_of(score)
     r.turn_in_line = r.keeps_place and 'first' or turn > 0 and num(turn) or nil
     r.passed_under, r.slot, r.keeps_place = limits.settings_of(w, r.limits), num(now), nil
     return records.encode(r), r
@@ -230,7 +238,11 @@ end
 
 -- Returns the queue that the task with the record `r` enters, and makes it known to workers.
 local function queue_for(w, r, now)
+    if r == w.last_rules then
+        return w.last_queue
+    end
     local queue, level = placement.queued_set(w.base, r)
+    w.last_rules, w.last_queue = r, queue
     if not w.queue_ends[queue] then
         if level then
             redis.call('ZADD', w.base .. keys.LEVELS, r.priority or '0', level)
@@ -400,26 +412,26 @@ local function look_at_line(w, line, now, found_at)
 end
 
 -- Handles the entry +LIMIT: looks at the lines that wait at the limit, one after the other, until
--- the limit stops a line or no line is left. Takes at most `budget` looks, and returns how many
--- it has taken.
+-- the limit stops a line, no line is left, or the budget is used up. Returns what that has cost.
 local function look_at_limit(w, name, now, budget)
-    local key = w.base .. keys.ARRIVALS_OF .. name
-    for n = 1, budget do
+    local key, cost = w.base .. keys.ARRIVALS_OF .. name, 0
+    while cost < budget do
         local line = redis.call('ZRANGE', key, '0', '0')[1]
         if not line then
             gates.forget_starts(w, name, now)
-            return math.max(n - 1, 1)
+            return math.max(cost, 1)
         end
         local waits_at, _, is_alone = look_at_line(w, line, now, name)
+        cost = cost + (is_alone and 1 or LOOK_COST)
         if waits_at == name then
             if not is_alone then
                 gates.forget_starts(w, name, now)
             end
-            return n
+            return cost
         end
     end
-    redis.call('ZADD', w.base .. keys.GATES, num(now), '+' .. name)
-    return budget
+    look_again(w, '+' .. name, now)
+    return cost
 end
 
 -- Handles the entry *LINE: adds to :gates the next LINES_STEP lines whose names come after
@@ -451,7 +463,7 @@ local function look_at_parked(w, id, now)
     end
 end
 
--- Handles one entry of :gates with at most `budget` looks. Returns how many it has taken.
+-- Handles one entry of :gates within the budget. Returns what that has cost.
 local function handle(w, entry, now, budget)
     local kind, name = byte(entry), sub(entry, 2)
     if kind == LIMIT then
@@ -468,27 +480,42 @@ local function handle(w, entry, now, budget)
             look_again(w, '+' .. waited_at, now)
         end
     end
-    return 1
+    return LOOK_COST
 end
 
--- Handles the due entries of :gates, oldest first, with at most GATES_STEP looks. If entries
--- remain, this wakes a worker when the first of them is due, and that worker's call of assign
--- continues the work.
+-- Passes on the slots that the call has given back (save_freed in features/limits.lua). Returns
+-- what is left of the budget.
+local function pass_on(w, now, budget)
+    local names = w.opened
+    for i = 1, #names do
+        budget = budget - look_at_limit(w, names[i], now, budget)
+    end
+    if w.has_reminder then
+        redis.call('ZREM', w.base .. keys.GATES, '*')
+    end
+    w.opened, w.has_reminder = nil, nil
+    return budget
+end
+
+-- Passes on the slots that the call has given back, and then handles the due entries of :gates,
+-- oldest first, until GATES_STEP is used up. If entries remain, this wakes a worker when the first
+-- of them is due, and that worker's call of assign continues the work.
 --
--- If very many entries are due, half of the looks go to the newest ones. Otherwise a million
+-- If very many entries are due, half of the budget goes to the newest ones. Otherwise a million
 -- new lines would delay the tasks of every other limit.
 function gates.open_gates(w, now)
     local key, budget, at = w.base .. keys.GATES, GATES_STEP, num(now)
-    w.followers_left, w.queue_ends = FOLLOWERS_STEP, {}
-    if w.gate_entries then
-        limits.save_gate_entries(w, now)
+    w.followers_left, w.queue_ends, w.last_rules = FOLLOWERS_STEP, {}, nil
+    if w.opened then
+        budget = pass_on(w, now, budget)
     end
-    local is_crowded -- whether very many entries are due; nil until half of the looks are used
+    local is_crowded -- whether very many entries are due; nil until half of the budget is used
     while budget > 0 do
         if is_crowded == nil and budget <= GATES_STEP / 2 then
             is_crowded = redis.call('ZCOUNT', key, '-inf', at) > bounds.STEP
         end
-        local most = num(is_crowded == nil and budget - GATES_STEP / 2 or budget)
+        local most = num(math.ceil((is_crowded == nil and budget - GATES_STEP / 2 or budget)
+                                   / LOOK_COST))
         local entries = is_crowded
             and redis.call('ZRANGE', key, at, '-inf', 'BYSCORE', 'REV', 'LIMIT', '0', most)
             or redis.call('ZRANGEBYSCORE', key, '-inf', at, 'LIMIT', '0', most)

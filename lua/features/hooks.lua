@@ -271,11 +271,8 @@ function hooks.check_types(w)
 end
 
 function hooks.before_write(w, now)
-    if w.freed then
-        limits.touch_freed(w)
-    end
-    if w.gate_entries then
-        limits.save_gate_entries(w, now)
+    if w.gate_entries or w.freed or w.started then
+        limits.save(w, now)
     end
 end
 
@@ -307,10 +304,10 @@ function hooks.after_write(w, now)
     if w.batches then
         batch_mail.deliver(w, now)
     end
-    if w.freed then
-        limits.touch_freed(w)
+    if w.gate_entries or w.freed then
+        limits.save(w, now)
     end
-    if w.gate_entries or w.is_gated then
+    if w.is_gated then
         gates.open_gates(w, now)
     end
 end

@@ -58,7 +58,7 @@ local placement = require 'task.placement'
 local format, match = string.format, string.match
 
 local NAMES_STEP = 40   -- how many limits the tasks of one call may name; each costs up to 80 us
-local SINGLE_READS = 3  -- how many limits a call reads one by one: see stored_values()
+local SINGLE_READS = 3  -- how many limits a call reads one by one: see read_limit()
 local SMALL_HASH = 32   -- entries of :limits
 local NOT_STARTED = '0' -- the score in :slots of a task whose run has not begun
 -- w.gate_entries has this value for a line, instead of true, once the call has added that line to
@@ -125,10 +125,15 @@ local combined_values = memo.of(function(text)
     return limit
 end)
 
--- Returns the entries of NAME and of NAME/KEY in :limits, joined by a blank. A call that meets many
--- keys reads the whole hash instead, if that is small.
-local function stored_values(w, name)
-    local key, plain = w.base .. keys.LIMITS, plain_name(name)
+-- Reads the values of a limit for limits.of(). A call that meets many keys reads the whole of
+-- :limits, if that is small. Then the keys without an entry of their own share the values of NAME.
+local function read_limit(w, name)
+    local stored, plain = w.stored_limits, plain_name(name)
+    if stored then
+        return not stored[name] and name ~= plain and limits.of(w, plain)
+            or combined_values((stored[plain] or '') .. ' ' .. (stored[name] or ''))
+    end
+    local key = w.base .. keys.LIMITS
     w.n_limits_read = (w.n_limits_read or 0) + 1
     if w.n_limits_read == SINGLE_READS + 1 and redis.call('HLEN', key) <= SMALL_HASH then
         local all = redis.call('HGETALL', key)
@@ -136,12 +141,10 @@ local function stored_values(w, name)
         for i = 1, #all, 2 do
             w.stored_limits[all[i]] = all[i + 1]
         end
-    end
-    if w.stored_limits then
-        return (w.stored_limits[plain] or '') .. ' ' .. (w.stored_limits[name] or '')
+        return read_limit(w, name)
     end
     local values = redis.call('HMGET', key, plain, name)
-    return (values[1] or '') .. ' ' .. (values[2] or '')
+    return combined_values((values[1] or '') .. ' ' .. (values[2] or ''))
 end
 
 -- Returns the values that apply to a limit, and caches them for the call:
@@ -154,10 +157,11 @@ end
 -- The caller must not change this table. NAME/KEY inherits each value that it lacks from NAME.
 -- A stored 0 means "no limit", and is returned as nil.
 function limits.of(w, name)
-    w.limits = w.limits or {}
-    local limit = w.limits[name]
+    local known = w.limits
+    local limit = known and known[name]
     if not limit then
-        limit = combined_values(stored_values(w, name))
+        w.limits = known or {}
+        limit = read_limit(w, name)
         w.limits[name] = limit
     end
     return limit
@@ -183,6 +187,14 @@ function limits.settings_of(w, line)
         w.line_settings[line] = restricts and table.concat(texts, '+') or false
     end
     return w.line_settings[line] or nil
+end
+
+-- Returns the pairs that the text of a record gains after its limits when the task passes them.
+-- `turn` is the task's turn in its line.
+function limits.pairs_of_slots(w, line, turn, now)
+    local settings = limits.settings_of(w, line)
+    local text = settings and ' slot=' .. num(now) .. ' under=' .. settings or ' slot=' .. num(now)
+    return turn > 0 and text .. ' stood=' .. num(turn) or text
 end
 
 -- Returns true if the present `value` of a limit is stricter than its old value `was`. `was` is
@@ -232,11 +244,11 @@ end
 
 -- ---- The work of a call -----------------------------------------------------------
 
--- Counts the task's limits against the budget of the call, and sets w.is_spent when the
+-- Counts a task's limits against the budget of the call, and sets w.is_spent when the
 -- budget is used up. A verb that chooses its own tasks, such as assign, then takes no further
 -- task.
-function limits.charge(w, r)
-    w.n_limits = (w.n_limits or 0) + #limits.names(r.limits)
+function limits.charge(w, line)
+    w.n_limits = (w.n_limits or 0) + #limits.names(line)
     w.is_spent = w.n_limits >= NAMES_STEP
 end
 
@@ -260,25 +272,58 @@ function limits.are_awaited(base, names)
     return #sets > 1000 or redis.call('EXISTS', unpack(sets)) > 0
 end
 
--- Asks for a look at the limits in w.freed, where the call has given slots back. Only a line that
--- waits there can use those slots, so usually no look is needed.
-function limits.touch_freed(w)
-    if limits.are_awaited(w.base, w.freed) then
-        for i = 1, #w.freed do
-            limits.touch(w, '+' .. w.freed[i])
-        end
+-- w.freed and w.started collect the changes of the sets :slots, which cost less here than in the
+-- writer. Each is a list of limits, and also maps each of them to the arguments of its command.
+local function arguments_for(changes, name)
+    local arguments = changes[name]
+    if not arguments then
+        arguments = {nil, nil}
+        changes[name], changes[#changes + 1] = arguments, name
     end
-    w.freed = nil
+    return arguments
 end
 
--- Adds the entries that touch() has collected to :gates, due now. The flush calls this before the
--- call's other writes. So if an error stops the script halfway, the next call still finds the
--- entries, and no waiting task is forgotten.
-function limits.save_gate_entries(w, now)
-    local base = w.base
+-- A key of a wrong type holds no slots, and lets no task pass. So its error is ignored here.
+local function write_slots(base, command, changes)
+    for i = 1, #changes do
+        local key, arguments = base .. keys.SLOTS_OF .. changes[i], changes[changes[i]]
+        local n = #arguments
+        for at = 1, n, 1000 do -- unpack() fails on very long lists
+            redis.pcall(command, key, unpack(arguments, at, at + 999 < n and at + 999 or n))
+        end
+    end
+end
+
+local function check_gate_keys(base)
     writer.check_type(base .. keys.GATES, 'zset')
     writer.check_type(base .. keys.LINES, 'zset')
     writer.check_type(base .. keys.WAKE, 'zset')
+end
+
+-- Removes the slots that the call has given back. If lines wait for them, this lists their limits
+-- in w.opened, and features/gates.lua passes the slots on at the end of the call. Until then :gates
+-- has the entry "*", so that no waiting task is forgotten if an error stops the script.
+local function save_freed(w, now)
+    local freed = w.freed
+    if limits.are_awaited(w.base, freed) then
+        if not w.is_gated then
+            check_gate_keys(w.base)
+        end
+        w.has_reminder = w.has_reminder
+            or redis.call('ZADD', w.base .. keys.GATES, 'NX', num(now), '*') == 1
+        w.opened, w.is_gated = w.opened or {}, true
+        for i = 1, #freed do
+            w.opened[#w.opened + 1] = freed[i]
+        end
+    end
+    write_slots(w.base, 'ZREM', freed)
+    w.freed = nil
+end
+
+-- Adds the entries that touch() has collected to :gates, due now.
+local function save_gate_entries(w, now)
+    local base = w.base
+    check_gate_keys(base)
     local entries, at = {}, num(now)
     for entry in pairs(w.gate_entries) do
         entries[#entries + 1], entries[#entries + 2] = at, entry
@@ -288,6 +333,22 @@ function limits.save_gate_entries(w, now)
                    unpack(entries, i, math.min(i + 999, #entries)))
     end
     w.gate_entries, w.is_gated = nil, true -- is_gated makes the flush call gates.open_gates
+end
+
+-- Writes what the call has collected for :gates and :slots. The flush calls this before the call's
+-- other writes. So if an error stops the script halfway, the next call still finds the entries of
+-- :gates, and no waiting task is forgotten.
+function limits.save(w, now)
+    if w.gate_entries then
+        save_gate_entries(w, now)
+    end
+    if w.freed then
+        save_freed(w, now)
+    end
+    if w.started then
+        write_slots(w.base, 'ZADD', w.started)
+        w.started = nil
+    end
 end
 
 -- ---- The tasks that wait ----------------------------------------------------------
@@ -348,27 +409,40 @@ end
 function limits.look_at_naming(w, lines)
     local sets, is_listed = {}, {}
     for _, line in pairs(lines) do
-        for _, name in ipairs(limits.names(line)) do
-            if not is_listed[name] then
-                sets[#sets + 1], is_listed[name] = w.base .. keys.NAMING_OF .. name, true
+        local names = limits.names(line)
+        for i = 1, #names do
+            if not is_listed[names[i]] then
+                sets[#sets + 1], is_listed[names[i]] = w.base .. keys.NAMING_OF .. names[i], true
             end
         end
     end
-    w.lacks_naming = #sets > 1 and #sets <= 1000 and redis.call('EXISTS', unpack(sets)) == 0
+    w.lacks_naming = #sets <= 1000 and redis.call('EXISTS', unpack(sets)) == 0
 end
 
--- Does the work of next_turn() for one limit, and for the tasks that Redis has. The second result is
--- true if one of those stands before the task in its own line.
-local function stored_turn(w, name, id, r, due, now)
-    local turn, ahead = turns.stored_turn(w, w.base .. keys.LINE_OF .. name, due, id)
+-- Returns the turn that puts the task `id` after the tasks in the queue of its priority that are
+-- due now. A call reads each queue only once.
+local function turn_in_queue(w, id, priority, now)
+    w.queue_lasts = w.queue_lasts or {}
+    local last = w.queue_lasts[priority or '0']
+    if not last then
+        local key = placement.queued_set(w.base, {priority = priority})
+        last, w.checked[key] = {turns.last_by(key, now)}, true
+        w.queue_lasts[priority or '0'] = last
+    end
+    return last[2] and turns.turn_after(last[2], last[1], id) or 0
+end
+
+-- Returns the turn that puts the task `id` after the stored tasks in the order of the limit. `due`
+-- is a number. The second result is a true value if a task stands before it in :line:LIMIT.
+local function turn_in_order(w, id, name, due)
+    local key = w.base .. keys.LINE_OF .. name
+    local ahead, its_turn = turns.last_by(key, due)
+    local turn = its_turn and turns.turn_after(its_turn, ahead, id) or 0
+    w.checked[key] = true
     if not w.lacks_naming then
-        turn = math.max(turn, (turns.stored_turn(w, w.base .. keys.NAMING_OF .. name, due, id)))
+        turn = math.max(turn, turns.next_turn(w.base .. keys.NAMING_OF .. name, num(due), id))
     end
-    if due == num(now) then
-        local queue = r.priority and placement.queued_set(w.base, {priority = r.priority})
-        turn = math.max(turn, (turns.stored_turn(w, queue or w.base .. keys.QUEUED, due, id)))
-    end
-    return turn, ahead and name == r.limits
+    return turn, ahead
 end
 
 -- Returns the turn (base/turns.lua) for a new task with limits. `due` is the ms in which the task
@@ -390,14 +464,17 @@ function limits.next_turn(w, id, r, due, now)
         own.turn, own.id = turns.turn_after(own.turn, own.id, id), id
         return own
     end
-    own = {turn = 0, id = id, line = line, is_behind = false}
+    local ms = due == num(now) and now or due + 0
+    own = {turn = ms == now and turn_in_queue(w, id, r.priority, now) or 0, id = id, line = line,
+           is_behind = false, score = false}
     for i = 1, #names do
-        local name, turn = names[i]
+        local name, turn, ahead = names[i]
         local last = last_of[name]
         if last then
             turn = turns.turn_after(last.turn, last.id, id)
         else
-            turn, own.is_behind = stored_turn(w, name, id, r, due, now)
+            turn, ahead = turn_in_order(w, id, name, ms)
+            own.is_behind = ahead and name == line
         end
         own.turn, last_of[name] = turn > own.turn and turn or own.turn, own
     end
@@ -418,28 +495,29 @@ function limits.end_seeking(w, id, r)
     r.sought_by = nil
 end
 
+-- Removes a task from the sets :slots of the limits of `line`. Other tasks may pass then.
+function limits.give_back(w, id, line)
+    local names = limits.names(line)
+    w.freed = w.freed or {}
+    for i = 1, #names do
+        local ids = arguments_for(w.freed, names[i])
+        ids[#ids + 1] = id
+    end
+end
+
 -- Takes away the task's slots, or its place in the order of its limits if it has no slots.
--- Other tasks may pass then: see touch_freed(). moves.leave() takes the task out of the line
--- itself.
+-- moves.leave() takes the task out of the line itself.
 function limits.free_slots(w, id, r)
-    local names, freed = limits.names(r.limits), w.freed or {}
+    local names = limits.names(r.limits)
+    limits.give_back(w, id, r.limits)
     if not r.slot then
         limits.touch(w, '=' .. line_name(r))
-    end
-    for i = 1, #names do
-        local name = names[i]
-        put(w, 'ZREM', w.base .. keys.SLOTS_OF .. name, id)
-        if not r.slot and (#names > 1 or r.keeps_place or r.parked) then
-            put(w, 'ZREM', w.base .. keys.NAMING_OF .. name, id)
+        for i = 1, (#names > 1 or r.keeps_place or r.parked) and #names or 0 do
+            put(w, 'ZREM', w.base .. keys.NAMING_OF .. names[i], id)
         end
-        freed[#freed + 1] = name
     end
-    w.freed = freed
-    if r.sought_by or r.keeps_place or r.passed_under or r.turn_in_line then
-        limits.end_seeking(w, id, r)
-        r.keeps_place, r.passed_under, r.turn_in_line = nil, nil, nil
-    end
-    r.slot = nil
+    limits.end_seeking(w, id, r)
+    r.slot, r.keeps_place, r.passed_under, r.turn_in_line = nil, nil, nil, nil
 end
 
 -- Returns true if a task that has its slots is *under way*, which means that its work has begun.
@@ -524,7 +602,9 @@ function limits.line_up(w, id, r, score)
         return
     end
     local names = limits.names(r.limits)
-    if r.slot then
+    if r.is_new == 'behind' and not names[2] then
+        return
+    elseif r.slot then
         for _, name in ipairs(names) do
             put(w, 'ZREM', w.base .. keys.SLOTS_OF .. name, id)
         end
@@ -556,21 +636,32 @@ function limits.line_up(w, id, r, score)
     end
 end
 
--- Records the start of the task's run: as its score in :slots of each limit, and in :starts of
+-- Records the start of a run: as its score in :slots of each limit of `line`, and in :starts of
 -- each limit that has a rate. Only now can such a limit work out when it will have room again. So
--- this also asks features/gates.lua, by touch(), to test the tasks that wait for that limit. A
--- workflow that wakes has started before, so no rate counts it.
-function limits.note_start(w, id, r, now)
-    r.passed_under, r.turn_in_line = nil, nil
-    for _, name in ipairs(limits.names(r.limits)) do
-        put(w, 'ZADD', w.base .. keys.SLOTS_OF .. name, num(now), id)
+-- this also asks features/gates.lua, by touch(), to test the tasks that wait for that limit. No
+-- rate counts a run without `fence`.
+function limits.count_start(w, id, line, fence, now)
+    local names, at = limits.names(line), num(now)
+    w.started = w.started or {}
+    for i = 1, #names do
+        local name = names[i]
+        local slots = arguments_for(w.started, name)
+        local n = #slots
+        slots[n + 1], slots[n + 2] = at, id
         if limits.of(w, name).rate then
-            if not r.is_waking then
-                put(w, 'ZADD', w.base .. keys.STARTS_OF .. name, num(now), r.fence .. ' ' .. id)
+            if fence then
+                put(w, 'ZADD', w.base .. keys.STARTS_OF .. name, at, fence .. ' ' .. id)
             end
             limits.touch(w, '+' .. name)
         end
     end
+end
+
+-- Does the same for the task with the record `r`. A workflow that wakes has started before, so no
+-- rate counts it.
+function limits.note_start(w, id, r, now)
+    limits.count_start(w, id, r.limits, not r.is_waking and r.fence, now)
+    r.passed_under, r.turn_in_line = nil, nil
     if r.is_waking then
         r.is_waking = nil
     end

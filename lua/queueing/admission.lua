@@ -108,8 +108,9 @@ function admission.check_limits(w, q)
         local line, replaced = q.lines[i], q.replaced[i]
         -- A task that replaces one with the same limits does not add to the waiting tasks.
         if line and not q.existing[i] and not (replaced and replaced.limits == line) then
-            for _, name in ipairs(limits.names(line)) do
-                count_against(w, q, i, name, counts)
+            local names = limits.names(line)
+            for k = 1, #names do
+                count_against(w, q, i, names[k], counts)
             end
         end
     end

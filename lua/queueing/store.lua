@@ -28,6 +28,7 @@ local hooks = require 'features.hooks'
 local limits = require 'features.limits'
 local newcomers = require 'features.newcomers'
 local unique = require 'features.unique'
+local admission = require 'queueing.admission'
 local alike = require 'fast.alike'
 
 local time_of = request.time_of
@@ -84,15 +85,18 @@ local function pairs_if_plain(q, i, start, due)
         and payloads.batch_of(task) == batch then
         return start ~= '+0' and needs_queued_time(q, due + 0) and ' queued=' .. num(q.now) or ''
     end
+    rules = q.lines[i] and admission.parse_limits(rules).rest or rules
     return rules == q.rules[i] and simple.first_pairs(rules, due, num(q.now))
 end
 
 -- Stores the plain task i, and perhaps following tasks that are like it (fast/alike.lua). `tail`
--- has the pairs of its record. Returns the index of the last task that it has stored.
-local function store_plain(w, q, out, i, start, due, tail)
-    local id, fn, queued, states = q.ids[i], q.argv[6 * i + FUNCTION], out.queued, out.states
-    local row = join_row(q, out, queued.key, start, due, id)
-    if due ~= out.last_due then
+-- has the pairs of its record. A task that waits for its limits comes with its `row` and the
+-- writer's list for its `line`. Returns the index of the last task that it has stored.
+local function store_plain(w, q, out, i, start, due, tail, row, line)
+    local id, fn = q.ids[i], q.argv[6 * i + FUNCTION]
+    local queued, states = line or out.queued, out.states
+    row = row or join_row(q, out, queued.key, start, due, id)
+    if due ~= out.last_due and not line then
         out.last_due, out.first_due = due, math.min(out.first_due or 2 ^ 52, due + 0)
     end
     local n = #queued
@@ -109,7 +113,9 @@ local function store_plain(w, q, out, i, start, due, tail)
     if out.event then
         out.event[#out.event + 1] = id
     end
-    return out.alike_until > i and alike.store(q, out, i, row, queued, record, out.event) or i
+    -- fast/alike.lua neither gives slots, nor lists a task at each of several limits.
+    return out.alike_until > i and (not q.lines[i] or line and not limits.names(q.lines[i])[2])
+        and alike.store(q, out, i, row, queued, record, out.event) or i
 end
 
 -- Returns true if a task of the call was due before now. It would come before those that are due
@@ -144,6 +150,25 @@ local function meet_limits(w, q, i, r, due)
         row.is_behind = true
     end
     return row
+end
+
+-- Like store_plain, for a task with limits that is otherwise plain.
+local function store_limited(w, q, out, i, start, due, tail)
+    local line = q.lines[i]
+    local r = {status = 'QUEUED', limits = line, is_new = true}
+    local row = meet_limits(w, q, i, r, due)
+    if row.turn > 0 then
+        tail = simple.first_pairs(q.rules[i], due, num(q.now), num(row.turn))
+    end
+    tail = tail .. limits.pair_of(line)
+    if r.slot then
+        return store_plain(w, q, out, i, start, due,
+                           tail .. limits.pairs_of_slots(w, line, row.turn, q.now))
+    end
+    row.score = row.turn > 0 and turns.score_of(due, row.turn) or due
+    limits.line_up(w, q.ids[i], r, row.score)
+    return store_plain(w, q, out, i, start, due, tail, row,
+                       writer.list(w, 'ZADD', q.base .. keys.LINE_OF .. line))
 end
 
 -- Queues task i with the record `r`, and perhaps following tasks that are like it
@@ -235,7 +260,8 @@ function store.all_tasks(w, q)
             local start = q.argv[6 * i + START]
             local due = time_of(q, start)
             local tail = pairs_if_plain(q, i, start, due)
-            i = tail and store_plain(w, q, out, i, start, due, tail)
+            local store_text = q.lines[i] and store_limited or store_plain
+            i = tail and store_text(w, q, out, i, start, due, tail)
                 or store_with_record(w, q, out, i)
         end
         i = i + 1

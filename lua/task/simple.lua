@@ -1,7 +1,8 @@
--- The first run of a *simple* task: one whose record has only simple fields (schema/record.toml).
--- Most tasks are simple. Such a run changes the words at the head of the record, and its end adds
--- one count. So assign and report edit the text of the record, which costs a fifth of decoding and
--- encoding it. Any other run goes through task/moves.lua and the hooks.
+-- The first run of a *simple* task: one whose record has only simple fields (schema/record.toml),
+-- and perhaps limits at its end. Most tasks are simple. Such a run changes the words at the head of
+-- the record, and its end adds one count. So assign and report edit the text of the record, which
+-- costs a fifth of decoding and encoding it. Any other run goes through task/moves.lua and the
+-- hooks.
 --
 -- The rule that must not break: both ways leave the same data. tests/system/test_fast_paths.sh
 -- checks that.
@@ -48,6 +49,7 @@ local NO_RULES = rules_of('')
 --   2. the position of those rules in the text
 --   3. true if the record has a start_time
 --   4. its stop_time, and 5. its unique key, if it has them
+--   6. the position of its limits, if it has any. The caller has to check the text from there on
 local function read_pairs(text, from)
     local at, has_start_time, stop_time = from, false, nil
     while at <= #text do
@@ -66,8 +68,10 @@ local function read_pairs(text, from)
     end
     if at > #text then
         return NO_RULES, at, has_start_time, stop_time
-    elseif find(text, ' limits=', at, true) then
-        return nil
+    end
+    local limits_at = find(text, ' limits=', at, true)
+    if limits_at then
+        return rules_of(sub(text, at, limits_at - 1)), at, has_start_time, stop_time, nil, limits_at
     end
     local key_at, last = find(text, ' unique=', at, true)
     if not key_at then
@@ -78,43 +82,76 @@ local function read_pairs(text, from)
         sub(text, last + 1, after - 1)
 end
 
+-- Reads " limits=LINE slot=TIME" at text[at]. Returns LINE, the position of the slot, and that of
+-- the next pair if there is one. Returns nil if no slot follows the limits.
+local function read_slot(text, at)
+    local slot_at = find(text, ' ', at + 1, true)
+    if slot_at and find(text, ' slot=', slot_at, true) == slot_at then
+        return sub(text, at + #' limits=', slot_at - 1), slot_at, find(text, ' ', slot_at + 1, true)
+    end
+end
+
+-- Takes the pairs after the slot. Returns r.passed_under, unless they hold more than a pass leaves.
+local settings_in = memo.of(function(text)
+    return match(text, '^ under=(%S+)$') or match(text, '^ under=(%S+) stood=%d+$')
+end)
+
+local pairs_in_order = memo.of(function(rules)
+    return records.encode_pairs(records.decode_pairs(' ' .. rules))
+end)
+
 -- Returns the pairs for the record of a new task that has these rules, which must be valid, and is
 -- queued at `now_text` for the time `due`. All are text. Returns nil unless the task waits in the
--- main queue.
-function simple.first_pairs(rules, due, now_text)
+-- main queue. A task with limits may have a `turn`.
+function simple.first_pairs(rules, due, now_text, turn)
     local parsed = parse_rules(rules)
     if parsed.is_ordinary and not parsed.start_time and not parsed.priority then
-        return due == now_text and ' begin=' .. due .. parsed.text
-            or ' begin=' .. due .. ' queued=' .. now_text .. parsed.text
+        local text = turn and pairs_in_order(rules .. ' turn=' .. turn) or parsed.text
+        return due == now_text and ' begin=' .. due .. text
+            or ' begin=' .. due .. ' queued=' .. now_text .. text
     end
 end
 
 -- Reads a QUEUED task. `text` is its record. A task without one needs its `score`, and the `batch`
 -- that its payload names. Returns a false value unless the task is simple and no worker has had it.
 -- Otherwise it returns the task's rules, and as text its due time, its pairs and its stop_time.
+-- A task with limits must have passed them. Then its r.limits and r.passed_under follow, and the
+-- pairs that it has once it runs.
 function simple.read_queued(text, score, batch)
     if not text then
         local tail = batch and ' batch=' .. batch or ''
         return rules_of(tail), whole(score), tail
     end
     local due, from = match(text, '^QUEUED 0 %- %- (%d+) 0 0()')
-    if due then
-        local rules, _, _, stop_time = read_pairs(text, from)
+    if not due then
+        return nil
+    end
+    local rules, _, _, stop_time, _, limits_at = read_pairs(text, from)
+    if not limits_at then
         return rules, due, sub(text, from), stop_time
     end
+    local line, _, cut = read_slot(text, limits_at)
+    local under = cut and settings_in(sub(text, cut))
+    return under and rules, due, sub(text, from), stop_time, line, under,
+        under and sub(text, from, cut - 1)
 end
 
 -- Takes the record of a RUNNING task whose run has ended with `status` at the time `stop` (text).
 -- `from` is the position of the due time in the record. Returns nil unless the task is simple and
 -- ends with that status. Otherwise it returns the new record, the task's rules, when the run began,
--- and the task's unique key. The caller adds the field `counted` for a member of a batch.
+-- and the task's unique key and limits. The caller adds the field `counted` for a member of a
+-- batch.
 function simple.ended(text, from, status, stop)
     local after_due, start, after_head = match(text, '^%d+() (%d+) 0()', from)
     if not start or status ~= 'COMPLETED' and after_head <= #text then
         return nil -- The rules may ask for a retry.
     end
-    local rules, at, has_start_time, _, unique_key = read_pairs(text, after_head)
-    if not rules then
+    local rules, at, has_start_time, _, unique_key, limits_at = read_pairs(text, after_head)
+    local line, cut, after_slot
+    if limits_at then
+        line, cut, after_slot = read_slot(text, limits_at)
+    end
+    if not rules or limits_at and (not line or after_slot) then
         return nil
     end
     local head = sub(text, #'RUNNING ', has_start_time and from - 1 or after_due - 1)
@@ -122,7 +159,7 @@ function simple.ended(text, from, status, stop)
     local due = has_start_time and num(math.min(start + 0, stop + 0) + series.PERIOD) or ''
     at = at + rules.n_before_count
     return status .. head .. due .. ' ' .. start .. ' ' .. stop .. sub(text, after_head, at - 1)
-        .. COUNTED[status] .. sub(text, at), rules, start, unique_key
+        .. COUNTED[status] .. sub(text, at, cut and cut - 1 or -1), rules, start, unique_key, line
 end
 
 return simple

@@ -346,6 +346,49 @@ TEST(test_a_task_that_moves_back_lets_the_next_one_pass)
     TAKES("b");
 }
 
+/* ---- New tasks that need no line ------------------------------------------ */
+
+static int has_slots(const char *id)
+{
+    return *rules_field(id, "slot") != '\0';
+}
+
+TEST(test_an_overdue_task_of_the_same_call_comes_first)
+{
+    limit("one", "1");
+    EXPECT("", "queue_task", "0", TASK("a", "limit=one"), "b", "f", "-5", "",
+           "limit=one", "{}");
+    run_in_order("b a");
+}
+
+/* b waits for x, and c must not take the slot that comes to b first. */
+TEST(test_no_task_passes_one_that_waits_in_the_same_call)
+{
+    limit("one", "1");
+    limit("x", "1");
+    EXPECT("", "queue_task", "0", TASK("a", "limit=x"),
+           TASK("b", "limit=one limit=x"), TASK("c", "limit=one"));
+    run_in_order("a b c");
+    nothing_is_left();
+}
+
+TEST(test_the_tasks_of_one_call_share_the_room)
+{
+    static const char *const settings[] = {"running", "rate", "burst"};
+
+    for (int i = 0; i < 3; i++) {
+        rules_clean(NULL);
+        ASK("set_limit", "api", "running", "9", "rate", "9", "per", "1000",
+            settings[i], "3");
+        rules_queue("a", "limit=api");
+        TAKES("a");
+        rules_queue("b", "limit=api");
+        EXPECT("", "queue_task", "0", TASK("c", "limit=api"),
+               TASK("d", "limit=api"));
+        assert_true(has_slots("c") && !has_slots("d"));
+    }
+}
+
 /* ---- Workers that know other functions ------------------------------------ */
 
 /* w2 knows only f, and always asks first. Returns when w1 has sought g. */

@@ -100,6 +100,73 @@ TEST(test_some_tasks_are_for_assign)
     }
 }
 
+/* Queues a task while w1 offers to run one. */
+static const char *offered(const char *id, const char *rules)
+{
+    static int number;
+    EXPECT("", "offer", "w1", rules_text("-%d", ++number), "f");
+    return queued_as(id, rules);
+}
+
+static void completes(const char *id)
+{
+    EXPECT("OK", "report", "w1", id, rules_ticket(id), "COMPLETED @f", "");
+}
+
+TEST(test_a_task_with_limits_takes_an_offer_if_they_have_room)
+{
+    EXPECT("OK", "set_limit", "api", "running", "2");
+    EXPECT("OK", "set_limit", "gpu", "running", "9");
+    rules_queue_at("later", "f", "+60000", "", "limit=api/k");
+    assert_string_equal(offered("a", "limit=api/k retry=1"), "RUNNING");
+    assert_string_equal(offered("b", "limit=gpu limit=api/k"), "RUNNING");
+    assert_string_equal(offered("c", "limit=api/k"), "QUEUED");
+    assert_string_equal(offered("d", "limit=api/other"), "RUNNING");
+    completes("b");
+    REDIS("c a", "ZRANGE " G ":slots:api/k 0 -1");
+    REDIS("0", "EXISTS " G ":slots:gpu");
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "c");
+    completes("a");
+    completes("c");
+    completes("d");
+    REDIS("", "KEYS *:slots:*");
+}
+
+TEST(test_a_handed_task_counts_for_its_rate)
+{
+    EXPECT("OK", "set_limit", "api", "rate", "1", "per", "1000");
+    assert_string_equal(offered("a", "limit=api"), "RUNNING");
+    completes("a");
+    rules_now += 999;
+    assert_string_equal(offered("b", "limit=api"), "QUEUED");
+    ASK("stop_task", "b");
+    rules_now += 1;
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "");
+    assert_string_equal(offered("c", "limit=api"), "RUNNING");
+    rules_now += 1000;
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "");
+    REDIS("0", "EXISTS " G ":starts:api " G ":gates");
+}
+
+TEST(test_a_handed_task_passes_no_retry)
+{
+    EXPECT("OK", "set_limit", "one", "running", "1");
+    assert_string_equal(offered("a", "limit=one retry=1 delay=50"), "RUNNING");
+    EXPECT("OK", "report", "w1", "a", rules_ticket("a"), "FAILED @f", "");
+    assert_string_equal(offered("b", "limit=one"), "QUEUED");
+    rules_now += 50;
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "a");
+}
+
+TEST(test_an_offer_admits_no_more_than_may_wait)
+{
+    EXPECT("OK", "set_limit", "api", "running", "5", "waiting", "1");
+    rules_queue_at("later", "f", "+60000", "", "limit=api");
+    EXPECT("", "offer", "w1", "-7", "f");
+    EXPECT_START("0 STATE limits ", "queue_task", "0", "a", "f", "+0", "",
+                 "limit=api", "{}");
+}
+
 TEST(test_not_in_a_pause)
 {
     EXPECT("", "offer", "w1", "-7", "f");

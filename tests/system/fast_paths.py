@@ -24,7 +24,8 @@ RULES = ["", "", "", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
          "unique=KEY", "retry=1 unique=KEY", "unique=KEY hold=7 dup=2",
          "unique=KEY dup=1", "batch=b", "batch=b", "retry=1 batch=c",
          "batch=c unique=KEY", "limit=wide", "limit=wide retry=1",
-         "limit=api limit=wide"]
+         "limit=api limit=wide", "limit=one discard=1", "limit=wide level=3",
+         "limit=paced limit=wide/k", "limit=paced"]
 RESULTS = ["COMPLETED @f"] * 6 + ["COMPLETED", "FAILED @f", "TIMEOUT @f",
                                   "STOPPED @f", "COMPLETED ~2 @f"]
 # Returns all keys under a base, with their contents, in a fixed order.
@@ -87,6 +88,8 @@ class Trial:
         joined = self.call("join_batch", "main", 0, "batch=b", "batch=c")
         self.permits = joined[1][1:]
         self.call("set_limit", "wide", "running", 5, "waiting", 20)
+        self.call("set_limit", "one", "running", 1)
+        self.call("set_limit", "paced", "rate", 4, "per", 10)
         if seed % 2:
             self.call("keep_events", 100000)
 
@@ -224,6 +227,8 @@ class Trial:
                        ("retry=1", "", True)]:
             self.check_shortcuts(many, 4, *option)
         self.check_shortcuts(many[:2], 4, "limit=api")
+        self.check_shortcuts(["simple.first_pairs", *many[2:]], 4, "limit=wide")
+        self.check_shortcuts(["lone.report"], 1, "retry=3 limit=wide")
         for rules in "", "retry=3", "unique=KEY", "retry=1 batch=b":
             self.check_shortcuts(["new_step.complete"], 1, rules, "", False,
                                  "abb")

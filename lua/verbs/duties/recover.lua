@@ -129,7 +129,7 @@ local function recover_set(w, key, kind, lost, room, now, now_us)
         end
         local r = states[i] and records.decode(states[i])
         if r and r.limits then
-            limits.charge(w, r)
+            limits.charge(w, r.limits)
         end
         if r and tasks[i] and placement.set_of(base, r, tasks[i]) == key then
             recover_task(w, id, r, tasks[i], lost, now)

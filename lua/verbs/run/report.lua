@@ -205,7 +205,7 @@ local function end_simple(c, from)
     local w, argv, ids, texts, seen, reply = c.w, c.argv, c.ids, c.records, c.seen, c.reply
     local states, running, finished, ticket = c.states, c.running, c.finished, c.ticket
     local i, n_states, n_running, n_finished = from, #states, #running, #finished
-    local text, word, result, status, record, rules, start, unique_key, kept_until, event
+    local text, word, result, status, record, rules, start, unique_key, line, kept_until, event
     -- Neighbours often have the same record or the same result, and then share the work on it.
     local first = from -- the first of the tasks that share both
     while argv[4 * i + 1] == ticket and texts[i] and not seen[ids[i]] do
@@ -223,8 +223,8 @@ local function end_simple(c, from)
                 if find(text, c.prefix, 1, true) ~= 1 then
                     break
                 end
-                record, rules, start, unique_key = simple.ended(text, #c.prefix + 1, status,
-                                                                c.now_text)
+                record, rules, start, unique_key, line =
+                    simple.ended(text, #c.prefix + 1, status, c.now_text)
                 if not record then
                     break
                 end
@@ -254,6 +254,9 @@ local function end_simple(c, from)
             c.unique = c.unique or {keys = {}, ids = {}}
             local n = #c.unique.ids + 1
             c.unique.keys[n], c.unique.ids[n] = unique_key, id
+        end
+        if line then
+            limits.give_back(w, id, line)
         end
         if rules.has_children then -- The flush tells them.
             w.ended[#w.ended + 1], w.must_settle = {id, status}, true
