@@ -22,8 +22,8 @@ static int text_is_clean(const char *text, size_t len, int blanks)
     return 1;
 }
 
-/* Decodes `len` bytes at `from` to *to, which moves behind the NUL it adds.
- * NULL: bad. */
+/* Decodes `len` bytes at `from` to *to, which moves behind the NUL that it
+ * adds. Returns NULL if they are not allowed. */
 static char *text_decode(char **to, const char *from, size_t len,
                          int plus_is_blank)
 {
@@ -151,7 +151,8 @@ const char *target_repeated(const struct target *t)
 
 /* ---- Against a route ----------------------------------------------------- */
 
-/* The next segment of a route's path; its length, 0: no more. */
+/* Moves to the next segment of a route's path. Returns its length, or 0 if
+ * there is none. */
 static size_t path_next(const char **path)
 {
     if (**path == '/')

@@ -17,7 +17,7 @@ struct target {
     struct {
         const char *name, *value;
     } pair[HTTP_PAIRS_MAX];
-    const char *id_group; /* the GROUP of GROUP%2FID; NULL: none */
+    const char *id_group; /* the GROUP of GROUP%2FID, or NULL */
 };
 
 /* "/path?query". 0; or the status to refuse it with: 400 (no path, bad
@@ -26,14 +26,14 @@ struct target {
  * Only the id of a task may be GROUP%2FID, which adds the pair group_name
  * unless the query has it. */
 int target_parse(struct target *t, const char *text);
-/* The first of that name; NULL: none. */
+/* Returns the first value of that name in the query, or NULL. */
 const char *target_query(const struct target *t, const char *name);
-/* Returns a name that the query has twice; NULL: none. */
+/* Returns a name that the query has twice, or NULL. */
 const char *target_repeated(const struct target *t);
 /* Does a route's path ("/api/v1/tasks/{id}") fit? {name} takes any segment. */
 int target_fits(const struct target *t, const char *path);
-/* Returns the segment that {name} in the route's path stands for; NULL: the
- * path has no {name}. */
+/* Returns the segment that {name} in the route's path stands for, or NULL if
+ * the path has no {name}. */
 const char *target_segment(const struct target *t, const char *path,
                            const char *name);
 

@@ -7,7 +7,8 @@
 
 #include "bounds.h"
 
-/* Makes room for one more element of `size` bytes; NULL: out of memory. */
+/* Makes room for one more element of `size` bytes. Returns NULL without
+ * memory. */
 static void *room_for(void **at, size_t n, size_t size)
 {
     /* Doubled whenever n is a power of two. */
@@ -177,7 +178,8 @@ static int see_details(struct snapshot *to, stint *s, const char *group,
     return rc;
 }
 
-/* Of many groups, Redis is asked only about those that are not idle. */
+/* If there are many groups, Redis is asked only about those that are not
+ * idle. */
 static int see_busy(struct snapshot *to, stint *s, unsigned what,
                     struct stint_err *err)
 {

@@ -30,7 +30,7 @@ struct hook {
     struct webhooks *w;
     struct webhook_config c;
     struct event *timer;               /* looks, or renews */
-    stint_call *call;                  /* NULL: none is under way */
+    stint_call *call;                  /* the call under way, or NULL */
     int is_reading;                    /* the call is to bring a page */
     int is_checked;                    /* its groups were checked for events */
     char warning[WEBHOOK_WARNING_CAP]; /* from that check, until it is logged */

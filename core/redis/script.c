@@ -30,7 +30,7 @@ struct script_wait {
     script_done_fn fn;
     void *arg;
     char key[KEY_CAP]; /* the call's: where it went */
-    long found;        /* for loading: the version in Redis, -1: none */
+    long found;        /* For loading: the version that Redis has, or -1. */
     int by_scripts;    /* it was sent as EVALSHA, not as FCALL */
     enum script_id id; /* of a call */
     int64_t sent_us;   /* by the clock of the meter, if there is one */
@@ -137,7 +137,7 @@ static void script_ignore(const struct redisReply *reply,
 static void script_load_at(struct script_caller *c, const char *key,
                            script_done_fn fn, void *arg);
 
-/* -1: out of memory, and fn is not called. */
+/* Without memory, it returns -1 and does not call fn. */
 static int script_load_one(struct script_caller *c, const char *key,
                            enum script_id id, store_reply_fn fn, void *arg)
 {
@@ -366,15 +366,16 @@ static void script_load_first(struct script_caller *c, struct script_wait *w)
     }
 }
 
-/* Version of the library, of the answer of fleet_list; *sha1: behind it. */
+/* Returns the library's version from the reply of fleet_list, and points *sha1
+ * behind it. */
 static long script_version(const struct redisReply *reply, char **sha1)
 {
     size_t len;
     return strtol(reply_str(reply, 2, &len), sha1, 10);
 }
 
-/* Is the library in Redis ours or a newer one? Two builds of one version: the
- * last to connect wins, which is for those who work on lua/. */
+/* Returns 1 if the library in Redis is ours or a newer one. Of two builds with
+ * one version, the last to connect wins, which helps those who work on lua/. */
 static int script_is_ours(const struct redisReply *reply)
 {
     char *sha1;
@@ -404,7 +405,7 @@ static int script_is_refused(const struct redisReply *reply,
     return 1;
 }
 
-/* What library is there? */
+/* Hears which library Redis has. */
 static void script_on_version(const struct redisReply *reply,
                               const struct stint_err *why, void *arg)
 {

@@ -9,8 +9,8 @@
 
 /* ---- Values of users -------------------------------------------------------- */
 
-/* How many levels a JSON text has. Counts without recursion, and too many where
- * brackets stand within strings. */
+/* Returns how many levels a JSON text has. It needs no recursion, and counts
+ * too many if brackets stand within strings. */
 static int text_depth(const char *json)
 {
     int depth = 0, most = 0;
@@ -174,7 +174,7 @@ static void progress_put(json_t *o, const struct stint_status *t)
     json_put(o, "progress", p);
 }
 
-/* What it was queued with. */
+/* Adds the options with which the task was queued. */
 static void options_put(json_t *o, const struct stint_status *t)
 {
     const char *name;

@@ -26,9 +26,9 @@
 
 /* ---- Rules -------------------------------------------------------------- */
 
-/* key: its unique key; "": none. former: the key that older clients make, or "".
- * seal: the id of the key that encrypts it; 0:
- * none. -1: out of memory. */
+/* `key` is the task's unique key, and `former` the one that older clients make.
+ * Each may be "". `seal` is the id of the key that encrypts the task, or 0.
+ * Returns -1 without memory. */
 static int task_write_rules(struct stint_task *t, const struct task_fields *f,
                             const char *key, const char *former, int64_t seal)
 {
@@ -82,8 +82,8 @@ static json_t *task_arguments(const struct task_fields *f)
     return bad ? NULL : rest;
 }
 
-/* Takes the arguments, and returns them encrypted; NULL: out of memory. Those
- * that are too big stay as they are, to be refused. */
+/* Takes the arguments, and returns them encrypted, or NULL without memory.
+ * Arguments that are too big stay as they are, and are refused later. */
 static json_t *task_seal(const struct stint_task *t, const struct keyring *keys,
                          json_t *arguments)
 {
@@ -98,7 +98,7 @@ static json_t *task_seal(const struct stint_task *t, const struct keyring *keys,
     return o;
 }
 
-/* Takes the arguments, and adds the options. NULL: out of memory. */
+/* Takes the arguments, and adds the options. Returns NULL without memory. */
 static json_t *task_rest(const struct task_fields *f, json_t *rest)
 {
     if (rest != NULL && task_members_add(rest, f)) {
@@ -108,7 +108,7 @@ static json_t *task_rest(const struct task_fields *f, json_t *rest)
     return rest;
 }
 
-/* Parents and the cronline; -1: out of memory. */
+/* Copies the parents and the cronline. Returns -1 without memory. */
 static int task_copy_texts(struct stint_task *t, const struct task_fields *f)
 {
     size_t i;
@@ -155,7 +155,8 @@ static int task_write_text(struct stint_task *t, const struct task_fields *f,
     return t->text != NULL ? 0 : -1;
 }
 
-/* Writes the stored form of the unique key. "": it has none. -1: out of memory. */
+/* Writes the stored form of the unique key, or "" if the task has none. Returns
+ * -1 without memory. */
 static int task_find_key(char key[static KEY_STORED_CAP],
                          char former[static 41], const struct task_fields *f,
                          const struct keyring *keys)
@@ -468,7 +469,7 @@ int stint_task_is_stopped(const stint_task *t)
 
 /* ---- Cronlines ---------------------------------------------------------- */
 
-/* *next_ms -1: it never matches again. */
+/* Sets *next_ms to -1 if the cronline never matches again. */
 static int cron_after(const char *cronline, const char *timezone,
                       int64_t after_ms, int64_t *next_ms, struct stint_err *err)
 {

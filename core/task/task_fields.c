@@ -306,7 +306,7 @@ static int field_read(struct task_fields *f, const struct field *d, json_t *v,
 
 /* ---- The object --------------------------------------------------------- */
 
-/* Is it of the right kind, but too far? */
+/* Returns 1 if the value is of the right kind, but out of range. */
 static int field_is_over(const struct field *d, const json_t *v)
 {
     double n = json_number_value(v);
@@ -341,7 +341,7 @@ static void field_refuse(const struct field *d, const json_t *v,
         errors_add(errors, d->name, "%s", d->text);
 }
 
-/* What is right by itself, but not together. */
+/* Refuses options that are right by themselves, but not together. */
 static void fields_compare(const struct task_fields *f, const json_t *object,
                            struct stint_errors *errors)
 {
@@ -393,8 +393,9 @@ static int field_take(struct task_fields *f, const json_t *object,
     return 0;
 }
 
-/* Rewrites the times without an offset as they are meant in the task's timezone.
- * A task without a cronline then loses that zone. -1: out of memory. */
+/* Rewrites the times without an offset as they are meant in the task's
+ * timezone. A task without a cronline then loses that zone. Returns -1 without
+ * memory. */
 static int times_localize(json_t *object)
 {
     static const char *const names[] = {"start_time", "stop_time"};
@@ -430,7 +431,8 @@ static int member_spell(json_t *object, const char *name)
     return json_is_integer(v) && json_object_set_new(object, name, id_text(v));
 }
 
-/* Rewrites ids and a unique key that are integers as text. -1: out of memory. */
+/* Rewrites ids and a unique key that are integers as text. Returns -1 without
+ * memory. */
 static int ids_spell(json_t *object)
 {
     size_t i;

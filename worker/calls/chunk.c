@@ -87,7 +87,8 @@ struct labels {
     size_t word_len;              /* in the last */
 };
 
-/* What a task's label says: its status for report, else its ticket. */
+/* Returns what a task's label says: its status in a report, and otherwise its
+ * ticket. */
 static const char *chunk_word(const struct chunk *b, const struct held *h)
 {
     return b->script == SCRIPT_REPORT ? h->status : h->record.ticket;
@@ -179,7 +180,7 @@ static void chunk_send(struct chunk *b)
         free(b);
 }
 
-/* What the task's limits cost Redis, as a share of a call's bytes. */
+/* Returns what the task's limits cost Redis, as a share of a call's bytes. */
 static size_t limits_bytes(const struct held *h)
 {
     return (size_t)h->record.n_limits * (BATCH_BYTES_MAX / BATCH_NAMES_MAX);

@@ -12,10 +12,10 @@
 /* What a command does, and to which tasks. */
 struct plan {
     struct matching m; /* its change, priority and --reset are for IDs, too */
-    const char *group; /* NULL: look it up */
+    const char *group; /* With NULL, it is looked up. */
     int all;           /* the empty filter is meant */
     int dependents;
-    const char *from_step; /* NULL: none */
+    const char *from_step; /* may be NULL */
 };
 
 /* requeued: NULL unless the task has been requeued. */

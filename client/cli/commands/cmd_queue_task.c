@@ -133,7 +133,8 @@ static void text_check(const char **text, const struct field *d,
     json_decref(is_utf8);
 }
 
-/* "a,b" and "c" become ["a","b","c"]: free() it. NULL: no words. */
+/* Writes "a,b" and "c" as ["a","b","c"], which the caller frees. Returns NULL
+ * if there are no words. */
 static char *list_write(const char *name, const struct words *words,
                         struct stint_errors *errors)
 {
@@ -200,7 +201,8 @@ static void limits_warn(const struct words *given, const char *read)
     }
 }
 
-/* The task of the options; NULL: *errors or err tell why. */
+/* Returns the task that the options describe. After NULL, *errors or err tells
+ * why. */
 static stint_task *options_task(struct queue_options *q,
                                 struct stint_errors *errors,
                                 struct stint_err *err)
@@ -352,7 +354,7 @@ static int task_refused(const struct common *common,
     return errors->n ? EXIT_USAGE : error_print(err);
 }
 
-/* waits_in: the group of the task; NULL: do not wait. */
+/* With waits_in, the name of the task's group, it also waits for the task. */
 static int task_queue(const struct common *common, const stint_task *task,
                       const char *durability, const char *waits_in)
 {

@@ -219,7 +219,7 @@ static void troubles_draw(const struct top_model *m, size_t at, struct frame *f)
 
 /* ---- The panes ----------------------------------------------------------- */
 
-/* Of the column that takes the rest. */
+/* Returns the width of the column that takes the rest. */
 static size_t rest_width(const struct pane_kind *kind, size_t cols)
 {
     size_t taken = 0;

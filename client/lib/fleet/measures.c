@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What runs were counted and timed, by function: read in bounded steps from
- * each part of a group, and added up. */
+/* Reads the counts and durations of runs, by function. It reads each part of a
+ * group in bounded steps, and adds the parts up. */
 #include "measures.h"
 
 #include <stdlib.h>
@@ -66,7 +66,8 @@ void durations_add(struct durations *to, const struct durations *more)
         to->bucket[i] += more->bucket[i];
 }
 
-/* The same estimate as Prometheus's: evenly spread within a bucket. */
+/* Estimates a quantile as Prometheus does: as if the values were evenly spread
+ * within a bucket. */
 static double quantile_s(const struct durations *d, int64_t count, double q)
 {
     double rank = q * (double)count, below = 0;
@@ -149,8 +150,9 @@ static size_t measures_find(const struct measures *m, const char *name)
     return low;
 }
 
-/* The row of a function; of OTHER where there are too many (parts of a group
- * may know different ones). NULL: out of memory. */
+/* Returns the row of a function, or NULL without memory. The parts of a group
+ * may know different functions, so there may be too many: the rest share the
+ * row OTHER. */
 static struct function_measure *measures_row(struct measures *m,
                                              const char *name)
 {
@@ -219,7 +221,7 @@ static int measures_add(struct measures *m, const char *field, size_t len,
 
 /* ---- Reading -------------------------------------------------------------- */
 
-/* Of one field in a part: what a scan told last. */
+/* What a scan has last told of one field in a part. */
 struct field {
     const char *text; /* borrowed from a reply */
     size_t len;
@@ -351,7 +353,7 @@ struct measures_teller {
     void *arg;
 };
 
-/* 1: fn wants no more. */
+/* Returns 1 if fn wants no more. */
 static int measures_group(stint *s, const char *group, void *arg,
                           struct stint_err *err)
 {

@@ -66,7 +66,7 @@ int settings_give(struct stint *s, const char *group, int part,
     return r != NULL ? 0 : -1;
 }
 
-/* Of a cluster some parts may be away: the others are not to wait for them. */
+/* In a cluster some parts may be away. The others must not wait for them. */
 static int settings_give_all(struct stint *s, const char *group,
                              const char *text, struct stint_err *err)
 {
@@ -166,7 +166,7 @@ int stint_keep_events(stint *s, const char *group, int64_t keep,
     int rc = group_check(s, group, err) ||
              part_tell(s, SCRIPT_KEEP_EVENTS, group, 0, &a, err) ||
              settings_spread(s, group, err);
-    /* What the others have over that goes at once, too. */
+    /* The other parts also drop their surplus events at once. */
     for (int k = 1; rc == 0 && k < parts_of(s, group); k++)
         rc = part_tell(s, SCRIPT_KEEP_EVENTS, group, k, &a, err);
     args_close(&a);

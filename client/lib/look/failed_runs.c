@@ -30,7 +30,7 @@ static int has_failure(const struct stint_schedule *c)
     return 0;
 }
 
-/* -1: out of memory. */
+/* Returns -1 without memory. */
 static int run_tell(const struct failed_runs *f, const struct stint_status *t,
                     const struct stint_run_status *run, int is_first)
 {

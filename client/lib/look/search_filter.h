@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What a search looks for, checked and made ready, and whether a task is that.
- * No I/O. */
+/* Checks and prepares what a search looks for, and decides whether a task fits.
+ * It does no I/O. */
 #ifndef STINT_LIB_SEARCH_FILTER_H
 #define STINT_LIB_SEARCH_FILTER_H
 
@@ -23,13 +23,15 @@ struct search_filter {
     /* Lower case; "": any. */
     char name[SEARCH_TEXT_MAX + 1], error[SEARCH_TEXT_MAX + 1];
     char text[SEARCH_TEXT_MAX + 1];
-    int64_t from_ms, until_ms; /* -1: any. Relative to Redis's clock, if: */
+    /* -1 means no bound. The next two say whether they are relative to Redis's
+     * clock. */
+    int64_t from_ms, until_ms;
     int from_is_relative, until_is_relative;
     int scheduled;
 };
 
-/* The status that n bytes of a text mean, in whatever case; constant. NULL: there
- * is no such status. */
+/* Returns the constant for the status that n bytes of a text name, in any case,
+ * or NULL if there is none. */
 const char *search_state(const char *text, size_t n);
 
 /* Errors: INVALID (an option). */
@@ -39,16 +41,18 @@ int search_filter_read(struct search_filter *f,
 /* Returns the name of an option that is "", or NULL. A search ignores such an
  * option; a change must refuse it. */
 const char *search_filter_empty(const struct stint_search_options *o);
-/* Are there relative times? They become absolute. */
+/* The first returns 1 if the filter has relative times, and the second makes
+ * them absolute. */
 int search_filter_is_relative(const struct search_filter *f);
 void search_filter_settle(struct search_filter *f, int64_t now_ms);
 
-/* 1, 0, or -1: out of memory. t: with the error of its last run, if known. */
+/* Returns 1 if the task fits, 0 if not, and -1 without memory. t should have
+ * the error of its last run, if that is known. */
 int search_fits(const struct search_filter *f, const struct stint_status *t,
                 const struct task_state *st, int64_t now_ms);
 
-/* Keeps the states that are among `words` (blanks between them), too; all of
- * them if all are wanted. 0: none is left. */
+/* Keeps only the wanted statuses that are also among `words`, which have blanks
+ * between them. Returns 0 if none is left. */
 int search_filter_narrow(struct search_filter *f, const char *words);
 
 /* Keeps FAILED and TIMEOUT, and asks for whole errors. INVALID: neither state

@@ -55,7 +55,7 @@ static const char *box_printf(struct status_box *b, const char *fmt, ...)
     return box_keep(b, text, strlen(text));
 }
 
-/* Decrypts o. -1: the status says why it cannot. */
+/* Decrypts o. After -1, the status says why it cannot. */
 static int box_unseal(struct status_box *b, const char *context, json_t *o)
 {
     char why[KEYRING_WHY];
@@ -67,7 +67,8 @@ static int box_unseal(struct status_box *b, const char *context, json_t *o)
     return -1;
 }
 
-/* What a run left, as JSON; NULL: it is none, or b->failed. */
+/* Parses what a run has left. Returns NULL if that is no JSON, or if b->failed
+ * is set. */
 static json_t *box_load(struct status_box *b, const char *text, size_t len)
 {
     json_t *v = json_read(text, len, 0, NULL);
@@ -135,7 +136,7 @@ static const char *outcome_evidence(struct status_box *b, const json_t *o)
     return text;
 }
 
-/* What came of a run: {"result", "output", "error", evidence…}. */
+/* Reads the outcome of a run: its result, output, error and evidence. */
 static void run_outcome(struct status_box *b, struct stint_run_status *run,
                         const char *payload, size_t len)
 {
@@ -175,8 +176,8 @@ int status_has_ended(const char *status)
            strcmp(status, "EXPIRED") == 0;
 }
 
-/* Does the record hold a run, the current or the last one? That of a broadcast
- * does not: its runs are those of its parts. */
+/* Returns 1 if the record holds a run, the current or the last one. That of a
+ * broadcast does not, because its runs are those of its copies. */
 static int state_is_run(const struct task_state *st)
 {
     if (st->cast)
@@ -450,7 +451,7 @@ static void status_options(struct status_box *b, const json_t *task,
     free(text);
 }
 
-/* What was queued is the element behind the record at i. */
+/* Reads what was queued, which is the element behind the record at i. */
 static void status_task(struct status_box *b, const struct task_state *st,
                         const struct redisReply *r, size_t i)
 {
@@ -649,7 +650,7 @@ static void status_signals(struct status_box *b, const struct task_state *st,
     keyring_close(&keys);
 }
 
-/* All of it, out of the reply. -1: err, or b->failed. */
+/* Fills the whole status from the reply. After -1, err or b->failed is set. */
 static int status_build(struct stint *s, struct status_box *b,
                         const char *group, const char *id, unsigned flags,
                         const struct redisReply *r, struct stint_err *err)

@@ -17,9 +17,9 @@ struct status_box {
 };
 void status_box_clear(struct status_box *b);
 
-/* The elements of a reply: state record at i, task at i + 1, due at i + 2.
- * Decodes the record into *st and fills b with all but runs and reason. -1: out
- * of memory. */
+/* Reads a reply that has the record at element i, the task at i + 1, and the
+ * due time at i + 2. Decodes the record into *st, and fills b with all but runs
+ * and reason. Returns -1 without memory. */
 int status_fill(struct status_box *b, struct task_state *st, const char *group,
                 const char *id, const struct redisReply *r, size_t i);
 /* Sets the error from what a run has left. */
@@ -37,13 +37,13 @@ struct redisReply *status_call(struct stint *s, const char *group,
                                size_t n, struct stint_err *err);
 
 /* Makes the status of a task of the part `in` from the reply to "runs 0".
- * NULL: err. */
+ * Returns NULL after an error. */
 struct stint_status *status_of_reply(struct stint *s, const char *in,
                                      const char *id, unsigned flags,
                                      const struct redisReply *r,
                                      struct stint_err *err);
 
-/* Is the task at element i of a reply there (and not pruned)? */
+/* Returns 1 if the task at element i of a reply exists, and is not pruned. */
 int status_is_there(const struct redisReply *r, size_t i);
 
 /* Finds the part of `group` that would have the task. If group is NULL, finds
@@ -57,9 +57,10 @@ int status_locate(struct stint *s, const char *group, const char *id,
 int status_find(struct stint *s, const char *group, const char *id,
                 group_name part, struct stint_err *err);
 
-/* Returns how many groups have the id, and the first two in `holders`. kept:
- * also count ids that are kept after their task is gone. -1: err. If some
- * groups of a cluster are away but another has the id, that is no error. */
+/* Returns how many groups have the id, and the first two in `holders`, or -1
+ * after an error. With `kept`, it also counts ids that are kept after their
+ * task is gone. If some groups of a cluster are away but another has the id,
+ * that is no error. */
 int status_holders(struct stint *s, const char *id, int kept,
                    group_name holders[2], struct stint_err *err);
 

@@ -88,9 +88,9 @@ static int has_other_rule(const char *rules, const char *before,
                            memcmp(own, other, len) != 0);
 }
 
-/* How many of a call's bytes the task takes: also a share for each limit, and
- * for each batch that the task before it does not name, and one if it has a
- * unique key or parents. */
+/* Returns how many of a call's bytes the task counts as. Beside its size, it
+ * gets a share for each limit, for each batch that the task before it does not
+ * name, and one if it has a unique key or parents. */
 static size_t task_weight(const struct window *w, const struct chunk *b,
                           const struct stint_task *t)
 {
@@ -109,7 +109,8 @@ static size_t task_weight(const struct window *w, const struct chunk *b,
 
 /* ---- Chunks ------------------------------------------------------------- */
 
-/* "rules after=PART/ID after=…", owned by the caller. NULL: out of memory. */
+/* Returns "rules after=PART/ID after=…", which the caller frees, or NULL
+ * without memory. */
 static char *rules_with_parents(struct stint *s, const struct stint_task *t)
 {
     size_t n = task_parents(t), used;
@@ -211,7 +212,7 @@ static int chunk_is_queued(const struct chunk *b)
            (n < 5 || is_duplicate(reply_str(b->answer.reply, 2, &len)));
 }
 
-/* Reads the answer to a chunk. -1: a task was refused. */
+/* Reads the answer to a chunk. Returns -1 if a task was refused. */
 static int chunk_judge(const struct window *w, const struct chunk *b,
                        struct stint_err *err)
 {
@@ -276,7 +277,7 @@ static int chunk_reroute(struct window *w, const struct chunk *b,
 }
 
 /* Notes what became of the chunk: its tasks are DONE, or must be sent again.
- * -1: queueing has failed. */
+ * Returns -1 if queueing has failed. */
 static int chunk_hear(struct window *w, struct chunk *b, struct stint_err *err)
 {
     const struct stint_err *why = &b->answer.err;
@@ -302,8 +303,8 @@ static int chunk_hear(struct window *w, struct chunk *b, struct stint_err *err)
 
 /* ---- Windows ------------------------------------------------------------ */
 
-/* How many tasks from q->done on may be under way at once. A task whose parents
- * are in other parts waits until they are in Redis. */
+/* Returns how many tasks from q->done on may be under way at once. A task whose
+ * parents are in other parts waits until they are in Redis. */
 static size_t window_size(const struct window *w)
 {
     const struct queueing *q = w->q;
@@ -347,8 +348,9 @@ static struct chunk *chunk_open(struct window *w, const char *group, int part)
     return NULL;
 }
 
-/* Finds the chunk for task i. *found is NULL if task i, and with it all later
- * ones for the same part, must wait for the next sending. -1: out of memory. */
+/* Finds the chunk for task i. *found is NULL if that task, and all later ones
+ * for the same part, must wait for the next sending. Returns -1 without
+ * memory. */
 static int window_chunk(struct window *w, size_t i, struct chunk **found)
 {
     const struct stint_task *t = window_task(w, i);

@@ -25,13 +25,14 @@
 #include "err.h"
 
 /* How the answers of all primaries become one: any of them, the one that all
- * gave, or their texts one behind the other. An error always wins, and the
- * smallest integer (WAIT: so many replicas have it everywhere). */
+ * have given, or their texts joined. An error always wins. Among integers the
+ * smallest does, so WAIT tells how many replicas have the write everywhere. */
 enum combine { COMBINE_ANY, COMBINE_SAME, COMBINE_JOIN };
 
 struct command {
     const char *name;
-    int key; /* index of the first key; 0: none, for all primaries */
+    /* The index of the first key, or 0 if the command goes to all primaries. */
+    int key;
     enum combine how;
 };
 
@@ -225,7 +226,7 @@ static int reply_begins(const struct redisReply *r, const char *word)
     return r->len >= n && memcmp(r->str, word, n) == 0;
 }
 
-/* Did the node say "not here" or "not now"? */
+/* Returns 1 if the node has said "not here" or "not now". */
 static int routed_is_refused(struct cluster_node *n,
                              const struct redisReply *reply,
                              struct stint_err *why)
@@ -345,13 +346,13 @@ struct gather {
     enum combine how;
     int n, left;          /* nodes asked, answers to come */
     struct stint_err err; /* the first call that failed */
-    size_t error_len;     /* the first error reply; 0: none */
+    size_t error_len;     /* the length of the first error reply, or 0 */
     char error[200];
     long long least; /* of n_integers */
     int n_integers;
     uint64_t hash; /* of the first answer */
     int differ;
-    char *text; /* joined; NULL: nothing yet */
+    char *text; /* the joined texts, or NULL before the first */
     size_t text_len;
     struct gather_node {
         struct gather *all;

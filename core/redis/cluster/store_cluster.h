@@ -23,9 +23,10 @@ struct cluster_node {
     int is_leaving;            /* left the map, will be closed */
 };
 
-/* What the two do differently. */
+/* What the blocking and the asynchronous store do differently. */
 struct cluster_form {
-    /* A store for the node; NULL: err. Calls nobody back. */
+    /* Opens a store for the node, or returns NULL after an error. It runs no
+     * callback. */
     struct store *(*open_node)(struct cluster *c, struct cluster_node *n,
                                const struct conf *conf, struct stint_err *err);
     /* Asks for the map soon, as it seems to be old. */
@@ -39,8 +40,9 @@ struct cluster {
     const struct cluster_form *form;
     struct conf conf; /* the URL's: nodes to begin with, password */
     struct slots slots;
-    struct cluster_node *nodes[SLOTS_NODES_MAX]; /* by index of slots.nodes;
-                                                    NULL: not opened yet */
+    /* They have the indexes of slots.nodes. One that is not opened yet is
+     * NULL. */
+    struct cluster_node *nodes[SLOTS_NODES_MAX];
     struct cluster_node *leaving;
     int hurries;                /* silent nodes are not asked */
     size_t outstanding;         /* calls that nodes have not answered */
@@ -72,7 +74,8 @@ void cluster_candidate(const struct cluster *c, unsigned k,
                        struct conf_node *at);
 int cluster_candidates(const struct cluster *c); /* how many */
 
-/* Returns a node with its store, opened if need be. NULL: c->why. */
+/* Returns a node with its store, which it opens if need be. After NULL, c->why
+ * says why it cannot. */
 struct cluster_node *cluster_node_open(struct cluster *c, int index);
 void cluster_node_leave(struct cluster *c, int index);
 /* Closes nodes in `leaving`. Never call it in a callback of a node. */
@@ -81,8 +84,8 @@ void cluster_sweep(struct cluster *c);
 void cluster_close_nodes(struct cluster *c);
 void cluster_free(struct cluster *c);
 
-/* store_cluster_sync.c. Does not know the map yet: the first call asks for it.
- * NULL: NOMEM. */
+/* store_cluster_sync.c. The new store does not know the map yet: the first call
+ * asks for it. Errors: NOMEM. */
 struct store *cluster_sync_new(const struct conf *conf, int64_t timeout_ms,
                                struct stint_err *err);
 int cluster_sync_connect(struct store *s, struct stint_err *err);
