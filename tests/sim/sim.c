@@ -2,7 +2,7 @@
 /* sim_fleet [--seeds N] [--seed N] [--from N] [--faults LIST]
  *           [--features LIST] [--twice] [--trace] [--fsck-every N] [--redis]
  *           [--large] [--shrink] [--probes PERMILLE] [--strict]
- *           [--find LIST] [--workflows]
+ *           [--find LIST] [--workflows] [--deployments]
  * Runs seeds until one fails or all are done. */
 #define _GNU_SOURCE /* sched_setaffinity */
 #include <getopt.h>
@@ -35,7 +35,7 @@ struct sim_options {
     int finds;
     const char *find_list;
     int is_twice, is_traced, fsck_every, is_real, is_large, is_to_shrink;
-    int probes, probe_fails, has_flows;
+    int probes, probe_fails, has_flows, has_deployments;
 };
 
 struct sim_totals {
@@ -172,6 +172,7 @@ static uint64_t sim_seed(struct sim_server *server, const struct sim_options *o,
     s->shrinks = s->is_quiet && !o->is_real;
     s->is_large = o->is_large;
     s->has_flows = o->has_flows;
+    s->has_deployments = o->has_deployments;
     s->probes = server->m != NULL ? o->probes : 0;
     server->is_whole = s->probes == 0; /* it is to go as with a real one */
     s->probe_fails = o->probe_fails;
@@ -245,7 +246,7 @@ static int options_usage(void)
             "                 [--trace] [--fsck-every N] [--redis]\n"
             "                 [--large] [--shrink] [--probes PERMILLE] "
             "[--strict]\n"
-            "                 [--find LIST] [--workflows]\n");
+            "                 [--find LIST] [--workflows] [--deployments]\n");
     options_show("faults (also: none, all; without the option by the seed):",
                  fault_words, SIM_FAULTS_N);
     options_show("features (the same; all leaves out parts, with which tasks "
@@ -271,6 +272,7 @@ static int options_read(struct sim_options *o, int argc, char **argv)
         {"redis", no_argument, NULL, 'r'},
         {"large", no_argument, NULL, 'l'},
         {"workflows", no_argument, NULL, 'w'},
+        {"deployments", no_argument, NULL, 'd'},
         {"probes", required_argument, NULL, 'p'},
         {"strict", no_argument, NULL, 'i'},
         {"shrink", no_argument, NULL, 'k'},
@@ -307,6 +309,8 @@ static int options_read(struct sim_options *o, int argc, char **argv)
             o->is_large = 1;
         else if (c == 'w')
             o->has_flows = 1;
+        else if (c == 'd')
+            o->has_deployments = 1;
         else if (c == 'k')
             o->is_to_shrink = 1;
         else

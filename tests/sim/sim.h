@@ -36,6 +36,7 @@
  *                   not run
  *   sim_kinds.c     the kinds of QUEUED tasks
  *   sim_declare.c   tasks get other options
+ *   sim_deploy.c    workers declare schedules: deployments and rollbacks
  *   sim_unique.c    of unique tasks there is one at a time
  *   sim_steps.c     runs get the last state, and each signal once
  *   flow.h          workflows, their steps and their children
@@ -421,6 +422,22 @@ struct sim_line {
 
 /* One incarnation of a worker. Kept to the end of the seed, so that events
  * may find it dead. */
+#define SIM_SETS 4 /* of schedules, numbered from 1; 0 stands for none */
+
+/* What a worker is to sim_deploy.c. */
+struct sim_declarer {
+    uint64_t dice;
+    int code;         /* the set that its code has */
+    int declared;     /* the last one that Redis has got from it */
+    int holds;        /* that was applied, and has been in force since */
+    int64_t lease_ms; /* its end in the fleet, by Redis's clock */
+};
+
+struct sim_deployed {
+    int rank[SIM_SETS + 1]; /* a newer set has a higher one; 0: not seen */
+    int n_seen, in_force;
+};
+
 struct sim_life {
     struct sim_life *next; /* of the seed */
     struct sim *sim;
@@ -444,6 +461,7 @@ struct sim_life {
     int says_disabled;                      /* its record in the fleet does */
     const char *commands[SIM_COMMANDS_MAX]; /* constant, in order */
     int n_commands, n_obeyed;
+    struct sim_declarer deploy;
 };
 
 struct sim_moment;
@@ -463,6 +481,7 @@ struct sim {
     const char *find_list;     /* asked for, NULL: none */
     int is_large;              /* many tasks, workers and heartbeats */
     int has_flows;             /* most tasks are workflows */
+    int has_deployments;       /* workers declare schedules */
     int features;              /* set of enum sim_feature */
     const char *feature_list;  /* asked for, NULL: drawn by the seed */
     uint64_t dice[SIM_FEATURES_N];
@@ -531,6 +550,7 @@ struct sim {
     int n_tasks;
     struct sim_kind kinds[SIM_TASKS_MAX][2]; /* their first life, and others */
     struct flow_plan flows;
+    struct sim_deployed deployed;
     struct sim_task *parts;     /* all that were, newest first */
     int n_ended[SIM_GROUPS][5]; /* COMPLETED FAILED TIMEOUT STOPPED EXPIRED */
     struct sim_run *runs;
@@ -885,6 +905,14 @@ int sim_limits_are_tightened(struct sim *s, const char *key,
                              const struct sim_task *t);
 /* It waits in a line, or did, and only its place changed. */
 int sim_limits_is_gate(const struct sim_task *t);
+
+/* sim_deploy.c */
+void sim_deploy_start(struct sim_life *life, int incarnation);
+/* The worker has been told to declare its schedules. */
+void sim_deploy_declare(struct sim_life *life);
+void sim_deploy_check(struct sim *s, const struct sim_call_view *c);
+/* Is the newest set of the live workers in force? */
+int sim_deploy_is_settled(const struct sim *s);
 
 /* sim_fleet.c */
 void sim_fleet_check(struct sim *s, const struct sim_call_view *c);

@@ -215,14 +215,16 @@ static void fail_say(const struct sim *s)
     snprintf(list, sizeof(list), ",none");
     SIM_FEATURES(SIM_SAY)
 #undef SIM_SAY
-    fprintf(
-        stderr,
-        ", features %s\n  again: tests/sim/run --seed %" PRIu64
-        "%s%s%s%s%s --probes %d --faults %s --features %s --trace\n  ",
-        list + 1, s->seed, s->is_large ? " --large" : "",
-        s->has_flows ? " --workflows" : "", s->probe_fails ? " --strict" : "",
-        s->find_list != NULL ? " --find " : "",
-        s->find_list != NULL ? s->find_list : "", s->probes, faults, list + 1);
+    fprintf(stderr,
+            ", features %s\n  again: tests/sim/run --seed %" PRIu64
+            "%s%s%s%s%s%s --probes %d --faults %s --features %s --trace\n  ",
+            list + 1, s->seed, s->is_large ? " --large" : "",
+            s->has_flows ? " --workflows" : "",
+            s->has_deployments ? " --deployments" : "",
+            s->probe_fails ? " --strict" : "",
+            s->find_list != NULL ? " --find " : "",
+            s->find_list != NULL ? s->find_list : "", s->probes, faults,
+            list + 1);
 }
 
 _Noreturn void sim_fail(struct sim *s, const char *format, ...)

@@ -245,7 +245,8 @@ static void end_leave(struct sim *s)
 /* Is news on its way still, or a client without an answer? */
 static int end_is_quiet(struct sim *s)
 {
-    if (s->n_clients > 0 || !sim_fleet_is_settled(s))
+    if (s->n_clients > 0 || !sim_fleet_is_settled(s) ||
+        !sim_deploy_is_settled(s))
         return 0;
     /* Operators look every three seconds for a setting that came late. */
     if (s->late_ms != 0 && s->now_ms - s->late_ms < 4000)
@@ -350,10 +351,14 @@ static void end_on_look(struct sim *s, void *arg)
         return;
     }
     if (s->now_ms >
-        end_settles_from_ms(s) + SETTLE_MS_MAX + sim_progress_extra_ms(s))
+        end_settles_from_ms(s) + SETTLE_MS_MAX + sim_progress_extra_ms(s)) {
+        if (!sim_deploy_is_settled(s))
+            sim_fail(s, "the set %d is not the newest of the live workers",
+                     s->deployed.in_force);
         sim_fail(s, "%s is %s still: %s", open ? open->id : "news",
                  open ? open->rec.status : "on its way",
                  open ? open->text : "");
+    }
     sim_push(s, s->now_ms + 500, end_on_look, NULL);
 }
 

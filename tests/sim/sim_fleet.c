@@ -32,6 +32,7 @@ void sim_fleet_check(struct sim *s, const struct sim_call_view *c)
 {
     if (reply_n(c->reply) == 0)
         return;
+    sim_deploy_check(s, c);
     if (strcmp(c->verb, "fleet_command") == 0)
         fleet_accepted(s, c);
     if (strcmp(c->verb, "fleet_heartbeat") != 0 || s->from_dead)
@@ -45,6 +46,10 @@ void sim_fleet_check(struct sim *s, const struct sim_call_view *c)
 /* A worker does what it was told. */
 void sim_fleet_obeyed(struct sim_life *life, const char *verb)
 {
+    if (strcmp(verb, "declare") == 0 && life->deploy.code != 0) {
+        sim_deploy_declare(life);
+        return;
+    }
     int n = life->n_obeyed++;
     if (strcmp(verb, "resume") == 0)
         life->says_disabled = 0; /* that it says so may get lost */

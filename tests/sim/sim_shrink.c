@@ -33,6 +33,8 @@ _Noreturn void sim_shrink_begin(const struct sim *s)
     }
     if (s->has_flows)
         argv[n++] = "--workflows";
+    if (s->has_deployments)
+        argv[n++] = "--deployments";
     if (s->is_large)
         argv[n++] = "--large";
     if (s->probe_fails)

@@ -263,6 +263,7 @@ void sim_worker_start(struct sim *s, int slot)
     sim_trace(s, "%s: starts, %d functions, %d at once, %d ahead",
               life->worker.name, life->config.n_types, life->config.concurrency,
               life->worker.slots.prefetch);
+    sim_deploy_start(life, incarnation);
     worker_connect(life);
     worker_want_tick(life);
 }
