@@ -333,6 +333,16 @@ class Endings(Case):
         client.stop_task("step")
         self.assert_chord_fails(result)
 
+    def test_a_requeued_member_says_that_its_chord_stays_failed(self):
+        member = shop.fails_once.s().set(task_id="member")
+        self.assert_chord_fails(
+            celery.chord([member, shop.add.s(1)])(shop.total.s()))
+        self.ends("member", "FAILED")
+        client.requeue_task("member")
+        task = self.ends("member")
+        for text in task["result"], task["output"]:
+            self.assertIn("does not mend its chord", text)
+
     def test_duplicates_within_a_chord_and_a_chain(self):
         with Paused():
             twice = celery.chord(map(shop.once.s, "eef"))(shop.shows.s())

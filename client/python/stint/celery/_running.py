@@ -74,6 +74,17 @@ def _shown(text: str | None) -> str | None:
     return text[:10_000].replace("\0", "").encode("utf-8", "replace").decode()
 
 
+def _chord_warning(request: Any) -> str | None:
+    """For a task that is requeued. A chain may be the member of the chord."""
+    steps = request._context.chain or ()
+    body = next(filter(None, (request.chord, *(
+        step.get("options", {}).get("chord") for step in steps))), None)
+    return body and (
+        "Requeueing %s does not mend its chord, which has counted it as failed."
+        " To run the chord's body %s, send the chord again."
+        % (request.id, body.get("task")))
+
+
 def _is_in_a_task(frame: FrameType | None) -> bool:
     return any(at.f_code.co_name == "guarded" and at.f_globals is globals()
                for at, _ in traceback.walk_stack(frame))
@@ -349,7 +360,8 @@ class Delivery:
                 state["ended"])[0] == "LOST":
             self.is_told = "told" in state
             self._fail(state.get("failed") or state["error"])
-        if "ended" in state or "told" in state:  # somebody has requeued it
+        was_ended = "ended" in state or "told" in state
+        if was_ended:  # somebody has requeued it
             state = self.state = {}
         self.message = _message.message_of(
             {"vars": {ENVELOPE: state["retry"]}} if "retry" in state
@@ -376,6 +388,9 @@ class Delivery:
         _duplicates.tell_replaced(self.node.broker, self.task.backend,
                                   self.message)
         self._drop_if_revoked()
+        if was_ended and (warning := _chord_warning(self.request)):
+            logging.getLogger("stint.celery").warning("%s", warning)
+            return " ".join(filter(None, (self._call(), warning)))
         return self._call()
 
     def perform(self) -> str | None:
