@@ -399,7 +399,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
     o.groups = g.groups.n ? groups.at : NULL;
     o.concurrency = g.concurrency > 0 ? (int)g.concurrency : 0;
     if (status < 0 && g.child.celery != NULL)
-        status = celery_ask(&celery, &g.child, &o, &asked_groups);
+        status = celery_ask(&celery, &g.child, &o, g.log, &asked_groups);
     if (status < 0 && g.child.django && !child_flags_set_user(&g.child)) {
         django = application_ask(child_flags_django(&g.child));
         application_apply(django, &o, &asked_groups);

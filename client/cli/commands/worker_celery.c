@@ -4,6 +4,9 @@
 
 #include <inttypes.h>
 #include <jansson.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <unistd.h>
 
 #include "bounds.h"
 #include "worker_application.h"
@@ -39,8 +42,29 @@ static void processes_set(struct celery *celery, struct child_flags *f,
     f->preload = 1;
 }
 
+/* client/python/stint/celery/_ticker.py starts a second worker for the ticks.
+ * It reads this program's path, and the options that the two share. Without
+ * them, it looks for the program as stint.Worker does. */
+static void ticker_prepare(const struct stint_worker_options *o,
+                           const char *log_form)
+{
+    char path[PATH_MAX] = "";
+    if (readlink("/proc/self/exe", path, sizeof(path) - 1) < 0)
+        return;
+    json_t *words = json_pack(
+        "[s,s,s,o*]", path, "--log", log_form,
+        o->heartbeat_s > 0 ? json_sprintf("--heartbeat=%f", o->heartbeat_s)
+                           : NULL);
+    char *text = json_dumps(words, JSON_COMPACT);
+    if (text != NULL)
+        setenv("STINT_CELERY_WORKER", text, 1);
+    free(text);
+    json_decref(words);
+}
+
 int celery_ask(struct celery *celery, struct child_flags *f,
-               struct stint_worker_options *o, struct words *groups)
+               struct stint_worker_options *o, const char *log_form,
+               struct words *groups)
 {
     const json_t *answer = celery->answer =
         application_ask(child_flags_celery(f, "describe"));
@@ -55,6 +79,7 @@ int celery_ask(struct celery *celery, struct child_flags *f,
     if (o->grace_s == 0)
         o->grace_s = GRACE_S;
     processes_set(celery, f, o);
+    ticker_prepare(o, log_form);
     return -1;
 }
 

@@ -19,7 +19,8 @@ struct celery {
  * words_free(groups). Returns -1, or the exit status of an error that it has
  * printed. */
 int celery_ask(struct celery *celery, struct child_flags *f,
-               struct stint_worker_options *o, struct words *groups);
+               struct stint_worker_options *o, const char *log_form,
+               struct words *groups);
 void celery_close(struct celery *celery);
 
 #endif

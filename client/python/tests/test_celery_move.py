@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: MIT
 """Takes the steps of docs/guides/from-celery.md under load, forwards and then
-backwards. Every task and every tick has to run once."""
+backwards. Every task and every tick has to run once. The class Handover does
+the same for beat's own file, with an entry whose last match is months ago."""
 import collections
 import contextlib
+import datetime
 import os
 import sqlite3
 import subprocess
@@ -10,7 +12,19 @@ import sys
 import threading
 
 import celery
-from celery_tools import FOLDER, HERE, STINT, URL, WAIT_S, Case, client, shop
+from celery import beat
+from celery.schedules import crontab
+from celery_tools import (
+    FOLDER,
+    HERE,
+    STINT,
+    URL,
+    WAIT_S,
+    Case,
+    client,
+    flush,
+    shop,
+)
 
 ON_STINT = {"broker_transport": "stint.celery:Transport"}
 ONE_QUEUE = {**ON_STINT, "broker_transport_options": {"stint_queues": ["mail"]}}
@@ -60,6 +74,7 @@ def ids(key):
 
 class Move(Case):
     def setUp(self):
+        flush()
         self.processes, self.workers, self.beat = [], [], None
         self.orders, self.orders_left = [], 0
         self.sender, self.sending = None, threading.Lock()
@@ -135,11 +150,11 @@ class Move(Case):
         last = self.orders[-1]
         self.until(lambda: notes.sismember("ran:mail:" + mails, "mail-" + last))
         self.assertTrue(notes.sismember("ran:order:" + orders, last))
-        self.grows("sent:stored_tick:beat")  # its earlier ticks are noted then
-        other = "sent:tick:" + ("beat" if ticks == "stint" else "stint")
-        before = count(other)
-        self.grows("sent:stored_tick:beat", "sent:tick:" + ticks)
-        self.assertEqual(count(other), before)
+        self.grows("sent:stored_tick:beat")
+        if ticks == "beat":
+            before = count("sent:tick:stint")
+            self.grows("sent:stored_tick:beat", "sent:tick:beat")
+            self.assertEqual(count("sent:tick:stint"), before)
 
     def half_made(self):
         worker = self.launch("celery", ONE_QUEUE)
@@ -156,13 +171,16 @@ class Move(Case):
         for settings in ONE_QUEUE, BEAT_KEPT:
             self.deploy(settings, ["stint"], ["celery", "-X", "mail"])
             self.check("celery", "stint", "beat")
-        self.deploy(ALL_QUEUES, ["stint"])
+        self.deploy(ON_STINT, ["stint"])  # the database keeps the schedules
         self.check("stint", "stint", "beat")
+        self.assertIn("has periodic tasks, so Stint leaves the schedules",
+                      self.workers[0].log())
         self.deploy(SCHEDULES, ["stint"])
         self.check("stint", "stint", "stint")
         self.assertIn("must go on, because django-celery-beat",
                       self.workers[0].log())
-        self.assertIn("leaves out the entry 'tick'", self.beat.log())
+        self.beat.end()
+        self.grows("sent:tick:stint", by=2)
         self.disable_the_tick()
 
     def disable_the_tick(self):
@@ -172,19 +190,18 @@ class Move(Case):
                 db.execute("UPDATE django_celery_beat_periodictask "
                            "SET enabled = ? WHERE name = 'tick'", [value])
 
-        def runs_twice():
-            def runs():
-                return client.task_status("beat.site:tick")["times_run"]
-
-            before = runs()
-            self.until(lambda: runs() >= before + 2)
+        def refused():
+            return {run["run_id"] for run in self.task("beat.site:tick")["runs"]
+                    if "has it disabled" in (run["error"] or "")}
 
         enable(False)
-        runs_twice()
-        before = count("sent:tick:stint")
-        runs_twice()
+        self.until(refused)
+        self.assertEqual(len(client.schedules(trouble=True)), 1)
+        before, first = count("sent:tick:stint"), refused()
+        self.until(lambda: refused() - first)
         self.assertEqual(count("sent:tick:stint"), before)
         enable(True)
+        self.grows("sent:tick:stint")
 
     def backwards(self):
         self.deploy(ALL_QUEUES, ["stint"])
@@ -219,3 +236,94 @@ class Move(Case):
             self.assertEqual(sent - {id for id, in results.execute(
                 "SELECT task_id FROM django_celery_results_taskresult "
                 "WHERE status IN ('SUCCESS', 'RETRY')")}, set())
+
+
+NOW = datetime.datetime.now(datetime.timezone.utc)
+YEARLY = "crontab(0, 0, day_of_month=1, month_of_year=%d)" % (
+    (NOW.month + 5) % 12 + 1)
+ENTRIES = """{"beat_schedule": {"yearly": {
+    "task": "marks", "args": ["yearly"], "schedule": %s}}}""" % YEARLY
+ID = "beat.shop:yearly"
+
+
+class Handover(Case):
+    def setUp(self):
+        flush()
+        self.folder = FOLDER / self.id()
+        self.folder.mkdir()
+
+    @contextlib.contextmanager
+    def beat(self, settings, file="file"):
+        app = celery.Celery("shop", broker=URL, set_as_current=False)
+        app.conf.update(eval(ENTRIES, {"crontab": crontab}), **settings,
+                        result_expires=None)
+        with app, contextlib.closing(beat.PersistentScheduler(
+                app, schedule_filename=str(self.folder / file))) as scheduler:
+            yield scheduler
+
+    def age(self, file="file"):
+        """Leaves a file in which the last match has not been sent."""
+        with self.beat({}, file) as scheduler:
+            entry = scheduler.schedule["yearly"]
+            entry.last_run_at = NOW - datetime.timedelta(days=400)
+            entry.total_run_count = 1
+
+    def beat_looks(self, settings, file="file"):
+        with self.beat(settings, file) as scheduler:
+            scheduler.tick()
+
+    def beat_misses_a_tick(self):
+        """A beat with the transport ends before the entry's match."""
+        self.age()
+        with self.beat(ON_STINT) as scheduler:
+            scheduler.is_due = lambda _: (False, 60)
+            scheduler.tick()
+
+    def move(self):
+        notes.delete("note:signals")
+        worker = self.start("--concurrency", "1", settings=ENTRIES)
+        self.until(lambda: [name for name, _ in shop.noted("signals")].count(
+            "heartbeat_sent") >= 2)  # it has made up, and moved the messages
+        return worker
+
+    def sent(self):
+        """Returns the number of ticks that have been sent and not revoked."""
+        return notes.llen("celery") + sum(
+            task["status"] != "STOPPED"
+            for task in client.search(function="marks"))
+
+    def test_the_way_there_and_back_and_there(self):
+        self.beat_misses_a_tick()
+        worker = self.move()
+        self.until(lambda: shop.noted("yearly"))
+        self.assertIn("delete beat's file", worker.log())
+        self.assertNotIn("run-now", worker.log())
+        self.beat_looks(ON_STINT)  # its file lacks the tick that Stint has sent
+        self.assertEqual(self.sent(), 1)
+
+        self.age("old")  # a beat without the transport was left running
+        self.beat_looks({}, "old")
+        self.until(lambda: any(client.search(function="marks",
+                                             status="STOPPED")))
+        self.assertIn("Workers revoke the ticks", worker.log())
+        self.assertEqual(shop.noted("yearly"), [1])
+
+        worker.end()  # a rollback in one step
+        self.age()
+        drain = self.start("--drain", "--concurrency", "1",
+                           settings=ENTRIES + ' | {"broker_transport": None}')
+        self.assertEqual(drain.process.wait(WAIT_S), 0)
+        self.assertRegex(drain.log(), "delete beat's file .* before you start")
+        for file in self.folder.glob("file*"):
+            file.unlink()
+        self.beat_looks({})
+        self.assertEqual((self.sent(), list(client.schedules())), (1, []))
+
+        self.age()  # the old beat sends the next tick
+        self.beat_looks({})
+        self.assertIn("`stint run-now ID", self.move().log())
+        self.until(lambda: len(shop.noted("yearly")) == 2)
+        self.assertEqual((self.sent(), client.task_status(ID)["times_run"]),
+                         (2, 0))
+        client.run_now(ID)  # that is no tick, although beat has sent the last
+        self.until(lambda: len(shop.noted("yearly")) == 3)

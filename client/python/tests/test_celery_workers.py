@@ -7,7 +7,7 @@ import signal
 import types
 
 import celery
-from celery import beat, exceptions
+from celery import exceptions
 from celery.utils.collections import LimitedSet
 from celery.worker.state import Persistent
 from celery_tools import FOLDER, STINT, URL, WAIT_S, Case, client, flush, shop
@@ -149,28 +149,47 @@ class Workers(Case):
         self.until(lambda: list(schedules()) == [night])
         self.assertEqual(often, "beat.shop:often")
         self.until(lambda: often + " is removed" in self.worker.log())
+        shop.notes.delete("note:signals")
         self.start("--concurrency", "1", "--heartbeat", "1",
                    settings=BEAT % OFTEN)  # a rolling rollback
-        self.until(lambda: "later schedules" in self.worker.log()
-                   or len(schedules()) == 3)  # if the second has lost its lease
+        self.until(lambda: "worker_ready" in dict(shop.noted("signals")))
+        self.assertNotIn("schedules forget", self.worker.log())
         second.end()
         self.until(lambda: len(schedules()) == 3)
         self.worker.end()
-        self.assertEqual([self.beat_sends(True), self.beat_sends(False)],
-                         [False, True])
         self.start("--concurrency", "1", settings=BEAT % OFTEN + """ | {
             "broker_transport_options": {"stint_queues": ["feeds"]}}""")
         self.until(lambda: not schedules())
+        self.until(lambda: "because this worker leaves the schedules to"
+                   in self.worker.log())
 
-    def beat_sends(self, stint_beat):
-        app = celery.Celery("shop", broker=URL, set_as_current=False)
-        self.addCleanup(app.close)
-        app.conf.update(broker_transport="stint.celery:Transport",
-                        stint_beat=stint_beat)
-        scheduler = beat.Scheduler(app, lazy=True)
-        entry = scheduler.Entry("often", "unserved", schedule=1, app=app)
-        scheduler.apply_entry(entry, producer=scheduler.producer)
-        return any(client.search(function="unserved"))
+    def test_ticks_wait_for_no_process_but_give_way_to_beat(self):
+        def ticks():
+            return sum(1 for _ in client.search(function="marks", limit=None))
+
+        def tickers():
+            return [row for row in client.workers() if row["status"] == "ACTIVE"
+                    and row["groups"] == "beat.shop"]
+
+        busy = shop.holds.delay("go")
+        self.start("--concurrency", "1", settings=BEAT % OFTEN)
+        self.until(lambda: self.runs(busy))
+        first, = self.until(tickers)
+        client.command("terminate", worker=first["name"])
+        self.until(lambda: [row for row in tickers()
+                            if row["name"] != first["name"]])
+        before = ticks()
+        self.until(lambda: ticks() >= before + 3)
+        self.assertEqual(shop.noted("often"), [])
+        # This tick of beat stays the last one, however slow the machine is.
+        shop.notes.set("stint-celery:tick:beat.shop:often",
+                       "beat 2200-01-01T00:00:00+00:00")
+        self.until(lambda: self.task("beat.shop:often")["result"]
+                   == "`celery beat` has sent this tick")
+        self.worker.process.terminate()
+        self.until(lambda: not tickers())
+        shop.note("go")
+        self.assertEqual(self.worker.process.wait(WAIT_S), 0)
 
     def test_two_applications_with_one_name(self):
         for queue in "celery", "feeds":

@@ -4,23 +4,11 @@
 A schedule does what `celery beat` does: it sends the entry's task. So each run
 has its own Celery id, routes and options, and a slow task delays no later one.
 Each entry is a function of its own, so a worker of another release takes only
-the entries that it knows.
-
-Two applications on one Redis may have the same name, but they differ in their
-queues. So the entries of each queue have an owner of their own, and a worker
-leaves those alone whose queue it neither serves nor has an entry for.
-
-`celery beat` leaves out the entries that are schedules of Stint. So it may run
-while the schedules move in either direction."""
+the entries that it knows."""
 from __future__ import annotations
 
 import copy
-import functools
-import logging
-import os
-import sys
 import uuid
-from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
@@ -28,7 +16,7 @@ from celery import beat, schedules
 from celery.app.routes import MapRoute
 from celery.exceptions import ImproperlyConfigured
 
-from .. import Client, Error, Run
+from .. import Run
 from . import _names
 from ._switch import chosen_queues
 
@@ -36,12 +24,11 @@ _DEFAULT_SCHEDULERS = ("celery.beat:PersistentScheduler",
                        "celery.beat.PersistentScheduler",
                        "celery.beat:Scheduler", "celery.beat.Scheduler")
 
-_log = logging.getLogger("stint.celery")
-
 
 class _Scheduler(beat.Scheduler):  # type: ignore[misc]
     """Sentry watches apply_entry, which only logs an error. This keeps it."""
 
+    is_of_a_worker = True
     error: Exception | None = None
 
     def apply_async(self, *args: Any, **kwargs: Any) -> Any:
@@ -61,36 +48,6 @@ def is_wanted(app: Any) -> bool:
     return bool(conf.get("stint_beat", by_default))
 
 
-def _has_database() -> bool:
-    """Tells if Django has installed django-celery-beat."""
-    return "django_celery_beat.apps" in sys.modules
-
-
-def _is_disabled(entry: Any) -> bool:
-    """django-celery-beat copies the entries, and people may disable one."""
-    if not _has_database():
-        return False
-    try:
-        tasks = sys.modules["django_celery_beat.models"].PeriodicTask.objects
-        return bool(tasks.filter(name=entry.name, enabled=False).exists())
-    except Exception as why:  # the table may never have been made
-        _log.warning("django-celery-beat does not say whether %r is disabled, "
-                     "so it is sent: %r", entry.name, why)
-        return False
-
-
-def advice(app: Any) -> str | None:
-    """Returns why `celery beat` must go on, or None if it need not."""
-    if not is_wanted(app):
-        return "Stint leaves the schedules to `celery beat`, which must go on."
-    if _has_database():
-        return ("`celery beat` must go on, because django-celery-beat is "
-                "installed. Stint runs only the entries of beat_schedule, and "
-                "none of the periodic tasks in the database. It ignores edits "
-                "of its entries there, except for `enabled`.")
-    return None
-
-
 def entries_of(app: Any) -> list[Any]:
     scheduler = _Scheduler(app, lazy=True)
     scheduler.merge_inplace(app.conf.beat_schedule)
@@ -98,7 +55,7 @@ def entries_of(app: Any) -> list[Any]:
     return sorted(scheduler.schedule.values(), key=lambda entry: entry.name)
 
 
-def _owner_for(app: Any, queue: Any) -> str:
+def owner_for(app: Any, queue: Any) -> str:
     name = str(getattr(queue, "name", queue))
     return _names.owner_of(app, _names.group_of(name))
 
@@ -111,7 +68,7 @@ def owner_of(app: Any, entry: Any) -> str:
              or getattr(app.tasks.get(entry.task), "queue", None)
              or next(filter(None, routes), {}).get("queue")
              or app.conf.task_default_queue)
-    return _owner_for(app, queue)
+    return owner_for(app, queue)
 
 
 def function_of(app: Any, entry: Any) -> str:
@@ -159,86 +116,25 @@ def _times(entry: Any) -> dict[str, Any]:
         "*" if _needs_weekday_check(when) else _field(when.day_of_week, 7)))}
 
 
-def _id_of(app: Any, entry: Any) -> str:
+def id_of(app: Any, entry: Any) -> str:
     return _names.id_of("%s:%s" % (owner_of(app, entry), entry.name))
 
 
 def declaration_of(app: Any, entry: Any) -> dict[str, Any]:
     """Raises ImproperlyConfigured."""
-    return {"id": _id_of(app, entry), "function": function_of(app, entry),
+    return {"id": id_of(app, entry), "function": function_of(app, entry),
             "group_name": _names.beat_of(app),
             "retry_failed": 3, "retry_delay": 1, **_times(entry)}
 
 
-def _named_owners(app: Any) -> set[str]:
-    """Returns the owners for the queues that the application's code names."""
-    routes = [route for router in app.amqp.routes
-              if isinstance(router, MapRoute)
-              for route in (*router.map.values(), *router.patterns.values())]
-    queues = [app.conf.task_default_queue, *(app.conf.task_queues or ()),
-              *(getattr(task, "queue", None) for task in app.tasks.values()),
-              *(one.get("queue") if isinstance(one, Mapping) else one
-                for one in routes)]
-    return {_owner_for(app, queue) for queue in queues if queue}
-
-
-def declare(app: Any, client: Client,
-            schedules: dict[str, list[dict[str, Any]]]) -> None:
-    """Takes the declarations by their owners. A change of one entry makes those
-    of all owners count as new, as if they were one set.
-
-    Redis remembers even an empty set, so that an old worker cannot bring it
-    back. But a queue that only --group names may be new for each host, and
-    would use up the owners that Redis allows."""
-    named = _named_owners(app)
-    release = _names.digest(repr((os.environ.get("STINT_RELEASE"), [
-        own for _, own in sorted(schedules.items()) if own])))
-    for owner, own in schedules.items():
-        if not (own or owner in named or client.sync_schedules(
-                owner, [], release=release, allow_empty=True,
-                dry_run=True)["changes"]):
-            continue
-        for change in client.sync_schedules(owner, own, release=release,
-                                            allow_empty=True)["changes"]:
-            if change["change"] == "removed":
-                _log.warning("The schedule %s is removed, because it is not in "
-                             "this worker's beat_schedule.", change["id"])
-
-
-def _is_a_schedule(scheduler: Any, entry: Any) -> bool:
-    """If beat's own settings keep the entries, a live worker must know it."""
-    app = scheduler.app
-    if isinstance(scheduler, _Scheduler) or not hasattr(
-            scheduler.connection.transport, "takes"):
-        return False
-    client = scheduler.connection.default_channel.broker.client
-    try:
-        task = client.task_status(_id_of(app, entry), group=_names.beat_of(app))
-        return is_wanted(app) or any(
-            one["status"] != "DEAD"
-            and task["function"] in one["functions"].split(",")
-            for one in client.workers())
-    except Error:  # there is none, or the sending will say that Redis is away
-        return False
-
-
-@functools.cache
-def leave_out_schedules() -> None:
-    """Changes the base class of all schedulers of `celery beat`."""
-    plain, told = beat.Scheduler.apply_async, set()
-
-    @functools.wraps(plain)
-    def apply_async(scheduler: Any, entry: Any, *args: Any, **more: Any) -> Any:
-        if not _is_a_schedule(scheduler, entry):
-            told.discard(entry.name)
-            return plain(scheduler, entry, *args, **more)
-        if entry.name not in told:
-            told.add(entry.name)
-            _log.warning("`celery beat` leaves out the entry %r, because the "
-                         "workers of Stint run it.", entry.name)
-        return scheduler.app.AsyncResult("left-out")  # beat logs its id
-
-    beat.Scheduler.apply_async = apply_async
+def publish(app: Any, entry: Any, id: str) -> None:
+    entry = copy.copy(entry)
+    entry.options = {"task_id": id, **entry.options, "delivery_tag": id,
+                     "headers": dict(entry.options.get("headers") or {})}
+    scheduler = _Scheduler(app, {entry.name: entry}, lazy=True)
+    scheduler.apply_entry(entry)
+    if scheduler.error is not None:
+        raise scheduler.error
 
 
 def send(app: Any, entry: Any, run: Run) -> str | None:
@@ -249,16 +145,8 @@ def send(app: Any, entry: Any, run: Run) -> str | None:
         meant = run.scheduled_time or datetime.now(when.tz)
         if meant.astimezone(when.tz).isoweekday() % 7 not in when.day_of_week:
             return None
-    if _is_disabled(entry):
-        return None
     id: str = run.state or str(uuid.uuid4())
     if not run.save(id):
         return None
-    entry = copy.copy(entry)
-    entry.options = {"task_id": id, **entry.options, "delivery_tag": id,
-                     "headers": dict(entry.options.get("headers") or {})}
-    scheduler = _Scheduler(app, {entry.name: entry}, lazy=True)
-    scheduler.apply_entry(entry)
-    if scheduler.error is not None:
-        raise scheduler.error
+    publish(app, entry, id)
     return id

@@ -43,6 +43,7 @@ class Worker:
         with contextlib.ExitStack() as stack:
             stack.callback(node.disconnect)
             listener.declare()
+            node.serve_entries()
             thread = threading.Thread(target=listener.run, daemon=True,
                                       args=(lambda: not ends.is_set(),))
             thread.start()

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 """What Celery's main process does besides handing out tasks: it answers
 commands. Here it also moves messages from Celery's lists, tells Celery of
-stopped tasks, and declares limits and schedules again if Redis has lost its
-data."""
+stopped tasks, sends ticks, and declares limits and schedules again if Redis has
+lost its data."""
 from __future__ import annotations
 
 import contextlib
@@ -18,6 +18,7 @@ from celery import signals
 from celery.utils.collections import AttributeDict
 
 from . import _bodies, _commands, _endings, _moving, _names
+from ._message import Message
 from ._node import Node, connect
 from ._outages import close_databases
 from ._revoked_before import RevokedBefore
@@ -42,6 +43,8 @@ class Listener:
         self._epoch: bytes | None = None  # of the Redis that knows our limits
         self._due: dict[float, float] = {}  # by the interval
         self._is_ready = False
+        #: It is called about once a second while Redis has the schedules.
+        self.keep_ticking: Callable[[], None] = lambda: None
         self._revoked = RevokedBefore(node.app, node.hostname)
 
     def declare(self) -> None:
@@ -67,6 +70,8 @@ class Listener:
     def _tick(self, channel: Any) -> bool:
         """Returns True if there is more to do at once."""
         self.declare()
+        self.keep_ticking()
+        self._node.schedules.make_up(self._node.broker)
         if self._is_due(HEARTBEAT_S):
             signals.heartbeat_sent.send(sender=self._node)
         if self._is_due(SWEEP_S):
@@ -80,8 +85,12 @@ class Listener:
             _moving.remind(channel, queues)
         if self._is_due(RESTORE_S):
             channel.qos.restore_visible(num=1000, interval=1)
-        return _moving.move(channel, queues, self._revoked,
-                            self._node.warn_of_beat)
+        return _moving.move(channel, queues, self._is_revoked)
+
+    def _is_revoked(self, message: Message) -> bool:
+        node = self._node
+        return (message["headers"]["id"] in self._revoked
+                or node.schedules.is_repeated(node.broker, message))
 
     def _serve(self, connection: Any, goes_on: Callable[[], bool]) -> None:
         node, channel = self._node, connection.default_channel

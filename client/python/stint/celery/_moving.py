@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import logging
 import time
-from collections.abc import Callable, Container
+from collections.abc import Callable
 from typing import Any
 
 from kombu.exceptions import EncodeError
@@ -21,21 +21,21 @@ from . import _message
 STEP = 100    # messages at a time
 TURN_S = 0.5  # then commands get their turn
 
-Seen = Callable[[dict[str, Any]], None]  # gets the headers of each message
+#: Tells if the run of a message has to drop it.
+IsRevoked = Callable[[_message.Message], bool]
 
 _log = logging.getLogger("stint.celery")
 
 
 def _queue(channel: Any, queue: str, text: bytes,
-           revoked: Container[str], seen: Seen) -> None:
+           is_revoked: IsRevoked) -> None:
     try:
         message = _message.upgraded(kombu_json.loads(text))
         if not _message.is_task(message):
             raise ValueError("it is not a task of Celery")
-        if message["headers"]["id"] in revoked:  # its run drops it
+        if is_revoked(message):
             message["properties"]["stint_revoked"] = True
         channel.send(queue, message)
-        seen(message["headers"])
     except (AttributeError, EncodeError, KeyError, TypeError,
             ValueError) as why:
         if isinstance(why, Refused) and why.code not in ("INVALID", "EXISTS"):
@@ -46,7 +46,7 @@ def _queue(channel: Any, queue: str, text: bytes,
                    queue, key, why)
 
 
-def _step(channel: Any, queue: str, revoked: Container[str], seen: Seen) -> int:
+def _step(channel: Any, queue: str, is_revoked: IsRevoked) -> int:
     redis, moving = channel.broker.redis, channel.broker.key("moving", queue)
     lists = [channel.broker.prefix + channel._q_for_pri(queue, priority)
              for priority in channel.priority_steps]
@@ -62,7 +62,7 @@ def _step(channel: Any, queue: str, revoked: Container[str], seen: Seen) -> int:
             pipe.rpoplpush(source, moving)
         texts = pipe.lrange(moving, -STEP, -1).execute()[-1]
     for text in reversed(texts):
-        _queue(channel, queue, text, revoked, seen)
+        _queue(channel, queue, text, is_revoked)
         redis.lrem(moving, -1, text)
     return len(texts)
 
@@ -75,11 +75,10 @@ def remind(channel: Any, queues: list[str]) -> None:
                          "%d", key, length)
 
 
-def move(channel: Any, queues: list[str], revoked: Container[str],
-         seen: Seen) -> bool:
+def move(channel: Any, queues: list[str], is_revoked: IsRevoked) -> bool:
     """Moves messages for a while. Returns True if more may be left."""
     until = time.monotonic() + TURN_S
     while queues and time.monotonic() < until:
         queues = [queue for queue in queues
-                  if _step(channel, queue, revoked, seen)]
+                  if _step(channel, queue, is_revoked)]
     return bool(queues)

@@ -3,7 +3,7 @@
 in place of Celery's worker and consumer."""
 from __future__ import annotations
 
-import contextlib
+import functools
 import inspect
 import logging
 import os
@@ -33,9 +33,8 @@ from . import (
 )
 from ._broker import Broker
 from ._running import Delivery, guard
+from ._schedules import Schedules
 from ._transport import Transport
-
-OWNERS_S = 3 * 365 * 86400  # for which Redis remembers whose entries were ours
 
 _log = logging.getLogger("stint.celery")
 # What each function does. Stint's registry lasts as long as the process, in
@@ -112,8 +111,6 @@ class Node:
         #: Newer releases of Celery do all for a hard time limit in on_timeout.
         self.fails_at_timeout = "task_failure" in inspect.unwrap(
             Request.on_timeout).__code__.co_names
-        self._schedules: dict[str, list[dict[str, Any]]] = {}  # by owner
-        self._scheduled: set[str] = set()  # the names of the entries' tasks
         self._broker: tuple[int, Any, Broker] | None = None
         self._lock = threading.Lock()
         #: True once a run has passed its hard time limit in this process.
@@ -123,7 +120,7 @@ class Node:
         return self.hostname
 
     def register(self) -> None:
-        """Makes each task and each entry of beat_schedule a function of Stint.
+        """Makes each task a function of Stint, and reads beat_schedule.
         Raises ImproperlyConfigured."""
         app = self.app
         self.accept = prepare_accept_content(app.conf.accept_content)
@@ -139,15 +136,7 @@ class Node:
                           if _switch.has_moved(own, queue)]
         for name, one in app.tasks.items():
             self._register_task(name, one)
-        for group in self.groups[:-1]:
-            self._schedules[_names.owner_of(app, group)] = []
-        if self.is_switched and _beat.is_wanted(app):
-            for entry in _beat.entries_of(app):
-                self._register_entry(entry)
-            return
-        with contextlib.suppress(Exception):  # they may be another scheduler's
-            for entry in _beat.entries_of(app):  # so that their schedules go
-                self._schedules[_beat.owner_of(app, entry)] = []
+        self.schedules = Schedules(app, self.groups[:-1], self.is_switched)
 
     def _register_task(self, name: str, one: Any) -> None:
         function = _names.function_of(name)
@@ -157,29 +146,17 @@ class Node:
                lambda: Delivery(self, one, current_run()).perform(),
                runs_once=not (one.acks_late or self.reruns_lost))
 
-    def _register_entry(self, entry: Any) -> None:
-        own = self._schedules.setdefault(_beat.owner_of(self.app, entry), [])
-        own.append(_beat.declaration_of(self.app, entry))
-        self._scheduled.add(entry.task)
-        _serve(_beat.function_of(self.app, entry), "celery.beat", 60,
-               lambda: self._send_entry(entry))
+    def serve_entries(self) -> None:
+        """Makes each entry of beat_schedule a function of Stint."""
+        for entry in self.schedules.entries:
+            _serve(_beat.function_of(self.app, entry), "celery.beat", 60,
+                   functools.partial(self._send_entry, entry))
 
     def _send_entry(self, entry: Any) -> str | None:
         try:
-            return _beat.send(self.app, entry, current_run())
+            return self.schedules.tick(self.broker, entry, current_run())
         finally:
             _outages.close_databases()
-
-    def warn_of_beat(self, headers: dict[str, Any]) -> None:
-        """Takes the headers of a message from Celery's lists. Warns once."""
-        if (headers.get("celery_beat_task")
-                and headers["task"] in self._scheduled):
-            self._scheduled.discard(headers["task"])
-            _log.warning(
-                "A `celery beat` without Stint's transport has sent %s, which "
-                "this worker schedules, too. While that beat runs, the task "
-                "runs twice. Stop it, or give it broker_transport.",
-                headers["task"])
 
     def make_bootsteps(self) -> None:
         self._steps = _bootsteps.make(self)
@@ -250,24 +227,10 @@ class Node:
             if rate_limit or _names.limit_of(name) in existing:
                 self.set_rate(name, rate_limit or 0)
 
-    def _recall_owners(self) -> None:
-        """An entry may send to a queue that no worker of the application
-        serves. Redis notes its owner under the queues that we do serve, so that
-        their next worker removes the entry if it has left the code."""
-        served = {_names.owner_of(self.app, one) for one in self.groups[:-1]}
-        keys = [self.broker.key("owners", owner) for owner in served]
-        others = self._schedules.keys() - served
-        with self.broker.redis.pipeline() as pipe:
-            for key in keys if others else ():
-                pipe.sadd(key, *others).expire(key, OWNERS_S)
-            for owner in pipe.sunion(keys).execute()[-1]:
-                self._schedules.setdefault(owner.decode(), [])
-
     def declare(self) -> None:
         """Tells Redis the rate limits and the schedules."""
         self._declare_rates()
-        self._recall_owners()
-        _beat.declare(self.app, self.broker.client, self._schedules)
+        self.schedules.declare(self.broker)
 
     def warn_of_new_queues(self) -> None:
         """A reload loads the application again, but the worker keeps its
@@ -284,7 +247,8 @@ class Node:
         if not self.is_switched:
             _log.warning(
                 "The application sends its tasks to Celery's lists. This worker"
-                " runs only those that Stint has already. To switch, set "
+                " runs only those that Stint has already, which is right on the"
+                " way back to Celery. Otherwise set "
                 'broker_transport = "stint.celery:Transport", and write a '
                 "broker_url with redis+socket:// as socket://.")
         elif left := [one for one in self.queues if one not in self.moved]:
@@ -292,7 +256,5 @@ class Node:
                 "stint_queues lacks %s, so the application sends those tasks to"
                 " `celery worker`. This worker runs only those that Stint has "
                 "already.", ", ".join(map(_names.name_of_queue, left)))
-        if self.is_switched and (advice := _beat.advice(self.app)):
-            _log.warning("%s", advice)
         if text := _unheeded.warning_for(self.app, early, self.queues):
             _log.warning("%s", text)

@@ -33,6 +33,7 @@ from .._worker import preload
 from ._listening import Listener
 from ._node import Node
 from ._outages import close_databases
+from ._ticker import Ticker
 from ._unheeded import early_settings
 
 STOP_S = 4.0  # for the handlers of worker_shutdown; Stint waits five seconds
@@ -127,17 +128,21 @@ def _listen(node: Node, listener: Listener, parent: int, channel: int,
 
     def tell_shutting_down() -> None:
         os.read(terminating[0], 1)
+        ticker.is_ending = True
         signals.worker_shutting_down.send(sender=node.hostname, sig="SIGTERM",
                                           how="Warm", exitcode=0)
 
     try:
         os.close(channel)
         _after_fork()
+        ticker = Ticker(node)
+        listener.keep_ticking = ticker.keep_alive
         teller = threading.Thread(target=tell_shutting_down, daemon=True)
         teller.start()
         with contextlib.suppress(SystemExit):
             signal.signal(signal.SIGTERM, end)
             listener.run(lambda: os.getppid() == parent)
+        ticker.close()
         os.write(terminating[1], b".")
         teller.join()
         node.app.loader.shutdown_worker()
@@ -171,7 +176,7 @@ class _ListenerProcess:
                             self._channel, self._terminating)
         elif self._pid != 0 and (ended := os.waitpid(self._pid, os.WNOHANG))[0]:
             status = os.waitstatus_to_exitcode(ended[1])
-            _log.error("Process %d, which answers commands and moves messages, "
+            _log.error("Process %d, which answers commands and sends ticks, "
                        "has ended %s. Another one takes its place.", self._pid,
                        "by signal %d" % -status if status < 0
                        else "with status %d" % status)

@@ -85,6 +85,8 @@ class Channel(kombu_redis.Channel):  # type: ignore[misc]
             self.send(queue, message)
             _remind(self.broker, queue)
         else:
+            if "celery_beat_task" in (message.get("headers") or ()):
+                message["properties"]["stint_tick"] = True  # it is noted
             super()._put(queue, self._for_celery(message), **kwargs)
 
     def send(self, queue: str, message: Message, **how: bool) -> None:
@@ -168,8 +170,8 @@ class Transport(kombu_redis.Transport):  # type: ignore[misc]
     def __init__(self, client: Any, **kwargs: Any) -> None:
         self._queues = _switch.chosen_queues(client.transport_options)
         if "celery.beat" in sys.modules:  # a mere sender need not load it
-            from ._beat import leave_out_schedules
-            leave_out_schedules()
+            from ._ticks import share_with_beat
+            share_with_beat()
         if str(client.hostname).startswith("sentinel://"):
             self.Channel = SentinelChannel
             self.default_port = 26379

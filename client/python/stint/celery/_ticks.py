@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: MIT
+"""Keeps the last tick of each entry of beat_schedule in Redis, for this rule:
+`celery beat` and the workers send no tick that the other has sent. So both may
+run at once, and either goes on where the other has stopped.
+
+Nobody is held to their own last tick, because each has its own timer. Beat
+notes a tick by its clock and a worker by that of Redis, so that the time is
+never before the match for which it stands."""
+from __future__ import annotations
+
+import contextlib
+import functools
+import logging
+from collections.abc import Callable, Iterable, Iterator
+from datetime import datetime, timezone
+from typing import Any, NamedTuple
+
+from celery import beat
+from celery.utils.saferepr import saferepr
+from celery.utils.time import maybe_make_aware
+
+from . import _beat
+from ._broker import Broker
+
+BEAT, WORKERS = "beat", "workers"
+NOBODY = "nobody"  # beat has begun to wait for the first tick at that time
+KEEP_S = 3 * 365 * 86400
+
+_log = logging.getLogger("stint.celery")
+
+
+class Tick(NamedTuple):
+    sender: str
+    time: datetime
+
+
+def now_of(broker: Broker) -> datetime:
+    seconds, us = broker.redis.time()
+    return datetime.fromtimestamp(seconds + us / 1e6, timezone.utc)
+
+
+def is_due(entry: Any, since: datetime, now: datetime) -> bool:
+    """Asks Celery's schedule, but not by the clock of this host."""
+    when: Any = object.__new__(type(entry.schedule))
+    zone = entry.schedule.tz
+    vars(when).update(vars(entry.schedule), nowfun=lambda: now.astimezone(zone))
+    left = when.remaining_estimate(since.astimezone(zone))
+    return bool(left.total_seconds() <= 0)
+
+
+def _key(broker: Broker, entry: Any) -> str:
+    return broker.key("tick", _beat.id_of(entry.app, entry))
+
+
+def _parsed(text: Any) -> Tick | None:
+    if text is None:
+        return None
+    sender, _, time = text.decode().partition(" ")
+    return Tick(sender, datetime.fromisoformat(time))
+
+
+def last_of(broker: Broker, entry: Any) -> Tick | None:
+    return _parsed(broker.redis.get(_key(broker, entry)))
+
+
+def forget(broker: Broker, entry: Any) -> None:
+    broker.redis.delete(_key(broker, entry))
+
+
+def note_if(broker: Broker, entry: Any, tick: Tick,
+            holds: Callable[[Tick | None], bool]) -> bool:
+    """Notes the tick if `holds` is true of the last one, in one step."""
+    key = _key(broker, entry)
+
+    def note(pipe: Any) -> bool:
+        if not holds(_parsed(pipe.get(key))):
+            return False
+        pipe.multi()
+        pipe.set(key, "%s %s" % (tick.sender, tick.time.isoformat()), ex=KEEP_S)
+        return True
+
+    return bool(broker.redis.transaction(note, key, value_from_callable=True))
+
+
+def claim(broker: Broker, entry: Any, tick: Tick) -> bool:
+    """Returns False if the other sender has sent this tick."""
+    return note_if(broker, entry, tick, lambda last: (
+        last is None or last.sender in (tick.sender, NOBODY)
+        or is_due(entry, last.time, tick.time)))
+
+
+def is_sent_as(entry: Any, headers: dict[str, Any]) -> bool:
+    """Tells if a message has the entry's task and arguments."""
+    amqp = entry.app.amqp
+    return bool(
+        headers["task"] == entry.task
+        and headers.get("periodic_task_name", entry.name) == entry.name
+        and headers.get("argsrepr") == saferepr(list(entry.args or ()) or (),
+                                                amqp.argsrepr_maxsize)
+        and headers.get("kwargsrepr") == saferepr(entry.kwargs,
+                                                  amqp.kwargsrepr_maxsize))
+
+
+# ---- In `celery beat` -------------------------------------------------------
+
+def _broker_of(scheduler: Any) -> Broker | None:
+    """Returns None unless this is a beat with Stint's transport."""
+    if hasattr(scheduler, "is_of_a_worker") or not hasattr(
+            scheduler.connection.transport, "takes"):
+        return None
+    scheduler.connection.ensure_connection(max_retries=0)
+    broker: Broker = scheduler.connection.default_channel.broker
+    return broker
+
+
+def _shared(app: Any, entries: Iterable[Any]) -> Iterator[Any]:
+    """Yields the entries that workers know. A database may have millions more.
+    """
+    for entry in entries:
+        if (entry.name in app.conf.beat_schedule
+                or entry.name == "celery.backend_cleanup"):
+            entry.app = app  # one from beat's file has none
+            yield entry
+
+
+def _catch_up(broker: Broker, entry: Any) -> None:
+    """Gives the later of their last ticks to both the entry and Redis."""
+    own = Tick(BEAT if entry.total_run_count else NOBODY,
+               maybe_make_aware(entry.last_run_at))
+    if note_if(broker, entry, own, lambda last: (
+            last is None or own.sender == BEAT and last.time < own.time)):
+        return
+    last = last_of(broker, entry)
+    if last is not None and last.sender == WORKERS:
+        entry.last_run_at = last.time.astimezone(entry.schedule.tz)
+
+
+@contextlib.contextmanager
+def _optionally() -> Iterator[None]:
+    """Beat has to go on without Redis, and with any scheduler or schedule."""
+    try:
+        yield
+    except Exception as why:
+        _log.warning("`celery beat` goes on without the ticks that Stint has "
+                     "noted: %r", why)
+
+
+@functools.cache
+def share_with_beat() -> None:
+    """Changes the base class of all schedulers of `celery beat`."""
+    plain_tick, plain_apply = beat.Scheduler.tick, beat.Scheduler.apply_async
+
+    @functools.wraps(plain_tick)
+    def tick(scheduler: Any, *args: Any, **more: Any) -> Any:
+        if not hasattr(scheduler, "has_caught_up"):
+            scheduler.has_caught_up = True
+            with _optionally():
+                if broker := _broker_of(scheduler):
+                    for entry in _shared(scheduler.app,
+                                         scheduler.schedule.values()):
+                        _catch_up(broker, entry)
+                    scheduler._heap = None  # it has the times of the entries
+        return plain_tick(scheduler, *args, **more)
+
+    @functools.wraps(plain_apply)
+    def apply_async(scheduler: Any, entry: Any, *args: Any, **more: Any) -> Any:
+        with _optionally():
+            broker = _broker_of(scheduler)
+            if broker and list(_shared(scheduler.app, [entry])) and not claim(
+                    broker, entry, Tick(BEAT, datetime.now(timezone.utc))):
+                beat.info("A worker of Stint has sent this tick of %s.",
+                          entry.name)
+                return scheduler.app.AsyncResult("left-out")  # beat logs its id
+        return plain_apply(scheduler, entry, *args, **more)
+
+    beat.Scheduler.tick, beat.Scheduler.apply_async = tick, apply_async
