@@ -309,6 +309,10 @@ class Handover(Case):
         self.assertEqual(shop.noted("yearly"), [1])
 
         worker.end()  # a rollback in one step
+        client.run_now(ID)  # as at its next match
+        self.until(lambda: "--drain" in subprocess.run(
+            [STINT, "doctor", "--url", URL], capture_output=True,
+            text=True).stdout)
         self.age()
         drain = self.start("--drain", "--concurrency", "1",
                            settings=ENTRIES + ' | {"broker_transport": None}')
