@@ -63,8 +63,8 @@ extern const struct trouble_row trouble_table[TROUBLE_CODES];
 struct trouble_words {
     const char *text, *remedy;
 };
-extern const struct trouble_words trouble_memory_stuck, trouble_beat_unserved, trouble_errors_gone,
-    trouble_flood_of_workflows;
+extern const struct trouble_words trouble_memory_stuck, trouble_beat_unserved,
+    trouble_errors_gone, trouble_flood_of_workflows;
 
 /* The facts of one trouble. Texts are borrowed, and NULL or "" if unknown. */
 struct trouble_facts {

@@ -123,16 +123,19 @@ def _shared(app: Any, entries: Iterable[Any]) -> Iterator[Any]:
             yield entry
 
 
-def _catch_up(broker: Broker, entry: Any) -> None:
-    """Gives the later of their last ticks to both the entry and Redis."""
+def _catch_up(broker: Broker, entry: Any) -> bool:
+    """Gives the later of their last ticks to both the entry and Redis. Returns
+    True if it has changed the entry."""
     own = Tick(BEAT if entry.total_run_count else NOBODY,
                maybe_make_aware(entry.last_run_at))
     if note_if(broker, entry, own, lambda last: (
             last is None or own.sender == BEAT and last.time < own.time)):
-        return
+        return False
     last = last_of(broker, entry)
-    if last is not None and last.sender == WORKERS:
-        entry.last_run_at = last.time.astimezone(entry.schedule.tz)
+    if last is None or last.sender != WORKERS:
+        return False
+    entry.last_run_at = last.time.astimezone(entry.schedule.tz)
+    return True
 
 
 @contextlib.contextmanager
@@ -158,8 +161,8 @@ def share_with_beat() -> None:
                 if broker := _broker_of(scheduler):
                     for entry in _shared(scheduler.app,
                                          scheduler.schedule.values()):
-                        _catch_up(broker, entry)
-                    scheduler._heap = None  # it has the times of the entries
+                        if _catch_up(broker, entry):
+                            scheduler._heap = None  # it has the old time
         return plain_tick(scheduler, *args, **more)
 
     @functools.wraps(plain_apply)
