@@ -257,6 +257,7 @@ class Handover(Case):
         app = celery.Celery("shop", broker=URL, set_as_current=False)
         app.conf.update(eval(ENTRIES, {"crontab": crontab}), **settings,
                         result_expires=None)
+        app.connection().as_uri()  # beat's banner loads the transport so
         with app, contextlib.closing(beat.PersistentScheduler(
                 app, schedule_filename=str(self.folder / file))) as scheduler:
             yield scheduler
