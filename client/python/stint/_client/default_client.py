@@ -5,6 +5,7 @@ from __future__ import annotations
 import logging
 import os
 import subprocess
+import threading
 from functools import cache
 from pathlib import Path
 from urllib.parse import quote
@@ -15,6 +16,7 @@ from .client import Client
 
 _PROGRAM = Path(PACKAGE).with_name("stint_program") / "bin" / "stint"
 _chosen: Client | None = None
+_making = threading.RLock()  # or each thread may make one, with its connections
 
 
 def _embedded_url() -> str | None:
@@ -51,14 +53,23 @@ def _own() -> Client:
     return Client(url)
 
 
+def _after_fork() -> None:
+    global _making
+    _making = threading.RLock()
+    _own.cache_clear()
+
+
 if hasattr(os, "register_at_fork"):  # Windows has no fork
-    os.register_at_fork(after_in_child=_own.cache_clear)
+    os.register_at_fork(after_in_child=_after_fork)
 
 
 def default_client() -> Client:
     """Returns the client that was set. Otherwise each process makes one for
     $STINT_URL, or else for the embedded Redis, when it first needs it."""
-    return _own() if _chosen is None else _chosen
+    if _chosen is not None:
+        return _chosen
+    with _making:
+        return _own()
 
 
 def set_default_client(client: Client | None) -> Client | None:
