@@ -4,6 +4,7 @@ unless it is woken, so a lost wake-up fails the test."""
 import asyncio
 import os
 import threading
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
@@ -127,6 +128,30 @@ class Troubles(Tools):
         before = n_made()
         asyncio.run(main())
         self.assertLessEqual(n_made() - before, 3)
+
+    def test_threads_make_one_default_client(self):
+        def slow(_url):
+            time.sleep(0.05)
+            return object()
+
+        module = stint._client.default_client
+        self.addCleanup(module._own.cache_clear)
+        module._own.cache_clear()
+        with mock.patch.multiple(module, Client=slow, _chosen=None), \
+                mock.patch.dict(os.environ, STINT_URL=self.url), \
+                ThreadPoolExecutor(4) as pool:
+            made = list(pool.map(lambda _: stint.default_client(), range(4)))
+        self.assertEqual(len(set(made)), 1)
+
+    def test_calls_of_all_kinds_share_one_connection(self):
+        def n_made():
+            return self.server.redis.info("stats")["total_connections_received"]
+
+        before = n_made()
+        with stint.Client(self.url, timeout=PATIENCE_S) as client:
+            client.queue_task("f")
+            client.stats()
+        self.assertEqual(n_made() - before, 1)
 
     def test_a_restart_of_redis(self):
         ids = self.queue(5)

@@ -6,6 +6,7 @@ in a form without blanks, which docs/keys.md describes."""
 from __future__ import annotations
 
 import binascii
+import functools
 import os
 import re
 import sys
@@ -57,6 +58,12 @@ _MADE_ID = re.compile("0[%s]{9}[ef][%s]{2}[89abrstv][%s]{12}"
 _DIGIT_OF_BYTE = _DIGITS.encode() * 8
 
 
+@functools.lru_cache(1)
+def _id_head(n: int) -> str:
+    """Returns the digits that change about once a second."""
+    return "".join(_PAIRS[n >> shift & 1023] for shift in (30, 20, 10, 0))
+
+
 def id_make() -> str:
     """Makes a UUIDv7, which sorts by time to the microsecond, in base 32."""
     ms, ns = divmod(time.time_ns(), 1000000)
@@ -64,8 +71,7 @@ def id_make() -> str:
     # The version 7, the fraction of the ms, the variant 2, and 62 random bits.
     n = 7 << 16 | ns // 1000 * 4096 // 1000 << 4 | 2 << 2 | chance[12] & 3
     return "".join((
-        _PAIRS[ms >> 40], _PAIRS[ms >> 30 & 1023], _PAIRS[ms >> 20 & 1023],
-        _PAIRS[ms >> 10 & 1023], _PAIRS[ms & 1023], _PAIRS[n >> 10],
+        _id_head(ms >> 10), _PAIRS[ms & 1023], _PAIRS[n >> 10],
         _PAIRS[n & 1023], chance[:12].translate(_DIGIT_OF_BYTE).decode()))
 
 
@@ -90,9 +96,23 @@ _PATTERNS = (0x0158, 0x0AAD, 0x27B3, 0x11C4, 0x31FB, 0x22AA, 0x0881,
              0x27B7, 0x1104, 0x22C0, 0x0048, 0x088D, 0x23F3, 0x022E)
 
 
+def _changes(patterns: tuple[int, ...]) -> list[int]:
+    """Returns the sum of the patterns for each set of their bits."""
+    table = [0]
+    for pattern in patterns:
+        table += [bits ^ pattern for bits in table]
+    return table
+
+
+_LOW, _HIGH = _changes(_PATTERNS[:7]), _changes(_PATTERNS[7:])
+_END = "01234567pqrstuvw"
+
+
 def id_text(v: Any) -> Any:
     """Returns the text of an id that is an integer or a UUID. Any other value
     stays as it is."""
+    if type(v) is str:
+        return v
     uuid = sys.modules.get("uuid")  # importing it is slow
     if isinstance(v, int) and not isinstance(v, bool) and v.bit_length() < 400:
         return "%d" % v
@@ -101,12 +121,10 @@ def id_text(v: Any) -> Any:
 
 def id_join(id: str, key: str) -> str:
     """Changes the end of a new id so that it has the slot of a unique key."""
-    stored = unique_stored(key)
-    differ, bits = part_slot(id[:-4] + "0000") ^ part_slot(stored), 0
-    for i, pattern in enumerate(_PATTERNS):
-        bits ^= pattern if differ >> i & 1 else 0
-    return id[:-4] + "".join("01234567pqrstuvw"[bits >> shift & 15]
-                             for shift in (12, 8, 4, 0))
+    differ = part_slot(id[:-4] + "0000") ^ part_slot(unique_stored(key))
+    bits = _LOW[differ & 127] ^ _HIGH[differ >> 7]
+    return "".join((id[:-4], _END[bits >> 12], _END[bits >> 8 & 15],
+                    _END[bits >> 4 & 15], _END[bits & 15]))
 
 
 def part_of_id(id: str, n: int) -> int:

@@ -84,9 +84,12 @@ def _several(one: str, other: str, id: str) -> Error:
 def _task_options(function: str, args: Sequence[Any],
                   vars: Mapping[str, Any] | None,
                   options: Mapping[str, Any]) -> dict[str, Any]:
-    return {"function": function, "args": () if args is None else args,
-            "vars": {} if vars is None else vars,
-            **{k: v for k, v in options.items() if v is not None}}
+    task = {"function": function, "args": () if args is None else args,
+            "vars": {} if vars is None else vars}
+    for name, value in options.items():
+        if value is not None:
+            task[name] = value
+    return task
 
 
 def _task_make(options: Mapping[str, Any], index: int,
@@ -106,10 +109,12 @@ def _task_make(options: Mapping[str, Any], index: int,
 
 def _ids_told(queued: Tasks, duplicate: Duplicate | None) -> Texts:
     """Returns the ids of queued tasks, and tells of their duplicates."""
+    ids = []
     for t in queued:
+        ids.append(t.duplicate[1] if t.duplicate else t.id)
         if t.duplicate and duplicate is not None:
             duplicate(t.duplicate[0].lower(), t.duplicate[1], t.index)
-    return [t.duplicate[1] if t.duplicate else t.id for t in queued]
+    return ids
 
 
 def _ended(found: dict[str, Texts]) -> dict[str, str]:
@@ -179,9 +184,10 @@ class Client:
         If another task owns the unique key of one, you get the id of that task,
         and it calls `duplicate("kept" or "replaced", id, index)`."""
         keys = keys_load()
+        given: Tasks = []
         with tracing.sending(tasks) as traced:
-            given = [_task_make(options, i, keys)
-                     for i, options in enumerate(traced)]
+            for options in traced:
+                given.append(_task_make(options, len(given), keys))
             if given:
                 with self._link.deadline.call():
                     self._queue(given, progress)
@@ -189,9 +195,9 @@ class Client:
 
     def _queue(self, given: Tasks, progress: Progress | None) -> None:
         t = given[0]
-        call_order.enter(self._link, (one.group for one in given))
         if len(given) == 1 and t.is_simple and progress is None and \
                 not testing_switch.active:
+            call_order.enter(self._link, (t.group,))
             self._link.register(t.group)
             why = send_simple(self._link, given)
             if why is None:

@@ -31,6 +31,7 @@ Places = dict[_Key, "Place"]
 #: The future is done when its call has ended.
 Repeated = dict[_Key, list[tuple[int, "asyncio.Future[None]"]]]
 next_number = itertools.count(1).__next__
+_BLOCKING = contextlib.nullcontext()
 
 
 async def behind_repeated(link: Link, keys: list[_Key], number: int) -> None:
@@ -202,7 +203,7 @@ def sending(link: Link,
     """Waits for the call's turn. The block then calls the script that queues
     tasks. is_last: the call has no further tasks."""
     call = _call_of(link)
-    return _sending(call, is_last) if call else contextlib.nullcontext()
+    return _sending(call, is_last) if call else _BLOCKING
 
 
 def sender() -> Call | None:

@@ -86,14 +86,17 @@ class Deadline(threading.local):
 
 
 def timely(kind: Any, deadline: Deadline, most_s: float = REPLY_S) -> Any:
-    """Makes a class of redis-py's connections that keeps to the deadline."""
+    """Makes a class of redis-py's connections that keeps to the deadline, and
+    gives no call the reply to an earlier one."""
     from redis.exceptions import ConnectionError, ResponseError, TimeoutError
 
     class Timely(kind):  # type: ignore[misc]
         _left = 0.0  # what redis-py was told last
+        _is_reply_due = False
 
         def _hurry(self, more_s: float = 0) -> None:
-            left = max(0.01, min(most_s, deadline.left()))
+            left = deadline.left()
+            left = most_s if left >= most_s else max(0.01, left)
             if left != self._left:
                 self._left = left
                 self.socket_timeout = self.socket_connect_timeout = left
@@ -102,6 +105,12 @@ def timely(kind: Any, deadline: Deadline, most_s: float = REPLY_S) -> Any:
                 self._sock.settimeout(left + more_s)
 
         def connect(self, *args: Any, **named: Any) -> Any:
+            """The pool calls this before each use. If an exception from a
+            signal has interrupted a call, redis-py may have kept the
+            connection, and the next command would get that call's reply."""
+            if self._is_reply_due:
+                self._is_reply_due = False
+                self.disconnect()
             self._hurry()
             self._last_words = ""
             try:
@@ -124,11 +133,19 @@ def timely(kind: Any, deadline: Deadline, most_s: float = REPLY_S) -> Any:
                     self._last_words = text[1:].decode().partition("\r")[0]
             super().disconnect(*args, **named)
 
+        def send_packed_command(self, *args: Any, **named: Any) -> None:
+            try:
+                super().send_packed_command(*args, **named)
+            finally:  # not before, as it may connect first
+                self._is_reply_due = True
+
         def read_response(self, *args: Any, **named: Any) -> Any:
+            self._is_reply_due = True  # also between the replies of a pipeline
             self._hurry(deadline.block_s)
             try:
-                return super().read_response(*args, **named)
+                reply = super().read_response(*args, **named)
             except ResponseError as why:
+                self._is_reply_due = False
                 # redis-py ignores some errors while it connects.
                 if str(why).startswith("DENIED"):
                     raise ConnectionError(str(why)) from why
@@ -136,5 +153,7 @@ def timely(kind: Any, deadline: Deadline, most_s: float = REPLY_S) -> Any:
             except (ConnectionError, TimeoutError):
                 deadline.losses += 1
                 raise
+            self._is_reply_due = False
+            return reply
 
     return Timely

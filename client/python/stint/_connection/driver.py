@@ -1,18 +1,20 @@
 # SPDX-License-Identifier: MIT
 """Sends the commands that every task needs with less work than redis-py's
 client, which spends more time on its pool than Redis on the task. One
-connection stays out of the pool between such commands. After any trouble it
-goes back, and the pool checks it."""
+connection stays out of the pool between such commands. It goes back before any
+other command, and after any trouble, so that the pool checks it."""
 from __future__ import annotations
 
+import contextlib
 import functools
+import importlib
 import os
 import select
 from collections.abc import Sequence
 from typing import Any
 
 _VERBS = ("stint_queue_task", "stint_watch", "stint_task_status")
-_HEAD_WORDS = 6  # of FCALL, which are the same for all calls of a verb and part
+_LENGTHS = [b"$%d" % n for n in range(256)]  # formatting takes longer
 
 
 def is_frequent(command: Sequence[Any]) -> bool:
@@ -20,23 +22,30 @@ def is_frequent(command: Sequence[Any]) -> bool:
                 (command[0] == "FCALL" and command[1] in _VERBS))
 
 
-def _pack_words(words: Sequence[Any]) -> bytes:
-    parts = []
-    for word in words:
+def _pack_in_python(command: tuple[Any, ...]) -> bytes:
+    parts = [b"*%d" % len(command)]
+    for word in command:
         if type(word) is not bytes:
             word = str(word).encode()
-        parts.append(b"$%d\r\n%b\r\n" % (len(word), word))
-    return b"".join(parts)
+        n = len(word)
+        parts += _LENGTHS[n] if n < 256 else b"$%d" % n, word
+    parts.append(b"")
+    return b"\r\n".join(parts)
 
 
-_pack_head = functools.lru_cache(256)(_pack_words)
+@functools.cache
+def _packer() -> Any:
+    """Prefers hiredis, as redis-py does."""
+    try:
+        return importlib.import_module("hiredis").pack_command
+    except (ImportError, AttributeError):
+        return _pack_in_python
 
 
 def pack(command: Sequence[Any]) -> bytes:
     """Writes a command in Redis's protocol."""
-    n = _HEAD_WORDS if command[0] == "FCALL" else 0
-    return b"*%d\r\n%b%b" % (len(command), _pack_head(tuple(command[:n])),
-                             _pack_words(command[n:]))
+    packed: bytes = _packer()(tuple(command))
+    return packed
 
 
 def _has_news(connection: Any) -> bool:
@@ -75,10 +84,15 @@ def client_class() -> Any:
 
         def execute_command(self, *command: Any, **options: Any) -> Any:
             if not is_frequent(command):
+                # Otherwise the pool would open one connection more.
+                with contextlib.suppress(IndexError):
+                    one = self._spare.pop()
+                    if one.pid == os.getpid():
+                        self.connection_pool.release(one)
                 return super().execute_command(*command, **options)
             packed, one = pack(command), self._take()
             try:
-                one.send_packed_command([packed])
+                one._sock.sendall(packed)  # it is connected
                 reply = one.read_response()
             except BaseException as why:
                 if type(why) is not redis.ResponseError:  # a reply may be due

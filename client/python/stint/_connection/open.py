@@ -39,33 +39,6 @@ def _own(kind: Any, url: Url, password_file: str | None,
         password_read(password_file)  # raises what is wrong with it now
 
     class Own(kind):  # type: ignore[misc]
-        _is_reply_due = False
-
-        def connect(self, *args: Any, **options: Any) -> Any:
-            """The pool calls this before each use. If an exception from a
-            signal has interrupted a call, redis-py may have kept the
-            connection, and the next command would get that call's reply."""
-            if self._is_reply_due:
-                self._is_reply_due = False
-                self.disconnect()
-            return super().connect(*args, **options)
-
-        def send_packed_command(self, *args: Any, **options: Any) -> None:
-            try:
-                super().send_packed_command(*args, **options)
-            finally:  # not before, as it may connect first
-                self._is_reply_due = True
-
-        def read_response(self, *args: Any, **options: Any) -> Any:
-            self._is_reply_due = True  # also between the replies of a pipeline
-            try:
-                reply = super().read_response(*args, **options)
-            except redis.ResponseError:
-                self._is_reply_due = False
-                raise
-            self._is_reply_due = False
-            return reply
-
         def _connect(self) -> Any:
             if password_file:
                 self.password = password_read(password_file)

@@ -98,7 +98,8 @@ def text_of(reply: Any) -> Any:
     if isinstance(reply, bytes):
         return reply.decode("utf-8", "replace")
     if isinstance(reply, (list, tuple)):
-        return list(map(text_of, reply))
+        return [one.decode("utf-8", "replace") if type(one) is bytes
+                else text_of(one) for one in reply]
     return reply
 
 
@@ -155,15 +156,17 @@ class Caller:
 
     def command(self, *args: Any) -> Any:
         """Sends a command. Raises Failed."""
-        losses, self.deadline.refusal = self.deadline.losses, ""
+        deadline = self.deadline
+        losses, deadline.refusal = deadline.losses, ""
         try:
             if testing_switch.active:
                 return testing_switch.active._command(*args)
-            address, sent = self.primary.address(), time.monotonic()
-            if self.turns is None or self.deadline.block_s:
+            asked = self.primary.by_sentinel and (self.primary.address(),
+                                                  time.monotonic())
+            if self.turns is None or deadline.block_s:
                 reply = self.redis.execute_command(*args)
             else:
-                reply = self.turns.call(self.redis.execute_command, *args)
+                reply = self.turns.call(self.redis.execute_command, args)
         except Exception as e:
             why = classify(e)
             if why.code == "UNREACHABLE" and losses != self.deadline.losses:
@@ -183,7 +186,7 @@ class Caller:
                     why.text = "Redis at %s: %s" % (self.shown, why.text)
             raise why from e
         self._reason = ""
-        if not self.primary.is_still(address, sent):
+        if asked and not self.primary.is_still(*asked):
             raise Failed("UNKNOWN", "the answer came from a primary that "
                                     "has been replaced since")
         return reply
@@ -210,13 +213,7 @@ class Caller:
         """True once a call has shown that Redis has no functions."""
         return self._scripts is not None
 
-    def _send(self, verb: str, words: tuple[Any, ...]) -> Any:
-        if self._scripts is None or testing_switch.active:
-            try:
-                return self.command("FCALL", "stint_" + verb, *words)
-            except Failed as why:
-                if testing_switch.active or not self._lacks_functions(why):
-                    raise
+    def _evalsha(self, verb: str, words: tuple[Any, ...]) -> Any:
         assert self._scripts is not None
         try:
             return self.command("EVALSHA", self._scripts.sha1(verb), *words)
@@ -226,8 +223,10 @@ class Caller:
         self.command("SCRIPT LOAD", self._scripts.text(verb))
         return self.command("EVALSHA", self._scripts.sha1(verb), *words)
 
-    def _words(self, group: str | None, args: Any) -> tuple[Any, ...]:
-        return (1, self.key(group), PROTOCOL, "0", *args)
+    def _fcall_of(self, verb: Verb, group: str | None,
+                  args: Any) -> tuple[Any, ...]:
+        return ("FCALL", "stint_" + verb, 1, self.key(group), PROTOCOL, "0",
+                *args)
 
     def plain_command(self, verb: Verb, group: str,
                       args: Any) -> tuple[Any, ...] | None:
@@ -235,10 +234,20 @@ class Caller:
         that command."""
         if not self._is_loaded or self._scripts is not None:
             return None
-        return ("FCALL", "stint_" + verb, *self._words(group, args))
+        return self._fcall_of(verb, group, args)
 
     def _fcall(self, verb: Verb, group: str | None, args: Any) -> list[Any]:
-        reply = text_of(self._send(verb, self._words(group, args)))
+        command = self._fcall_of(verb, group, args)
+        if self._scripts is not None and not testing_switch.active:
+            reply = self._evalsha(verb, command[2:])
+        else:
+            try:
+                reply = self.command(*command)
+            except Failed as why:
+                if testing_switch.active or not self._lacks_functions(why):
+                    raise
+                reply = self._evalsha(verb, command[2:])
+        reply = text_of(reply)
         if not isinstance(reply, list) or not reply:
             raise Failed("PROTOCOL", "a reply that makes no sense")
         return reply

@@ -19,7 +19,9 @@ ASK_S = 1.0
 class Primary:
     def __init__(self, redis: Any) -> None:
         pool = getattr(redis, "connection_pool", None)
-        self._pool = pool if hasattr(pool, "get_master_address") else None
+        #: Only then are `address` and `is_still` of use.
+        self.by_sentinel = hasattr(pool, "get_master_address")
+        self._pool: Any = pool
         self._asked = float("-inf")
         self._redis = redis
 
@@ -45,13 +47,10 @@ class Primary:
         self._asked = float("-inf")
 
     def _ask(self) -> None:
-        assert self._pool is not None
         self._asked = time.monotonic()
         self._pool.get_master_address()  # and connects anew if it is another
 
     def address(self) -> Any:
-        if self._pool is None:
-            return None
         if self._asked == float("-inf"):
             self._ask()
         return self._pool.master_address
@@ -59,8 +58,6 @@ class Primary:
     def is_still(self, address: Any, sent: float) -> bool:
         """Judges a reply that just came. If no Sentinel answers, only a quick
         reply counts."""
-        if self._pool is None:
-            return True
         now = time.monotonic()
         if now - self._asked > ASK_S:
             try:

@@ -25,7 +25,7 @@ class Turns:
         self._locks: list[Any] = []
         self._next = itertools.cycle(range(CALLS_MAX)).__next__
 
-    def call(self, fn: Callable[..., Any], *args: Any) -> Any:
+    def call(self, fn: Callable[..., Any], args: tuple[Any, ...]) -> Any:
         """Returns fn(*args). Raises TimeoutError if no turn comes in time."""
         scope = self._deadline.scope()
         if scope != self._scope:  # a fork lacks the threads that held them

@@ -115,8 +115,8 @@ def _rules(f: Options) -> str:
 def _arguments(f: Options) -> list[str]:
     members = []
     for name in "args", "vars", "context":
-        if name in f and f[name] not in ("[]", "{}"):
-            members.append('"%s":%s' % (name, f[name]))
+        if name in f and len(f[name]) > 2:  # it is not empty
+            members.append(f'"{name}":{f[name]}')
     return members
 
 
@@ -210,7 +210,8 @@ class Task:
         self.function: str = f["function"]
         self.start: str = f.get("start_time", "+0")
         self.stop: str = f.get("stop_time", "")
-        self.rules = form.rules if key is None else _rules(f) + former
+        self.rules = (form.rules if key in (None, form.options.get("unique"))
+                      else _rules(f) + former)
         if context:
             f["context"] = _context(context, index)
         if keys:

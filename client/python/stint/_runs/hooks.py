@@ -21,6 +21,8 @@ Around = TypeVar("Around", bound="Callable[[Run], Any]")
 OnQueue = TypeVar("OnQueue", bound="Callable[[Mapping[str, Any]], "
                                    "Mapping[str, Any] | None]")
 
+_FUNCTION = operator.itemgetter(1)
+
 
 class Hooks:
     """Functions in the order in which they were added."""
@@ -30,7 +32,7 @@ class Hooks:
         self._all: list[tuple[Origin, Callable[..., Any]]] = []
 
     def __iter__(self) -> Iterator[Callable[..., Any]]:
-        return map(operator.itemgetter(1), self._all)
+        return map(_FUNCTION, self._all)
 
     def __len__(self) -> int:
         return len(self._all)

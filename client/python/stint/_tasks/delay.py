@@ -42,14 +42,15 @@ class Call(Generic[P, R]):
         self._given = given  # the names that were passed to `options`
         self._copies_schedule = copies_schedule(handler, given)
         self._habit = Habit()
+        self._group: str = options.get("group_name") or "main"
+        self._has_default_key = unique_key.has_default_key(options)
+        # The task's options may depend on what Redis has.
+        self._needs_redis = self._copies_schedule or self._has_default_key
+        self._is_new = options.keys().isdisjoint(("id", "unique", "unique_for"))
 
     @property
     def name(self) -> str:
         return self._handler.name
-
-    @property
-    def _group(self) -> str:
-        return self._options.get("group_name") or "main"
 
     def options(self, **options: Unpack[Options]) -> Call[P, R]:
         """Returns a copy with these options, too. None drops a default."""
@@ -57,29 +58,24 @@ class Call(Generic[P, R]):
         return Call(self._handler, {**self._options, **more},
                     self._given.union(more))
 
-    def _needs_redis(self) -> bool:
-        """Returns whether the task's options may depend on what Redis has."""
-        return (self._copies_schedule
-                or unique_key.has_default_key(self._options))
-
     def _queue(self, client: Client, call: Arguments) -> str:
         options = self._options
-        call_order.enter(client._link, [self._group])
+        if self._needs_redis:
+            call_order.enter(client._link, [self._group])
         if self._copies_schedule:
             options = single_run(client._link, self._handler, options,
                                  self._given)
-        if unique_key.has_default_key(options):
+        if self._has_default_key:
             options = {**options, "unique": unique_key.key_of(
                 client._link, self._group, self.name, call,
                 self._handler.signature.shortest(*call))}
-        return client.queue_task(self.name, *call, **options)
+        return client.queue_task(self._handler.name, *call, **options)
 
     def _job(self, client: Client, id: str,
              watch: Watch | None = None) -> Job[R]:
         job: Job[R] = Job(id, group=self._group, client=client)
-        is_new = self._options.keys().isdisjoint(("id", "unique", "unique_for"))
-        job._origin = Origin(self.name, time.monotonic(), self._habit, is_new,
-                             watch)
+        job._origin = Origin(self._handler.name, time.monotonic(), self._habit,
+                             self._is_new, watch)
         return job
 
     def delay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
@@ -88,7 +84,7 @@ class Call(Generic[P, R]):
         client = default_client()
         # A program that has waited for the last job will wait for this one.
         is_awaited, self._habit.is_awaited = self._habit.is_awaited, False
-        if is_awaited and not self._needs_redis():
+        if is_awaited and not self._needs_redis:
             return self._job(client, *client._queue_awaited(
                 _task_options(self.name, *call, self._options)))
         return self._job(client, self._queue(client, call))
@@ -97,7 +93,7 @@ class Call(Generic[P, R]):
         """The same as `delay`, for asyncio."""
         call = self._handler.signature.encode(args, vars)
         client = default_client()
-        if self._needs_redis():
+        if self._needs_redis:
             id = await aio_calls.call(client, lambda c: self._queue(c, call))
         else:
             id = await aio_calls.queue(
