@@ -10,7 +10,7 @@ const {KEY_BYTES_MAX} = require('./generated.js');
 
 const DIGITS = Buffer.from('0123456789abcdefghjkmnpqrstvwxyz');
 const ORIGIN_MS = performance.timeOrigin;
-const id = Buffer.alloc(26);
+const id = new Array(26).fill(0);
 const randoms = new Uint32Array(3 * 128); // one call of the system serves many ids
 let nUsed = randoms.length;
 
@@ -35,7 +35,7 @@ function idMake() {
     digitsWrite(7 << 16 | fraction << 4 | 2 << 2 | randoms[nUsed++] & 3, 10, 14);
     digitsWrite(randoms[nUsed++], 14, 20);
     digitsWrite(randoms[nUsed++], 20, 26);
-    return id.toString('latin1');
+    return String.fromCharCode(...id);
 }
 
 const MADE_ID = new RegExp(`^0[${DIGITS}]{9}[ef][${DIGITS}]{2}[89abrstv][${DIGITS}]{12}$`);

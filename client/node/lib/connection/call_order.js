@@ -9,19 +9,30 @@ class Place {
     isLong = false;
     /** @type {Promise<void> | undefined} settles when the calls before this one have left */
     #turn;
-    #hasLeft = false;
+    /** @type {Promise<void> | undefined} settles when this call has left, too */
+    #gone;
     #resolve;
-    #onGone;
+    #hasLeft = false;
+    #isGone = false;
 
-    /** @param {Place[]} before @param {() => void} onGone */
-    constructor(before, onGone) {
-        this.#onGone = onGone;
-        /** @type {Promise<void>} settles when this call and those before it have left */
-        this.gone = new Promise((resolve) => { this.#resolve = resolve; });
+    /** Takes a place behind the latest calls of the groups.
+     * @param {Map<string, Place>} last by group @param {string[]} groups */
+    constructor(last, groups) {
+        const before = [];
+        for (const group of groups) {
+            const one = last.get(group);
+            if (one !== undefined && !one.#isGone)
+                before.push(one);
+            last.set(group, this);
+        }
         if (before.length > 0)
-            this.#turn = Promise.all(before.map((one) => one.gone)).then(() => {
+            this.#turn = Promise.all(before.map((one) => one.#whenGone())).then(() => {
                 this.isLong ||= before.some((one) => one.isLong);
             });
+    }
+
+    #whenGone() {
+        return this.#gone ??= new Promise((resolve) => { this.#resolve = resolve; });
     }
 
     /** True until turn() has seen that no call stands before this one. */
@@ -45,26 +56,16 @@ class Place {
         if (this.#hasLeft)
             return;
         this.#hasLeft = true;
-        const go = () => {
-            this.#onGone();
-            this.#resolve();
-        };
-        this.#turn === undefined ? go() : this.#turn.then(go);
+        if (this.#turn === undefined)
+            this.#go();
+        else
+            this.#turn.then(() => this.#go());
+    }
+
+    #go() {
+        this.#isGone = true;
+        this.#resolve?.();
     }
 }
 
-class Order {
-    /** @type {Map<string, Place>} by group */
-    #last = new Map();
-
-    /** @param {string[]} groups @returns {Place} */
-    take(groups) {
-        const before = groups.flatMap((group) => this.#last.get(group) ?? []);
-        const place = new Place(before, () => groups.forEach(
-            (group) => this.#last.get(group) === place && this.#last.delete(group)));
-        groups.forEach((group) => this.#last.set(group, place));
-        return place;
-    }
-}
-
-module.exports = {Order, Place};
+module.exports = {Place};

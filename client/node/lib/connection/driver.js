@@ -89,6 +89,9 @@ class Connection {
     #calls = 0; // that are on their way
     #idle; // the timer of `unref`
     #isDropped = false; // until the next call
+    #order; // of the replies on #conn
+    #isBySentinel = false;
+    isCluster = false;
     onLoss; // called if a connection of our own is lost
     namespace; // that the URL says; undefined: none
     serverDurability = process.env.STINT_SERVER_DURABILITY; // or the URL's
@@ -178,7 +181,11 @@ class Connection {
         const before = this.losses;
         this.#conn = conn;
         lossesCount(conn);
-        ReplyOrder.of(conn);
+        this.#order = ReplyOrder.of(conn);
+        this.isCluster = conn.isCluster === true || typeof conn.getSlotMaster === 'function' ||
+            typeof conn.slotNodeClient === 'function' || conn.constructor?.name === 'RedisCluster';
+        this.#isBySentinel = conn.options?.sentinels?.length > 0 ||
+            typeof conn.getSentinelNode === 'function';
         if (this.#primary !== undefined || this.#isDropped)
             losses.set(conn, before + 1);
         if (this.#isOwn) {
@@ -215,13 +222,6 @@ class Connection {
         return losses.get(this.#conn) ?? 0;
     }
 
-    get isCluster() {
-        return this.#conn?.isCluster === true ||
-            typeof this.#conn?.getSlotMaster === 'function' ||
-            typeof this.#conn?.slotNodeClient === 'function' ||
-            this.#conn?.constructor?.name === 'RedisCluster';
-    }
-
     get isReady() {
         return this.#conn?.isReady ?? this.#conn?.status === 'ready';
     }
@@ -251,7 +251,7 @@ class Connection {
             this.#take(conn);
         const sent = performance.now();
         this.#askedMs = Math.min(this.#askedMs, sent);
-        const order = ReplyOrder.of(conn);
+        const order = this.#order;
         let reply;
         try {
             if (this.#connect !== undefined)
@@ -324,11 +324,6 @@ class Connection {
         if ((this.isReady || this.#isOwn) &&
             performance.now() - this.#askedMs >= SILENT_MS)
             this.#leaveServer();
-    }
-
-    get #isBySentinel() {
-        return this.#conn.options?.sentinels?.length > 0 ||
-            typeof this.#conn.getSentinelNode === 'function';
     }
 
     // Is the reply from the primary? A client that was passed in asks the

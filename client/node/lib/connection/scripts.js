@@ -58,6 +58,14 @@ function replyChecked(reply) {
     return reply;
 }
 
+function memoryCommand(argv) {
+    try {
+        return memory.active.command(argv);
+    } catch (err) {
+        throw isReplyError(err) ? errorFromReply(err.message, err, false) : err;
+    }
+}
+
 // ---- The library ------------------------------------------------------------
 
 // The text of the functions; null: the package came without it.
@@ -113,41 +121,43 @@ class Caller {
                               : `{${this.#namespace}:${group}}`;
     }
 
-    // Sends a command. Throws StintError.
-    async command(key, argv) {
-        if (memory.active) {
-            try {
-                return memory.active.command(argv);
-            } catch (err) {
-                throw isReplyError(err) ? errorFromReply(err.message, err, false) : err;
+    // Sends a command. Fails with StintError.
+    command(key, argv) {
+        return new Promise((resolve, reject) => {
+            if (memory.active) {
+                resolve(memoryCommand(argv));
+                return;
             }
-        }
-        const connection = this.#connection;
-        connection.hold();
-        const ms = Math.min(CALL_DEADLINE_MS, Math.max(10, this.deadline.leftMs));
-        let timer;
-        const reply = new Promise((resolve, reject) => {
-            connection.command(key, argv).then(resolve, reject);
-            timer = setTimeout(() => {
-                reject(connection.isReady
+            const connection = this.#connection;
+            connection.hold();
+            let isOver = false;
+            const end = (settle, outcome) => {
+                if (isOver)
+                    return;
+                isOver = true;
+                timer.unref?.(); // Node.js then keeps its list of such timers for the next
+                clearTimeout(timer);
+                connection.release();
+                settle(outcome);
+            };
+            const fail = (thrown) => isOver || end(reject, this.#failure(thrown));
+            const timer = setTimeout(() => {
+                const late = connection.isReady
                     ? new StintError('UNKNOWN', `the reply of ${
                         connection.shown} did not come: outcome unknown`)
-                    : new StintError('UNREACHABLE', connection.why));
+                    : new StintError('UNREACHABLE', connection.why);
                 connection.leaveIfSilent();
-            }, ms);
+                fail(late);
+            }, Math.min(CALL_DEADLINE_MS, Math.max(10, this.deadline.leftMs)));
+            connection.command(key, argv).then((reply) => end(resolve, reply), fail);
         });
-        try {
-            return await reply;
-        } catch (thrown) {
-            const err = this.#classify(thrown);
-            if (err instanceof StintError &&
-                ['UNKNOWN', 'UNREACHABLE', 'READONLY'].includes(err.code))
-                connection.doubt();
-            throw err;
-        } finally {
-            clearTimeout(timer);
-            connection.release();
-        }
+    }
+
+    #failure(thrown) {
+        const err = this.#classify(thrown);
+        if (err instanceof StintError && ['UNKNOWN', 'UNREACHABLE', 'READONLY'].includes(err.code))
+            this.#connection.doubt();
+        return err;
     }
 
     #classify(err) {
@@ -250,7 +260,7 @@ class Caller {
         if (this.#root.#scripts === null || memory.active) {
             try {
                 return replyChecked(await this.command(
-                    key, ['FCALL', `stint_${verb}`, '1', key, PROTOCOL, '0'].concat(args)));
+                    key, ['FCALL', `stint_${verb}`, '1', key, PROTOCOL, '0', ...args]));
             } catch (err) {
                 if (!this.#lacksFunctions(err))
                     throw err;

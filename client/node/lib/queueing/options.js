@@ -34,8 +34,12 @@ function id(pattern) {
 }
 
 function list(item, most) {
-    return (v) => Array.isArray(v) && v.length <= most &&
-        v.every((one) => item(one) !== undefined) ? Array.from(v, (one) => item(one)) : undefined;
+    return (v) => {
+        if (!Array.isArray(v) || v.length > most)
+            return undefined;
+        const all = [...v].map((one) => item(one));
+        return all.includes(undefined) ? undefined : all;
+    };
 }
 
 function label(v) {

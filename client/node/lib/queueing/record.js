@@ -31,7 +31,7 @@ const SIMPLE = new Set([
  * @property {unknown[]} values as they were given
  * @property {Record<string, any>} f
  * @property {string} rules
- * @property {string} members of the stored JSON, each behind a comma
+ * @property {string} members of the stored JSON
  * @property {{level: number, replicas: number}} durability
  * @property {boolean} isSimple */
 
@@ -48,11 +48,12 @@ function valueDigest(value, keys) {
 
 // The SHA-1 of [function, args, vars] as canonical JSON, or its own key; null: it
 // is not unique.
-function uniqueKey(f, keys, args = f.args ?? '[]') {
+function uniqueKey(f, keys, shortArgs) {
     if (typeof f.unique === 'string')
         return f.unique;
     if (!f.unique && !f.unique_for)
         return null;
+    const args = jsonWrite(shortArgs) ?? f.args ?? '[]';
     return valueDigest([f.function, jsonRead(args), jsonRead(f.vars ?? '{}')], keys);
 }
 
@@ -93,13 +94,20 @@ function rulesWrite(given) {
     return rules.join(' ');
 }
 
-// Writes members of an object, each behind a comma.
-function argumentsWrite({args = '[]', vars = '{}', context = '{}'}) {
-    return (args === '[]' ? '' : `,"args":${args}`) + (vars === '{}' ? '' : `,"vars":${vars}`) +
-        (context === '{}' ? '' : `,"context":${context}`);
+/** Joins members of a JSON object. Either text may be empty.
+ * @param {string} first @param {string} second */
+function joined(first, second) {
+    return first === '' || second === '' ? first + second : `${first},${second}`;
 }
 
-// Writes the options that the stored JSON has, each behind a comma.
+// Writes members of an object.
+function argumentsWrite({args = '[]', vars = '{}', context = '{}'}) {
+    return joined(joined(args === '[]' ? '' : `"args":${args}`,
+                         vars === '{}' ? '' : `"vars":${vars}`),
+                  context === '{}' ? '' : `"context":${context}`);
+}
+
+// Writes the options that the stored JSON has.
 function membersWrite(f) {
     let members = '';
     for (const name of STORED.filter((one) => f[one] != null)) {
@@ -107,31 +115,37 @@ function membersWrite(f) {
         const isUsual = value === usual ||
             value.length === 0 || (name === 'task_name' && value === f.function);
         if (!isUsual)
-            members += `,"${name}":${kind === 'SECONDS' ? realWrite(value) : jsonWrite(value)}`;
+            members = joined(
+                members, `"${name}":${kind === 'SECONDS' ? realWrite(value) : jsonWrite(value)}`);
     }
     return members;
 }
 
 // Writes what Redis keeps: the function, and the rest as JSON.
 function textWrite(f, members = membersWrite(f)) {
-    const first = f.sealed ? `,"sealed":"${f.sealed}"` : argumentsWrite(f);
-    return `${f.function} {${(first + members).slice(1)}}`;
+    const first = f.sealed ? `"sealed":"${f.sealed}"` : argumentsWrite(f);
+    return `${f.function} {${joined(first, members)}}`;
 }
 
 /** @param {Record<string, any>} options @param {Record<string, any>} read
  * @returns {Form} */
 function formMake(options, read) {
-    const f = Object.fromEntries(Object.entries(read).filter(([name]) => !OWN.includes(name)));
-    const [level, replicas] = String(f.durability ?? 1).split('replicas=');
+    // With all members, so that the copies have one shape.
+    const f = {args: undefined, vars: undefined, context: undefined};
+    let isSimple = true;
+    for (const name of Object.keys(read))
+        if (!OWN.includes(name)) {
+            f[name] = read[name];
+            isSimple &&= SIMPLE.has(name);
+        }
+    const level = f.durability ?? 1;
     const names = Object.keys(options);
     const copy = (value) => Array.isArray(value) ? [...value] : value;
     return {
         names, values: names.map((name) => OWN.includes(name) ? undefined : copy(options[name])),
-        // With all members, so that the copies have one shape.
-        f: {...f, args: undefined, vars: undefined, context: undefined},
-        rules: rulesWrite(f), members: membersWrite(f),
-        durability: {level: Number(level || 1), replicas: Number(replicas ?? level === '3')},
-        isSimple: Object.keys(f).every((name) => SIMPLE.has(name))};
+        f, rules: rulesWrite(f), members: membersWrite(f), isSimple,
+        durability: typeof level === 'number' ? {level, replicas: Number(level === 3)}
+            : {level: 1, replicas: Number(level.slice('replicas='.length))}};
 }
 
 // An object such as a Date may have changed, so it is never the same.
@@ -191,8 +205,9 @@ function taskMake(options, index = 0, keys = null, contextOf = null) {
     const id = typeof options?.id === 'string' ? options.id : null;
     if (Object.keys(errors).length > 0)
         throw new Refused('INVALID', errors, index, id);
-    const key = uniqueKey(f, keys, jsonWrite(options[UNIQUE_ARGS]));
-    if (key !== null)
+    const key = uniqueKey(f, keys, options[UNIQUE_ARGS]);
+    const isKeyMade = key !== null && key !== f.unique;
+    if (isKeyMade)
         f.unique = key;
     const text = textWrite(f, form.members), bytes = Buffer.byteLength(text);
     if (bytes - f.function.length - 1 > ARGS_BYTES_MAX)
@@ -203,7 +218,7 @@ function taskMake(options, index = 0, keys = null, contextOf = null) {
         duplicate: null, // {word: KEPT or REPLACED, id}: who has its unique key
         group: f.group_name ?? 'main',
         function: f.function, start: f.start_time ?? '+0',
-        stop: f.stop_time ?? '', rules: key === null ? form.rules : rulesWrite(f), text, bytes,
+        stop: f.stop_time ?? '', rules: isKeyMade ? rulesWrite(f) : form.rules, text, bytes,
         options: f, depends: f.depends_on ?? [],
         cronline: f.cronline ?? null, timezone: f.timezone ?? 'UTC',
         isBroadcast: f.broadcast ?? false,
@@ -228,7 +243,7 @@ function taskTrace(task, traceparent) {
 // Encrypts args, vars and context, and returns the task. Throws Refused.
 function taskSeal(task, keys) {
     const f = task.options;
-    f.sealed = seal(keys, f.function, task.id, `{${argumentsWrite(f).slice(1)}}`);
+    f.sealed = seal(keys, f.function, task.id, `{${argumentsWrite(f)}}`);
     task.rules = `${task.rules} seal=${keys.id}`.trimStart();
     task.text = textWrite(f);
     task.bytes = Buffer.byteLength(task.text);

@@ -8,7 +8,7 @@ const {setImmediate} = require('node:timers');
 const {StintError} = require('../base/errors.js');
 const {BATCH_BYTES_MAX, BATCH_TASKS_MAX} = require('../base/generated.js');
 const {nextTick} = require('../base/real_timers.js');
-const {Order} = require('../connection/call_order.js');
+const {Place} = require('../connection/call_order.js');
 const {mayRetry} = require('../connection/scripts.js');
 const {batchWords, bytesOf} = require('./send.js');
 
@@ -17,7 +17,7 @@ const {batchWords, bytesOf} = require('./send.js');
  * @property {any[]} tasks
  * @property {number} most tasks that it takes
  * @property {number} bytes
- * @property {import('../connection/call_order.js').Place} place
+ * @property {Place} place
  * @property {number} parts of the group, as the callers believed
  * @property {Promise<Error | undefined>} outcome */
 
@@ -32,10 +32,12 @@ function afterWrites(callback) {
 }
 
 class Gatherer {
-    /** @type {Map<string, Call>} */
-    #open = new Map(); // by part
+    /** By part. A call that is closed leaves undefined, since delete() is slow.
+     * @type {Map<string, Call | undefined>} */
+    #open = new Map();
     #nFlying = 0;
-    #order = new Order();
+    /** @type {Map<string, Place>} the latest of each group */
+    #places = new Map();
 
     /** Returns the place of tasks that are not gathered. Later tasks do not join the
      * calls that stand before it.
@@ -43,9 +45,9 @@ class Gatherer {
     placeTake(tasks) {
         const groups = new Set(tasks.map((task) => task.group));
         for (const [part, call] of this.#open)
-            if (groups.has(call.tasks[0].group))
-                this.#open.delete(part);
-        return this.#order.take([...groups]);
+            if (groups.has(call?.tasks[0].group))
+                this.#open.set(part, undefined);
+        return new Place(this.#places, [...groups]);
     }
 
     /** Returns undefined if Redis has the task. Otherwise call resume() with the error.
@@ -66,11 +68,12 @@ class Gatherer {
      * behind a full one waits until that is written, so Redis can begin.
      * @param {Groups} groups @param {string} part @param {string} group */
     #start(groups, part, group) {
-        const isBehind = this.#open.has(part), isIdle = !isBehind && this.#nFlying === 0;
+        const isBehind = this.#open.get(part) !== undefined;
+        const isIdle = !isBehind && this.#nFlying === 0;
         const soon = isIdle ? nextTick : isBehind ? afterWrites : setImmediate;
         /** @type {Call} */
         const call = {tasks: [], bytes: 0, parts: groups.partsOf(group),
-                      place: this.#order.take([group]),
+                      place: new Place(this.#places, [group]),
                       most: isIdle ? FIRST_MAX : BATCH_TASKS_MAX, outcome: undefined};
         call.outcome = new Promise((resolve) => {
             soon(() => this.#fly(groups, part, call).then(resolve));
@@ -83,7 +86,7 @@ class Gatherer {
     async #fly(groups, part, call) {
         const {tasks, place} = call, {group} = tasks[0];
         if (this.#open.get(part) === call)
-            this.#open.delete(part);
+            this.#open.set(part, undefined);
         this.#nFlying++;
         try {
             if (!groups.isRegistered(group))

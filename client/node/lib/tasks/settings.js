@@ -27,9 +27,13 @@ function optionsJoin(defaults, options) {
     if (options === null || typeof options !== 'object')
         throw new TypeError('pass the options as an object');
     const read = inSnakeCase(options);
-    const given = {...read, group: groupOf(read), group_name: undefined};
-    return {...defaults, ...Object.fromEntries(
-        Object.entries(given).filter(([, value]) => value !== undefined))};
+    const group = groupOf(read), all = Object.assign({}, defaults); // a spread is slower
+    for (const name of Object.keys(read))
+        if (read[name] !== undefined && name !== 'group_name' && name !== '__proto__')
+            all[name] = read[name];
+    if (group !== undefined)
+        all.group = group;
+    return all;
 }
 
 /** @param {string} name @param {unknown} handler */
