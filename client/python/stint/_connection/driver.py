@@ -7,14 +7,13 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import importlib
 import os
 import select
 from collections.abc import Sequence
 from typing import Any
 
 _VERBS = ("stint_queue_task", "stint_watch", "stint_task_status")
-_LENGTHS = [b"$%d" % n for n in range(256)]  # formatting takes longer
+_HEAD_WORDS = 6  # of FCALL, which are the same for all calls of a verb and part
 
 
 def is_frequent(command: Sequence[Any]) -> bool:
@@ -22,30 +21,23 @@ def is_frequent(command: Sequence[Any]) -> bool:
                 (command[0] == "FCALL" and command[1] in _VERBS))
 
 
-def _pack_in_python(command: tuple[Any, ...]) -> bytes:
-    parts = [b"*%d" % len(command)]
-    for word in command:
+def _pack_words(words: Sequence[Any]) -> bytes:
+    parts = []
+    for word in words:
         if type(word) is not bytes:
             word = str(word).encode()
-        n = len(word)
-        parts += _LENGTHS[n] if n < 256 else b"$%d" % n, word
-    parts.append(b"")
-    return b"\r\n".join(parts)
+        parts.append(b"$%d\r\n%b\r\n" % (len(word), word))
+    return b"".join(parts)
 
 
-@functools.cache
-def _packer() -> Any:
-    """Prefers hiredis, as redis-py does."""
-    try:
-        return importlib.import_module("hiredis").pack_command
-    except (ImportError, AttributeError):
-        return _pack_in_python
+_pack_head = functools.lru_cache(256)(_pack_words)
 
 
 def pack(command: Sequence[Any]) -> bytes:
     """Writes a command in Redis's protocol."""
-    packed: bytes = _packer()(tuple(command))
-    return packed
+    n = _HEAD_WORDS if command[0] == "FCALL" else 0
+    return b"*%d\r\n%b%b" % (len(command), _pack_head(tuple(command[:n])),
+                             _pack_words(command[n:]))
 
 
 def _has_news(connection: Any) -> bool:
