@@ -68,16 +68,17 @@ export interface Run {
         options: StepOptions & {result: S}): Promise<Output<S>>;
     step<T>(name: string, fn: (step: {key: string}) => T,
         options?: StepOptions): Promise<Stored<Awaited<T>>>;
-    /** Lets the workflow go on after so many seconds, or at that time. Meanwhile it
-     * occupies no worker. */
-    sleep(name: string, until: number | Date): Promise<void>;
+    /** Lets the workflow go on after so many seconds, after a span such as `'90s'` or `'2h'`,
+     * or at that time. Meanwhile it occupies no worker. */
+    sleep(name: string, until: number | string | Date): Promise<void>;
     /** Waits for a signal with this name, and resolves to its data, or to null after
      * `timeout` seconds. Meanwhile the workflow occupies no worker. */
-    waitFor<Data = any>(name: string, options?: {timeout?: number}): Promise<Data | null>;
+    waitFor<Data = any>(name: string,
+        options?: {timeout?: number | string}): Promise<Data | null>;
     /** Waits for the first signal with one of these names, and resolves to its name and its
      * data, or to null after `timeout` seconds. */
     waitAny<Name extends string, Data = any>(names: readonly Name[],
-        options?: {timeout?: number}): Promise<{name: Name; data: Data} | null>;
+        options?: {timeout?: number | string}): Promise<{name: Name; data: Data} | null>;
     /** Ends the run, so the promise never settles. The workflow begins again under the same
      * id, with these arguments, and without steps or a saved state. It keeps its `vars`, and
      * the signals that it has not read. */
@@ -1275,8 +1276,8 @@ export class StepFailed extends StintError {
 }
 
 /** A task of run.call() or run.map() has not completed. A map throws it when all its tasks
- * have ended. `id`, `status`, `error` and `errorClass` are those of the first task that has
- * failed. */
+ * have ended. `id`, `status`, `error`, `errorClass` and `cause` are those of the first task that
+ * has failed. Its `cause` has only the class, the name and the message. */
 export class ChildFailed extends StepFailed {
     constructor(step: string, failures: ChildFailed['failures'], results: unknown[]);
     /** The id of the task. */

@@ -160,14 +160,15 @@ function workflows.rewind(w, id, r, jump)
 end
 
 -- Called when a task with a state or a journal has done with one run of its series, which ended
--- with `status`. `ended` is the task's end state, or nil if the series goes on. The journal of a
--- COMPLETED task stays, for people to look at.
+-- with `status`. `ended` is the task's end state, or nil if the series goes on. A COMPLETED
+-- workflow keeps its journal and its state, for people to look at.
 function workflows.end_run(w, id, r, status, ended)
     if status == 'COMPLETED' then
         callers.forget(w, id, r)
     end
     if ended == 'COMPLETED' and not r.discard_results then
-        steps.forget_state(w, id, r)
+        local forget = r.step_count and steps.forget_signal or steps.forget_state
+        forget(w, id, r)
         r.failed_step = nil
     else
         steps.restart(w, id, r)

@@ -27,10 +27,11 @@ TEST(test_the_journal_stays_until_the_task_is_deleted)
     EXPECT("OK", "save_state", "a", rules_ticket("a"), "1", "state");
     ENDS("COMPLETED @f");
     JOURNAL_IS(X_DONE);
-    FIELD_IS("saved", "");
+    FIELD_IS("saved", "1");
     rules_now += 5;
     EXPECT("1 0", "prune", "9", "9");
     REDIS("0", "EXISTS " JOURNAL);
+    REDIS("0", "EXISTS {stint:main}:step:a");
 }
 
 TEST(test_with_discard_results_it_stays_until_the_task_completes)

@@ -3,6 +3,7 @@
 // has the same cases, and workflow_worker.test.mjs those that need a real worker.
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
+import {createRequire} from 'node:module';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
@@ -170,14 +171,31 @@ scenario('a failure waits for the steps beside it', async () => {
 
 const race = (run) => Promise.race([run.waitFor('go'), run.sleep('t', 1)]);
 
-scenario('a race warns, and reports the signal that its loser takes', async () => {
+scenario('a race reports the signal that its loser takes', async () => {
     const warned = once(process, 'warning');
     const job = await queue((run) => race(run).then(() => run.sleep('more', 60)));
     await t.advance(5);
-    assert.match((await warned)[0].message, /go and t wait .* a timeout, or use run.waitAny/);
+    assert.equal(await outputOf(job), '');
     await t.client.signalTask(job.id, true, {name: 'go'});
     await job.result();
+    assert.match((await warned)[0].message, /go has taken .* a timeout, or use run.waitAny/);
     assert.match((await job.status({output: true})).output, /go has taken a signal after step t/);
+});
+
+scenario('waits that overlap warn of nothing if each signal is read', async () => {
+    const remind = (run) => run.sleep('t', 1).then(() => run.step('remind', () => 1));
+    for (const fn of [race, (run) => Promise.race([run.waitFor('a'), run.sleep('t', 1000)]),
+                      (run) => Promise.all(['a', 'b', 'c'].map((name) => run.waitFor(name))),
+                      (run) => remind(run) && run.waitFor('c', {timeout: '1h'})]) {
+        const job = await queue(fn);
+        for (const name of 'abc') {
+            await t.advance(5);
+            if ((await job.status()).status === 'QUEUED')
+                await t.client.signalTask(job.id, true, {name});
+        }
+        await job.result();
+        assert.doesNotMatch(await outputOf(job), /race|await missing/, String(fn));
+    }
 });
 
 scenario('a later wait gets the signal before the losers of races', async () => {
@@ -197,41 +215,58 @@ scenario('the loser of a race holds up no other wait', async () => {
 });
 
 scenario('the earliest event wins a race', async () => {
-    const timers = [];
-    const timer = () => new Promise((resolve) => timers.push(setTimeout(resolve, 1e6)));
     const races = (run) => ({a: run.waitFor('a'), t: run.sleep('t', 1000), b: run.waitFor('b')});
-    const bounded = (run) => ({a: run.waitFor('a'), t: timer()});
-    for (const [begin, events] of [[races, 'bat'], [races, 'tab'], [races, 'atb'], [bounded, 'ta']]) {
+    for (const events of ['bat', 'tab', 'atb']) {
         done.length = 0;
         const job = await queue(async (run) => {
-            note(await Promise.race(Object.entries(begin(run))
+            note(await Promise.race(Object.entries(races(run))
                 .map(([name, wait]) => wait.then(() => name))));
             await run.sleep('more', 60);
         });
         await t.run();
         for (const name of events)
             await (name === 't' ? t.skip(2000) : t.client.signalTask(job.id, true, {name}));
-        await job.result().finally(() => timers.forEach(clearTimeout));
+        await job.result();
         assert.deepEqual(new Set(done), new Set(events[0]));
     }
 });
 
-scenario('a timer bounds a wait', async () => {
+scenario('a timer beside a wait warns, and Stint does not fire it', async () => {
     const timers = [];
     const late = () => new Promise((resolve) => timers.push(setTimeout(resolve, 1e6, 'late')));
-    for (const [seconds, outcome] of [[900, 7], [1100, 'late']]) {
-        done.length = 0;
-        const job = await queue(async (run) => {
-            timers.push(setTimeout(note, 1e5, 'of an earlier stretch'));
-            await run.step('a', () => 1);
-            note(await Promise.race([run.waitFor('x'), late()]));
-            await run.sleep('more', 500);
-        });
-        await t.advance(seconds);
-        await t.client.signalTask(job.id, 7, {name: 'x'});
-        await job.result().finally(() => timers.forEach(clearTimeout));
-        assert.deepEqual(new Set(done), new Set([outcome]));
-    }
+    const job = await queue((run) => Promise.race([run.waitFor('x'), late()]));
+    await t.advance(2000);
+    await t.client.signalTask(job.id, 7, {name: 'x'});
+    assert.equal(await job.result().finally(() => timers.forEach(clearTimeout)), 7);
+    assert.match(await outputOf(job), /x waits beside a timer.* Give run.waitFor a timeout/);
+});
+
+scenario('a span may be a text', async () => {
+    const job = await queue((run) =>
+        run.sleep('s', '1.5m').then(() => run.waitFor('x', {timeout: '+10s'})));
+    await t.advance(99);
+    assert.equal((await job.status()).status, 'QUEUED');
+    await t.advance(2);
+    assert.equal((await job.status()).status, 'COMPLETED');
+});
+
+scenario('the failure of a child has a cause', async () => {
+    const pay = task('pay', () => { throw new Declined('no: funds'); });
+    const order = task('order', (run) => run.step('pay', pay.direct));
+    for (const child of [pay, order])
+        assert.deepEqual(await resultOf((run) => run.call('c', child).catch(({cause}) =>
+            [cause instanceof NoRetry, cause instanceof Declined, cause.message])),
+        [false, true, 'no: funds']);
+});
+
+scenario('the copy of an error is an instance of a function that a module exports', async () => {
+    const {Expired, TokenError} = createRequire(import.meta.url)('./function_errors.cjs');
+    await resultOf(async (run) => {
+        const {cause} = await run.step('a', () => { throw new Expired('old'); }).catch((err) => err);
+        note([Expired, TokenError, Error, Declined].map((one) => cause instanceof one));
+        await run.sleep('s', 1);
+    });
+    assert.deepEqual(done, Array(2).fill([true, true, true, false]));
 });
 
 scenario('the copy of an error is an instance of its classes', async () => {
@@ -267,6 +302,7 @@ scenario('progress and state stay, and never go back', async () => {
     assert.deepEqual([(await job.status()).status, await shown()], ['QUEUED', '2 2']);
     await job.result();
     assert.deepEqual([done, done.at(-1)], [[...done].sort(), '3 3']);
+    assert.equal((await job.status({output: true})).state, 3);
 });
 
 scenario('a save before a new step counts although others are skipped', async () => {

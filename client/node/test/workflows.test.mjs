@@ -250,7 +250,7 @@ scenario('mistakes fail the task without a retry', async () => {
         [(run) => run.step('a', () => 1, {result: DAY}), /is no Date/],
         [(run) => run.step('a', () => ''.padEnd(2 ** 18)), /262144/],
         [(run) => run.step('a', async () => run.sleep('b', await 1)), /inside step a/],
-        [(run) => run.sleep('a', '1h'), /must be seconds/],
+        [(run) => run.sleep('a', '1 hour'), /must be seconds/],
         [(run) => run.waitFor('a', 60), /as an object/],
         [(run) => run.call('a', twice, 1), /use run.step/],
         [(run) => run.call('a', nextDay, 1), /is no Date/],
@@ -332,12 +332,12 @@ scenario('a step under way is stored although another fails', async () => {
     }
 });
 
-scenario('a race of waits gets a warning', async () => {
+scenario('waits at once pass their time together', async () => {
     const job = await queue((run) =>
         Promise.all([run.waitFor('a', {timeout: 9}), run.sleep('b', 9)]));
     await job.result();
     assert.equal(passed(), 9);
-    assert.match(await outputOf(job), /a and b wait at the same time/);
+    assert.equal(await outputOf(job), '');
 });
 
 scenario('a workflow ends without a wait that it has left', async () => {

@@ -11,6 +11,7 @@ import unittest
 import urllib.error
 import warnings
 from decimal import Decimal
+from functools import partial
 from types import SimpleNamespace
 from unittest import mock
 
@@ -50,6 +51,11 @@ def patient(work):
 @task(retry_on=KeyError)
 def picky(kind):
     raise kind(note("picky"))
+
+
+@task
+def declines(as_step):
+    return current_run().step("pay", decline) if as_step else decline()
 
 
 class Timeouts(Case):
@@ -205,6 +211,20 @@ class Replays(Case):
         job.get()
         self.assertEqual(done, sorted(done))
         self.assertEqual(done[-1], [3, 3])
+        self.assertEqual(shown(), [None, 3])
+        self.client.requeue_task(job.id, from_step="s#3")
+        self.assertIsNone(job.status().get("state"))
+
+    def test_the_failure_of_a_child_has_a_cause(self):
+        def calls(as_step, run):
+            try:
+                run.call("c", declines, as_step)
+            except StepFailed as e:
+                return [isinstance(e.cause, Declined), str(e.cause)]
+
+        for as_step in False, True:
+            self.assertEqual(self.queue(partial(calls, as_step)).get(),
+                             [True, "expired at unittest"])
 
     def test_a_save_before_a_new_step_counts_although_others_are_skipped(self):
         def machine(run):
@@ -287,19 +307,48 @@ class Races(Case):
             run.wait_for("go"), run.sleep("t", 1))),
             return_when=asyncio.FIRST_COMPLETED)
 
-    def test_a_race_warns_and_reports_the_signal_that_its_loser_takes(self):
+    def test_a_race_reports_the_signal_that_its_loser_takes(self):
         async def goes_on(run):
             await self.race(run)
             await run.sleep("more", 60)
 
         job = self.queue(goes_on)
         self.t.advance(5)
-        self.assertRegex(str(self.shown[0].message),
-                         "go and t wait .* a timeout, or use run.wait_any")
+        self.assertEqual(self.output(job), "")
         self.client.signal_task(job.id, name="go")
         job.get()
+        self.assertRegex(str(self.shown[0].message),
+                         "go has taken .* a timeout, or use run.wait_any")
         self.assertIn("step go has taken a signal after step t",
                       job.status()["output"])
+
+    def test_waits_that_overlap_warn_of_nothing_if_each_signal_is_read(self):
+        async def gathers(run):
+            await asyncio.gather(*map(run.wait_for, "abc"))
+
+        async def reminds(run):
+            async def remind():
+                await run.sleep("t", 1)
+                await run.step("remind", note, "remind")
+
+            reminder = asyncio.ensure_future(remind())
+            await run.wait_for("c", "1h")
+            reminder.cancel()
+
+        for fn, names in (gathers, "abc"), (reminds, "c"), (self.race, ""):
+            job = self.queue(fn)
+            for name in names:
+                self.t.advance(5)
+                self.client.signal_task(job.id, name=name)
+            job.get()
+            self.assertEqual(self.output(job), "", fn)
+
+        done.clear()  # The reminder was due before the timeout.
+        job = self.queue(reminds)
+        self.t.run()
+        self.t.skip(4000)
+        job.get()
+        self.assertEqual(done, ["remind"])
 
     def test_a_later_wait_gets_the_signal_before_the_losers_of_races(self):
         async def again(run):
@@ -336,15 +385,9 @@ class Races(Case):
                 one.cancel()
             await run.sleep("more", 60)
 
-        async def bounded(run):
-            with self.assertRaises(asyncio.TimeoutError):
-                await asyncio.wait_for(run.wait_for("a"), 10)
-            note("t")
-
-        for fn, events in [(races, "bat"), (races, "tab"), (races, "atb"),
-                           (bounded, "ta")]:
+        for events in "bat", "tab", "atb":
             done.clear()
-            job = self.queue(fn)
+            job = self.queue(races)
             self.t.run()
             for event in events:
                 if event == "t":
@@ -356,51 +399,32 @@ class Races(Case):
             self.assertEqual(job.status()["unread_signals"],
                              list(events[1:].replace("t", "")))
 
-    def test_a_timer_of_asyncio_bounds_a_wait(self):
+    def test_a_timer_beside_a_wait_warns_and_stint_does_not_fire_it(self):
         async def bounded(run):
-            return await asyncio.wait_for(run.wait_for("x"), 1000)
+            await asyncio.wait_for(run.wait_for("x"), 1000)
+
+        async def sleeps(run):
+            await asyncio.wait_for(run.sleep("x", 2001), 1000)
 
         async def within(run):
             async with asyncio.timeout(1000):
-                return await run.wait_for("x")
+                await run.wait_for("x")
 
-        async def races(run):
-            wait = asyncio.ensure_future(run.wait_for("x"))
-            timer = asyncio.ensure_future(asyncio.sleep(1000))
-            await asyncio.wait([wait, timer],
-                               return_when=asyncio.FIRST_COMPLETED)
-            timer.cancel()
-            if wait.cancel():
-                raise asyncio.TimeoutError
-            return wait.result()
+        for fn in [bounded, sleeps, within][:2 + hasattr(asyncio, "timeout")]:
+            job = self.queue(fn)
+            self.t.advance(2000)
+            self.client.signal_task(job.id, name="x")
+            job.get()
+            self.assertRegex(self.output(job), "x waits beside a timer.* "
+                             "Give run.wait_for a timeout")
 
-        async def goes_on(run):
-            try:
-                note(await fn(run))
-            except asyncio.TimeoutError:
-                note("late")
-            await run.sleep("more", 500)
-
-        for fn in [bounded, races, within][:2 + hasattr(asyncio, "timeout")]:
-            for seconds, outcome in (900, 7), (1100, "late"):
-                done.clear()
-                job = self.queue(goes_on)
-                self.t.advance(seconds)
-                self.client.signal_task(job.id, 7, name="x")
-                job.get()
-                self.assertEqual(set(done), {outcome}, fn)
-                self.assertEqual(job.status().get("unread_signals"),
-                                 ["x"] if outcome == "late" else None)
-        self.assertEqual([one for one in self.shown
-                          if "never fires" in str(one.message)], [])
-
-    def test_a_timer_of_asyncio_around_a_sleep_warns(self):
-        async def bounded(run):
-            await asyncio.wait_for(run.sleep("s", 2000), 1000)
-
-        job = self.queue(bounded)
-        job.get()
-        self.assertIn("never fires", self.output(job))
+    def test_a_span_may_be_a_text(self):
+        job = self.queue(lambda run: (run.sleep("s", "1.5m"),
+                                      run.wait_for("x", "+10s")))
+        self.t.advance(99)
+        self.assertEqual(job.status()["status"], "QUEUED")
+        self.t.advance(2)
+        self.assertEqual(job.status()["status"], "COMPLETED")
 
 
 class Signals(Case):

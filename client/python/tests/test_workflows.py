@@ -371,7 +371,7 @@ class Steps(Case):
                 (lambda run: run.step("a", str.zfill, "", 2**18), "262144"),
                 (lambda run: run.step("a", asyncio.sleep, 0), "an async def"),
                 (lambda run: run.step("a", run.sleep, "b", 1), "inside step a"),
-                (lambda run: run.sleep("a", "1h"), "seconds or a timedelta"),
+                (lambda run: run.sleep("a", "hour"), "seconds or a timedelta"),
                 (lambda run: run.sleep("a", datetime.now()), "time zone"),
                 (lambda run: run.call("a", note, 1), "use run.step"),
                 (lambda run: run.call("a", double), "missing a required"),
@@ -756,14 +756,6 @@ class AtOnce(Case):
 
         self.failure(self.queue(both, retry_failed=3))
         self.assertEqual(done, ["boom"] * 4)
-
-    def test_a_race_of_waits_gets_a_warning(self):
-        async def race(run):
-            await asyncio.gather(run.wait_for("a", 9), run.sleep("b", 5))
-
-        job = self.queue(race)
-        job.get()
-        self.assertIn("a and b wait at the same time", self.output(job))
 
     def test_threads_do_steps(self):
         def pooled(run):

@@ -174,7 +174,8 @@ end
 local function reopen(w, id, r, mark, reset, now)
     local resets_runs = reset == '1'
     local planned = r.planned or (r.has_cronline or r.repeats) and num(r.next)
-    local starts_over = resets_runs or r.status == 'COMPLETED' and not find(reset, '^=')
+    local has_completed = r.status == 'COMPLETED'
+    local starts_over = resets_runs or has_completed and not find(reset, '^=')
     series.reopen(w, id, r)
     r.requeue_mark, r.doomed_until = mark, nil
     if r.batch then
@@ -186,6 +187,9 @@ local function reopen(w, id, r, mark, reset, now)
     if starts_over then
         steps.drop(w, id, r)
     elseif r.step_count then
+        if has_completed then -- Its state was kept only to be looked at.
+            steps.forget_state(w, id, r)
+        end
         workflows.reopen(r)
         -- The keys of the steps contain the time for which the run was planned.
         r.planned = planned

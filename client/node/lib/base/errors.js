@@ -109,8 +109,8 @@ class StepFailed extends StintError {
 class ChildFailed extends StepFailed {
     name = 'ChildFailed';
 
-    constructor(step, failures, results) {
-        super(step, ChildFailed.summary(failures, results.length), failures[0].error_class);
+    constructor(step, failures, results, options) {
+        super(step, ChildFailed.summary(failures, results.length), failures[0].error_class, options);
         this.id = failures[0].id;
         this.status = failures[0].status;
         this.error = failures[0].error;

@@ -37,8 +37,8 @@ const TAG = '$stint'; // the only key of an object that stands for a Date or a B
 const NO_FIELDS = ['name', 'message', 'stack', 'cause'];
 const INHERITED = ['code', 'status']; // by a DOMException, and by a Response
 
-/** @typedef {{classes: string[], name: string, message: string, fields: object, cause?: Cause} |
- *      {value?: unknown}} Cause */
+/** @typedef {{classes: string[], name: string, message: string, fields: object, cause?: Cause,
+ *      is_function?: boolean} | {value?: unknown}} Cause */
 
 /** Returns plain data as JSON can keep it, and throws for anything else.
  * @param {any} v @param {number} depth @returns {unknown} */
@@ -68,6 +68,13 @@ function classesOf(prototype) {
          at = Object.getPrototypeOf(at))
         names.push(cut(String(at.constructor?.name), TEXT_BYTES_MAX));
     return names;
+}
+
+/** Is the class written as a `function`, or derived from one, so that it inherits nothing from
+ * Error itself? A test runner may have an Error of its own.
+ * @param {any} kind */
+function isFunctionClass(kind) {
+    return !('captureStackTrace' in Object(kind));
 }
 
 // Writes an error and its causes, which share the room.
@@ -116,6 +123,7 @@ class Writer {
                 name: cut(String(thrown.name), TEXT_BYTES_MAX),
                 message: cut(String(thrown.message), TEXT_BYTES_MAX),
                 fields: this.#fields(names, (name) => this.#field(thrown, name)),
+                ...isFunctionClass(thrown.constructor) && {is_function: true},
                 ...nCauses > 0 && thrown.cause !== undefined &&
                     {cause: this.cause(thrown.cause, nCauses - 1)}};
     }
@@ -128,6 +136,15 @@ function causeStored(thrown) {
     } catch { // a getter has thrown
         return {};
     }
+}
+
+/** Returns what a task has failed with. A task keeps only the name of the error's class, and
+ * `error` may have the names of steps and of the error before the message.
+ * @param {string} errorClass @param {string} error @returns {Cause} */
+function causeOfTask(errorClass, error) {
+    const [head, name] = /^(?:step .*? failed: )*(?:(\w+)(?:: |$))?/.exec(error);
+    return {classes: [errorClass], name: name ?? errorClass, message: error.slice(head.length),
+            fields: {}};
 }
 
 /** @param {any} data @returns {unknown} */
@@ -144,6 +161,15 @@ function valueOf(data) {
 /** @type {WeakMap<object, string[]>} the names of the classes of each copy's original */
 const originals = new WeakMap();
 
+/** Tells whether an error with these classes is an instance of the class of `prototype`. A
+ * single name comes from a task, which keeps no bases.
+ * @param {string[]} names @param {any} prototype */
+function hasClass(names, prototype) {
+    const own = classesOf(prototype);
+    return names.length === 1 && own[0] === names[0] ||
+        own.reverse().every((name, i) => name === names.at(-1 - i));
+}
+
 /** JavaScript cannot find a class by its name. But `instanceof` brings the class along, and asks
  * this function, which every class of errors inherits from Error. A copy gets that class if its
  * original had one with the same name and bases.
@@ -151,16 +177,39 @@ const originals = new WeakMap();
 function hasInstance(v) {
     const isInstance = Function.prototype[Symbol.hasInstance].call(this, v);
     const names = isInstance ? undefined : originals.get(v);
-    if (names === undefined || !classesOf(this.prototype).reverse().every(
-        (name, i) => name === names.at(-1 - i)))
+    if (names === undefined || !hasClass(names, this.prototype))
         return isInstance;
     Reflect.setPrototypeOf(v, this.prototype);
     return true;
 }
 
+/** `instanceof` never asks hasInstance about a class that is written as a `function`. So this
+ * looks among what the loaded CommonJS modules export for the nearest of these classes.
+ * @param {string[]} names @returns {object | undefined} its prototype */
+function prototypeFind(names) {
+    let best, depth = 0;
+    for (const loaded of Object.values(require.cache ?? {})) {
+        if (!loaded?.loaded) // Node.js warns of a missing export of a module that still loads.
+            continue;
+        const exported = Object(loaded.exports);
+        for (const name of ['', ...names]) {
+            try {
+                const {prototype} = name === '' ? exported : exported[name] ?? {};
+                const n = isError(prototype) && hasClass(names, prototype)
+                    ? classesOf(prototype).length : 0;
+                if (n > depth)
+                    [best, depth] = [prototype, n];
+            } catch { // a getter has thrown
+                continue;
+            }
+        }
+    }
+    return best;
+}
+
 /** Until `instanceof` has asked, the error has the nearest built-in class.
  * @param {any} stored a Cause @returns {unknown} */
-function causeBuilt({classes, name, message, fields, value, cause}) {
+function causeBuilt({classes, name, message, fields, value, cause, is_function: isFunction}) {
     if (classes === undefined)
         return valueOf(value);
     const err = classes.includes('DOMException') ? new globalThis['DOMException'](message, name)
@@ -171,10 +220,12 @@ function causeBuilt({classes, name, message, fields, value, cause}) {
         Object.defineProperty(err, 'cause', own(causeBuilt(cause), false));
     for (const [key, v] of Object.entries(fields))
         Object.defineProperty(err, key, own(valueOf(v), true));
+    if (isFunction && !classes.includes('DOMException'))
+        Reflect.setPrototypeOf(err, prototypeFind(classes) ?? Object.getPrototypeOf(err));
     originals.set(err, classes);
     if (!Object.hasOwn(Error, Symbol.hasInstance))
         Reflect.defineProperty(Error, Symbol.hasInstance, own(hasInstance, false));
     return err;
 }
 
-module.exports = {CAUSES_MAX, SECRET, causeBuilt, causeStored, cut, isError};
+module.exports = {CAUSES_MAX, SECRET, causeBuilt, causeOfTask, causeStored, cut, isError};

@@ -19,7 +19,7 @@ const PATIENCE_MS = 5000; // what takes longer may be a service
 const LOOK_MS = 5; // between two calls of isOutside
 const LAST_MS = 1000; // of the run's timeout, which no patience uses up
 const QUIET_LOOKS = 10; // a socket has answered if it is silent for so many
-const SHORT_MS = 500; // the pause waits for such a timer, and does not keep it
+const SHORT_MS = 500; // such a timer is taken for a delay, and not for a deadline
 const PROBES_MAX = 1000; // of a run; then the oldest goes
 
 /** The step that the calling code belongs to.
@@ -144,28 +144,14 @@ function outcomeNote(run) {
         watched.get(run).timers = undefined;
 }
 
-/** Returns the shortest of these timers that is still set.
- * @param {any[]} timers */
-function timerFirst(timers) {
-    return timers.filter(isSet).sort((a, b) => a._idleTimeout - b._idleTimeout)[0];
-}
-
-/** Node.js has no public way to fire a timer early.
- * @param {any} timer */
-function timerFire(timer) {
-    const {_onTimeout: fn, _timerArgs: args = []} = timer;
-    timer.close();
-    fn.apply(timer, args);
-}
-
 /** Tells whether something that the run has started outside its steps is under way.
- * @param {Run} run @param {object} [kept] a timer that does not count */
-function isOutside(run, kept) {
+ * @param {Run} run */
+function isOutside(run) {
     const probes = watched.get(run)?.probes ?? new Map();
     for (const [thing, probe] of probes)
         if (!probe())
             probes.delete(thing);
-    return probes.size > Number(probes.has(kept));
+    return probes.size > 0;
 }
 
 /** Tells whether the timeout of a watched run allows more patience.
@@ -182,5 +168,4 @@ function isFileBusy() {
 }
 
 module.exports = {LOOK_MS, PATIENCE_MS, endNote, handlerNote, hasTime, inside, isFileBusy,
-                  isOutside, outcomeNote, restartNote, timerFire, timerFirst, timersOf,
-                  workflowNote};
+                  isOutside, isSet, outcomeNote, restartNote, timersOf, workflowNote};

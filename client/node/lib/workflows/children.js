@@ -18,7 +18,7 @@ const {BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} = require('../base/ge
 const {idJoin} = require('../base/ids.js');
 const {jsonWrite} = require('../base/json.js');
 const {CALLEE, groupOf, GROUPS, idText, inSnakeCase} = require('../base/option_names.js');
-const {cut} = require('../base/stored_error.js');
+const {causeBuilt, causeOfTask, cut} = require('../base/stored_error.js');
 const {RETRIED} = require('../connection/scripts.js');
 const {requeueAll} = require('../control/requeue.js');
 const {hasEnded} = require('../control/status.js');
@@ -69,9 +69,11 @@ async function returned(name, callee, outcomes, isMap) {
     const results = await Promise.all(outcomes.map((one) =>
         Array.isArray(one) ? decoded(callee.result, name, one[0]) : null));
     const failures = outcomes.flatMap((one, index) => Array.isArray(one) ? [] : [{index, ...one}]);
-    if (failures.length > 0)
-        throw new ChildFailed(name, failures, results);
-    return isMap ? results : results[0];
+    if (failures.length === 0)
+        return isMap ? results : results[0];
+    const [{status, error, error_class: errorClass}] = failures;
+    throw new ChildFailed(name, failures, results, status === 'FAILED' && errorClass
+        ? {cause: causeBuilt(causeOfTask(errorClass, error))} : undefined);
 }
 
 /** Writes each value by itself, since it may have the greatest depth.

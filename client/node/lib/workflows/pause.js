@@ -5,25 +5,17 @@
 // a pause.
 'use strict';
 const {clearTimeout, nextTick, setTimeout} = require('../base/real_timers.js');
-const {hasTime, inside, isFileBusy, isOutside, LOOK_MS, PATIENCE_MS, timerFire,
-       timerFirst} = require('./branches.js');
-const {TIMER} = require('./racing_waits.js');
+const {hasTime, inside, isFileBusy, isOutside, isSet, LOOK_MS, PATIENCE_MS} = require('./branches.js');
+const {warn} = require('./racing_waits.js');
 
 const FILE_LOOKS = 200; // how long a pause waits for files
 const PAUSE = '{"type":"again","workflow":true}';
-
-/** @param {string} wait */
-function timerName(wait) {
-    return TIMER + Buffer.from(wait.replace('#', ' ')).subarray(-80).toString();
-}
 
 class Pause {
     /** @type {string | undefined} the first step that waits */
     wait;
     /** @type {Map<string, any[]>} the timers that each open call or wait for a signal began with */
     timers = new Map();
-    /** @type {object | undefined} the timer for which a sleep stands */
-    #kept;
     #warnsIfLate = false; // the run has paused, and the handler has not gone on since
     #lookTimer;
     #flow;
@@ -44,7 +36,7 @@ class Pause {
     /** Returns the outcome of a run that pauses.
      * @returns {import('./workflow.js').Outcome} */
     begin() {
-        this.#warnsIfLate = this.#kept === undefined;
+        this.#warnsIfLate = true;
         return {again: PAUSE};
     }
 
@@ -71,36 +63,30 @@ class Pause {
             return;
         if (this.#host.hasOutcome() || this.#run.isCancelled)
             return this.#host.end();
-        const [wait, timers] = [...this.timers].reverse().find(([, all]) => timerFirst(all)) ?? [];
+        this.#timersCheck();
         // The look must not count as something that the handler has started.
-        if (this.#mayGoOn(nLooks, timers ? timerFirst(timers) : this.#kept))
+        if (this.#mayGoOn(nLooks))
             this.#lookTimer = inside.run({flow: this.#flow, name: this.wait}, setTimeout,
                                          () => this.#endIfIdle(nLooks + 1), LOOK_MS);
-        else if (wait !== undefined)
-            inside.run(undefined, () => this.timerKeep(wait));
         else
             this.#host.end();
     }
 
-    /** A timer would end with the run, so a sleep stands for it. This fires the timer when that
-     * sleep has ended.
-     * @param {string} wait */
-    timerKeep(wait) {
-        const timers = this.timers.get(wait);
-        for (const [name, some] of this.timers) // Waits that began together have one sleep.
-            if (some === timers)
-                this.timers.delete(name);
-        this.#kept = timerFirst(timers);
-        this.#flow.begin('sleep', timerName(wait), (name) =>
-            this.#flow.wait(name, 'sleep', `+${Math.round(this.#kept?._idleTimeout ?? 0)}`))
-            .then(() => timerFirst(timers) && timerFire(timerFirst(timers)));
+    // Warns of a timer that seems meant to end a wait.
+    #timersCheck() {
+        const [wait] = [...this.timers].find(([, all]) => all.some(isSet)) ?? [];
+        if (wait === undefined)
+            return;
+        this.timers.clear();
+        warn(this.#run, `step ${wait} waits beside a timer. A timer is not stored, so it cannot ` +
+             'end a wait. Give run.waitFor a timeout, or use run.waitAny or run.sleep.');
     }
 
     /** Tells whether the pause has to wait for a branch that may be outside a step.
-     * @param {number} nLooks @param {object} [kept] a timer that goes on as a sleep */
-    #mayGoOn(nLooks, kept) {
+     * @param {number} nLooks */
+    #mayGoOn(nLooks) {
         const run = this.#run;
-        if (!isOutside(run, hasTime(run) ? kept : undefined))
+        if (!isOutside(run))
             return nLooks < FILE_LOOKS && isFileBusy();
         if (nLooks * LOOK_MS < PATIENCE_MS && hasTime(run))
             return true;
@@ -110,4 +96,4 @@ class Pause {
     }
 }
 
-module.exports = {Pause, timerName};
+module.exports = {Pause};

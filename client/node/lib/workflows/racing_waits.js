@@ -1,69 +1,91 @@
 // SPDX-License-Identifier: MIT
-// Watches the waits of a workflow's run that overlap a wait for a signal. A race of them cannot be
-// told from a Promise.all, so its loser stays open. Every replay sees the same overlaps, so the
-// output of the last run has the warnings, too.
+// Watches the waits of a workflow's run that overlap. The loser of a race stays open, and may take
+// a signal that nobody reads. That is reported if the handler has gone on without that wait, and
+// does nothing when the wait ends. Every replay sees the same, so the last run reports it, too.
 'use strict';
 const {warnOnce} = require('../base/warn.js');
 const {memory} = require('../connection/testing_switch.js');
 
-const ADVICE = 'Instead of a race, give run.waitFor a timeout, or use run.waitAny.';
-const TIMER = 'timer of '; // begins the name of a sleep that stands for a timer
+/** A test shows nobody the output of a run.
+ * @param {import('../worker/run.js').Run} run @param {string} text */
+function warn(run, text) {
+    run.log(`stint: ${text}\n`);
+    if (memory.active)
+        warnOnce(`${run.function}: ${text}`);
+}
+
+/** @param {string} name */
+const givenOf = (name) => name.split('#')[0];
 
 class Overlaps {
     #run;
-    /** @type {Set<string>} the sleeps, calls and waits for signals that have not ended */
-    #open = new Set();
-    /** @type {Map<string, string | null>} those for signals, each with a wait that has outrun it */
-    #signals = new Map();
+    /** @type {Set<string>} the sleeps, calls and waits for signals that nothing has outrun */
+    #level = new Set();
+    /** @type {Set<string>} the waits for signals that have not ended */
+    #signals = new Set();
+    /** @type {Map<string, string>} those that were outrun, each with the wait that has ended */
+    #winners = new Map();
+    /** @type {Set<string>} those without which the handler has gone on since */
+    #left = new Set();
+    /** @type {string | undefined} the warning that is due unless the handler acts */
+    #unread;
     /** @type {Set<string>} the losers whose signal a later wait wants. It asks first. */
     yielding = new Set();
-    #hasWarned = false;
 
     /** @param {import('../worker/run.js').Run} run */
     constructor(run) {
         this.#run = run;
     }
 
-    /** A test shows nobody the output of a run.
-     * @param {string} text */
-    #warn(text) {
-        this.#run.log(`stint: ${text}\n`);
-        if (memory.active)
-            warnOnce(`${this.#run.function}: ${text}`);
-    }
-
     /** @param {string} kind @param {string} name */
     begin(kind, name) {
-        const [other] = kind === 'signal' ? this.#open : this.#signals.keys();
-        if (other !== undefined && !this.#hasWarned && !name.startsWith(TIMER)) {
-            this.#hasWarned = true;
-            this.#warn(`the steps ${other} and ${name} wait at the same time. If they race, ` +
-                `the loser stays open, and may take a later signal. ${ADVICE}`);
-        }
-        this.#open.add(name);
+        this.#level.add(name);
         if (kind !== 'signal')
             return;
-        for (const [loser, winner] of this.#signals) {
-            if (winner !== null && loser.split('#')[0] === name.split('#')[0])
+        for (const loser of this.#winners.keys()) {
+            if (givenOf(loser) === givenOf(name))
                 this.yielding.add(loser);
         }
-        this.#signals.set(name, null);
+        this.#signals.add(name);
     }
 
     /** Is told that the handler gets the outcome of a wait.
      * @param {string} kind @param {string} name @param {unknown} value */
     end(kind, name, value) {
-        const winner = this.#signals.get(name);
-        if (winner && value !== null)
-            this.#warn(`step ${name} has taken a signal after step ${winner} had ended. If they ` +
-                       'race, the workflow has not read that signal.');
-        this.#open.delete(name);
-        this.#signals.delete(name);
-        for (const [other, first] of kind === 'call' ? [] : this.#signals) {
-            if (other.split('#')[0] !== name.split('#')[0])
-                this.#signals.set(other, first ?? name);
+        if (this.#left.has(name) && value !== null)
+            this.#unread = `step ${name} has taken a signal after step ${this.#winners.get(name)
+                } had ended. If they race, the workflow has not read that signal. Instead of a ` +
+                'race, give run.waitFor a timeout, or use run.waitAny.';
+        for (const names of [this.#level, this.#signals, this.#winners, this.#left])
+            names.delete(name);
+        for (const other of kind === 'call' ? [] : this.#level) {
+            const isSignal = this.#signals.has(other);
+            if (isSignal && givenOf(other) === givenOf(name))
+                continue;
+            this.#level.delete(other);
+            if (isSignal)
+                this.#winners.set(other, name);
         }
+    }
+
+    /** @param {string} name of an open wait */
+    isOutrun(name) {
+        return !this.#level.has(name);
+    }
+
+    // Is told that the handler begins a step, or ends.
+    actionNote() {
+        this.#unread = undefined;
+        if (this.#left.size < this.#winners.size)
+            this.#left = new Set(this.#winners.keys());
+    }
+
+    // Is told that the handler has done all that it does with the last outcome.
+    report() {
+        if (this.#unread !== undefined)
+            warn(this.#run, this.#unread);
+        this.#unread = undefined;
     }
 }
 
-module.exports = {Overlaps, TIMER};
+module.exports = {Overlaps, warn};

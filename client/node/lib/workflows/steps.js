@@ -4,6 +4,7 @@
 'use strict';
 const {MAP_CHILDREN_MAX, TEN_YEARS_S} = require('../base/generated.js');
 const {namesCheck} = require('../base/option_names.js');
+const {timeRead} = require('../base/time.js');
 const {defaultClient} = require('../client/default_client.js');
 const {schemaCheck} = require('../functions/typed_values.js');
 const {markFinal} = require('../runs/outcome.js');
@@ -11,15 +12,18 @@ const {calleeRead, Children} = require('./children.js');
 const {NO_RULES, RULE_OPTIONS, rulesRead} = require('./step_retries.js');
 
 /** Returns +MS. A span that is over already counts as none.
- * @param {unknown} seconds @param {string} what */
-function spanWrite(seconds, what) {
+ * @param {unknown} span seconds, or a text such as 90s or +2h @param {string} what */
+function spanWrite(span, what) {
+    const seconds = typeof span === 'string'
+        ? timeRead(`+${span.replace(/^\+/, '')}`)?.ms / 1000 : span;
     if (typeof seconds !== 'number' || !(seconds <= TEN_YEARS_S))
-        throw new RangeError(`${what} must be seconds, at most ten years, not ${String(seconds)}`);
+        throw new RangeError(`${what} must be seconds or a text such as 90s, 5m, 2h or 7d, at ` +
+                             `most ten years, not ${String(span)}`);
     return `+${Math.round(Math.max(0, seconds) * 1000)}`;
 }
 
 /** Returns the detail of a wait for a signal.
- * @param {{timeout?: number}} options */
+ * @param {{timeout?: number | string}} options */
 function deadlineWrite(options) {
     namesCheck(options, ['timeout']);
     return (options.timeout ?? Infinity) === Infinity ? ''
@@ -74,18 +78,18 @@ class Steps {
         return this.flow.begin(kind, name, (counted) => this.flow.wait(counted, kind, detail));
     }
 
-    /** @param {string} name @param {number | Date} until */
+    /** @param {string} name @param {number | string | Date} until */
     sleep(name, until) {
         return checked(() => this.#wait('sleep', name, typeof until === 'object' && until?.getTime
             ? momentWrite(until) : spanWrite(until, 'a sleep')));
     }
 
-    /** @param {string} name @param {{timeout?: number}} options */
+    /** @param {string} name @param {{timeout?: number | string}} options */
     waitFor(name, options = {}) {
         return checked(() => this.#wait('signal', name, deadlineWrite(options)));
     }
 
-    /** @param {string[]} names @param {{timeout?: number}} options */
+    /** @param {string[]} names @param {{timeout?: number | string}} options */
     waitAny(names, options = {}) {
         return checked(() => {
             if (!Array.isArray(names) || names.length === 0 ||

@@ -14,8 +14,8 @@ const {argsWrite, valueRead, valueWrite} = require('../functions/typed_values.js
 const {failureFrame, isFinal, markFinal, markUnrun, resultText} = require('../runs/outcome.js');
 const {inside, outcomeNote, timersOf} = require('./branches.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
-const {Pause, timerName} = require('./pause.js');
-const {Overlaps, TIMER} = require('./racing_waits.js');
+const {Pause} = require('./pause.js');
+const {Overlaps} = require('./racing_waits.js');
 const {Turns} = require('./replay.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
@@ -110,22 +110,21 @@ class StepArgument {
     }
 }
 
-// The promise of a step. It notes whether the handler has awaited it.
+// The promise of a step. It notes whether the handler has awaited it: both `await` and `then` ask
+// for its constructor. The answer Promise also spares `await` two more promises.
 class StepPromise extends Promise {
     isAwaited = false;
 
-    static get [Symbol.species]() {
-        return Promise;
-    }
-
-    then(onValue, onError) {
+    get ['constructor']() {
         this.isAwaited = true;
-        return super.then(onValue, onError);
+        return Promise;
     }
 
     // The handler may await it after other steps, so its rejection is not unhandled yet.
     putOff() {
-        super.then(undefined, () => {});
+        const {isAwaited} = this;
+        this.catch(() => {});
+        this.isAwaited = isAwaited;
     }
 }
 
@@ -236,6 +235,7 @@ class Workflow {
             const name = this.counted(given);
             if (this.#stop !== undefined || this.#isOver)
                 return this.#pause.lateNote();
+            this.#overlaps.actionNote();
             const give = (how, what) => {
                 this.#nBusy--;
                 this.journal.seen.delete(name);
@@ -243,6 +243,7 @@ class Workflow {
                 if (this.#stop === undefined) {
                     this.replay?.stepNote(name, this.journal.steps);
                     outcomeNote(this.run);
+                    this.#overlaps.report();
                     if (how !== undefined && kind !== 'step') {
                         this.#overlaps.end(kind, name, what);
                         this.#pause.timers.delete(name);
@@ -323,12 +324,6 @@ class Workflow {
         if (stored !== undefined && stored.kind !== kind)
             throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
                 METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
-        // A timer that has fired does so again, before its wait can end. So does one that was due
-        // before the signal came.
-        const timer = this.#pause.timers.has(name) && this.journal.steps.get(timerName(name));
-        if (timer && (timer.status === 'COMPLETED' ||
-                      (stored?.status === 'WAITING' && timer.until < stored.until)))
-            this.#pause.timerKeep(name);
         if (stored === undefined || stored.status === 'RETRYING')
             this.replay?.stepNote(name, this.journal.steps);
         return kind === 'call' ? inside.run({flow: this, name}, work, name) : work(name);
@@ -369,6 +364,7 @@ class Workflow {
      * @param {Outcome} outcome */
     handlerEnded(outcome) {
         this.#outcome = outcome;
+        this.#overlaps.actionNote();
         this.#pause.lateNote();
         if (this.#nBusy === 0)
             this.#endNow();
@@ -398,8 +394,7 @@ class Workflow {
     #straysNote() {
         if (this.journal.steps.size < STRAYS_MIN || this.#stop !== undefined)
             return;
-        const stored = [...this.journal.steps.values()]
-            .filter(({kind, name}) => kind in METHODS && !name.startsWith(TIMER));
+        const stored = [...this.journal.steps.values()].filter(({kind}) => kind in METHODS);
         const strays = stored.filter(({name}) => {
             const [given, count = 1] = name.split('#');
             return (this.#counts.get(given) ?? 0) < Number(count);
@@ -416,10 +411,12 @@ class Workflow {
             return;
         this.#isOver = true;
         this.#straysNote();
+        this.#overlaps.report();
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});
         const outcome = this.#stop ?? this.#withFailures(this.#outcome);
-        if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome)
+        if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome &&
+            !this.#overlaps.isOutrun(this.#pause.wait))
             this.run.log(`stint: ${this.run.function} has returned while step ${
                 this.#pause.wait} waits, and ends without it. Is an await missing?\n`);
         this.#end(outcome ?? this.#pause.begin());
@@ -439,7 +436,10 @@ class Workflow {
                     rules.retries <= Math.min(step?.attempts ?? 0, (run.task.attempt ?? 1) - 1);
             let text;
             try {
-                let value = await inside.run({flow: this, name}, fn, new StepArgument(run.task, name));
+                /** @type {any} */
+                let value = inside.run({flow: this, name}, fn, new StepArgument(run.task, name));
+                if (typeof value?.then === 'function')
+                    value = await value;
                 if (schema !== undefined)
                     value = await encoded(schema, value);
                 text = storedText(value, (loss) => run.log(

@@ -128,8 +128,9 @@ class StepFailed(Error):
 
 class ChildFailed(StepFailed):
     """A task of `run.call` or `run.map` has not completed. A map raises it when
-    all its tasks have ended. `id`, `status`, `error` and `error_class` are
-    those of the first task that has failed."""
+    all its tasks have ended. `id`, `status`, `error`, `error_class` and `cause`
+    are those of the first task that has failed. Its `cause` has only the class
+    and the text."""
 
     def __init__(self, step: str, failures: dict[int, dict[str, Any]],
                  results: list[Any]) -> None:
@@ -138,6 +139,8 @@ class ChildFailed(StepFailed):
                                              len(results)),
                          first["error_class"])
         self.error = first["error"]
+        if first["status"] == "FAILED" and self.error_class:
+            self._stored = stored_error.of_task(self.error_class, self.error)
         #: The id of the task.
         self.id: str = first["id"]
         #: FAILED, TIMEOUT, STOPPED, EXPIRED, GONE if it has been deleted, or

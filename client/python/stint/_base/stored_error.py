@@ -145,6 +145,15 @@ def stored(e: Exception) -> dict[str, Any]:
     return _Writer().exception(e, _CAUSES_MAX)
 
 
+def of_task(error_class: str, error: str) -> dict[str, Any]:
+    """Returns the stored form of what a task has failed with. `error` may have
+    the names of steps and of the class before the message."""
+    name = error_class.rpartition(".")[2]
+    found = re.search(r"(?:^|: )%s(?:: |\Z)" % re.escape(name), error)
+    return {"classes": [error_class], "fields": {}, "dropped": [], "args": [],
+            "message": error[found.end():] if found else error}
+
+
 def _class_of(path: str, base: type) -> Any:
     """It imports nothing, because the name comes from Redis."""
     words = path.split(".")

@@ -295,19 +295,20 @@ class Run:
         value: T = self._steps.step(name, fn, *args, **vars)
         return value
 
-    def sleep(self, name: str, until: float | timedelta | datetime) -> Any:
-        """Lets the workflow go on after so many seconds, or at that time.
-        Meanwhile it occupies no worker."""
+    def sleep(self, name: str,
+              until: float | str | timedelta | datetime) -> Any:
+        """Lets the workflow go on after so many seconds, after a span such as
+        "90s" or "2h", or at that time. Meanwhile it occupies no worker."""
         return self._steps.sleep(name, until)
 
     def wait_for(self, name: str,
-                 timeout: float | timedelta | None = None) -> Any:
+                 timeout: float | str | timedelta | None = None) -> Any:
         """Waits for a signal with this name, and returns its data. Returns None
         after `timeout` seconds. Meanwhile the workflow occupies no worker."""
         return self._steps.wait_for(name, timeout)
 
     def wait_any(self, *names: str,
-                 timeout: float | timedelta | None = None) -> Any:
+                 timeout: float | str | timedelta | None = None) -> Any:
         """Waits for the first signal with one of these names, and returns its
         name and its data. Returns None after `timeout` seconds."""
         return self._steps.wait_any(*names, timeout=timeout)

@@ -3,9 +3,8 @@
 
 A task is *outside* if it awaits anything but a step, another task of the run,
 or a lock, an event or a queue. It will go on by itself, and may begin a step.
-So the pause waits for it, unless the workflow keeps its timer as a sleep. The
-main task may also await a queue or the like that the pause never reaches. Then
-it is cancelled."""
+So the pause waits for it. The main task may also await a queue or the like that
+the pause never reaches. Then it is cancelled."""
 from __future__ import annotations
 
 import asyncio
@@ -19,7 +18,7 @@ from .._runs.run import Run
 
 PATIENCE_S = 5.0  # a task that is outside for longer may be a service
 POLL_S = 0.02
-_SHORT_S = 0.5  # the pause waits for such an asyncio.sleep to end
+_SHORT_S = 0.5  # such an asyncio.sleep is taken for a delay, not a deadline
 _LAST_S = 1.0  # of the run's timeout, which no patience uses up
 
 # Where a task waits for other tasks: whole modules, and single functions.
@@ -80,8 +79,6 @@ class Branches:
         self.waiting: set[object] = set()
         #: The tasks that steps have started. They are no branches.
         self.of_steps: weakref.WeakSet[object] = weakref.WeakSet()
-        #: The timer that the pause does not wait for.
-        self.kept: Any = None
         self._n_steps = -1  # that had begun when the patience began
         self._patient_until = self._next_look = 0.0
         self._is_watching = False
@@ -103,10 +100,10 @@ class Branches:
                 if isinstance(one, asyncio.Task) and not one.done()
                 and one not in self.of_steps}
 
-    def timer(self, seconds: float = 0) -> Any:
-        """Returns the timer of the run's tasks whose time left is nearest to
-        `seconds`, or None. It belongs to asyncio's `timeout`, `wait_for`,
-        `wait` or `sleep`, which have no public names for their timers."""
+    def has_timer(self, *, sleeps: bool) -> bool:
+        """Has a task of the run set a timer by asyncio's `timeout`, `wait_for`
+        or `wait`, or with `sleeps` by `sleep`? These have no public names for
+        their timers, so only a warning may depend on this."""
         loop, tasks = asyncio.get_running_loop(), self._tasks(self._main())
         waiters, now = set(map(_waiter, tasks)), loop.time()
 
@@ -115,21 +112,17 @@ class Branches:
             if name == "Timeout._on_timeout":
                 return getattr(timer._callback.__self__, "_task", None) in tasks
             return (name == "_release_waiter"
-                    or name == "_set_result_unless_cancelled"
+                    or sleeps and name == "_set_result_unless_cancelled"
                     and timer.when() > now + _SHORT_S
                     ) and timer._args[0] in waiters
 
-        return min(filter(is_ours, getattr(loop, "_scheduled", ())),
-                   key=lambda one: abs(one.when() - now - seconds),
-                   default=None)
+        return any(map(is_ours, getattr(loop, "_scheduled", ())))
 
     def _outside(self, main: asyncio.Task[Any] | None
                  ) -> asyncio.Task[Any] | None:
         tasks = self._tasks(main)
-        slept = getattr(self.kept, "_args", None) or ()
         return next((one for one in tasks - self.waiting
-                     if _is_outside(one, tasks) and _waiter(one) not in slept),
-                    None)
+                     if _is_outside(one, tasks)), None)
 
     def may_go_on(self, n_steps: int) -> bool:
         """Tells if the pause has to wait. So many steps have begun so far."""

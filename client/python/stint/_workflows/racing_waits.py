@@ -1,14 +1,12 @@
 # SPDX-License-Identifier: MIT
-"""Watches the waits of a workflow's run that overlap a wait for a signal. A
-race of them cannot be told from a gather, so its loser stays open. Every replay
-sees the same overlaps, so the output of the last run has the warnings, too."""
+"""Watches the waits of a workflow's run that overlap. The loser of a race stays
+open, and may take a signal that nobody reads. That is reported if the function
+has gone on without that wait, and does nothing when the wait ends. Every replay
+sees the same, so the last run reports it, too."""
 from __future__ import annotations
 
 from .._connection import testing_switch
 from .._runs.run import Run
-
-ADVICE = "give run.wait_for a timeout, or use run.wait_any."
-TIMER = "timer of "  # begins the name of a sleep that stands for a timer
 
 
 def warn(run: Run, text: str) -> None:
@@ -25,47 +23,56 @@ def _given(name: str) -> str:
 class Overlaps:
     def __init__(self, run: Run) -> None:
         self._run = run
-        #: The kinds of the sleeps, calls and waits that have not ended.
-        self.open: dict[str, str] = {}
-        # Those for signals, each with a wait that has outrun it.
-        self._signals: dict[str, str | None] = {}
+        #: The sleeps, calls and waits for signals that nothing has outrun.
+        self.level: dict[str, None] = {}
+        #: The waits for signals that have not ended.
+        self.signals: set[str] = set()
+        # Those that were outrun, each with the wait that has ended.
+        self._winners: dict[str, str] = {}
+        # Those without which the function has gone on since.
+        self._left: set[str] = set()
+        #: A wait for a signal has been outrun in this run.
+        self.has_lost = False
+        self._unread: str | None = None  # is due unless the function acts
         #: The losers whose signal a later wait wants. It asks first.
         self.yielding: set[str] = set()
-        self._has_warned = False
 
     def begin(self, kind: str, name: str) -> None:
-        others = list(self.open if kind == "signal" else self._signals)
-        if others and not self._has_warned and not name.startswith(TIMER):
-            self._has_warned = True
-            warn(self._run,
-                 "the steps %s and %s wait at the same time. If they race, the "
-                 "loser stays open, and may take a later signal. Instead of a "
-                 "race, %s" % (others[0], name, ADVICE))
-        self.open[name] = kind
+        self.level[name] = None
         if kind == "signal":
-            self.yielding.update(
-                loser for loser, winner in list(self._signals.items())
-                if winner and _given(loser) == _given(name))
-            self._signals[name] = None
-
-    def newest(self) -> str | None:
-        """Returns the open wait that has begun last, unless it is a sleep."""
-        return next((name for name, kind in reversed(list(self.open.items()))
-                     if kind != "sleep"), None)
+            self.yielding.update(loser for loser in list(self._winners)
+                                 if _given(loser) == _given(name))
+            self.signals.add(name)
 
     def forget(self, name: str) -> None:
-        self.open.pop(name, None)
-        self._signals.pop(name, None)
+        self.level.pop(name, None)
+        self.signals.discard(name)
+        self._winners.pop(name, None)
+        self._left.discard(name)
 
     def end(self, kind: str, name: str, value: object) -> None:
         """Is told that the function gets the outcome of a wait."""
-        winner = self._signals.get(name)
-        if winner and value is not None:
-            warn(self._run,
-                 "step %s has taken a signal after step %s had ended. If they "
-                 "race, the workflow has not read that signal."
-                 % (name, winner))
+        if name in self._left and value is not None:
+            self._unread = (
+                "step %s has taken a signal after step %s had ended. If they "
+                "race, the workflow has not read that signal. Instead of a "
+                "race, give run.wait_for a timeout, or use run.wait_any."
+                % (name, self._winners.get(name)))
         self.forget(name)
-        for other, first in list(self._signals.items()):
-            if kind != "call" and _given(other) != _given(name):
-                self._signals[other] = first or name
+        for other in [] if kind == "call" else list(self.level):
+            if other not in self.signals:
+                self.level.pop(other, None)
+            elif _given(other) != _given(name):
+                self.level.pop(other, None)
+                self._winners[other], self.has_lost = name, True
+
+    def note_action(self) -> None:
+        """Is told that the function begins a step, or ends."""
+        self._unread, self._left = None, set(self._winners)
+
+    def report(self) -> None:
+        """Is told that the function has done all that it does with the last
+        outcome."""
+        text, self._unread = self._unread, None
+        if text is not None:
+            warn(self._run, text)

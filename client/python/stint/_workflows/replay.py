@@ -47,6 +47,11 @@ class Turns:
             await self._await(*((ended["stop"], ended["index"]) if ended
                                 else (math.inf, next(self._numbers))))
 
+    async def take_before_open(self) -> None:
+        """Waits only until the steps that have ended have had their turns."""
+        if not self.is_mine():
+            await self._await(_OPEN, next(self._numbers))
+
     async def take_open(self, wait: Step) -> None:
         """Waits for the turn of a WAITING step with an `until`. These follow
         the steps that have ended, in the order of their events."""

@@ -10,6 +10,7 @@ from functools import partial
 from typing import Any
 
 from .._base.generated import MAP_CHILDREN_MAX, TEN_YEARS_S
+from .._base.time import time_read
 from .._queueing.options import Wrong, _time
 from .._runs import outcome
 from .._runs.run import Run
@@ -24,11 +25,14 @@ def _span(seconds: Any, what: str) -> str:
     """Returns +MS. A span that is over already counts as none."""
     if isinstance(seconds, timedelta):
         seconds = seconds.total_seconds()
+    elif isinstance(seconds, str) and (
+            found := time_read("+" + seconds.removeprefix("+"))):
+        seconds = found[0] / 1000
     if (isinstance(seconds, bool) or not isinstance(seconds, (int, float))
             or not seconds <= TEN_YEARS_S):
         raise outcome.final(ValueError(
-            "%s must be seconds or a timedelta, at most ten years, not %.40r"
-            % (what, seconds)))
+            "%s must be seconds or a timedelta, or a text such as 90s, 5m, 2h "
+            "or 7d, at most ten years, not %.40r" % (what, seconds)))
     return "+%d" % round(max(0, seconds) * 1000)
 
 
@@ -65,17 +69,18 @@ class Steps:
             kind, name, lambda manner, counted: self._flow.wait(
                 manner, counted, kind, detail), self._is_async)
 
-    def sleep(self, name: str, until: float | timedelta | datetime) -> Any:
+    def sleep(self, name: str,
+              until: float | str | timedelta | datetime) -> Any:
         return self._wait("sleep", name, _moment(until) if isinstance(
             until, datetime) else _span(until, "a sleep"))
 
     def wait_for(self, name: str,
-                 timeout: float | timedelta | None = None) -> Any:
+                 timeout: float | str | timedelta | None = None) -> Any:
         return self._wait("signal", name, "" if timeout is None
                           else _span(timeout, "the timeout"))
 
     def wait_any(self, *names: str,
-                 timeout: float | timedelta | None = None) -> Any:
+                 timeout: float | str | timedelta | None = None) -> Any:
         if not names or not all(isinstance(one, str) and one and "|" not in one
                                 for one in names):
             raise outcome.final(ValueError(

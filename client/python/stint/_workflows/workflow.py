@@ -23,7 +23,7 @@ from typing import Any
 from .._base import json as _json, stored_error
 from .._base.errors import Error, StepFailed
 from .._base.generated import (ARGS_BYTES_MAX, RESULT_BYTES_MAX,
-                               STEP_NAME_BYTES_MAX, TEN_YEARS_S)
+                               STEP_NAME_BYTES_MAX)
 from .._base.json import Unfit
 from .._client.job import Job
 from .._functions.registry import handlers
@@ -35,7 +35,7 @@ from .branches import POLL_S, Branches
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Manner, Step,
                       Trouble, deliver, finish)
 from .pause import Pause, Paused
-from .racing_waits import ADVICE, TIMER, Overlaps, warn
+from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
 from .step_retries import NONE, Rules, rules_of
 
@@ -83,10 +83,6 @@ def _is_name(name: str) -> bool:
                 and len(name.encode("utf-8")) <= STEP_NAME_BYTES_MAX)
 
 
-def _timer_name(wait: str) -> str:
-    return TIMER + wait.replace("#", " ").encode()[-80:].decode(errors="ignore")
-
-
 def _may_be_cancelled() -> bool:
     """Has somebody cancelled the current task? Python 3.10 does not tell."""
     cancelling = getattr(asyncio.current_task(), "cancelling", None)
@@ -105,9 +101,8 @@ class Workflow:
         self._warnings: set[str] = set()
         # Each StepFailed of this run, with the exception as it was raised.
         self._raised: list[tuple[StepFailed, Exception]] = []
-        self._n_busy = 0  # steps under way
         self._is_loading = False
-        self._watchers: list[Box] = []  # they wait for a change of those two
+        self._watchers: list[Box] = []  # they wait for a load or for is_idle
         self._working: set[str] = set()  # each run.step without an outcome
         # The failures that wait for those, in order, each with its watchers.
         self._held: dict[str, list[Box]] = {}
@@ -116,7 +111,7 @@ class Workflow:
         # Until a wait is told WAITING, the others ask one by one.
         self._has_waited = False
         self._last_wait: Step | None = None  # that has ended in this run
-        self._timed: set[str] = set()  # the waits that have had their timer
+        self._has_noted_timer = False
         self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
         self._turns: dict[asyncio.AbstractEventLoop, Turns] = {}
         self._seen = 0  # see Journal.seen
@@ -146,6 +141,8 @@ class Workflow:
                 "steps at two places have the name %s. If a deployment removes "
                 "the first, workflows under way skip the second. Give each a "
                 "name of its own." % given)
+        if self._overlaps.has_lost:
+            self._overlaps.note_action()
         if hooks.transaction_checks and not self._has_noted_transaction:
             self._note_transaction(name)
         if not (self._is_async() if is_async is None else is_async):
@@ -183,8 +180,6 @@ class Workflow:
             self._unbegun.pop(name, None)
         self.journal.check()
         if self._pause is None:
-            with self._lock:
-                self._n_busy += 1
             self.journal.seen[name] = self._seen
             try:
                 if kind == "step":
@@ -193,19 +188,20 @@ class Workflow:
                     self._overlaps.begin(kind, name)
                 if not self._is_fresh:
                     await self._prepare(manner, kind, name)
-                    if kind != "step" and manner.is_async:
-                        await self._replay_timer(name)
                 if self.replay.goes_on:
                     work = partial(self._replayed, work)
                 value = await (self._in_turn(name, work) if manner.is_async
                                else work(manner, name))
                 if self.journal.failed:
                     self._note_outcome(name)
+                if self._overlaps.has_lost:
+                    self._overlaps.report()
                 if kind != "step":
                     self._overlaps.end(kind, name, value)
                 return value
             except StepFailed:
                 self._overlaps.forget(name)
+                self._overlaps.report()
                 await self._hold(manner, name)
                 if self._pause is None:
                     self._note_outcome(name)
@@ -224,25 +220,17 @@ class Workflow:
                 if name in self.journal.open:
                     self.journal.abandon(name)
                 del self.journal.seen[name]
-                with self._lock:
-                    self._n_busy -= 1
                 self._working.discard(name)
-                if self._held or self._watchers and not self._n_busy:
+                if self._held or self._watchers and self.is_idle():
                     self._tell()
         try:
-            await self._settle(manner)
+            await self._settle(manner, name)
         except asyncio.CancelledError:
             self._overlaps.forget(name)
             raise
         if self._has_returned and manner.is_async:
             raise asyncio.CancelledError  # nobody awaits this branch
         if manner.is_async:
-            if self._pause is None and self._branches.timer() not in (
-                    None, self._branches.kept):
-                warn(self.run,
-                     "step %s pauses beside a timer of asyncio, which ends "
-                     "with the run and so never fires. Instead, %s"
-                     % (name, ADVICE))
             self._branches.note_pause()
         raise self._stop(name).exception()
 
@@ -296,6 +284,7 @@ class Workflow:
         if self.journal.steps:  # a branch that has lost a race may be cancelled
             is_dated = bool(stored and stored.get("until"))
             await (turns.take_open(stored) if stored and is_dated
+                   else turns.take_before_open() if name in self._working
                    else turns.take(None))
             if name in self._overlaps.yielding:
                 await turns.take(None)
@@ -322,7 +311,7 @@ class Workflow:
         if _inside.get() is not None:
             self._branches.of_steps.add(task)
 
-    async def _settle(self, manner: Manner) -> None:
+    async def _settle(self, manner: Manner, name: str) -> None:
         """Lets the other branches of a gather or a TaskGroup go on until they
         wait, too. Between two steps they may need a few turns of the loop, or
         await something else."""
@@ -339,47 +328,22 @@ class Workflow:
                     continue
                 if self._pause or self._has_ended or self.run.is_cancelled():
                     return None
-                wait = self._overlaps.newest()
-                if wait in self._timed:
-                    wait = None
-                elif wait is not None:
-                    branches.kept = branches.timer()
-                if branches.may_go_on(sum(self._counts.values())):
-                    await asyncio.sleep(POLL_S)
-                elif wait is not None and branches.kept is not None:
-                    await self._keep_timer(wait, branches.kept.when()
-                                           - asyncio.get_running_loop().time())
-                else:
+                self._note_timer(name)
+                if not branches.may_go_on(sum(self._counts.values())):
                     return None
+                await asyncio.sleep(POLL_S)
         finally:
             branches.waiting.discard(task)
 
-    async def _keep_timer(self, wait: str, seconds: float) -> None:
-        """A timer would end with the run, so a sleep stands for it. This fires
-        the timer when that sleep has ended."""
-        self._timed.add(wait)
-        await self.begin("sleep", _timer_name(wait), partial(
-            self.wait, op="sleep",
-            detail="+%d" % (min(max(seconds, 0), TEN_YEARS_S) * 1000)), True)
-        if timer := self._branches.timer(seconds):
-            timer._run()
-            timer.cancel()
-        for _ in range(SETTLE_TURNS):  # it may cancel the caller
-            await asyncio.sleep(0)
-
-    async def _replay_timer(self, wait: str) -> None:
-        """A timer that has fired does so again, before its wait can end. So
-        does one that was due before the signal came."""
-        steps, name = self.journal.steps, _timer_name(wait)
-        stored = steps.get(name)
-        if (stored and wait in steps and stored["until"] < steps[wait]["until"]
-                and stored["status"] == steps[wait]["status"] == "WAITING"):
-            stored = steps[name] = await self.journal.ask(
-                AWAITING, "sleep", name, "+0")
-        if (stored and self._pause is None and stored["kind"] == "sleep"
-                and stored["status"] == "COMPLETED"):
-            await self._keep_timer(
-                wait, (stored["until"] - stored["start"]) / 1000)
+    def _note_timer(self, wait: str) -> None:
+        """Warns of a timer that seems meant to end a wait."""
+        if not self._has_noted_timer and self._branches.has_timer(
+                sleeps=bool(self._overlaps.signals)):
+            self._has_noted_timer = True
+            warn(self.run,
+                 "step %s waits beside a timer of asyncio. A timer is not "
+                 "stored, so it cannot end a wait. Give run.wait_for a "
+                 "timeout, or use run.wait_any or run.sleep." % wait)
 
     def _too_old(self) -> Trouble:
         return Trouble(outcome.unrun(RuntimeError(
@@ -416,7 +380,8 @@ class Workflow:
         return self._has_ended
 
     def is_idle(self) -> bool:
-        return self._n_busy == 0
+        """Tells whether no step is under way."""
+        return not self.journal.seen
 
     async def _until(self, manner: Manner, holds: Callable[[], bool],
                      watchers: list[Box] | None = None) -> None:
@@ -492,8 +457,7 @@ class Workflow:
                 self._pause.error or self._pause.ending):
             return
         names = [(name, *name.partition("#")) for name, step in steps.items()
-                 if step.get("kind", "part") != "part"
-                 and not name.startswith(TIMER)]
+                 if step.get("kind", "part") != "part"]
         strays = [name for name, given, _, count in names
                   if self._counts.get(given, 0) < int(count or 1)]
         if len(strays) >= _STRAYS_MIN and (
@@ -517,7 +481,10 @@ class Workflow:
             return
         self._has_ended = True
         self._has_returned = raised is None and self._pause is None
+        if self._pause is None:
+            self._overlaps.note_action()
         await self._until(manner, self.is_idle)
+        self._overlaps.report()
         for made in self._unbegun.values():
             made.close()
         self._note_strays()
@@ -532,10 +499,10 @@ class Workflow:
                          "Again once more. Again keeps the steps, so they do "
                          "not run again. To poll, loop with run.sleep, or use "
                          "run.start_over." % self.run.function)
-        if self._overlaps.open and raised is None:
+        if self._overlaps.level and raised is None:
             self.run.log("stint: %s has returned while step %s waits, and ends "
                          "without it." % (self.run.function,
-                                          next(iter(self._overlaps.open))))
+                                          next(iter(self._overlaps.level))))
         if forgotten and raised is None:
             raise outcome.final(RuntimeError(
                 "step %s has not run: in an async def, await it"
