@@ -127,6 +127,8 @@ static void place_let_go(struct place *p, struct pool_run *e)
 {
     *(e->prev != NULL ? &e->prev->next : &p->run) = e->next;
     *(e->next != NULL ? &e->next->prev : &p->oldest) = e->prev;
+    if (p->speaker == e)
+        p->speaker = e->prev;
     if (p->resident.is_echoed && !e->run->is_echoed) {
         resident_drain(&p->resident);
         p->resident.is_hushed = 1; /* a logger may write its lines later */
@@ -489,21 +491,30 @@ static void place_hear_unrun(struct place *p, const struct pool_run *e,
     place_retire(p, NULL);
 }
 
-/* The oldest runs are the likeliest to answer. Names begin alike, so this looks at
- * the end of the fence first. */
-static struct pool_run *place_find(const struct place *p, const char *name,
+/* Names begin alike, so this looks at the end of the fence first. */
+static int is_named(const struct pool_run *e, const char *name, size_t len)
+{
+    return e->name[len - 1] == name[len - 1] && e->name[len] == 0 &&
+           memcmp(e->name, name, len) == 0;
+}
+
+/* Runs mostly speak in the order in which they came. So this goes round once,
+ * from the run that has spoken last. */
+static struct pool_run *place_find(struct place *p, const char *name,
                                    size_t len)
 {
-    struct pool_run *e = len > 0 && len < sizeof(e->name) ? p->oldest : NULL;
-    while (e != NULL && (e->name[len - 1] != name[len - 1] ||
-                         e->name[len] != 0 || memcmp(e->name, name, len) != 0))
-        e = e->prev;
-    return e;
+    struct pool_run *first = p->speaker != NULL ? p->speaker : p->oldest;
+    struct pool_run *e = first;
+    if (e == NULL || len == 0 || len >= sizeof(e->name))
+        return NULL;
+    while (!is_named(e, name, len))
+        if ((e = e->prev != NULL ? e->prev : p->oldest) == first)
+            return NULL;
+    return p->speaker = e;
 }
 
 /* Returns the run that a frame names, or NULL. */
-static struct pool_run *place_find_named(const struct place *p,
-                                         const json_t *frame)
+static struct pool_run *place_find_named(struct place *p, const json_t *frame)
 {
     const char *name = json_string_value(json_object_get(frame, "run"));
     return name != NULL ? place_find(p, name, strlen(name)) : NULL;

@@ -93,18 +93,19 @@ struct place {
     struct place *next_idle;
     enum place_state state;
     int64_t due_ms;
-    struct pool_run *run;    /* the list of its runs, the newest first */
-    struct pool_run *oldest; /* the last of that list */
-    int n_held;              /* the length of that list */
-    int takes_more;          /* Further runs may join these. */
-    int64_t n_runs;          /* how many runs the process has answered */
-    struct json_t *counts;   /* the same by function, for their max_tasks */
-    int n_failures;          /* how many processes in a row have failed here */
-    int64_t began_ms;        /* when the process was started */
-    int64_t idle_ms;         /* when it last became idle */
-    int64_t retired_ms;      /* when it was retired */
-    int is_retired;          /* It gets no more runs. */
-    int was_told;            /* It was sent "exit". */
+    struct pool_run *run;     /* the list of its runs, the newest first */
+    struct pool_run *oldest;  /* the last of that list */
+    struct pool_run *speaker; /* where place_find begins, or NULL */
+    int n_held;               /* the length of that list */
+    int takes_more;           /* Further runs may join these. */
+    int64_t n_runs;           /* how many runs the process has answered */
+    struct json_t *counts;    /* the same by function, for their max_tasks */
+    int n_failures;           /* how many processes in a row have failed here */
+    int64_t began_ms;         /* when the process was started */
+    int64_t idle_ms;          /* when it last became idle */
+    int64_t retired_ms;       /* when it was retired */
+    int is_retired;           /* It gets no more runs. */
+    int was_told;             /* It was sent "exit". */
     struct abilities hello;
 
     /* At most one ping is without its pong at a time. */

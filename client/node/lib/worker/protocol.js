@@ -89,6 +89,7 @@ class Child {
     #unsent = [];
     /** @type {ChurnMap<string, Going>} by runId */
     #runs = new ChurnMap();
+    #isFlushDue = false;
     #outcomes = new Outcomes();
     /** @type {Set<string>} functions that were logged for blocking */
     #blockers = new Set();
@@ -120,14 +121,18 @@ class Child {
     }
 
     /** @param {object | string} frame
-     * @param {boolean} mayWait for one microtask, to share a write with other runs */
+     * @param {boolean} mayWait for one microtask at most, to share a write with other runs */
     send(frame, mayWait = false) {
-        const n = this.#unsent.push(
-            frameBytes(typeof frame === 'string' ? frame : JSON.stringify(frame)));
-        if (!mayWait || this.#runs.size === 1)
+        this.#unsent.push(frameBytes(typeof frame === 'string' ? frame : JSON.stringify(frame)));
+        if (!mayWait || this.#runs.size === 1) {
             this.#flush();
-        else if (n === 1)
-            Promise.resolve().then(() => this.#flush());
+        } else if (!this.#isFlushDue) {
+            this.#isFlushDue = true;
+            Promise.resolve().then(() => {
+                this.#isFlushDue = false;
+                this.#flush();
+            });
+        }
     }
 
     #flush() {
