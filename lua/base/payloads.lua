@@ -42,8 +42,8 @@ end
 --   nested member would be followed by a second bracket. Within a string, the quotes would have
 --   backslashes before them, which the pattern does not allow.
 function payloads.batch_of(task)
-    return find(task, '"batch":"', -BATCH_LEN - 11, true)
-        and match(task, '[{,]"batch":"([%w_.:-]+)"}$', -BATCH_LEN - 12)
+    local at = find(task, '"batch":"', -BATCH_LEN - 11, true)
+    return at and match(task, '[{,]"batch":"([%w_.:-]+)"}$', at > 1 and at - 1 or 1)
 end
 
 -- Returns the number of the key that encrypts the JSON object at text[from], or nil if the
