@@ -134,16 +134,16 @@ local function survey(base, k, id, fn, due, now)
 end
 
 -- Starts the task on a worker that has offered to run a task (features/offers.lua). Returns that
--- worker, or nil. `tail` has the key=value pairs of the task's record, and `fence` is the current
--- time in us, as text.
-local function hand_over(base, k, id, fn, task, tail, now, fence)
+-- worker, or nil. `tail` has the key=value pairs of the task's record, and `fence` and `at` are
+-- the current time in us and in ms, as text.
+local function hand_over(base, k, id, fn, task, tail, now, fence, at)
     local worker, score = offers.take(base, fn, now, 0)
     if not worker then
         return nil
     end
-    local at = num(now)
-    local record = 'RUNNING ' .. fence .. ' h' .. format('%d', math.abs(score)) .. ' '
-        .. worker .. ' ' .. at .. ' ' .. at .. ' 0' .. tail
+    local number = match(score, '^-?(%d+)$') or format('%d', math.abs(score))
+    local record = 'RUNNING ' .. fence .. ' h' .. number .. ' ' .. worker .. ' ' .. at .. ' ' .. at
+        .. ' 0' .. tail
     if redis.pcall('HSETNX', k.TASK, id, task) == 1 then
         if offers.hand(base, worker, id, record, task) then
             return worker
@@ -154,11 +154,11 @@ local function hand_over(base, k, id, fn, task, tail, now, fence)
 end
 
 -- Like hand_over, for a task with the limits of `line`. They must let it start at once.
-local function hand_over_limited(base, k, id, fn, task, tail, now, fence, line)
+local function hand_over_limited(base, k, id, fn, task, tail, now, fence, at, line)
     local w = {base = base} -- features/limits.lua keeps the values of limits here.
-    tail = tail .. limits.pair_of(line) .. ' slot=' .. num(now)
+    tail = tail .. limits.pair_of(line) .. ' slot=' .. at
     local worker = newcomers.may_start(w, line, now)
-        and hand_over(base, k, id, fn, task, tail, now, fence)
+        and hand_over(base, k, id, fn, task, tail, now, fence, at)
     if worker then
         newcomers.start(w, id, line, fence, now)
     end
@@ -166,10 +166,10 @@ local function hand_over_limited(base, k, id, fn, task, tail, now, fence, line)
 end
 
 -- Puts a task into the queue of its priority. `turn` is its turn in the main queue, and `tail`
--- has the key=value pairs of its record. `stop` is its stop_time as text, or nil. Returns false
--- if the id is in use or a key has a wrong type.
-local function enqueue(base, k, id, task, tail, priority, due, turn, stop)
-    local queue, at = k.QUEUED, num(due)
+-- has the key=value pairs of its record. `at` is `due` as text, and `stop` its stop_time as text,
+-- or nil. Returns false if the id is in use or a key has a wrong type.
+local function enqueue(base, k, id, task, tail, priority, due, at, turn, stop)
+    local queue = k.QUEUED
     if priority ~= '0' then
         queue = base .. keys.QUEUED_OF .. priority
         turn = is_done(redis.pcall('ZCARD', k.LEVELS)) and look_at_end(queue, due, id)
@@ -183,7 +183,7 @@ local function enqueue(base, k, id, task, tail, priority, due, turn, stop)
                                               'QUEUED 0 - - ' .. at .. ' 0 0' .. tail)))
         and (not stop or is_done(redis.pcall('ZADD', k.EXPIRY, stop, id)))
         and is_done(redis.pcall('ZADD', k.WAKE, 'LT', wake_at, 'w'))
-        and is_done(redis.pcall('ZADD', queue, turns.score_of(due, turn), id))
+        and is_done(redis.pcall('ZADD', queue, turn > 0 and turns.score_of(due, turn) or at, id))
         and (priority == '0' or is_done(redis.pcall('ZADD', k.LEVELS, priority, priority))) then
         return true
     end
@@ -221,20 +221,22 @@ function lone.queue(base, argv, now, now_us, waiter)
     if parts ~= (#argv[3] == 1 and '1' or sub(argv[3], 3)) or line and parts ~= '1' then
         return nil
     end
-    local fence, tail = format('%d', now_us), parsed.text
+    local fence, now_text = clock_texts(now_us)
+    local at, tail = due == now and now_text or num(due), parsed.text
     if due ~= now and (argv[8] ~= '' or stop or due < now or not queued.is_in_id(id)) then
-        tail = ' queued=' .. num(now) .. tail
+        tail = ' queued=' .. now_text .. tail
     end
     if argv[8] ~= '' or stop then
-        tail = ' begin=' .. num(due) .. (stop and ' expire=' or '') .. (stop or '') .. tail
+        tail = ' begin=' .. at .. (stop and ' expire=' or '') .. (stop or '') .. tail
     end
     if waiter then
         tail = tail .. ' watch=' .. waiter
     end
     local worker = is_next and start == '+0' and parsed.is_handed and not stop
-        and (line and hand_over_limited or hand_over)(base, k, id, fn, task, tail, now, fence, line)
+        and (line and hand_over_limited or hand_over)(base, k, id, fn, task, tail, now, fence, at,
+                                                      line)
     if not worker and (line or not enqueue(base, k, id, task, tail, parsed.priority or '0', due,
-                                           turn, stop)) then
+                                           at, turn, stop)) then
         return nil
     end
     if events_kept > 0 then
@@ -299,7 +301,8 @@ function lone.report(base, worker, argv, now, now_us)
         return nil
     end
     local time, now_text = clock_texts(now_us)
-    local text, rules, start, unique_key, line = simple.ended(old, from, 'COMPLETED', now_text)
+    local text, rules, start, unique_key, line = simple.ended(old, from, 'COMPLETED', now,
+                                                              now_text)
     local names = line and limits.names(line)
     if not text or unique_key or rules.batch or rules.has_children
         or names and limits.are_awaited(base, names) then

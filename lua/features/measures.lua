@@ -38,7 +38,7 @@ measures.BOUNDS = {1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10000,
 measures.OTHER = '(other)' -- stands for further functions, and for unknown ones
 measures.ENDS = {COMPLETED = 'C', FAILED = 'F', TIMEOUT = 'T', STOPPED = 'S'}
 
--- Bucket I has the durations above UPPER[I - 1], up to UPPER[I].
+-- Bucket I has the durations above UPPER[I - 1], up to UPPER[I]. NUMBERS[I] is I as text.
 local UPPER, NUMBERS = {[0] = -1, unpack(measures.BOUNDS)}, {}
 UPPER[#UPPER + 1] = math.huge
 for i = 1, #UPPER do
@@ -142,7 +142,7 @@ end
 -- `totals`, the latter is only noted there. Returns the function under which n was counted, which
 -- may be OTHER, or nil if Redis fails.
 local function count(key, kind, fn, n, totals)
-    local text, field = num(n), kind .. ' ' .. fn
+    local text, field = NUMBERS[n] or num(n), kind .. ' ' .. fn
     local sum = redis.pcall('HINCRBY', key, field, text)
     if sum == n and not admit_function(key, fn) then -- The field is new.
         redis.pcall('HDEL', key, field)

@@ -56,16 +56,6 @@ local function check_time(q, i, option, text)
     end
 end
 
-local function check_times(q, i, start, stop)
-    if start ~= '+0' then
-        q.start_counts[start] = (q.start_counts[start] or 0) + 1
-    end
-    check_time(q, i, 'start_time', start)
-    if stop ~= '' then
-        check_time(q, i, 'stop_time', stop)
-    end
-end
-
 -- Lets each feature read and remove the rules that belong to it. Returns the remaining rules.
 local function read_feature_rules(q, i, rules)
     if find(rules, 'unique=', 1, true) then
@@ -119,7 +109,7 @@ function validate.all_tasks(q)
     if q.n < 1 or q.n % 1 ~= 0 then
         error({err = 'INVALID queue_task takes six arguments a task'})
     end
-    local argv, n, i = q.argv, q.n, 1
+    local argv, start_counts, n, i = q.argv, q.start_counts, q.n, 1
     local featureless -- the last rules in which no feature has found a rule of its own
     while i <= n do
         local at = 6 * i + request.ID
@@ -127,8 +117,12 @@ function validate.all_tasks(q)
         local stop, rules, text = argv[at + 3], argv[at + 4], argv[at + 5]
         check_id(q, i, id)
         local has_prefix = check_payload(q, i, fn, text)
-        if start ~= '+0' or stop ~= '' then
-            check_times(q, i, start, stop)
+        if start ~= '+0' then
+            start_counts[start] = (start_counts[start] or 0) + 1
+            check_time(q, i, 'start_time', start)
+        end
+        if stop ~= '' then
+            check_time(q, i, 'stop_time', stop)
         end
         if rules ~= '' then
             check_rules(q, i, rules == featureless and rules or read_feature_rules(q, i, rules))

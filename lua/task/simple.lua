@@ -12,7 +12,7 @@ local num = require('base.numbers').num
 local whole = require('base.numbers').whole
 local records = require 'base.records'
 local parse_rules = require('task.rules').parse
-local series = require 'task.series'
+local PERIOD = require('task.series').PERIOD
 
 local find, match, sub = string.find, string.match, string.sub
 
@@ -136,12 +136,12 @@ function simple.read_queued(text, score, batch)
         under and sub(text, from, cut - 1)
 end
 
--- Takes the record of a RUNNING task whose run has ended with `status` at the time `stop` (text).
+-- Takes the record of a RUNNING task whose run has ended with `status` at `now`, as text `stop`.
 -- `from` is the position of the due time in the record. Returns nil unless the task is simple and
 -- ends with that status. Otherwise it returns the new record, the task's rules, when the run began,
 -- and the task's unique key and limits. The caller adds the field `counted` for a member of a
 -- batch.
-function simple.ended(text, from, status, stop)
+function simple.ended(text, from, status, now, stop)
     local after_due, start, after_head = match(text, '^%d+() (%d+) 0()', from)
     if not start or status ~= 'COMPLETED' and after_head <= #text then
         return nil -- The rules may ask for a retry.
@@ -156,7 +156,7 @@ function simple.ended(text, from, status, stop)
     end
     local head = sub(text, #'RUNNING ', has_start_time and from - 1 or after_due - 1)
     -- With a start_time, the record says when a next run would be due: see judge_success.
-    local due = has_start_time and num(math.min(start + 0, stop + 0) + series.PERIOD) or ''
+    local due = has_start_time and num(math.min(start + 0, now) + PERIOD) or ''
     at = at + rules.n_before_count
     return status .. head .. due .. ' ' .. start .. ' ' .. stop .. sub(text, after_head, at - 1)
         .. COUNTED[status] .. sub(text, at, cut and cut - 1 or -1), rules, start, unique_key, line

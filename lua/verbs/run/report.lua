@@ -202,38 +202,43 @@ end
 -- run with the ticket c.ticket. Stops at the first task that needs any other treatment, and returns
 -- its index.
 local function end_simple(c, from)
-    local w, argv, ids, texts, seen, reply = c.w, c.argv, c.ids, c.records, c.seen, c.reply
+    local w, argv, texts, seen, reply = c.w, c.argv, c.records, c.seen, c.reply
     local states, running, finished, ticket = c.states, c.running, c.finished, c.ticket
     local i, n_states, n_running, n_finished = from, #states, #running, #finished
     local text, word, result, status, record, rules, start, unique_key, line, kept_until, event
     -- Neighbours often have the same record or the same result, and then share the work on it.
-    local first = from -- the first of the tasks that share both
-    while argv[4 * i + 1] == ticket and texts[i] and not seen[ids[i]] do
-        local id, outcome = ids[i], argv[4 * i + 3] or ''
-        if texts[i] ~= text or argv[4 * i + 2] ~= word then
-            if i > first then
-                count_simple(c, result, rules, start, i - first)
-            end
-            first, word = i, argv[4 * i + 2]
+    -- From the index `first` on, the tasks have the same result, rules and start.
+    local first, first_result, first_rules, first_start = from, nil, nil, nil
+    for at = 4 * from, #argv - 3, 4 do
+        local id, outcome = argv[at], argv[at + 3]
+        if argv[at + 1] ~= ticket or seen[id] then
+            break
+        elseif texts[i] ~= text or argv[at + 2] ~= word then
+            word = argv[at + 2]
             result = c.results[word]
             if not result or result.is_ruled then
                 break
             elseif texts[i] ~= text or result.status ~= status then
                 text, status = texts[i], result.status
-                if find(text, c.prefix, 1, true) ~= 1 then
+                if not text or find(text, c.prefix, 1, true) ~= 1 then
                     break
                 end
                 record, rules, start, unique_key, line =
-                    simple.ended(text, #c.prefix + 1, status, c.now_text)
+                    simple.ended(text, #c.prefix + 1, status, c.now, c.now_text)
                 if not record then
                     break
                 end
                 local counts = rules.batch and batches.move(w, rules.batch, nil, status, 0)
                 record = counts and record .. ' counted=' .. counts.stamp or record
-                kept_until = num(c.now + (rules.result_ttl or DAY))
             end
             if rules.result_ttl and result.fn == measures.OTHER then
                 break -- The event may have to name the function: see events.tell.
+            elseif result ~= first_result or rules ~= first_rules or start ~= first_start then
+                if i > first then
+                    count_simple(c, first_result, first_rules, first_start, i - first)
+                end
+                first, first_result, first_rules, first_start = i, result, rules, start
+                kept_until = num(c.now + (rules.result_ttl or DAY))
             end
             event = w.events ~= false and events.id_list(w, status, c.worker, match(ticket, '^%d+'),
                                                          result.fn ~= measures.OTHER and result.fn)
@@ -263,7 +268,7 @@ local function end_simple(c, from)
         end
     end
     if i > first then
-        count_simple(c, result, rules, start, i - first)
+        count_simple(c, first_result, first_rules, first_start, i - first)
     end
     return i
 end
