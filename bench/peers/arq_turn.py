@@ -16,16 +16,22 @@ async def main() -> None:
 
     async def send(text: str) -> None:
         job = await pool.enqueue_job("noop", text)
-        if turn.has_results:
+        if turn.asks:
             turn.check(await job.result(turn.WAIT_S, poll_delay=turn.POLL_S))
 
     if turn.is_worker:
         worker = arq.Worker(
-            [noop], redis_pool=pool, max_jobs=turn.concurrency(100),
-            poll_delay=turn.POLL_S, max_tries=1 + turn.RETRIES,
+            [noop, *(arq.func(noop, name=name) for name in turn.FUNCTIONS)],
+            redis_pool=pool, max_jobs=turn.concurrency(100),
+            poll_delay=turn.POLL_S if turn.may_poll_fast else 0.5,
+            max_tries=1 + turn.RETRIES,
             keep_result=60 if turn.has_results else 0, log_results=False)
         turn.go()
         await worker.async_run()
+    elif turn.what == "mix":
+        for name, delay_s in turn.mix():
+            await pool.enqueue_job(name, turn.PAYLOAD,
+                                   _defer_by=delay_s or None)
     else:
         await turn.produce(send, 20)
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 import {
-  Count, RETRIES, address, concurrency, go, hasResults, isWorker, load, payload,
-  queueAll, sendAll, what,
+  Count, RETRIES, address, asks, concurrency, go, hasResults, isMix, isWorker, load,
+  payload, queueAll, sendAll, sendMix, what,
 } from './node_turn.mjs';
 
 const BeeQueue = load('bee-queue');
@@ -9,10 +9,12 @@ const CHUNK = 500;
 const CONCURRENCY = concurrency(200);
 const options = {
   redis: { path: address },
-  getEvents: what === 'ask',
+  getEvents: asks,
   sendEvents: hasResults,
   storeJobs: false,
-  removeOnSuccess: true,
+  removeOnSuccess: what !== 'attend' && what !== 'mixed',
+  activateDelayedJobs: what === 'mixed',
+  delayedDebounce: 20,
 };
 
 async function work() {
@@ -23,11 +25,21 @@ async function work() {
   queue.process(CONCURRENCY, async (job) => count.take(job.data[0]));
 }
 
+// bee-queue has one function for a queue, so the name goes into the data.
+async function mixer() {
+  const queue = new BeeQueue('bench', { ...options, isWorker: false });
+  await queue.ready();
+  return ({ name, delayMs }) => {
+    const job = queue.createJob([payload(), name]).retries(RETRIES);
+    return (delayMs ? job.delayUntil(Date.now() + delayMs) : job).save();
+  };
+}
+
 async function produce() {
   const queue = new BeeQueue('bench', { ...options, isWorker: false });
   const job = (text) => queue.createJob([text]).retries(RETRIES);
   await queue.ready();
-  if (hasResults) {
+  if (asks) {
     await sendAll((text) => new Promise((resolve, reject) => {
       queue.once('job succeeded', (_id, result) => resolve(result));
       job(text).save().catch(reject);
@@ -41,4 +53,4 @@ async function produce() {
   await queue.close();
 }
 
-await (isWorker ? work() : produce());
+await (isWorker ? work() : isMix ? sendMix(mixer) : produce());

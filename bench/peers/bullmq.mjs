@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 import {
-  Count, RETRIES, address, concurrency, go, hasResults, isWorker, load, payload,
-  queueAll, sendAll, what,
+  Count, RETRIES, address, asks, concurrency, go, hasResults, isMix, isWorker, load,
+  payload, queueAll, sendAll, sendMix, what,
 } from './node_turn.mjs';
 
 const { Queue, QueueEvents, Worker } = load('bullmq');
@@ -22,11 +22,21 @@ async function work() {
   worker.run();
 }
 
-async function produce() {
+async function connect() {
   const queue = new Queue('bench',
     { connection, defaultJobOptions: options });
   await queue.waitUntilReady();
-  if (hasResults) {
+  return queue;
+}
+
+async function mixer() {
+  const queue = await connect();
+  return ({ name, delayMs }) => queue.add(name, [payload()], { delay: delayMs });
+}
+
+async function produce() {
+  const queue = await connect();
+  if (asks) {
     const events = new QueueEvents('bench', { connection, lastEventId: '0' });
     await events.waitUntilReady();
     await sendAll(async (text) => (
@@ -41,4 +51,4 @@ async function produce() {
   await queue.close();
 }
 
-await (isWorker ? work() : produce());
+await (isWorker ? work() : isMix ? sendMix(mixer) : produce());

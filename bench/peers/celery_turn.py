@@ -24,9 +24,16 @@ app.conf.update(
 )
 
 
-@app.task(name="noop", autoretry_for=(Exception,), max_retries=turn.RETRIES)
-def noop(text):
-    return turn.handle(text)
+def define(name: str) -> celery.Task:
+    @app.task(name=name, autoretry_for=(Exception,), max_retries=turn.RETRIES)
+    def function(text):
+        return turn.handle(text)
+
+    return function
+
+
+noop = define("noop")
+mixed = {name: define(name) for name in turn.FUNCTIONS}
 
 
 @worker_ready.connect
@@ -43,9 +50,14 @@ def main():
         worker.start()
         return
     with app.producer_pool.acquire(block=True) as producer:
+        if turn.what == "mix":
+            for name, delay_s in turn.mix():
+                mixed[name].apply_async((turn.PAYLOAD,), producer=producer,
+                                        countdown=delay_s or None)
+            return
         for text in turn.payloads():
             result = noop.apply_async((text,), producer=producer)
-            if turn.has_results:
+            if turn.asks:
                 turn.check(result.get(turn.WAIT_S))
 
 

@@ -29,7 +29,7 @@ async def produce() -> None:
 
     async def send(text: str) -> None:
         job = await queue.add("noop", [text])
-        if turn.has_results:
+        if turn.asks:
             turn.check(await job.wait_for_result(poll_interval=turn.POLL_S))
 
     if turn.what == "queue":

@@ -19,17 +19,24 @@ if turn.has_results:
     broker.add_middleware(
         Results(backend=RedisBackend(client=client), store_results=True))
 noop = dramatiq.actor(turn.handle, queue_name="bench", max_retries=turn.RETRIES)
+mixed = {name: dramatiq.actor(turn.handle, actor_name=name, queue_name="bench",
+                              max_retries=turn.RETRIES)
+         for name in turn.FUNCTIONS}
 
 if turn.is_worker:
     # A pause is half to all of worker_timeout, cut to whole ms: 1 would spin.
     worker = dramatiq.Worker(broker, worker_threads=turn.concurrency(1),
-                             worker_timeout=2)
+                             worker_timeout=2 if turn.may_poll_fast else 1000)
     worker.queue_prefetch = 200
     turn.go()
     worker.start()
     signal.pause()
+elif turn.what == "mix":
+    for name, delay_s in turn.mix():
+        mixed[name].send_with_options(args=(turn.PAYLOAD,),
+                                      delay=round(delay_s * 1000) or None)
 else:
     for text in turn.payloads():
         message = noop.send(text)
-        if turn.has_results:
+        if turn.asks:
             turn.check(message.get_result(block=True))

@@ -64,9 +64,7 @@ class Bench:
 
     def env(self, engine: Engine) -> list[str]:
         path = install.pip_directory(f"flows-{engine.key}")
-        return ["env", "-u", "PYTHONDONTWRITEBYTECODE",
-                f"PYTHONPYCACHEPREFIX={install.pip_directory('flows-bytecode')}",
-                f"STINT_PYTHON={sys.executable}",
+        return ["env", f"STINT_PYTHON={sys.executable}",
                 f"PYTHONPATH={path}:{PACKAGE}:{HERE}"]
 
     def start(self, engine: Engine, server: Server, *words: object) -> Child:
@@ -207,7 +205,8 @@ def asleep(server: Redis) -> int:
                            "+inf"))
 
 
-def speed_figures(found: dict[str, Any], sync_ms: float) -> list[str]:
+def speed_figures(found: dict[str, Any], sync_ms: float,
+                  with_goals: bool) -> list[str]:
     rows = [(e, found[e.key]) for e in ENGINES
             if isinstance(found[e.key], dict)]
     lines = [f"This disk syncs a write in {sync_ms:.2f} ms.", "",
@@ -220,7 +219,7 @@ def speed_figures(found: dict[str, Any], sync_ms: float) -> list[str]:
     lines += [f"{e.title} is left out: {found[e.key]}\n" for e in ENGINES
               if isinstance(found[e.key], str)]
     own, *peers = (v for _, v in rows)
-    if peers:
+    if peers and with_goals:
         rate = own["rate"] / max(v["rate"] for v in peers)
         step = own["step_ms"] / min(v["step_ms"] for v in peers)
         lines += ["| Stint, of the best peer | times | goal | met |",
@@ -232,11 +231,11 @@ def speed_figures(found: dict[str, Any], sync_ms: float) -> list[str]:
     return lines
 
 
-def figures(results: dict[str, Any]) -> str:
+def figures(results: dict[str, Any], with_goals: bool) -> str:
     """Returns the results as Markdown."""
     lines = []
     if "speed" in results:
-        lines += speed_figures(results["speed"], results["sync_ms"])
+        lines += speed_figures(results["speed"], results["sync_ms"], with_goals)
     if "sleepers" in results:
         v = results["sleepers"]
         lines += [f"{v['count']:,} workflows that sleep after one step take "

@@ -13,10 +13,12 @@ DRAIN, WAITING = report.SPEED[1], report.WAITING[0]
 PICKUP, RESULT = report.LATENCY[0], report.RESULT[0]
 OURS = {"C": "stint", "Python": "stint-python", "Node.js": "stint-node"}
 BARE = {"C": "bare-c", "Python": "bare-python", "Node.js": "bare-node"}
-# Queueing one after the other must beat the first ones, and aims to beat the
-# last one, which stores less about a task.
-SINGLY_PEERS = {"Python": ("dramatiq", "celery", "rq", "huey"),
-                "Node.js": ("bullmq", "bee-queue")}
+DAY_CPU, DAY_COMMANDS = report.DAY[:2]
+# The least rate of queueing one after the other, as a multiple of theirs.
+SINGLY_GOALS = {
+    "Python": {"dramatiq": 1.2, "celery": 1.2, "rq": 1.2, "huey": 1,
+               "bare-python": 0.9},
+    "Node.js": {"bullmq": 1.3, "bee-queue": None, "bare-node": 0.9}}
 
 
 class Goal(NamedTuple):
@@ -69,10 +71,8 @@ class Run:
                        is_time)
 
     def of_language(self, language: str) -> Iterator[Goal]:
-        *others, leanest = SINGLY_PEERS[language]
         bare = BARE[language]
-        for key, bound in (*((one, 1.2) for one in others), (leanest, 1),
-                           (bare, None)):
+        for key, bound in SINGLY_GOALS[language].items():
             yield from self.beside(language, "queue one after the other",
                                    SINGLY, key, bound)
         for key, bound in (self.best(language, TOGETHER), 2), (bare, None):
@@ -85,7 +85,22 @@ class Run:
         yield from self.beside(language, "time to the result", RESULT, bare,
                                2.5, PICKUP)
 
+    def of_day(self) -> Iterator[Goal]:
+        what, limited = "Node.js: an ordinary day", "stint-node-limit"
+        theirs = self.value("bullmq", DAY_CPU)
+        for key, how, bound in (("stint-node", "", 0.5),
+                                (limited, " with a limit", 1)):
+            ours = self.value(key, DAY_CPU)
+            if ours and theirs:
+                yield Goal(f"{what}{how}, Redis's CPU", "BullMQ",
+                           ours / theirs, bound, True)
+        commands = self.value(limited, DAY_COMMANDS)
+        if commands:
+            yield Goal(f"{what} with a limit, commands", "one task", commands,
+                       45, True)
+
     def goals(self) -> Iterator[Goal]:
+        yield from self.of_day()
         yield from self.of_language("Python")
         for key, how in (("stint-python", "threads"),
                          ("stint-preload", "preload")):

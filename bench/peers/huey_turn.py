@@ -6,16 +6,25 @@ import huey
 import python_turn as turn
 
 app = huey.RedisHuey("bench", url=f"unix://{turn.address}", blocking=True,
-                     results=turn.has_results, notify_result=True)
+                     results=turn.has_results,
+                     notify_result=turn.what in ("serve", "ask"))
 noop = app.task(retries=turn.RETRIES)(turn.handle)
+mixed = {name: app.task(retries=turn.RETRIES, name=name)(turn.handle)
+         for name in turn.FUNCTIONS}
 
 if turn.is_worker:
     consumer = app.create_consumer(workers=turn.concurrency(1), periodic=False,
                                    initial_delay=turn.POLL_S, backoff=1)
     turn.go()
     consumer.run()
+elif turn.what == "mix":
+    for name, delay_s in turn.mix():
+        if delay_s:
+            mixed[name].schedule((turn.PAYLOAD,), delay=delay_s)
+        else:
+            mixed[name](turn.PAYLOAD)
 else:
     for text in turn.payloads():
         result = noop(text)
-        if turn.has_results:
+        if turn.asks:
             turn.check(result.get(blocking=True, timeout=turn.WAIT_S))

@@ -10,6 +10,8 @@ const AT_ONCE = 64; // runs of `wait`
 const SLEEP_MS = 50; // in each of them
 export const RETRIES = 3; // that each task may have
 export const CALLERS = 100; // of `many`
+const CROWD = 16; // connections of `flood`
+const DAY_WARM_UP = 20;
 
 // Packages are where bench/compare has installed them.
 export const load = createRequire(process.env.STINT_BENCH_NPM + '/');
@@ -17,8 +19,11 @@ export const load = createRequire(process.env.STINT_BENCH_NPM + '/');
 export const [address, what] = process.argv.slice(2, 4);
 export const tasks = Number(process.argv[4]);
 const rate = Number(process.argv[5] || 0);
-export const isWorker = ['work', 'solo', 'wait', 'listen', 'serve'].includes(what);
-export const hasResults = what === 'serve' || what === 'ask';
+export const isWorker = [
+  'work', 'solo', 'wait', 'listen', 'serve', 'attend', 'mixed'].includes(what);
+export const isMix = what === 'mix' || what === 'flood';
+export const asks = what === 'ask';
+export const hasResults = asks || isMix || ['serve', 'day', 'attend', 'mixed'].includes(what);
 
 // best: for tasks that do nothing.
 export const concurrency = (best) => ({ solo: 1, wait: AT_ONCE })[what] ?? best;
@@ -66,10 +71,44 @@ function sleepUntil(at) {
   if (left > 0n) Atomics.wait(cell, 0, 0, Number(left) / 1e6);
 }
 
-// `each`, `many`, `send` and `ask`. For `ask`, sendOne resolves to the result.
+// `mix` and `flood`. connect() makes a connection, and resolves to a function that
+// queues one task on it. The program ends with the answer.
+export async function sendMix(connect) {
+  const senders = await Promise.all(Array.from({ length: CROWD }, connect));
+  if (what === 'flood') await go();
+  const from = now();
+  let next = 0;
+  await Promise.all(senders.map(async (sendOne) => {
+    while (next < tasks) {
+      const i = next++;
+      await sendOne({ i, name: `noop${i % 10}`, delayMs: i % 11 ? 0 : 1 + i % 50 });
+    }
+  }));
+  answer({ tasks, seconds: seconds(from, now()) });
+  process.exit();
+}
+
+async function sendDay(sendOne) {
+  for (let i = 0; i < DAY_WARM_UP; i++) await sendOne(payload(), i);
+  await go();
+  const cpu = process.cpuUsage();
+  const from = now();
+  for (let i = 0; i < tasks; i++) {
+    sleepUntil(from + BigInt(Math.round(i * 1e9 / rate)));
+    await sendOne(payload(), i);
+  }
+  const { user, system } = process.cpuUsage(cpu);
+  answer({ tasks, seconds: seconds(from, now()), cpu_s: (user + system) / 1e6 });
+}
+
+// `each`, `many`, `day`, `send` and `ask`. For `ask`, sendOne resolves to the result.
 export async function sendAll(sendOne) {
   if (what === 'each' || what === 'many') {
     await queueAll(1, () => sendOne(payload()), what === 'many' ? CALLERS : 1);
+    return;
+  }
+  if (what === 'day') {
+    await sendDay(sendOne);
     return;
   }
   const step = BigInt(Math.round(1e9 / rate));
@@ -80,7 +119,7 @@ export async function sendAll(sendOne) {
     at = now();
     const result = await sendOne(payload(at));
     late.push(Number(now() - at) / 1e6);
-    if (hasResults && result !== 1) throw new Error('the result is not 1');
+    if (asks && result !== 1) throw new Error('the result is not 1');
   }
   answer({ tasks, seconds: seconds(from, now()), late_ms: late });
 }

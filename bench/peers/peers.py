@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: MIT
 """The peers: one table row each. A peer acknowledges a task after its run if
-it can, and keeps results only in the turn that waits for them. In Python and
-Node.js a task may be retried three times, and one process runs the functions.
-Other options that cost time are off. A comment above a row names other settings
-that were tried and were no faster."""
+it can, and keeps results only in the rows `day`, `mixed`, `flood` and `result`.
+In Python and Node.js a task may be retried three times, and one process runs
+the functions. Other options that cost time are off. A comment above a row names
+other settings that were tried and were no faster."""
 
 import os
 import re
 import sys
-from dataclasses import asdict, astuple, dataclass, field
+from dataclasses import asdict, astuple, dataclass, field, replace
 
 import install
 from child import Failed
@@ -22,6 +22,7 @@ UVLOOP = {"uvloop": "0.24.0"}
 NODE_REDIS = {"redis": "5.12.5"}
 PYTHON_PACKAGE = os.path.join(HERE, "..", "..", "client", "python")
 LONE = ("pickup", "result")
+EVERYDAY = (*LONE, "day", "waiting")
 # Like the peers, it has all its processes before the turn begins.
 PRELOAD = "--preload --concurrency 64 --processes 64"
 
@@ -35,6 +36,8 @@ class Counts:
     solo: int = 0
     singly: int = 0
     together: int = 0
+    mixed: int = 0
+    flood: int = 0
 
     def quick(self):
         return Counts(*(n and max(n // 20, 100) for n in astuple(self)))
@@ -108,14 +111,14 @@ def script(interpreter, name):
 
 
 def on_python(key: str, server: str = "redis", **more) -> Peer:
-    more.setdefault("more_rows", (*LONE, "waiting"))
+    more.setdefault("more_rows", EVERYDAY)
     return Peer(key=key, server=server, runtime=PYTHON, language="Python",
                 argv=["env", f"PYTHONPATH={install.pip_directory(key)}",
                       *script(PYTHON, f"{key}_turn.py")], **more)
 
 
 def on_node(key: str, name: str, **more) -> Peer:
-    more.setdefault("more_rows", (*LONE, "waiting"))
+    more.setdefault("more_rows", EVERYDAY)
     return Peer(key=key, server="redis", runtime="node", language="Node.js",
                 argv=script("node", name), **more)
 
@@ -149,7 +152,8 @@ def own_table(build: str) -> list[Peer]:
     return [
         Peer(
             key="stint", title="Stint", role="stint", language="C",
-            server="redis", counts=Counts(100000, 100000, 12000, 10000, 10000),
+            server="redis", counts=Counts(50000, 50000, 12000, 10000, 6000,
+                                          mixed=8000, flood=12000),
             argv=[in_c], program=in_c, left=queued,
             settings="stint_queue_tasks of 10,000; a C function on threads, "
             "concurrency 64; stint_queue_and_wait"),
@@ -161,11 +165,13 @@ def own_table(build: str) -> list[Peer]:
         # Also tried: no threads, with and without --prefetch 200; 16 threads.
         Peer(
             **python("stint-python", "stint_turn.py"), title="Stint",
-            role="stint", left=queued, more_rows=(*LONE, "waiting"),
-            counts=Counts(15000, 15000, singly=6000, together=25000),
+            role="stint", left=queued, more_rows=EVERYDAY,
+            counts=Counts(10000, 10000, singly=4000, together=25000,
+                          mixed=5000),
             workers={"work": python_worker("--processes 1 --threads 64"),
                      "listen": python_worker("--processes 1"),
-                     "serve": python_worker("--processes 1")},
+                     "serve": python_worker("--processes 1"),
+                     "attend": python_worker("--processes 1")},
             settings="delay and get; adelay on uvloop; queue_tasks of 1,000; "
             "--processes 1; --threads 64 for a drain"),
         Peer(
@@ -175,25 +181,39 @@ def own_table(build: str) -> list[Peer]:
             workers={"work": python_worker(PRELOAD)},
             settings=PRELOAD),
         Peer(**python("bare-python", "bare_turn.py"), **bare,
-             counts=Counts(singly=6000, together=40000)),
+             counts=Counts(singly=4000, together=40000)),
         on_node(
             "stint-node", "stint.mjs", title="Stint", role="stint",
             left=queued, program=stint, npm=NODE_REDIS,
-            counts=Counts(40000, 40000, singly=16000, together=50000),
+            counts=Counts(25000, 25000, singly=8000, together=50000,
+                          mixed=12000, flood=8000),
             workers={"work": node_worker("--concurrency 200"),
                      "wait": node_worker("--concurrency 64")},
             settings="delay and result; queueTasks of 1,000; --processes 1 "
             "--concurrency 200"),
         on_node("bare-node", "bare.mjs", **bare, program=stint, npm=NODE_REDIS,
-                counts=Counts(singly=16000, together=50000)),
+                counts=Counts(singly=8000, together=50000)),
     ]
+
+
+def with_limit(peer: Peer) -> Peer:
+    """Stint with a limit by customer, in the rows that can have one."""
+    return replace(
+        peer, key=f"{peer.key}-limit", role="variant",
+        remark="with a limit by customer",
+        argv=["env", "STINT_BENCH_LIMIT=1", *peer.argv],
+        counts=Counts(mixed=peer.counts.mixed * 2 // 3,
+                      flood=peer.counts.flood * 2 // 3),
+        more_rows=tuple(row for row in peer.more_rows if row == "day"))
 
 
 def table(build):
     """All of them, in the order of the turns. build: the build directory."""
     order = ("C", "Python", "Node.js", "other")
-    return sorted(own_table(build) + peer_table(),
-                  key=lambda peer: order.index(peer.language))
+    peers = []
+    for peer in own_table(build) + peer_table():
+        peers += [peer, with_limit(peer)] if peer.role == "stint" else [peer]
+    return sorted(peers, key=lambda peer: order.index(peer.language))
 
 
 def peer_table():
@@ -202,7 +222,7 @@ def peer_table():
         # 1,000, 2,000 and 5,000; two calls at once.
         on_node(
             "bullmq", "bullmq.mjs", title="BullMQ",
-            counts=Counts(20000, 20000, 8000, 5000, 12000, 20000),
+            counts=Counts(10000, 10000, 8000, 5000, 8000, 20000, 6000, 5000),
             left=("bull:bench:wait", "bull:bench:active"),
             npm={"bullmq": "6.7.6", "ioredis": "6.1.0"},
             settings="addBulk of 250; one worker, concurrency 200, "
@@ -211,7 +231,9 @@ def peer_table():
         # 100, 250, 1,000, 2,000 and 5,000; two calls at once.
         on_node(
             "bee-queue", "bee-queue.mjs", title="bee-queue",
-            counts=Counts(40000, 40000, singly=16000, together=50000),
+            counts=Counts(25000, 25000, singly=8000, together=50000,
+                          mixed=12000, flood=8000),
+            remark="(stores no results)",
             left=("bq:bench:waiting", "bq:bench:active"),
             npm={"bee-queue": "2.0.0"},
             settings="saveAll of 500; concurrency 200, removeOnSuccess; "
@@ -229,38 +251,41 @@ def peer_table():
         # Also tried, with 5.2: pool threads, prefork with 1, 2 and 3
         # processes, prefetch 10, 100 and 1,000.
         on_python(
-            "celery", title="Celery", counts=Counts(1200, 1200, singly=1500),
+            "celery", title="Celery",
+            counts=Counts(800, 800, singly=1000, mixed=500),
             left=("bench", "unacked"), pip={"celery": "5.7.0", **REDIS_PY},
             settings="one producer, no bulk call; pool solo, prefetch "
             "without limit, acks_late"),
         # Also tried, with 1.13: its JSON serializer.
         on_python(
-            "rq", title="RQ", counts=Counts(4000, 300, singly=1200),
-            more_rows=LONE,
+            "rq", title="RQ", counts=Counts(2000, 150, singly=800, mixed=150),
+            more_rows=(*LONE, "day"),
             left=("rq:queue:bench",), pip={"rq": "3.1.0", **REDIS_PY},
             settings="enqueue_many of 500; SimpleWorker (no fork), "
             "result_ttl 0; blocking latest_result"),
         on_python(
             "dramatiq", title="Dramatiq",
-            counts=Counts(3000, 3000, singly=4000),
+            counts=Counts(2000, 2000, singly=2500, mixed=1000),
             left=("dramatiq:bench.msgs",),
             pip={"dramatiq": "2.2.1", **REDIS_PY},
             settings="no bulk call; one thread, prefetch 200, no middleware "
             "but Retries; the worker polls every ms"),
         on_python(
             "huey", title="Huey", remark="(no acknowledgement)",
-            counts=Counts(5000, 5000, singly=6000), left=("huey.redis.bench",),
+            counts=Counts(2500, 2500, singly=4000, mixed=2500),
+            left=("huey.redis.bench",),
             pip={"huey": "3.5.5", **REDIS_PY},
             settings="no bulk call; one thread, blocking pop; notify_result"),
         on_python(
             "arq", title="arq", left=("arq:queue",),
-            counts=Counts(1200, 1200, singly=1200, together=3000),
+            counts=Counts(1200, 1200, singly=1200, together=3000, mixed=1200),
             pip={"arq": "0.28.0", **UVLOOP},
             settings="20 calls at once; max_jobs 100, uvloop; worker and "
             "client poll every ms"),
+        # Its broker cannot delay a task, so it has no row `mixed`.
         on_python(
             "taskiq", title="taskiq",
-            counts=Counts(3000, 3000, singly=2500, together=4000),
+            counts=Counts(1500, 1500, singly=1500, together=4000),
             pip={"taskiq": "0.13.0", "taskiq-redis": "1.2.4", **REDIS_PY,
                  **UVLOOP},
             settings="20 calls at once; RedisStreamBroker, 100 a read, 40 "

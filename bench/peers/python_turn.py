@@ -17,12 +17,16 @@ RETRIES = 3         # that each task may have
 CALLERS = 100       # of `many`
 AT_ONCE = 64        # runs of `wait`
 SLEEP_S = 0.05      # in each of them
+DAY_WARM_UP = 20
+FUNCTIONS = [f"noop{k}" for k in range(10)]  # of the mixed tasks
 
 address, what = sys.argv[1:3]
 tasks = int(sys.argv[3])
 rate = float(sys.argv[4]) if len(sys.argv) > 4 else 0
-is_worker = what in ("work", "wait", "listen", "serve")
-has_results = what in ("serve", "ask")
+is_worker = what in ("work", "wait", "listen", "serve", "attend", "mixed")
+has_results = what in ("serve", "ask", "day", "attend", "mix", "mixed")
+asks = what == "ask"
+may_poll_fast = what != "attend"  # which would cost Redis more than the tasks
 
 
 def answer(start_ns: int, late_ms: list[float]) -> None:
@@ -55,11 +59,31 @@ def paced() -> Iterator[str]:
     answer(start_ns, late_ms)
 
 
+def day() -> Iterator[str]:
+    """Yields each payload of `day` when it is due, then answers."""
+    yield from [PAYLOAD] * DAY_WARM_UP
+    go()
+    start_ns = time.monotonic_ns()
+    for i in range(tasks):
+        time.sleep(max(i / rate - (time.monotonic_ns() - start_ns) / 1e9, 0))
+        yield PAYLOAD
+    answer(start_ns, [])
+
+
+def mix() -> Iterator[tuple[str, float]]:
+    """Yields the function and the delay of each mixed task, then answers."""
+    start_ns = time.monotonic_ns()
+    for i in range(tasks):
+        delay_ms = 0 if i % 11 else 1 + i % 50
+        yield FUNCTIONS[i % len(FUNCTIONS)], delay_ms / 1000
+    answer(start_ns, [])
+
+
 def payloads() -> Iterator[str]:
     """The payloads of any client, for a peer without a bulk call."""
     if what in ("queue", "each"):
         return itertools.chain.from_iterable(chunks(100))
-    return paced()
+    return day() if what == "day" else paced()
 
 
 async def produce(send: Callable[[str], Awaitable[None]],

@@ -57,6 +57,28 @@ CALL_COSTS = tuple(
     for row, title in (("singly", "one after the other"),
                        ("together", "100 callers"))
     for who in ("client", "server"))
+DAY = (
+    Measure("day_server_cpu_us", "Redis's CPU, µs/task", "day µs", "{:,.0f}"),
+    Measure("day_commands", "Redis's commands/task", "day commands", "{:,.0f}"),
+    Measure("day_client_cpu_us", "client's CPU, µs/task", "day client µs",
+            "{:,.0f}"),
+    Measure("day_worker_cpu_us", "worker's CPU, µs/task", "day worker µs",
+            "{:,.0f}"),
+)
+MIXED = (
+    Measure("mixed_drain_per_s", "tasks/s", "mixed/s", "{:,.0f}"),
+    Measure("mixed_drain_server_cpu_us", "Redis's CPU, µs/task", "mixed µs",
+            "{:,.0f}"),
+)
+FLOOD = (
+    Measure("flood_per_s", "tasks/s", "flood/s", "{:,.0f}"),
+    Measure("flood_server_cpu_us", "Redis's CPU, µs/task", "flood µs",
+            "{:,.0f}"),
+    Measure("flood_server_share", "of Redis's core", "flood share", "{:.0%}"),
+)
+# Each of these has a table of its own, with all languages.
+HEADLINES = {"An ordinary day": DAY, "A mixed backlog": MIXED,
+             "The highest rate": FLOOD}
 MAIN = CALLS + SPEED + WAITING + LATENCY + RESULT + SINGLY
 CPU = CALL_COSTS + COSTS[1:3]
 LANGUAGES = {"Python": "Python", "Node.js": "Node.js", "C": "C",
@@ -94,6 +116,7 @@ def results_new(rounds, seconds, quick, redis_version):
         "quick": quick,        # small counts, for trying out
         "peers": {},           # key: title, version, settings, values, ...
         "costs": {},           # option: ratio, most
+        "memory": {},          # kind of task: bytes
         "left_out": {},        # key: reason
     }
 
@@ -157,9 +180,25 @@ def markdown_table(peers, measures, spread=False):
     return [*rows, ""]
 
 
+def by_language(results: dict, measures: tuple, spread: bool = False
+                ) -> list[str]:
+    """One table of all queues that have such a figure, without bare calls."""
+    peers = [{**peer, "title": f"{language}: {peer['title']}"}
+             for language in LANGUAGES for peer in peers_in(results, language)
+             if peer["role"] != "bare"]
+    return markdown_table(peers, measures, spread)
+
+
+def headlines(results: dict) -> list[str]:
+    tables = {title: by_language(results, measures, True)
+              for title, measures in HEADLINES.items()}
+    return [line for title, table in tables.items() if table
+            for line in (f"### {title}", "", *table)]
+
+
 def summary(results):
     """The medians and the CPU times of each language, and who was left out."""
-    lines = []
+    lines = headlines(results)
     for language, title in LANGUAGES.items():
         peers = peers_in(results, language)
         speed, cpu = (markdown_table(peers, some) for some in (MAIN, CPU))
@@ -167,6 +206,8 @@ def summary(results):
             lines += [f"### {title}", "", *speed]
         if cpu:
             lines += ["The CPU time behind these figures:", "", *cpu]
+    lines += [f"- {kind}: {size:,.0f} bytes"
+              for kind, size in results["memory"].items()]
     lines += [f"- {title} is left out: {reason}"
               for title, reason in results["left_out"].items()]
     return "\n".join(lines).strip()
@@ -179,7 +220,7 @@ def markdown(results):
              "arguments. Pick-up and result count from just before the "
              f"client's call, at up to {RATE} tasks a second to an idle "
              f"worker. Tasks that wait are limited to {WAITING_PER_S:,} a "
-             "second.", ""]
+             "second.", "", *headlines(results)]
     for language, title in LANGUAGES.items():
         peers = peers_in(results, language)
         if not peers:

@@ -2,6 +2,7 @@
 """RQ, with its worker that runs jobs in its own process; the usual one forks
 for each job."""
 
+import datetime
 import logging
 
 import redis
@@ -19,7 +20,17 @@ def work(queue):
     logging.disable(logging.CRITICAL)
     worker = rq.SimpleWorker([queue], connection=queue.connection)
     turn.go()
-    worker.work(logging_level="CRITICAL")
+    worker.work(logging_level="CRITICAL", with_scheduler=turn.what == "mixed")
+
+
+def queue_mixed(queue: rq.Queue) -> None:
+    """RQ finds a function by its path, so a name would change nothing."""
+    for _, delay_s in turn.mix():
+        if delay_s:
+            queue.enqueue_in(datetime.timedelta(seconds=delay_s), HANDLER,
+                             turn.PAYLOAD, **JOB)
+        else:
+            queue.enqueue(HANDLER, turn.PAYLOAD, **JOB)
 
 
 def queue_some(queue, chunk):
@@ -32,13 +43,15 @@ def main():
                      connection=redis.Redis(unix_socket_path=turn.address))
     if turn.is_worker:
         work(queue)
+    elif turn.what == "mix":
+        queue_mixed(queue)
     elif turn.what == "queue":
         for chunk in turn.chunks(CHUNK):
             queue_some(queue, chunk)
     else:
         for text in turn.payloads():
             job = queue.enqueue(HANDLER, text, **JOB)
-            if turn.has_results:
+            if turn.asks:
                 turn.check(job.latest_result(turn.WAIT_S).return_value)
 
 

@@ -127,6 +127,10 @@ class Redis(Server):
         info = self.info("cpu")
         return float(info["used_cpu_sys"]) + float(info["used_cpu_user"])
 
+    def commands(self) -> int:
+        """Those within scripts count too."""
+        return int(self.info("stats")["total_commands_processed"])
+
     def memory(self):
         return int(self.info("memory")["used_memory"])
 

@@ -3,6 +3,7 @@
  * like the others. Making the tasks counts as queueing, as it does for them. */
 #include <pthread.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <stint/stint.h>
@@ -10,6 +11,11 @@
 #include "wire.h"
 
 enum { BULK = 10000, CONCURRENCY = 64, WAIT_S = 30, RETRIES = 3 };
+
+static const char *const functions[] = {"noop0", "noop1", "noop2", "noop3",
+                                        "noop4", "noop5", "noop6", "noop7",
+                                        "noop8", "noop9"};
+#define N_FUNCTIONS (sizeof functions / sizeof *functions)
 
 static struct turn turn;
 static stint *client;
@@ -56,6 +62,30 @@ static void queue_one(int64_t stamp_ns)
         fail("%s", err.text);
 }
 
+static void queue_mixed(void)
+{
+    const int has_limit = getenv("STINT_BENCH_LIMIT") != NULL;
+    struct stint_limit_options five = STINT_LIMIT_OPTIONS_INIT;
+    five.running = 5;
+    if (has_limit && stint_set_limit(client, "bench", "api", &five, &err))
+        fail("%s", err.text);
+    if (turn_is(&turn, "flood"))
+        turn_go();
+    turn_start(&turn);
+    for (long i = 0; i < turn.tasks; i++) {
+        struct stint_task_options o = options(-1);
+        char id[STINT_ID_LEN + 1], start[32], limit[48];
+        snprintf(start, sizeof start, "+0.%03lds", 1 + i % 50);
+        snprintf(limit, sizeof limit, "[\"api/customer-%ld\"]", i % 100);
+        o.function = functions[(size_t)i % N_FUNCTIONS];
+        o.start_time = i % 11 ? NULL : start;
+        o.limits = has_limit ? limit : NULL;
+        if (stint_queue_task(client, &o, id, &errors, &err))
+            fail("%s", err.text);
+    }
+    turn_answer(&turn);
+}
+
 static void ask(int64_t stamp_ns)
 {
     const struct stint_task_options o = options(stamp_ns);
@@ -77,7 +107,9 @@ static int noop(stint_run *run, void *lock)
     if (turn.taken == turn.tasks)
         turn_answer(&turn);
     pthread_mutex_unlock(lock);
-    return turn_is(&turn, "serve") ? stint_run_set_result(run, "1") : 0;
+    return turn_is(&turn, "serve") || turn_is(&turn, "mixed")
+               ? stint_run_set_result(run, "1")
+               : 0;
 }
 
 static void work(const char *url)
@@ -91,6 +123,9 @@ static void work(const char *url)
     stint_worker *w = stint_worker_new(&o, &err);
     if (!w || stint_worker_register(w, "noop", noop, &lock, NULL, &err))
         fail("%s", err.text);
+    for (size_t i = 0; i < N_FUNCTIONS && turn_is(&turn, "mixed"); i++)
+        if (stint_worker_register(w, functions[i], noop, &lock, NULL, &err))
+            fail("%s", err.text);
     turn_go();
     if (stint_worker_run(w, &err))
         fail("%s", err.text);
@@ -110,6 +145,8 @@ int main(int argc, char **argv)
         fail("%s", err.text);
     else if (turn_is(&turn, "queue"))
         queue_all();
+    else if (turn_is(&turn, "mix") || turn_is(&turn, "flood"))
+        queue_mixed();
     else
         turn_send(&turn, turn_is(&turn, "ask") ? ask : queue_one);
     stint_close(client);

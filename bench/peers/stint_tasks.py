@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""The task of Stint's turns in Python. It writes what stint_worker.py needs to
-know into the file of notes."""
+"""The tasks of Stint's turns in Python. They write what stint_worker.py needs
+to know into the file of notes."""
 
 import os
 import time
@@ -20,8 +20,7 @@ def note(line: str) -> None:
     os.close(fd)
 
 
-@stint.task(name="noop", group="bench", retry_failed=3)
-def noop(text: str) -> Optional[int]:
+def handle(text: str) -> Optional[int]:
     global has_begun
     at_ns = time.monotonic_ns()
     if not has_begun:
@@ -31,4 +30,9 @@ def noop(text: str) -> Optional[int]:
         note(f"late {at_ns - int(text[:20])}")
     elif WHAT == "wait":
         time.sleep(0.05)
-    return 1 if WHAT == "serve" else None
+    return 1 if WHAT in ("serve", "attend", "mixed") else None
+
+
+noop, *mixed = (
+    stint.task(name=f"noop{k}", group="bench", retry_failed=3)(handle)
+    for k in ("", *range(10)))

@@ -7,9 +7,10 @@ import stint
 import uvloop
 
 import python_turn as turn
-from stint_tasks import noop
+from stint_tasks import mixed, noop
 
 CHUNK = 1000
+HAS_LIMIT = "STINT_BENCH_LIMIT" in os.environ
 
 os.environ["STINT_URL"] = f"unix://{turn.address}"
 
@@ -18,7 +19,21 @@ async def send(text: str) -> None:
     await noop.adelay(text)
 
 
-if turn.what == "queue":
+def limits(number: int) -> dict[str, object]:
+    return {"limits": [f"api/customer-{number % 100}"]} if HAS_LIMIT else {}
+
+
+if HAS_LIMIT:
+    stint.default_client().set_limit("api", running=5, group="bench")
+if turn.what == "mix":
+    tasks = dict(zip(turn.FUNCTIONS, mixed))
+    for i, (name, delay_s) in enumerate(turn.mix()):
+        start = {"start_time": f"+{delay_s}s"} if delay_s else {}
+        tasks[name].options(**start, **limits(i)).delay(turn.PAYLOAD)
+elif HAS_LIMIT:
+    for i, text in enumerate(turn.payloads()):
+        noop.options(**limits(i)).delay(text)
+elif turn.what == "queue":
     for chunk in turn.chunks(CHUNK):
         stint.default_client().queue_tasks(
             {"function": "noop", "args": [text], "group": "bench",
@@ -28,5 +43,5 @@ elif turn.what == "many":
 else:
     for text in turn.payloads():
         job = noop.delay(text)
-        if turn.has_results:
+        if turn.asks:
             turn.check(job.get(turn.WAIT_S))

@@ -63,7 +63,7 @@ def main(notes: str) -> None:
         time.sleep(0.05)
     if "--preload" in options:
         time.sleep(FORKS_S)
-    is_lone = what in ("listen", "serve")
+    is_lone = what in ("listen", "serve", "attend")
     if is_lone:
         run("group", "bench", "--resume")
     print("ready", flush=True)

@@ -25,7 +25,7 @@ async def noop(text: str) -> object:
 
 async def send(text: str) -> None:
     task = await noop.kiq(text)
-    if turn.has_results:
+    if turn.asks:
         result = await task.wait_result(turn.POLL_S, turn.WAIT_S)
         turn.check(result.return_value)
 

@@ -6,21 +6,31 @@
     PROGRAM ADDRESS many TASKS        the same, from 100 callers at once
     PROGRAM ADDRESS send TASKS RATE   the same, at most RATE a second
     PROGRAM ADDRESS ask TASKS RATE    the same, and waits for each result
+    PROGRAM ADDRESS day TASKS RATE    as `send`, and their results are kept
+    PROGRAM ADDRESS mix TASKS         queues the mixed tasks
+    PROGRAM ADDRESS flood TASKS       the same, one at a time on each connection
     PROGRAM ADDRESS work TASKS        one worker process
     PROGRAM ADDRESS solo TASKS        the same, with concurrency 1
     PROGRAM ADDRESS wait TASKS        the same, 64 at once, each waits 50 ms
     PROGRAM ADDRESS listen TASKS      a worker that times each pick-up
     PROGRAM ADDRESS serve TASKS       a worker that keeps results
+    PROGRAM ADDRESS attend TASKS      the same for `day`; it polls as by default
+    PROGRAM ADDRESS mixed TASKS       the same for `mix` and `flood`
+
+The mixed tasks take turns among ten functions, and keep their results. One in
+eleven starts 1 to 50 ms later. With STINT_BENCH_LIMIT in its environment, a
+client of Stint lets each of 100 customers run five tasks at once.
 
 Each prints one JSON object {"tasks", "seconds"} after the last task. `listen`
 and `ask` add "late_ms": a time for each task, from just before the client's
 call. A task carries that moment as 20 digits of nanoseconds of CLOCK_MONOTONIC.
 A worker's seconds are from the first task's start to the last one's end.
 
-Workers, `each` and `many` first print "ready" and wait for a line on stdin, so
-that starting an interpreter is not counted. Before that, `each` and `many` warm
-up with half as many tasks. They may add "cpu_s" to their answer: the CPU time
-since that line. The turn ends the workers."""
+Workers, `each`, `many`, `day` and `flood` first print "ready" and wait for a
+line on stdin, so that starting an interpreter is not counted. Before that,
+`each` and `many` warm up with half as many tasks, and `day` with 20. They may
+add "cpu_s" to their answer: the CPU time since that line. The turn ends the
+workers."""
 
 import contextlib
 import math
@@ -31,13 +41,16 @@ from child import Failed
 LIMIT_S = 30  # for any one answer
 RATE = 100    # of lone tasks, a second
 WARM_UP = 30  # lone tasks before those that count
-CROWD = 16    # processes that queue one at a time
+DAY_RATE = 200    # tasks a second
+DAY_WARM_UP = 20  # tasks before those that count
+CROWD = 16    # processes or connections that queue one at a time
+SETTLE_S = 0.3  # for a worker to begin waiting
 WAITING_PER_S = 1280  # the limit of `wait`: 64 at once, 50 ms each
-WORKER_WORDS = ("work", "solo", "wait", "listen", "serve")
+WORKER_WORDS = ("work", "solo", "wait", "listen", "serve", "attend", "mixed")
 
 # What a turn can measure. Each is a method of Turn.
-TURN_ROWS = ("singly", "together", "bulk", "drain", "waiting", "pickup",
-             "result", "crowd", "solo")
+TURN_ROWS = ("day", "mixed", "flood", "singly", "together", "bulk", "drain",
+             "waiting", "pickup", "result", "crowd", "solo")
 
 
 def part(values, share):
@@ -53,6 +66,7 @@ class Turn:
         self.server = server
         self.peer = peer
         self.lone = math.ceil(RATE * seconds)
+        self.n_day = math.ceil(DAY_RATE * seconds)
         self.values = {}
         self.n_queued = 0  # that `bulk` has left for `drain`
 
@@ -73,13 +87,13 @@ class Turn:
         return self.children.run(self.argv(*words), LIMIT_S)
 
     @contextlib.contextmanager
-    def ready(self, what, tasks, processes=1):
+    def ready(self, what, *numbers, processes=1):
         """Starts processes that wait for go(), and ends them afterwards."""
         started = []
         try:
             for i in range(processes):
-                started.append(
-                    self.children.start(self.argv(what, tasks), f"{i}.log"))
+                started.append(self.children.start(self.argv(what, *numbers),
+                                                   f"{what}-{i}.log"))
             for child in started:
                 child.ready(LIMIT_S)
             yield started
@@ -99,6 +113,13 @@ class Turn:
             raise Failed(f"no tasks are in {', '.join(self.peer.left)}")
         return values
 
+    def last_acknowledgement(self) -> None:
+        until_s = time.monotonic() + LIMIT_S
+        while self.server.left(self.peer.left):
+            if time.monotonic() > until_s:
+                raise Failed("tasks were left that nobody acknowledged")
+            time.sleep(0.01)
+
     def work(self, what, n):
         server = self.server
         if self.n_queued != n:
@@ -107,11 +128,7 @@ class Turn:
             server_s, worker_s = server.cpu_s(), worker.cpu_s()
             worker.go()
             seconds = worker.answer(LIMIT_S)["seconds"]
-            until_s = time.monotonic() + LIMIT_S
-            while server.left(self.peer.left):
-                if time.monotonic() > until_s:
-                    raise Failed("tasks were left that nobody acknowledged")
-                time.sleep(0.01)
+            self.last_acknowledgement()
             return {
                 "drain_per_s": n / seconds,
                 "drain_server_cpu_us": (server.cpu_s() - server_s) * 1e6 / n,
@@ -137,6 +154,54 @@ class Turn:
         self.values[f"{row}_server_cpu_us"] = server_s * 1e6 / n
         if "cpu_s" in answer:
             self.values[f"{row}_client_cpu_us"] = answer["cpu_s"] * 1e6 / n
+
+    def day(self) -> None:
+        server, n = self.server, self.n_day
+        server.fresh()
+        with self.ready("attend", DAY_WARM_UP + n) as (worker,):
+            worker.go()
+            with self.ready("day", n, DAY_RATE) as (client,):
+                worker_s = worker.cpu_s()
+                commands, server_s = server.commands(), server.cpu_s()
+                client.go()
+                client_s = client.answer(LIMIT_S)["cpu_s"]
+                worker.answer(LIMIT_S)
+                self.last_acknowledgement()
+                self.values.update(
+                    day_server_cpu_us=(server.cpu_s() - server_s) * 1e6 / n,
+                    day_commands=(server.commands() - commands) / n,
+                    day_client_cpu_us=client_s * 1e6 / n,
+                    day_worker_cpu_us=(worker.cpu_s() - worker_s) * 1e6 / n)
+
+    def mixed(self) -> None:
+        self.server.fresh()
+        self.n_queued = self.peer.counts.mixed
+        self.call("mix", self.n_queued)
+        for name, value in self.work("mixed", self.n_queued).items():
+            self.values[f"mixed_{name}"] = value
+
+    def flood(self) -> None:
+        """The time lasts until the worker has caught up, so queueing faster
+        than it can follow gains nothing. Node.js has all its connections in
+        one process."""
+        server = self.server
+        processes = CROWD if self.peer.language == "C" else 1
+        each = math.ceil(self.peer.counts.flood / processes)
+        n = each * processes
+        server.fresh()
+        with self.ready("mixed", n) as (worker,), \
+                self.ready("flood", each, processes=processes) as clients:
+            worker.go()
+            time.sleep(SETTLE_S)
+            server_s = server.cpu_s()
+            for client in clients:
+                client.go()
+            seconds = worker.answer(LIMIT_S)["seconds"]
+            self.last_acknowledgement()
+            server_s = server.cpu_s() - server_s
+        self.values.update(flood_per_s=n / seconds,
+                           flood_server_cpu_us=server_s * 1e6 / n,
+                           flood_server_share=server_s / seconds)
 
     def singly(self):
         self.client("singly", "each", self.peer.counts.singly)
@@ -174,7 +239,7 @@ class Turn:
     def crowd(self):
         self.server.fresh()
         each = math.ceil(self.peer.counts.crowd / CROWD)
-        with self.ready("each", each, CROWD) as clients:
+        with self.ready("each", each, processes=CROWD) as clients:
             start_s = time.monotonic()
             for client in clients:
                 client.go()

@@ -167,7 +167,7 @@ int turn_is(const struct turn *t, const char *what)
 int turn_is_worker(const struct turn *t)
 {
     return turn_is(t, "work") || turn_is(t, "solo") || turn_is(t, "listen") ||
-           turn_is(t, "serve");
+           turn_is(t, "serve") || turn_is(t, "mixed");
 }
 
 void turn_init(struct turn *t, int argc, char **argv)
