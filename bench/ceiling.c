@@ -190,7 +190,7 @@ static void ceiling_run(struct ceiling *c)
     int drain = strcmp(c->what, "drain") == 0;
     stint_task **tasks = tasks_make(c);
     if (drain) {
-        queue_all(c, tasks, BATCH_TASKS_MAX);
+        queue_all(c, tasks, CHUNK_TASKS_MAX);
         heartbeat(c, "600000");
     }
     double cpu_s = redis_cpu(c), from_s = seconds();
@@ -259,7 +259,7 @@ static void arguments_take(struct ceiling *c, int n, char **words)
     if (n > 2)
         c->payload = number(words[2], 4, PAYLOAD_BYTES_MAX / 2);
     if (n > 3)
-        c->batch = number(words[3], 1, BATCH_TASKS_MAX);
+        c->batch = number(words[3], 1, CHUNK_TASKS_MAX);
     if (n > 4)
         c->depth = number(words[4], 1, DEPTH_MAX);
 }

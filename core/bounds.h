@@ -121,16 +121,16 @@
 #define FILES_KEPT          64            /* for connections and the like */
 #define CASTS_LEAST         16            /* runs of broadcasts at once, beyond
                                              the slots, if files suffice */
-#define BATCH_TASKS_MAX     250           /* tasks a script call: 250 * 4
+#define CHUNK_TASKS_MAX     250           /* tasks a script call: 250 * 4
                                              values stay below unpack's 1,000 */
-#define BATCH_BYTES_MAX     (512 * 1024)  /* a script call's arguments, and one
+#define CHUNK_BYTES_MAX     (512 * 1024)  /* a script call's arguments, and one
                                              task: Redis takes 7 ms a MiB */
-#define BATCH_PARENTS_MAX   500           /* parents of the tasks of a script
+#define CHUNK_PARENTS_MAX   500           /* parents of the tasks of a script
                                              call, or one task: 8 us each */
-#define BATCH_NAMES_MAX     40            /* limits and batches that the tasks
+#define CHUNK_NAMES_MAX     40            /* limits and batches that the tasks
                                              of a script call name: each counts
                                              as that share of its bytes */
-#define BATCH_TIED_MAX      100           /* tasks of a script call that have a
+#define CHUNK_TIED_MAX      100           /* tasks of a script call that have a
                                              unique key or parents: the same */
 #define CYCLE_NODES_MAX     10000         /* tasks and batches that a client asks
                                              about when it looks for a cycle */

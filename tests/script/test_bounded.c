@@ -387,12 +387,12 @@ static void keyed_running(void)
     keyed("RUNNING 5 t w1 5 5 0", ":running:w1");
 }
 
-static char tickets[16 * BATCH_NAMES_MAX];
+static char tickets[16 * CHUNK_NAMES_MAX];
 
 static void joined(void)
 {
     int n = snprintf(tickets, sizeof(tickets), "0|");
-    for (int i = 1; i <= BATCH_NAMES_MAX; i++)
+    for (int i = 1; i <= CHUNK_NAMES_MAX; i++)
         n += snprintf(tickets + n, sizeof(tickets) - n, " b%d=open,7", i);
 }
 
@@ -485,11 +485,11 @@ static const struct one ones[] = {
     {"queue_task", "250", .args = {"0"}, .id = "a", .n = 250,
      .each = {"f", "+0", "", "retry=1", "{\"args\":[1,2,3]}"}},
     {"queue_task", "unique ones, to a group in parts", .prepare = in_parts,
-     .args = {"0 2"}, .id = "a", .n = BATCH_TIED_MAX,
+     .args = {"0 2"}, .id = "a", .n = CHUNK_TIED_MAX,
      .each = {"f", "+0", "",
               "unique=f24600f458f114d30401e2bc471965d3de3384b9@$", "{}"}},
     {"queue_task", "unique ones that replace others", .prepare = unique_queued,
-     .args = {"0"}, .id = "a", .n = BATCH_TIED_MAX,
+     .args = {"0"}, .id = "a", .n = CHUNK_TIED_MAX,
      .each = {"f", "+5", "", "unique=k$ dup=2", "{}"}},
     {"queue_task", "the child of 1,000 new tasks", .prepare = name_parents,
      .has = {"p", 1000, "-", ":queued", 100, 0},
@@ -499,7 +499,7 @@ static const struct one ones[] = {
      .args = {"0", "k", "f", "+0", "", parent_rules, "{}"}},
     {"queue_task", "children of a new task each",
      .has = {"p", 250, "-", ":queued", 100, 0}, .args = {"0"}, .id = "a",
-     .n = BATCH_TIED_MAX, .each = {"f", "+0", "", "after=main/p$", "{}"}},
+     .n = CHUNK_TIED_MAX, .each = {"f", "+0", "", "after=main/p$", "{}"}},
     {"requeue_task", "the child of 1,000", .prepare = ended_child,
      .has = {"p", 1000, "-", ":queued", 100, 0},
      .args = {"k1", "0", "7", "all"}, .id = "main/p", .n = 1000},
@@ -510,28 +510,28 @@ static const struct one ones[] = {
     {"queue_task", "250 of a limit", .args = {"0"}, .id = "a", .n = 250,
      .each = {"f", "+0", "", "limit=api", "{\"args\":[1,2,3]}"}},
     {"queue_task", "keys of a limit", .prepare = keyed_queued, .args = {"0"},
-     .id = "a", .n = BATCH_NAMES_MAX,
+     .id = "a", .n = CHUNK_NAMES_MAX,
      .each = {"f", "+0", "", "limit=api/a$", "{}"}},
     {"queue_task", "keys of three limits", .prepare = keyed_queued,
-     .args = {"0"}, .id = "a", .n = BATCH_NAMES_MAX / 3,
+     .args = {"0"}, .id = "a", .n = CHUNK_NAMES_MAX / 3,
      .each = {"f", "+0", "", "limit=api/a$ limit=api/b$ limit=api/c$", "{}"}},
     {"queue_task", "a batch each", .prepare = joined, .args = {tickets},
-     .id = "a", .n = BATCH_NAMES_MAX,
+     .id = "a", .n = CHUNK_NAMES_MAX,
      .each = {"f", "+0", "", "batch=b$", "{}"}},
     {"queue_task", "behind a batch each", .prepare = joined, .args = {tickets},
-     .id = "a", .n = BATCH_NAMES_MAX,
+     .id = "a", .n = CHUNK_NAMES_MAX,
      .each = {"f", "+0", "", "behind=b$", "{}"}},
     {"assign", "250 keys of a limit", .prepare = keyed_queued,
      .args = {"w1", "token", "250", "0", "f"}},
     {"start", "keys of a limit", .prepare = keyed_assigned, .args = {"w1"},
-     .id = "k", .n = BATCH_NAMES_MAX, .each = {"5 t @f"}},
+     .id = "k", .n = CHUNK_NAMES_MAX, .each = {"5 t @f"}},
     {"report", "keys of a limit", .prepare = keyed_running, .args = {"w1"},
-     .id = "k", .n = BATCH_NAMES_MAX, .each = {"5 t", "COMPLETED @f", ""}},
+     .id = "k", .n = CHUNK_NAMES_MAX, .each = {"5 t", "COMPLETED @f", ""}},
     {"report", "tries with keys of a limit", .prepare = keyed_running,
-     .args = {"w1"}, .id = "k", .n = BATCH_NAMES_MAX,
+     .args = {"w1"}, .id = "k", .n = CHUNK_NAMES_MAX,
      .each = {"5 t", "FAILED @f", ""}},
     {"release", "keys of a limit", .prepare = keyed_running, .args = {"w1"},
-     .id = "k", .n = BATCH_NAMES_MAX, .each = {"5 t"}},
+     .id = "k", .n = CHUNK_NAMES_MAX, .each = {"5 t"}},
     {"expire", "keys of a limit", .prepare = keyed_late, .args = {"150"}},
     {"recover", "keys of a limit", .prepare = keyed_running,
      .args = {"150", "0", "w1", ""}},

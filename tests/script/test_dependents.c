@@ -491,7 +491,7 @@ static void measuring_call(struct store *store, int argc,
     real_ops->call(store, argc, argv, argv_len, fn, arg);
 }
 
-/* test_bounded shows that a call with BATCH_TIED_MAX of them is short enough. */
+/* test_bounded shows that a call with CHUNK_TIED_MAX of them is short enough. */
 TEST(test_unique_tasks_and_children_are_queued_in_small_calls)
 {
     enum { WORDS_A_TASK = 6 };
@@ -508,8 +508,8 @@ TEST(test_unique_tasks_and_children_are_queued_in_small_calls)
         s->store->ops = &ops;
         queue_batch();
         s->store->ops = real_ops;
-        assert_in_range(most_words / WORDS_A_TASK, BATCH_TIED_MAX / 2,
-                        BATCH_TIED_MAX + 1);
+        assert_in_range(most_words / WORDS_A_TASK, CHUNK_TIED_MAX / 2,
+                        CHUNK_TIED_MAX + 1);
     }
 }
 

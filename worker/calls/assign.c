@@ -169,7 +169,7 @@ void call_assign_more(struct worker_group *g, struct gathering *gathering)
     char slots[32];
     int n = gathering->type->collect.tasks - gathering->n;
     snprintf(slots, sizeof(slots), "%d so 0",
-             n < BATCH_TASKS_MAX ? n : BATCH_TASKS_MAX);
+             n < CHUNK_TASKS_MAX ? n : CHUNK_TASKS_MAX);
     check(g->assigning < ASSIGNING_MAX);
     memset(&g->asks[g->assigning], 0, sizeof(g->asks[0]));
     g->asks[g->assigning].config = gathering->config;

@@ -21,7 +21,7 @@ struct chunk {
     enum script_id script;
     int with_offer; /* a report that also offers a slot */
     int n;
-    struct held *held[BATCH_TASKS_MAX];
+    struct held *held[CHUNK_TASKS_MAX];
 };
 
 static struct chunk *chunk_new(struct worker *w, struct worker_group *g,
@@ -183,7 +183,7 @@ static void chunk_send(struct chunk *b)
 /* Returns what the task's limits cost Redis, as a share of a call's bytes. */
 static size_t limits_bytes(const struct held *h)
 {
-    return (size_t)h->record.n_limits * (BATCH_BYTES_MAX / BATCH_NAMES_MAX);
+    return (size_t)h->record.n_limits * (CHUNK_BYTES_MAX / CHUNK_NAMES_MAX);
 }
 
 void call_start(struct worker *w, struct worker_group *g, int n)
@@ -192,8 +192,8 @@ void call_start(struct worker *w, struct worker_group *g, int n)
     struct held *next;
     size_t bytes = 0;
     for (struct held *h = w->held.in[HELD_ASSIGNED].first;
-         h != NULL && b->n < n && b->n < BATCH_TASKS_MAX &&
-         bytes < BATCH_BYTES_MAX;
+         h != NULL && b->n < n && b->n < CHUNK_TASKS_MAX &&
+         bytes < CHUNK_BYTES_MAX;
          h = next) {
         next = h->next;
         if (h->group != g ||
@@ -217,7 +217,7 @@ static void done_send(struct worker *w, struct worker_group *g,
     struct held *next;
     size_t bytes = 0;
     for (struct held *h = w->held.in[HELD_DONE].first;
-         h != NULL && b->n < BATCH_TASKS_MAX && bytes < BATCH_BYTES_MAX;
+         h != NULL && b->n < CHUNK_TASKS_MAX && bytes < CHUNK_BYTES_MAX;
          h = next) {
         next = h->next;
         if (h->group != g || (h->status[0] != '\0') != has_status ||
@@ -226,9 +226,9 @@ static void done_send(struct worker *w, struct worker_group *g,
             continue;
         bytes += h->payload_len + 256 + limits_bytes(h);
         if (h->record.is_member)
-            bytes += BATCH_BYTES_MAX / MEMBERS_MAX;
+            bytes += CHUNK_BYTES_MAX / MEMBERS_MAX;
         if (h->step.continues)
-            bytes += BATCH_BYTES_MAX / CONTINUED_MAX;
+            bytes += CHUNK_BYTES_MAX / CONTINUED_MAX;
         held_move(&w->held, h, HELD_SENT);
         b->held[b->n++] = h;
     }

@@ -160,7 +160,7 @@ static int refs_ask(struct worker *w)
         snprintf(group, sizeof(group), "%.*s", (int)strcspn(ref, "/"), ref);
     args_init(&a);
     args_add_str(&a, "");
-    for (int n = 0; n < BATCH_TASKS_MAX && ref != NULL &&
+    for (int n = 0; n < CHUNK_TASKS_MAX && ref != NULL &&
                     strncmp(ref, group, (size_t)len) == 0 && ref[len] == '/';
          n++) {
         args_add_str(&a, ref + len + 1);

@@ -49,15 +49,15 @@ static char *progress_text(struct held *h, const char **waits)
 
 void call_progress(struct worker *w, struct worker_group *g, int64_t now_ms)
 {
-    char *texts[BATCH_TASKS_MAX]; /* The call borrows these and the tickets. */
-    char tickets[BATCH_TASKS_MAX][sizeof(w->held.spare->record.ticket) + 16];
+    char *texts[CHUNK_TASKS_MAX]; /* The call borrows these and the tickets. */
+    char tickets[CHUNK_TASKS_MAX][sizeof(w->held.spare->record.ticket) + 16];
     size_t bytes = 0;
     int n = 0;
     struct args a;
     args_init(&a);
     args_add_str(&a, w->name);
     for (struct held *h = w->held.in[HELD_RUNNING].first;
-         h != NULL && n < BATCH_TASKS_MAX && bytes < BATCH_BYTES_MAX;
+         h != NULL && n < CHUNK_TASKS_MAX && bytes < CHUNK_BYTES_MAX;
          h = h->next) {
         if (h->group != g || h->live_ms == 0 || h->live_mono_ms > now_ms)
             continue;

@@ -12,8 +12,8 @@
 #include "redis/part.h"
 #include "task/journal.h"
 
-#define CALL_BYTES (BATCH_BYTES_MAX / 250) /* what any call counts as */
-#define LOAD_BYTES (BATCH_BYTES_MAX / 32)  /* its reply may be large */
+#define CALL_BYTES (CHUNK_BYTES_MAX / 250) /* what any call counts as */
+#define LOAD_BYTES (CHUNK_BYTES_MAX / 32)  /* its reply may be large */
 
 static const enum script_id scripts[STEP_OP_N] = {
     [STEP_OP_COMPLETE] = SCRIPT_COMPLETE_STEP,
@@ -33,7 +33,7 @@ static size_t step_weight(const struct step_call *call)
 
 int steps_have_room(const struct worker *w)
 {
-    return w->steps.sent_bytes < BATCH_BYTES_MAX;
+    return w->steps.sent_bytes < CHUNK_BYTES_MAX;
 }
 
 /* ---- The reply ----------------------------------------------------------- */

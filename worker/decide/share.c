@@ -34,7 +34,7 @@ int share_wants(const struct worker_group *g, int slots)
 
 static int part_wants(const struct worker_group *g, int slots)
 {
-    return g->share.slots < BATCH_TASKS_MAX && share_wants(g, slots);
+    return g->share.slots < CHUNK_TASKS_MAX && share_wants(g, slots);
 }
 
 /* Counts the parts of each group that want slots. */
@@ -95,11 +95,11 @@ void share_slots(struct worker *w, int slots)
         struct worker_group *g = head != NULL ? part_next(w, head, all) : NULL;
         if (g == NULL)
             break;
-        if (n > BATCH_TASKS_MAX - g->share.slots)
-            n = BATCH_TASKS_MAX - g->share.slots;
+        if (n > CHUNK_TASKS_MAX - g->share.slots)
+            n = CHUNK_TASKS_MAX - g->share.slots;
         g->share.slots += n;
         slots -= n;
-        if (g->share.slots == BATCH_TASKS_MAX)
+        if (g->share.slots == CHUNK_TASKS_MAX)
             head->share.n_parts--;
     }
     for (int i = 0; i < w->groups.n; i++) /* next time another part begins */

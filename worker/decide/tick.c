@@ -224,8 +224,8 @@ static void tick_assigns(struct worker *w)
             w->groups.cast_turn = at + 1; /* all groups share that room */
         int n = g->share.slots;
         int p = prefetch > 0 && n == free_slots ? prefetch : 0;
-        if (p > BATCH_TASKS_MAX - n)
-            p = BATCH_TASKS_MAX - n;
+        if (p > CHUNK_TASKS_MAX - n)
+            p = CHUNK_TASKS_MAX - n;
         /* Without a free slot it still calls to pass our marker on, and for
          * broadcasts, which need none. */
         if (n + p > 0 || g->has_marker || casts) {

@@ -217,7 +217,7 @@ static int functions_look_up(struct event_page *p, struct stint *s,
             first[m++] = rows[i];
     for (size_t i = 0; i < m; i += done) {
         size_t k = 1;
-        while (i + k < m && k < BATCH_TASKS_MAX &&
+        while (i + k < m && k < CHUNK_TASKS_MAX &&
                strcmp(first[i]->at.base, first[i + k]->at.base) == 0)
             k++;
         if (functions_ask(p, s, first + i, k, &done, err))

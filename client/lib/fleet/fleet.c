@@ -272,7 +272,7 @@ static int worker_fits(const struct worker_row *row,
 static int command_pick(struct commanding *c, size_t *rows,
                         struct stint_err *err)
 {
-    size_t most = BATCH_TASKS_MAX, left = c->o->limit - c->told - c->perhaps;
+    size_t most = CHUNK_TASKS_MAX, left = c->o->limit - c->told - c->perhaps;
     int n = 0;
     if (c->o->limit != 0 && left < most)
         most = left;
@@ -304,7 +304,7 @@ static int command_tell(struct commanding *c, size_t at, struct stint_err *err)
 /* Sends the command to the next few workers; 0: there are no more. */
 static int command_step(struct commanding *c, struct stint_err *err)
 {
-    size_t rows[BATCH_TASKS_MAX], len;
+    size_t rows[CHUNK_TASKS_MAX], len;
     int n = command_pick(c, rows, err), rc = 1;
     struct args a;
     if (n <= 0)

@@ -35,7 +35,7 @@ int parents_are_far(const struct stint *s, const stint_task *t)
     for (size_t n = 1; task_parent_next(&at, ref); n++) {
         parents_place(s, ref, sizeof(ref));
         if (strncmp(ref, own, own_len) != 0 || ref[own_len] != '/' ||
-            n > BATCH_TASKS_MAX)
+            n > CHUNK_TASKS_MAX)
             return 1;
     }
     return 0;

@@ -54,13 +54,13 @@ static int ids_are(struct stint *s, const char *group, const char *const *ids,
 static int there_ask_some(struct there *t, struct stint *s, size_t first,
                           struct stint_err *err)
 {
-    const char *ids[BATCH_TASKS_MAX];
-    unsigned char is[BATCH_TASKS_MAX] = {0};
-    size_t which[BATCH_TASKS_MAX], n = 0;
+    const char *ids[CHUNK_TASKS_MAX];
+    unsigned char is[CHUNK_TASKS_MAX] = {0};
+    size_t which[CHUNK_TASKS_MAX], n = 0;
     char group[STINT_NAME_LEN + 1];
     size_t len = strcspn(t->at[first]->ref, "/");
     snprintf(group, sizeof(group), "%.*s", (int)len, t->at[first]->ref);
-    for (size_t i = first; i < t->n && n < BATCH_TASKS_MAX; i++)
+    for (size_t i = first; i < t->n && n < CHUNK_TASKS_MAX; i++)
         if (t->at[i]->is < 0 && strncmp(t->at[i]->ref, group, len) == 0 &&
             t->at[i]->ref[len] == '/') {
             ids[n] = t->at[i]->ref + len + 1;

@@ -18,8 +18,8 @@ static int exist_part(stint *s, const char *group, int part,
                       const char *const *ids, size_t n, unsigned char *exists,
                       struct stint_err *err)
 {
-    const char *some[BATCH_TASKS_MAX];
-    size_t which[BATCH_TASKS_MAX], k = 0;
+    const char *some[CHUNK_TASKS_MAX];
+    size_t which[CHUNK_TASKS_MAX], k = 0;
     group_name base;
     int parts = parts_of(s, group);
     part_name(base, group, part);
@@ -28,7 +28,7 @@ static int exist_part(stint *s, const char *group, int part,
             some[k] = ids[i];
             which[k++] = i;
         }
-        if (k == 0 || (k < BATCH_TASKS_MAX && i + 1 < n))
+        if (k == 0 || (k < CHUNK_TASKS_MAX && i + 1 < n))
             continue;
         struct redisReply *r = status_call(s, base, "there", some, k, err);
         if (r == NULL)

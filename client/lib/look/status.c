@@ -251,11 +251,11 @@ static int parts_read(struct stint *s, struct status_box *b, int64_t n,
 {
     group_name base;
     parts_route(s, b->pub.group_name, b->pub.id, base);
-    for (int64_t first = 1; first <= n; first += BATCH_TASKS_MAX) {
-        char names[BATCH_TASKS_MAX][STINT_ID_LEN + 24];
-        const char *ids[BATCH_TASKS_MAX];
+    for (int64_t first = 1; first <= n; first += CHUNK_TASKS_MAX) {
+        char names[CHUNK_TASKS_MAX][STINT_ID_LEN + 24];
+        const char *ids[CHUNK_TASKS_MAX];
         size_t k = 0;
-        for (int64_t i = first; i <= n && k < BATCH_TASKS_MAX; i++, k++) {
+        for (int64_t i = first; i <= n && k < CHUNK_TASKS_MAX; i++, k++) {
             snprintf(names[k], sizeof(names[k]), "%s@%" PRId64, b->pub.id, i);
             ids[k] = names[k];
         }

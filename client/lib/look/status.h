@@ -30,7 +30,7 @@ const char *status_reason(struct status_box *b, const struct task_state *st,
 
 int status_has_ended(const char *status);
 
-/* task_status for n ids (at most BATCH_TASKS_MAX) of a group: five elements
+/* task_status for n ids (at most CHUNK_TASKS_MAX) of a group: five elements
  * each, from 1. how: see task_status.lua. */
 struct redisReply *status_call(struct stint *s, const char *group,
                                const char *how, const char *const *ids,

@@ -89,8 +89,8 @@ static void wait_hear(struct waiting *w, size_t id, int group,
 static int wait_ask_part(struct waiting *w, int group, int part, int parts,
                          int from, struct stint_err *err)
 {
-    const char *ids[BATCH_TASKS_MAX];
-    size_t which[BATCH_TASKS_MAX], n = 0;
+    const char *ids[CHUNK_TASKS_MAX];
+    size_t which[CHUNK_TASKS_MAX], n = 0;
     group_name base;
     part_name(base, w->groups[group], part);
     for (size_t i = 0; i < w->n; i++) {
@@ -102,7 +102,7 @@ static int wait_ask_part(struct waiting *w, int group, int part, int parts,
             ids[n] = w->ids[i];
             which[n++] = i;
         }
-        if (n == 0 || (n < BATCH_TASKS_MAX && i + 1 < w->n))
+        if (n == 0 || (n < CHUNK_TASKS_MAX && i + 1 < w->n))
             continue;
         struct redisReply *r = status_call(w->s, base, "there", ids, n, err);
         if (r == NULL)
@@ -283,7 +283,7 @@ static int wait_read(struct waiting *w, const char *group, const char **ids,
         w->where[i] = WAIT_LOST;
         w->slots[i] = (unsigned short)part_slot(ids[i]);
     }
-    if (w->groups == NULL || w->n > BATCH_TASKS_MAX || w->n_groups < 2)
+    if (w->groups == NULL || w->n > CHUNK_TASKS_MAX || w->n_groups < 2)
         return w->groups != NULL ? 0 : -1;
     w->holder = calloc(w->n + 1, sizeof(*w->holder));
     for (size_t i = 0; w->holder != NULL && i < w->n; i++)

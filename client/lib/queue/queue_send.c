@@ -25,7 +25,7 @@
 
 #define FLIGHT_MAX 4    /* full chunks in flight */
 #define WINDOW_MAX 8192 /* tasks in flight to several groups or parts */
-#define BYTES_MAX  ((size_t)FLIGHT_MAX * BATCH_BYTES_MAX)
+#define BYTES_MAX  ((size_t)FLIGHT_MAX * CHUNK_BYTES_MAX)
 #define NEWS_MAX   8 /* new numbers of parts heard before we take a rest */
 
 enum task_state_of_window {
@@ -103,8 +103,8 @@ static size_t task_weight(const struct window *w, const struct chunk *b,
          p = batch_rule(p + 1, "limit="))
         n++;
     size_t is_tied = t->depends != NULL || batch_rule(t->rules, "unique=");
-    return task_bytes(t) + n * (BATCH_BYTES_MAX / BATCH_NAMES_MAX) +
-           is_tied * (BATCH_BYTES_MAX / BATCH_TIED_MAX);
+    return task_bytes(t) + n * (CHUNK_BYTES_MAX / CHUNK_NAMES_MAX) +
+           is_tied * (CHUNK_BYTES_MAX / CHUNK_TIED_MAX);
 }
 
 /* ---- Chunks ------------------------------------------------------------- */
@@ -132,7 +132,7 @@ static char *rules_with_parents(struct stint *s, const struct stint_task *t)
 static int chunk_prepare(const struct window *w, struct chunk *b,
                          struct stint_err *err)
 {
-    const stint_task *tasks[BATCH_TASKS_MAX];
+    const stint_task *tasks[CHUNK_TASKS_MAX];
     group_name base;
     size_t n = 0;
     if (b->parts > 1)
@@ -152,7 +152,7 @@ static void chunk_send(const struct window *w, struct chunk *b)
 {
     struct args a;
     group_name base;
-    char *rules[BATCH_TASKS_MAX];
+    char *rules[CHUNK_TASKS_MAX];
     size_t n_rules = 0;
     args_init(&a);
     args_add_str(&a, b->tickets != NULL ? b->tickets : b->head);
@@ -308,7 +308,7 @@ static int chunk_hear(struct window *w, struct chunk *b, struct stint_err *err)
 static size_t window_size(const struct window *w)
 {
     const struct queueing *q = w->q;
-    size_t bytes = 0, most = (size_t)FLIGHT_MAX * BATCH_TASKS_MAX, i;
+    size_t bytes = 0, most = (size_t)FLIGHT_MAX * CHUNK_TASKS_MAX, i;
     for (i = 0; i < w->room && q->done + i < q->n; i++) {
         const struct stint_task *t = window_task(w, i);
         bytes += task_bytes(t);
@@ -359,9 +359,9 @@ static int window_chunk(struct window *w, size_t i, struct chunk **found)
     struct chunk *b = chunk_open(w, t->group, part);
     int again = w->state[i] == TASK_UNKNOWN;
     if (b != NULL && !t->is_declared && b->parts == parts &&
-        b->again == again && b->n < BATCH_TASKS_MAX &&
-        b->bytes + task_weight(w, b, t) <= BATCH_BYTES_MAX &&
-        b->parents + task_parents(t) <= BATCH_PARENTS_MAX) {
+        b->again == again && b->n < CHUNK_TASKS_MAX &&
+        b->bytes + task_weight(w, b, t) <= CHUNK_BYTES_MAX &&
+        b->parents + task_parents(t) <= CHUNK_PARENTS_MAX) {
         *found = b;
         return 0;
     }

@@ -5,7 +5,7 @@ const {randomBytes} = require('node:crypto');
 
 const {abortable} = require('../base/abort.js');
 const {StintError} = require('../base/errors.js');
-const {BATCH_TASKS_MAX} = require('../base/generated.js');
+const {CHUNK_TASKS_MAX} = require('../base/generated.js');
 const {isGroup, partName} = require('../base/ids.js');
 const {jsonRead} = require('../base/json.js');
 const {AWAIT_YOUNG, GROUPS, namesCheck, QUEUE_AWAITED} = require('../base/option_names.js');
@@ -380,7 +380,7 @@ class Client {
         let ids = options.runs ? partIds(id, st) : [];
         while (ids.length > 0) {
             const more = await groups.caller.call('task_status', part,
-                ['outcomes', ...ids.slice(0, BATCH_TASKS_MAX)]);
+                ['outcomes', ...ids.slice(0, CHUNK_TASKS_MAX)]);
             const told = Math.floor(more.length / 5); // there was room for
             ids.slice(0, told).forEach((one, i) => parts.push(
                 partRun(one, more[1 + 5 * i], more[4 + 5 * i])));
@@ -426,7 +426,7 @@ class Client {
         const until = performance.now() + timeout * 1000;
         const where = new Map(); // id -> group
         const ended = new Map(); // id -> status
-        const isMany = all.length > BATCH_TASKS_MAX; // that takes too long
+        const isMany = all.length > CHUNK_TASKS_MAX; // that takes too long
         const look = async (name, some) => {
             const bare = await this.#groups.look(name, some.map(bareId));
             const found = new Map(some.filter((id) => bare.has(bareId(id)))

@@ -4,7 +4,7 @@
 // client that does not find a task asks.
 'use strict';
 const {StintError} = require('../base/errors.js');
-const {BATCH_TASKS_MAX, PARTS_MAX} = require('../base/generated.js');
+const {CHUNK_TASKS_MAX, PARTS_MAX} = require('../base/generated.js');
 const {isGroup, partName, partOfId} = require('../base/ids.js');
 const {memory} = require('./testing_switch.js');
 
@@ -101,8 +101,8 @@ class Groups {
                              : byPart.set(part, [id]);
         }
         for (const [part, own] of byPart)
-            for (let at = 0; at < own.length; at += BATCH_TASKS_MAX) {
-                const some = own.slice(at, at + BATCH_TASKS_MAX);
+            for (let at = 0; at < own.length; at += CHUNK_TASKS_MAX) {
+                const some = own.slice(at, at + CHUNK_TASKS_MAX);
                 const reply = await this.#caller.call('task_status', part,
                                                       ['there', ...some]);
                 some.forEach((id, i) => {

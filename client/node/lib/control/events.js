@@ -7,7 +7,7 @@ const {setTimeout: sleep} = require('node:timers/promises');
 
 const {abortable} = require('../base/abort.js');
 const {StintError} = require('../base/errors.js');
-const {BATCH_TASKS_MAX} = require('../base/generated.js');
+const {CHUNK_TASKS_MAX} = require('../base/generated.js');
 const {groupOfPart} = require('../base/ids.js');
 const {timeWrite} = require('../base/time.js');
 const {mayRetry, replyMs} = require('../connection/scripts.js');
@@ -79,7 +79,7 @@ async function functionsFill(caller, part, events) {
     const ids = [...new Set(events.map(taskOf))].filter((id) => !known.has(id));
     while (ids.length > 0) {
         const [, ...names] = await caller.call('event_functions', part,
-                                               ids.slice(0, BATCH_TASKS_MAX));
+                                               ids.slice(0, CHUNK_TASKS_MAX));
         ids.splice(0, names.length || 1).forEach((id, i) => known.set(id, names[i] ?? ''));
     }
     for (const event of events.filter((one) => one.function === '*'))

@@ -2,7 +2,7 @@
 // Commands to workers, and the settings and the backlog of groups.
 'use strict';
 const {StintError} = require('../base/errors.js');
-const {BATCH_TASKS_MAX} = require('../base/generated.js');
+const {CHUNK_TASKS_MAX} = require('../base/generated.js');
 
 // ---- Commands ---------------------------------------------------------------
 // Sends a command to workers, as client/lib/fleet/fleet.c does.
@@ -25,7 +25,7 @@ async function commandSend(caller, workers, verb, options) {
     const told = [], most = limit || Infinity;
     let perhaps = 0; // gone now, but an earlier try may have reached them
     while (left.length > 0 && told.length + perhaps < most) {
-        const some = left.splice(0, Math.min(BATCH_TASKS_MAX, most - told.length - perhaps));
+        const some = left.splice(0, Math.min(CHUNK_TASKS_MAX, most - told.length - perhaps));
         const seen = {};
         const reply = await caller.call('fleet_command', null,
                                         [verb, ...some.map((w) => w.name)], seen);

@@ -6,7 +6,7 @@
 // keys of another group.
 'use strict';
 const {Refused} = require('../base/errors.js');
-const {BATCH_TASKS_MAX} = require('../base/generated.js');
+const {CHUNK_TASKS_MAX} = require('../base/generated.js');
 const {dependOn} = require('./record.js');
 
 const DELIVER_MAX = 1000; // rounds; the reaper does the rest
@@ -126,7 +126,7 @@ function parentPlace(groups, ref) {
 // Has it parents in another part or group?
 function parentsAreFar(groups, task) {
     const own = `${groups.route(task.group, task.id)}/`;
-    return task.depends.length > BATCH_TASKS_MAX || task.depends.some((ref) =>
+    return task.depends.length > CHUNK_TASKS_MAX || task.depends.some((ref) =>
         !parentPlace(groups, ref).startsWith(own));
 }
 

@@ -5,8 +5,8 @@
 // parts wrote nothing; its tasks go out anew.
 'use strict';
 const {Refused, StintError} = require('../base/errors.js');
-const {BATCH_BYTES_MAX, BATCH_NAMES_MAX, BATCH_PARENTS_MAX, BATCH_TASKS_MAX,
-       BATCH_TIED_MAX} = require('../base/generated.js');
+const {CHUNK_BYTES_MAX, CHUNK_NAMES_MAX, CHUNK_PARENTS_MAX, CHUNK_TASKS_MAX,
+       CHUNK_TIED_MAX} = require('../base/generated.js');
 const {mayRetry} = require('../connection/scripts.js');
 const {batchesJoin} = require('./batch_join.js');
 const {parentPlace, parentsAreFar} = require('./parents.js');
@@ -27,11 +27,11 @@ function bytesOf(task) {
 function weightOf(task, batch) {
     const named = task.rules.match(/\b(?:limit|batch|behind)=\S+/g);
     const isTied = task.depends.length > 0 || task.rules.includes('unique=');
-    const bytes = bytesOf(task) + (isTied ? BATCH_BYTES_MAX / BATCH_TIED_MAX : 0);
+    const bytes = bytesOf(task) + (isTied ? CHUNK_BYTES_MAX / CHUNK_TIED_MAX : 0);
     if (named === null)
         return bytes;
     const before = batch.tasks.at(-1)?.rules.split(' ') ?? [];
-    return bytes + BATCH_BYTES_MAX / BATCH_NAMES_MAX * named.filter(
+    return bytes + CHUNK_BYTES_MAX / CHUNK_NAMES_MAX * named.filter(
         (rule) => rule.startsWith('limit=') || !before.includes(rule)).length;
 }
 
@@ -39,13 +39,13 @@ function weightOf(task, batch) {
 // part begins a new one.
 function windowSize(groups, tasks, from) {
     const first = tasks[from];
-    let bytes = 0, most = FLIGHT_MAX * BATCH_TASKS_MAX, n = 0;
+    let bytes = 0, most = FLIGHT_MAX * CHUNK_TASKS_MAX, n = 0;
     for (; n < WINDOW_MAX && from + n < tasks.length; n++) {
         const task = tasks[from + n];
         bytes += bytesOf(task);
         if (groups.partsOf(task.group) > 1 || task.group !== first.group)
             most = WINDOW_MAX;
-        if (n > 0 && (n >= most || bytes > FLIGHT_MAX * BATCH_BYTES_MAX ||
+        if (n > 0 && (n >= most || bytes > FLIGHT_MAX * CHUNK_BYTES_MAX ||
             (task.generation > first.generation &&
              parentsAreFar(groups, task))))
             break;
@@ -61,9 +61,9 @@ function deal(groups, tasks) {
         const isAgain = task.mayExist;
         let batch = open.get(base);
         if (batch === undefined || batch.isAgain !== isAgain ||
-            batch.tasks.length === BATCH_TASKS_MAX ||
-            batch.parents + task.depends.length > BATCH_PARENTS_MAX ||
-            batch.bytes + weightOf(task, batch) > BATCH_BYTES_MAX) {
+            batch.tasks.length === CHUNK_TASKS_MAX ||
+            batch.parents + task.depends.length > CHUNK_PARENTS_MAX ||
+            batch.bytes + weightOf(task, batch) > CHUNK_BYTES_MAX) {
             batch = {group: task.group, base, isAgain,
                      parts: groups.partsOf(task.group), tasks: [], bytes: 0,
                      parents: 0, tickets: ''};

@@ -6,7 +6,7 @@
 const {setImmediate} = require('node:timers');
 
 const {StintError} = require('../base/errors.js');
-const {BATCH_BYTES_MAX, BATCH_TASKS_MAX} = require('../base/generated.js');
+const {CHUNK_BYTES_MAX, CHUNK_TASKS_MAX} = require('../base/generated.js');
 const {nextTick} = require('../base/real_timers.js');
 const {Place} = require('../connection/call_order.js');
 const {mayRetry} = require('../connection/scripts.js');
@@ -57,7 +57,7 @@ class Gatherer {
         const part = groups.route(task.group, task.id), bytes = bytesOf(task);
         let call = this.#open.get(part);
         if (call === undefined || call.tasks.length === call.most ||
-            call.bytes + bytes > BATCH_BYTES_MAX)
+            call.bytes + bytes > CHUNK_BYTES_MAX)
             call = this.#start(groups, part, task.group);
         call.tasks.push(task);
         call.bytes += bytes;
@@ -74,7 +74,7 @@ class Gatherer {
         /** @type {Call} */
         const call = {tasks: [], bytes: 0, parts: groups.partsOf(group),
                       place: new Place(this.#places, [group]),
-                      most: isIdle ? FIRST_MAX : BATCH_TASKS_MAX, outcome: undefined};
+                      most: isIdle ? FIRST_MAX : CHUNK_TASKS_MAX, outcome: undefined};
         call.outcome = new Promise((resolve) => {
             soon(() => this.#fly(groups, part, call).then(resolve));
         });

@@ -119,7 +119,7 @@ function outcomeOf(ref, [record, task, , payload]) {
                       evidence?.error_class);
 }
 
-/** @param {Groups} groups @param {string[]} refs at most BATCH_TASKS_MAX */
+/** @param {Groups} groups @param {string[]} refs at most CHUNK_TASKS_MAX */
 async function outcomesRead(groups, refs) {
     await sealReady();
     const placed = refsPlaced(groups, refs), replies = new Map();

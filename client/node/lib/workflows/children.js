@@ -14,7 +14,7 @@ const {createHash} = require('node:crypto');
 const {setTimeout: sleep} = require('node:timers/promises');
 
 const {ChildFailed, Refused, StepFailed, StintError} = require('../base/errors.js');
-const {BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} = require('../base/generated.js');
+const {CHUNK_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} = require('../base/generated.js');
 const {idJoin} = require('../base/ids.js');
 const {jsonWrite} = require('../base/json.js');
 const {CALLEE, groupOf, GROUPS, idText, inSnakeCase} = require('../base/option_names.js');
@@ -175,10 +175,10 @@ class Children {
     async #goOn(clientGet) {
         const client = clientGet(), groups = await client[GROUPS]();
         /** @type {string[][]} */
-        const parts = Array.from({length: Math.ceil(this.#count / BATCH_TASKS_MAX)},
+        const parts = Array.from({length: Math.ceil(this.#count / CHUNK_TASKS_MAX)},
                                  (_, k) => this.#part('ids', k)?.children ?? []);
         const chunks = parts.map((part, k) => // a refusal leaves a part short
-            part.length < Math.min(BATCH_TASKS_MAX, this.#count - k * BATCH_TASKS_MAX) ? [] : part);
+            part.length < Math.min(CHUNK_TASKS_MAX, this.#count - k * CHUNK_TASKS_MAX) ? [] : part);
         const isRequeued = this.#stored?.status === 'REQUEUED';
         if (isRequeued) {
             const there = await this.#requeue(groups, await this.#allRefs(parts));
@@ -199,7 +199,7 @@ class Children {
         if (this.#refusal && refs.length === 0)
             throw this.#refusal;
         const left = this.#stored === undefined // they have just been queued
-            ? [...new Set(refsPlaced(groups, refs.slice(-BATCH_TASKS_MAX)))]
+            ? [...new Set(refsPlaced(groups, refs.slice(-CHUNK_TASKS_MAX)))]
             : [...await statusesRead(groups, refs)].flatMap(([ref, status]) =>
                 hasEnded(status) ? [] : [ref]);
         await this.#waitFor(left);
@@ -224,7 +224,7 @@ class Children {
     async #waitFor(left) {
         if (left.length === 0)
             return;
-        await this.#journal.ask('join', this.#name, 'parts', '', left.slice(-BATCH_TASKS_MAX));
+        await this.#journal.ask('join', this.#name, 'parts', '', left.slice(-CHUNK_TASKS_MAX));
         throw WAITS;
     }
 
@@ -264,8 +264,8 @@ class Children {
     /** Returns the tasks of the kth chunk, with their ids.
      * @param {Record<string, any>[]} tasks @param {number} k */
     #chunk(tasks, k) {
-        const first = k * BATCH_TASKS_MAX;
-        return tasks.slice(first, first + BATCH_TASKS_MAX).map((task, i) => {
+        const first = k * CHUNK_TASKS_MAX;
+        return tasks.slice(first, first + CHUNK_TASKS_MAX).map((task, i) => {
             const id = this.#childId(first + i);
             if (!idText(task.unique) && !task.unique_for)
                 return {...task, id};
@@ -306,7 +306,7 @@ class Children {
     async #outcomes(groups, chunk, k) {
         const read = await outcomesRead(groups, chunk.filter(Boolean));
         return chunk.map((ref, i) => ref ? read.shift() : failureMake(
-            this.#childId(k * BATCH_TASKS_MAX + i), this.#group, 'REFUSED',
+            this.#childId(k * CHUNK_TASKS_MAX + i), this.#group, 'REFUSED',
             this.#refusal.message, 'Refused'));
     }
 

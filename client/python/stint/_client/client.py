@@ -11,7 +11,7 @@ from itertools import islice, product
 from typing import TYPE_CHECKING, Any
 
 from .._base.errors import Error, NotFound, Refused, WaitTimeout
-from .._base.generated import BATCH_TASKS_MAX
+from .._base.generated import CHUNK_TASKS_MAX
 from .._base.ids import GROUP, id_text, part_name
 from .._connection import call_order, testing_switch
 from .._connection.routing import Link
@@ -341,7 +341,7 @@ class Client:
         runs = []
         while ids:
             got = self._link.call("task_status", part, "outcomes",
-                                  *ids[:BATCH_TASKS_MAX])
+                                  *ids[:CHUNK_TASKS_MAX])
             told = len(got) // 5  # as many as the reply has room for
             runs += [_status.run_from_part(one, got[1 + 5 * i], got[4 + 5 * i])
                      for i, one in enumerate(ids[:told])]
@@ -562,7 +562,7 @@ class Client:
                                     else timeout)
         where: dict[str, str] = {}  # the group of each
         ended: dict[str, str] = {}
-        is_many = len(wanted) > BATCH_TASKS_MAX  # do not ask all groups for all
+        is_many = len(wanted) > CHUNK_TASKS_MAX  # do not ask all groups for all
         by_group: dict[str | None, Texts] = {}
         for id in wanted:
             by_group.setdefault(id.rpartition("/")[0] or group, []).append(id)

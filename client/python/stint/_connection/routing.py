@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from weakref import WeakValueDictionary
 
 from .._base.errors import Error
-from .._base.generated import BATCH_TASKS_MAX, PARTS_MAX
+from .._base.generated import CHUNK_TASKS_MAX, PARTS_MAX
 from .._base.ids import GROUP, part_name, part_of_id
 from . import testing_switch
 from .deadline import Deadline
@@ -183,8 +183,8 @@ class Link:
             by_part.setdefault(self.route(group, id), []).append(id)
         found = {}
         for part, own in by_part.items():
-            for at in range(0, len(own), BATCH_TASKS_MAX):
-                some = own[at:at + BATCH_TASKS_MAX]
+            for at in range(0, len(own), CHUNK_TASKS_MAX):
+                some = own[at:at + CHUNK_TASKS_MAX]
                 reply = self.call("task_status", part, "there", *some)
                 for i, id in enumerate(some):
                     if reply[2 + 5 * i]:

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from .._base.errors import Error, Unreachable
-from .._base.generated import BATCH_TASKS_MAX
+from .._base.generated import CHUNK_TASKS_MAX
 from .._base.time import time_write
 from .._connection import testing_switch
 from .._connection.routing import Link
@@ -45,7 +45,7 @@ def _functions_fill(link: Link, part: str, page: list[Event]) -> None:
     known = {_task_of(e): e["function"] for e in page if e["function"] != "*"}
     ids = list(set(map(_task_of, page)) - set(known))
     while ids:
-        names = link.call("event_functions", part, *ids[:BATCH_TASKS_MAX])[1:]
+        names = link.call("event_functions", part, *ids[:CHUNK_TASKS_MAX])[1:]
         known.update(zip(ids, names))
         ids = ids[len(names):]
     for e in page:

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from functools import cache
 
 from .._base.errors import Refused
-from .._base.generated import BATCH_TASKS_MAX
+from .._base.generated import CHUNK_TASKS_MAX
 from .._connection.routing import Link
 from .record import Task
 
@@ -126,5 +126,5 @@ def is_far(link: Link, t: Task) -> bool:
     """Has the task a parent in another part or group, or very many? These
     hear of it by messages."""
     own = link.route(t.group, t.id)
-    return len(t.depends) > BATCH_TASKS_MAX or any(
+    return len(t.depends) > CHUNK_TASKS_MAX or any(
         link.route(*ref.split("/")) != own for ref in t.depends)

@@ -12,9 +12,9 @@ from collections.abc import Callable
 from typing import Any
 
 from .._base.errors import Refused
-from .._base.generated import (BATCH_BYTES_MAX, BATCH_NAMES_MAX,
-                               BATCH_PARENTS_MAX, BATCH_TASKS_MAX,
-                               BATCH_TIED_MAX)
+from .._base.generated import (CHUNK_BYTES_MAX, CHUNK_NAMES_MAX,
+                               CHUNK_PARENTS_MAX, CHUNK_TASKS_MAX,
+                               CHUNK_TIED_MAX)
 from .._connection import call_order
 from .._connection.routing import Link
 from .._connection.scripts import Failed
@@ -35,7 +35,7 @@ def _names_size(rules: str, before: str) -> int:
     if rules != before:
         n += sum(rule.startswith(("batch=", "behind="))
                  for rule in set(rules.split()).difference(before.split()))
-    return n * (BATCH_BYTES_MAX // BATCH_NAMES_MAX)
+    return n * (CHUNK_BYTES_MAX // CHUNK_NAMES_MAX)
 
 
 class _Batch:
@@ -55,10 +55,10 @@ class _Batch:
             size += _names_size(t.rules,
                                 self.tasks[-1].rules if self.tasks else "")
         if t.depends or "unique=" in t.rules:
-            size += BATCH_BYTES_MAX // BATCH_TIED_MAX
-        if self.tasks and (again != self.again or size > BATCH_BYTES_MAX
-                           or len(self.tasks) == BATCH_TASKS_MAX
-                           or parents > BATCH_PARENTS_MAX):
+            size += CHUNK_BYTES_MAX // CHUNK_TIED_MAX
+        if self.tasks and (again != self.again or size > CHUNK_BYTES_MAX
+                           or len(self.tasks) == CHUNK_TASKS_MAX
+                           or parents > CHUNK_PARENTS_MAX):
             return False
         self.tasks.append(t)
         self.size, self.parents = size, parents

@@ -10,7 +10,7 @@ import time
 from typing import Any, Optional
 
 from .._base.errors import Error
-from .._base.generated import BATCH_BYTES_MAX, BATCH_TASKS_MAX
+from .._base.generated import CHUNK_BYTES_MAX, CHUNK_TASKS_MAX
 from .._connection import aio_fiber, call_order
 from .._connection.aio_wire import Wire
 from .._connection.deadline import REPLY_S
@@ -45,8 +45,8 @@ class Gatherer:
         loop, size = asyncio.get_running_loop(), t.size()
         key = loop, self._link.route(t.group, t.id)
         call = self._open.get(key)
-        if call is None or len(call.waiters) == BATCH_TASKS_MAX or \
-                call.size + size > BATCH_BYTES_MAX:
+        if call is None or len(call.waiters) == CHUNK_TASKS_MAX or \
+                call.size + size > CHUNK_BYTES_MAX:
             call = self._start(key, t.group)
         call.size += size
         waiter: asyncio.Future[Outcome] = loop.create_future()

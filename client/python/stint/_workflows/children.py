@@ -20,7 +20,7 @@ from typing import Any, NoReturn
 
 from .._base import json as _json
 from .._base.errors import ChildFailed, Error, Refused, StepFailed, Unreachable
-from .._base.generated import BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX
+from .._base.generated import CHUNK_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX
 from .._base.ids import id_join, id_text
 from .._client.client import Client, _task_options
 from .._connection.routing import Link
@@ -313,7 +313,7 @@ class Children:
     async def _go_on(self) -> Step:
         chunks: list[list[str]] = [
             list(self._part("ids", k).get("children", []))
-            for k in range(-(-self._count // BATCH_TASKS_MAX))]
+            for k in range(-(-self._count // CHUNK_TASKS_MAX))]
         is_requeued = self._stored.get("status") == "REQUEUED"
         if is_requeued:
             await self._wait_for(await self._with_client(
@@ -321,8 +321,8 @@ class Children:
                     client, self._own, self._all_refs(client._link, chunks),
                     self._mark())))
         for k, chunk in enumerate(chunks):  # a refusal leaves a part short
-            if k * BATCH_TASKS_MAX + len(chunk) < min(
-                    (k + 1) * BATCH_TASKS_MAX, self._count):
+            if k * CHUNK_TASKS_MAX + len(chunk) < min(
+                    (k + 1) * CHUNK_TASKS_MAX, self._count):
                 chunk.clear()
         if is_requeued:
             for chunk in chunks:
@@ -365,7 +365,7 @@ class Children:
         """A later run looks at the children before the last 250."""
         if left:
             await self._journal.ask(self._manner, "join", self._name, "parts",
-                                    children=left[-BATCH_TASKS_MAX:])
+                                    children=left[-CHUNK_TASKS_MAX:])
             raise Waits
 
     def _mark(self) -> str:
@@ -390,16 +390,16 @@ class Children:
 
     def _tasks(self, link: Link, k: int) -> list[dict[str, Any]]:
         """Returns the options of the children of the kth chunk."""
-        first = k * BATCH_TASKS_MAX
+        first = k * CHUNK_TASKS_MAX
         return [self._callee.task(link, self._child_id(i), call)
                 for i, call in enumerate(
-                    self._arguments[first:first + BATCH_TASKS_MAX], first)]
+                    self._arguments[first:first + CHUNK_TASKS_MAX], first)]
 
     async def _queue(self, k: int, stored: list[str]) -> list[str]:
         """Queues the children of the kth chunk for which `stored` has no id.
         Returns GROUP/ID of all, with "" for those that were refused."""
-        first, callee = k * BATCH_TASKS_MAX, self._callee
-        known = stored or [""] * min(BATCH_TASKS_MAX, self._count - first)
+        first, callee = k * CHUNK_TASKS_MAX, self._callee
+        known = stored or [""] * min(CHUNK_TASKS_MAX, self._count - first)
 
         def queue(client: Client) -> list[str]:
             tasks = [dict(task, caller=self._journal.callers[self._name])
@@ -430,7 +430,7 @@ class Children:
         """Returns PART/ID of the children that have not ended."""
         if not self._stored:  # they have just been queued
             return list(dict.fromkeys(
-                _placed(client._link, ref) for ref in refs[-BATCH_TASKS_MAX:]))
+                _placed(client._link, ref) for ref in refs[-CHUNK_TASKS_MAX:]))
         return [ref for ref, status in _statuses(client._link, refs).items()
                 if status not in _status.ENDED]
 
@@ -447,9 +447,9 @@ class Children:
         page: list[Outcome] = []
         failed: list[Outcome] = []
         size = n_parts = 0
-        for first in range(0, len(refs), BATCH_TASKS_MAX):
+        for first in range(0, len(refs), CHUNK_TASKS_MAX):
             for one in await self._outcomes(
-                    refs[first:first + BATCH_TASKS_MAX], first):
+                    refs[first:first + CHUNK_TASKS_MAX], first):
                 n_bytes = len(_text(one).encode("utf-8")) + 1
                 if page and size + n_bytes > RESULT_BYTES_MAX:
                     await self._page_store(n_parts, page)
