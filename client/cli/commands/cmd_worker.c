@@ -206,7 +206,8 @@ static int worker_serve(const struct stint_worker_options *o, int64_t wait_ms)
     return status;
 }
 
-/* The same in a child process; its signal handler is ours. */
+/* Runs the worker in a child process, under a supervisor that gets our
+ * signals. */
 static int worker_supervise(const struct stint_worker_options *o,
                             int64_t wait_ms)
 {
@@ -224,7 +225,7 @@ static int worker_supervise(const struct stint_worker_options *o,
     return status;
 }
 
-/* What was given, before defaults. */
+/* The options as they were given, before defaults apply. */
 struct given {
     struct words groups;
     int64_t concurrency, prefetch, max_empty_runs;
@@ -233,7 +234,8 @@ struct given {
     struct child_flags child;
 };
 
-/* This directory, or that of a module which may be outside it. */
+/* Returns the directory to watch: this one, or that of a module which may be
+ * outside it. */
 static const char *watch_find(const char *node, char dir[static PATH_MAX])
 {
     if (node == NULL || (node[0] != '/' && strncmp(node, "../", 3) != 0))
@@ -242,7 +244,8 @@ static const char *watch_find(const char *node, char dir[static PATH_MAX])
     return dir;
 }
 
-/* Its index is the value of enum stint_log_output. -1: there is no such word. */
+/* Returns the word's value of enum stint_log_output, or -1 if there is no such
+ * word. */
 static int log_output_find(const char *word)
 {
     static const char *const words[] = {"off", "on", "all"};
@@ -252,7 +255,8 @@ static int log_output_find(const char *word)
     return -1;
 }
 
-/* This directory as the shell has reached it, if that was through a link. */
+/* Returns this directory as the shell has reached it, if that was through a
+ * link. */
 static const char *link_find(const char *here)
 {
     const char *shown = getenv("PWD");
@@ -412,7 +416,8 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
             status =
                 usage_fail(c, "--python, --node, --set: names must be UTF-8");
     }
-    unsetenv("STINT_PYTHON"); /* a task may run another environment's stint */
+    /* A task may run the stint of another environment. */
+    unsetenv("STINT_PYTHON");
     if (status < 0) {
         struct log_print how = {.most = log_level_find(g.level)};
         log_form_find(g.log, &how.is_json);
@@ -422,7 +427,8 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         o.watch = g.child.reload ? watch_find(g.child.node, dir) : NULL;
         o.log_output = (enum stint_log_output)log_output_find(g.log_output);
         o.announce =
-            g.child.attach == INT64_MIN; /* else the application does */
+            /* An attached application does that itself. */
+            g.child.attach == INT64_MIN;
         o.log = log_print;
         o.log_arg = &how;
         o.log_runs = how.most == STINT_LOG_DEBUG;

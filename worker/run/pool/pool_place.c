@@ -286,9 +286,9 @@ static void place_take_back(struct place *p, int64_t max_rss_bytes)
 
 /* ---- The end of a process ------------------------------------------------ */
 
-/* Did the process end before it can have read its run? Then the run goes to
- * another one. But a process that never answered a run may be the fault of the
- * run. */
+/* Returns 1 if the process has ended before it can have read its run, which
+ * then goes to another one. But if the process has never answered a run, this
+ * run may be what has ended it. */
 static int run_is_untouched(const struct place *p)
 {
     const struct pool_run *e = p->run;
@@ -434,8 +434,8 @@ static const struct heard *heard_find(const char *type)
     return NULL;
 }
 
-/* While answers stream in and the process has work for long, we read them in
- * batches. */
+/* While answers stream in and the process has work for long, we read
+ * several at a time. */
 static void place_note_answer(struct place *p, int64_t now_ms)
 {
     if (now_ms - p->answered_ms > 1)

@@ -197,7 +197,7 @@ struct pools {
 
 /* Sets the timer to next_ms. */
 void pools_set_timer(struct pools *ps, int64_t now_ms);
-/* Has the timer look at the pools then. */
+/* Has the timer look at the pools by due_ms. */
 void pools_look_at(struct pools *ps, int64_t due_ms);
 /* Tells the worker that there is news, or more room. */
 void pools_wake(const struct pools *ps);
@@ -207,19 +207,19 @@ const char *pool_name(const struct pool *pool);
 int pool_is_needed(const struct pool *pool);
 void place_enter(struct place *p, enum place_state state, int64_t due_ms);
 void place_set_due(struct place *p, int64_t due_ms);
-/* Has a busy place looked at by then. */
+/* Has the timer look at a busy place by due_ms. */
 void place_look_at(struct place *p, int64_t due_ms);
-/* Is it empty, with no start to come? */
+/* Returns 1 if it is empty, and no start is to come. */
 int place_is_unused(const struct place *p);
 /* Does what is due. */
 void place_due(struct place *p, int64_t now_ms);
 /* Sends the run to its process, which is idle or has room. */
 void place_take(struct place *p, struct pool_run *e);
-/* Its process has no run: gives it one, or ends it if it is not needed. */
+/* Gives its idle process a run, or ends it if it is not needed. */
 void place_rest(struct place *p);
-/* Its process takes no more runs, and ends when those that it has have. */
+/* Gives its process no more runs, and ends it after the last one. */
 void place_retire(struct place *p, const char *why);
-/* The pool retires: ends the process, unless it has runs or may get one. */
+/* Ends the process of a retiring pool, unless it has runs or may get one. */
 void place_vacate(struct place *p);
 /* Tells the process to exit. */
 void place_dismiss(struct place *p);
@@ -230,7 +230,7 @@ void place_send(struct place *p, struct json_t *object);
 void place_ping(struct place *p, int64_t now_ms);
 /* Ends a run with the answer that it has kept. */
 void place_hear_kept(struct pool_run *e);
-/* Its process is gone: ends its runs, or queues one again. */
+/* Ends the runs of a process that is gone. It may queue one again. */
 void place_lose_runs(struct place *p);
 /* These are the callbacks of struct resident_home. */
 int place_on_text(struct resident *r, const char *json, size_t len);
@@ -241,16 +241,15 @@ void place_on_caught_up(struct resident *r);
 
 /* ---- pool_start.c -------------------------------------------------------- */
 
-/* Starts a process; if that fails, again after a pause. Starts none if the pool
- * is not needed. */
+/* Starts a process if the pool is needed, and retries after a failure. */
 void place_start(struct place *p);
-/* Its process runs, and has to say hello. */
+/* Waits for the hello of a process that has been started. */
 void place_await_hello(struct place *p);
 void place_starting_due(struct place *p, int64_t now_ms);
 void abilities_forget(struct abilities *a);
 void place_on_hello(struct place *p, const struct json_t *frame,
                     const char *json);
-/* It got no process, or that ended before hello: waiting runs go back. */
+/* Call it if no process has said hello. The waiting runs go back. */
 void place_fail_start(struct place *p);
 void place_on_gone(struct resident *r);
 
@@ -262,12 +261,12 @@ void template_feed(struct pool *pool);
 /* Begins to fork, unless the hello names connections that forks would share. */
 void template_on_hello(struct pool *pool, const struct json_t *frame);
 void template_on_forked(struct pool *pool, const struct json_t *frame);
-/* The template will not answer: the place that asked it waits for the next. */
+/* Gives up the fork that the template was asked for. Its place waits on. */
 void template_forget_ask(struct pool *pool);
 
 /* ---- pool_end.c ---------------------------------------------------------- */
 
-/* Asks a run and its programs to end, within the grace period. */
+/* Asks a run and its programs to end within the grace period. */
 void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms);
 /* Ends it without a grace period. */
 void place_cut(struct pool_run *e, int64_t now_ms);
@@ -292,7 +291,7 @@ void pool_room(struct pool *pool, struct room_query *q);
 /* Returns why a process with this hello cannot run the function, or NULL. */
 const char *abilities_lack(const struct abilities *a, const char *function,
                            int collects);
-/* Learns from a run that was answered how many to take ahead. */
+/* Learns from an answered run how many runs to take ahead. */
 void pool_note_answer(struct pool *pool, const struct pool_run *e,
                       int64_t now_ms);
 /* Ends a pause that is over, and looks after the runs that wait. Returns when to
@@ -349,9 +348,9 @@ void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
                         const struct json_t *frame, const char *json);
 /* Reports a run that goes on in an attached process, and keeps it. */
 void pool_run_give_up(struct pool_run *e);
-/* Such a run has ended after all. Calls on_return, and frees it. */
+/* Calls on_return for such a run, which has ended after all, and frees it. */
 void pool_run_return(struct pool_run *e);
-/* Its process is gone. Calls on_done. */
+/* Calls on_done for a run whose process is gone. */
 void pool_run_lose(struct pool_run *e);
 /* Writes the prefix, and then how the process has ended. */
 void loss_describe(struct resident *r, const char *prefix,
@@ -369,7 +368,7 @@ void pools_saved(struct executor *executor, struct run *run, int64_t n);
 
 /* ---- pool_step.c --------------------------------------------------------- */
 
-/* For the frame "step". It reads only the text. */
+/* Takes the frame "step". It reads only the text. */
 pool_run_hear_fn pool_run_on_step;
 /* These three are for executor_ops. */
 void pools_stepped(struct executor *executor, struct run *run, int64_t n,
