@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""The application of workflows.py: the example and the saga of
-docs/guides/workflows.md. Each step and each child notes in the file $SHOP_NOTES
+"""The application of workflows.py: the example of docs/guides/workflows.md, and
+the saga of its recipes. Each step and each child notes in the file $SHOP_NOTES
 that it runs."""
 import json
 import os

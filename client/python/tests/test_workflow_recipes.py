@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Runs the recipes of docs/guides/workflows.md, as they stand there."""
+"""Runs docs/reference/python-workflow-recipes.md, as it stands there."""
 import re
 import unittest
 from datetime import timedelta
@@ -8,7 +8,8 @@ from unittest import mock
 
 import stint
 
-GUIDE = Path(__file__).resolve().parents[3] / "docs" / "guides" / "workflows.md"
+PAGE = (Path(__file__).resolve().parents[3]
+        / "docs/reference/python-workflow-recipes.md")
 DAY = 86400
 OWN = ("book", "cancel", "send", "export_url", "bill", "ask_model",
        "create_machine", "delete_machine")
@@ -17,8 +18,8 @@ recipes = {"__name__": __name__, "stint": stint, "task": stint.task,
            "timedelta": timedelta,
            **{name: lambda *args, name=name: getattr(own, name)(*args)
               for name in OWN}}
-exec("\n".join(re.findall(r"```python\n(.*?)```", re.search(
-    r"## Recipes\n(.*?)\n## ", GUIDE.read_text(), re.S)[1], re.S)), recipes)
+exec("\n".join(re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.S)),
+     recipes)
 
 
 class Recipes(unittest.TestCase):
