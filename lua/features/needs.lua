@@ -97,10 +97,10 @@ end
 
 local function by_batch(w, name, now)
     local counts = redis.call('HGET', w.base .. keys.BATCHED, name)
-    if not counts or find(counts, UNWANTED, 1, true) then
+    if counts and batches.decode(counts).pending > 0 then
+        return 'NEEDED' -- A member may have come while the answer "unwanted" was on its way.
+    elseif not counts or find(counts, UNWANTED, 1, true) then
         return nil
-    elseif batches.decode(counts).pending > 0 then
-        return 'NEEDED'
     elseif dependencies.own_group(w.base) == batches.HOME then
         return by_home(w, name, now)
     end

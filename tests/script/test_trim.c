@@ -234,6 +234,19 @@ TEST(test_a_batch_needs_its_members)
     }
 }
 
+TEST(test_a_member_that_comes_late_outweighs_the_answer_of_the_batch)
+{
+    batch_queue("other", "m", "batch=b", "{\"batch\":\"b\"}");
+    flow_run("other", "m", "COMPLETED");
+    const char *head =
+        rules_text("0%s", ASK("join_batch", "other", "0", "batch=b"));
+    rules_group = "other";
+    EXPECT("", "queue_task", head, "late", "g", "+0", "", "batch=b",
+           "{\"batch\":\"b\"}");
+    EXPECT("1", "deliver", "unwanted", "@b", "main/@b", "-");
+    assert_true(stays("other", "m"));
+}
+
 TEST(test_a_client_needs_what_it_waits_for)
 {
     rules_queue("a", "");

@@ -52,7 +52,7 @@ sim_test(workflows_long --workflows --from 51 --seeds 450)
 
 # Seeds in which workers declare schedules, and are deployed and rolled back.
 sim_test(deployments --deployments --features fleet --seeds 40)
-sim_test(deployments_long --deployments --features fleet --from 41 --seeds 400)
+sim_test(deployments_long --deployments --from 41 --seeds 400)
 
 # Rare courses: a task is declared anew during the run that opens its breaker,
 # and a rollback brings back a task while it is refused for a cycle.
