@@ -163,12 +163,6 @@ bool rate_parse(const char *text, int64_t *count, double *per_s);
 /* Prints a message and a hint to --help; returns 2. */
 int usage_fail(const struct command *c, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-/* Refuses a single id that names another group than `group`, which may be NULL.
- * Returns -1 to go on, else the exit status. */
-int ids_group_check(const struct command *c, const char *group,
-                    const struct words *ids);
-/* Returns the group to pass with one id of a list: NULL if it names its own. */
-const char *id_group(const char *group, const char *id);
 /* Takes the spool from STINT_SPOOL, unless --spool was given. */
 void common_spool(struct common *common);
 /* Copies the common options to *o. Returns EXIT_DONE or the exit status. */

@@ -108,15 +108,3 @@ void task_ref_split(const char **group, const char **id,
     *group = room;
     *id += len + 1;
 }
-
-int task_ref_read(const char **group, const char **id,
-                  char room[static STINT_NAME_LEN + 1], struct stint_err *err)
-{
-    const char *given = *group;
-    task_ref_split(group, id, room);
-    if (given == NULL || strcmp(given, *group) == 0)
-        return 0;
-    return err_set(err, STINT_INVALID,
-                   "group: %.60s differs from the group in the id, %.60s",
-                   given, *group);
-}

@@ -13,13 +13,9 @@ int task_group_is_valid(const char *name, size_t len); /* A-Za-z0-9_.- */
 
 int task_ref_is_valid(const char *ref, size_t len); /* ID or GROUP/ID */
 /* If *id is GROUP/ID, copies the group to `room`, and points *group and *id to
- * the two names. So in a list of ids, *group is for those that name none. */
+ * the two names. */
 void task_ref_split(const char **group, const char **id,
                     char room[static STINT_NAME_LEN + 1]);
-/* The same in a call for one task. Its id may come from a stranger, so it fails
- * with INVALID if *group is given and the id names another. */
-int task_ref_read(const char **group, const char **id,
-                  char room[static STINT_NAME_LEN + 1], struct stint_err *err);
 
 /* Makes a UUIDv7 that sorts by time, to the microsecond, written as 26
  * characters of base 32: Redis keeps an id up to three times a task, so each

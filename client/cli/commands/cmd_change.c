@@ -166,8 +166,7 @@ static int change_named(stint *s, const struct common *common,
  * those that have passed while it was ended. */
 static void skipped_runs_warn(stint *s, const char *group, const char *id)
 {
-    struct stint_status *t =
-        stint_task_status(s, id_group(group, id), id, 0, NULL);
+    struct stint_status *t = stint_task_status(s, group, id, 0, NULL);
     int64_t since_ms = change_skips_runs_since(t, clock_wall_ms());
     char since[TIME_TEXT_LEN];
     if (since_ms != 0)
@@ -240,8 +239,7 @@ static int ids_check(const struct command *c, struct plan *p,
     p->m.filter.group = NULL;
     if (filter_is_given(&p->m.filter) || p->all || p->m.dry_run || p->m.yes)
         return usage_fail(c, "add --matching to choose tasks by filters");
-    return ids->n ? ids_group_check(c, p->group, ids)
-                  : usage_fail(c, "%s needs an ID", c->name);
+    return ids->n ? -1 : usage_fail(c, "%s needs an ID", c->name);
 }
 
 int cmd_change_run(const struct command *c, int argc, char **argv)

@@ -108,8 +108,7 @@ static double percent_last(const char *text)
 static double percent_ask(struct waited *w)
 {
     struct stint_err ignored = {0}; /* the wait itself will tell */
-    const char *id = w->ids->at[0];
-    struct stint_status *t = stint_task_status(w->s, id_group(w->group, id), id,
+    struct stint_status *t = stint_task_status(w->s, w->group, w->ids->at[0],
                                                STINT_WITH_OUTPUT, &ignored);
     double percent = t ? t->percent : -1;
     if (percent < 0 && t && t->output && !strcmp(t->status, "RUNNING"))
@@ -127,8 +126,7 @@ static void reason_ask(struct waited *w)
     size_t i = 0;
     while (w->ends[i][0])
         i++;
-    const char *id = w->ids->at[i];
-    if (stint_why(w->s, id_group(w->group, id), id, &why, &ignored))
+    if (stint_why(w->s, w->group, w->ids->at[i], &why, &ignored))
         return;
     snprintf(note, sizeof note, "%s%s%s", w->ids->n > 1 ? w->ids->at[i] : "",
              w->ids->n > 1 ? ": " : "", why.reason);
@@ -242,8 +240,6 @@ int cmd_wait_run(const struct command *c, int argc, char **argv)
     struct words *ids = &common.words;
     if (status < 0 && !ids->n)
         status = usage_fail(c, "wait needs an ID");
-    if (status < 0)
-        status = ids_group_check(c, group, ids);
     if (status < 0 && ids->n == 1 && !strcmp(ids->at[0], "-")) {
         ids = &read;
         int failed = ids_read(ids);

@@ -104,23 +104,6 @@ int usage_fail(const struct command *c, const char *format, ...)
     return EXIT_USAGE;
 }
 
-int ids_group_check(const struct command *c, const char *group,
-                    const struct words *ids)
-{
-    const char *id = ids->n == 1 ? ids->at[0] : "";
-    size_t len = strcspn(id, "/");
-    if (group == NULL || id[len] != '/' ||
-        (strlen(group) == len && !memcmp(group, id, len)))
-        return -1;
-    return usage_fail(c, "group: %s differs from the group in the id, %.*s",
-                      group, (int)len, id);
-}
-
-const char *id_group(const char *group, const char *id)
-{
-    return strchr(id, '/') ? NULL : group;
-}
-
 static bool option_store(const struct option_row *row, const char *value)
 {
     switch (row->kind) {

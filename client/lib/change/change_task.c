@@ -100,8 +100,7 @@ int change_order(struct stint *s, const struct change_order *order,
     if (s == NULL || id == NULL)
         return err_null(err, "s, id");
     group_name named;
-    if (task_ref_read(&group, &id, named, err))
-        return -1;
+    task_ref_split(&group, &id, named);
     int rc = change_once(s, order, group, id, word, err);
     if (rc && parts_look_again(s, group, err))
         rc = change_once(s, order, group, id, word, err);

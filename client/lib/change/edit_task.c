@@ -130,8 +130,7 @@ int stint_edit_task(stint *s, const char *group, const char *id,
     if (s == NULL || id == NULL || json == NULL)
         return err_null(err, "s, id, json");
     group_name named;
-    if (task_ref_read(&group, &e.id, named, err))
-        return -1;
+    task_ref_split(&group, &e.id, named);
     e.changes = task_edit_read(json, e.errors, err);
     if (e.changes == NULL)
         return -1;

@@ -235,9 +235,6 @@ int stint_requeue_from_step(stint *s, const char *group, const char *id,
     ERR_OWN(err);
     if (s == NULL || id == NULL || step == NULL || fn == NULL)
         return err_null(err, "s, id, step, fn");
-    group_name named;
-    if (task_ref_read(&group, &id, named, err))
-        return -1;
     if (!journal_name_is_valid(step, strlen(step)))
         return err_set(err, STINT_INVALID,
                        "from_step: must be the name of a step");

@@ -64,8 +64,7 @@ int stint_signal_named(stint *s, const char *group, const char *id,
     if (s == NULL || id == NULL)
         return err_null(err, "s, id");
     group_name named;
-    if (task_ref_read(&group, &id, named, err))
-        return -1;
+    task_ref_split(&group, &id, named);
     if (name != NULL &&
         (!journal_name_is_valid(name, strlen(name)) ||
          strlen(name) > STEP_NAME_BYTES_MAX || strchr(name, '#')))

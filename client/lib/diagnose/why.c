@@ -358,8 +358,7 @@ int stint_why(stint *s, const char *group, const char *id,
     if (s == NULL || id == NULL || why == NULL)
         return err_null(err, "s, id, why");
     group_name named;
-    if (task_ref_read(&group, &id, named, err))
-        return -1;
+    task_ref_split(&group, &id, named);
     int rc = why_look(s, group, id, why, err);
     if (rc && parts_look_again(s, group, err))
         rc = why_look(s, group, id, why, err);

@@ -292,9 +292,8 @@ int stint_events(stint *s, const struct stint_events_options *o,
     size_t n;
     if (sized_read(&full, o, "stint_events_options", err))
         return -1;
-    if (full.task_id != NULL &&
-        task_ref_read(&full.group, &full.task_id, named, err))
-        return -1;
+    if (full.task_id != NULL)
+        task_ref_split(&full.group, &full.task_id, named);
     if (options_read(&g, &full, err))
         return -1;
     g.s = s;

@@ -27,8 +27,7 @@ int stint_follow_task(stint *s, const char *group, const char *id,
         return err_null(err, "s, id, fn");
     struct watch w;
     group_name in, named;
-    if (task_ref_read(&group, &id, named, err))
-        return -1;
+    task_ref_split(&group, &id, named);
     watch_init(&w, s);
     w.follows = 1;
     w.ids[w.n++] = id;

@@ -327,8 +327,7 @@ static int graph_look(stint *s, const char *group, const char *id, size_t limit,
     if (g.limit > NODES_MAX)
         g.limit = NODES_MAX;
     group_name named;
-    if (task_ref_read(&group, &id, named, err))
-        return -1;
+    task_ref_split(&group, &id, named);
     if (!task_id_is_valid(id, strlen(id)))
         return err_set(err, STINT_NOT_FOUND, "there is no task %.128s", id);
     group_name *all = client_groups(s, &n_all, err); /* and their parts */

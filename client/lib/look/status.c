@@ -721,8 +721,7 @@ struct stint_status *stint_task_status(stint *s, const char *group,
         return NULL;
     }
     group_name named;
-    if (task_ref_read(&group, &id, named, err))
-        return NULL;
+    task_ref_split(&group, &id, named);
     struct stint_status *t = status_look(s, group, id, flags, err);
     if (t == NULL && parts_look_again(s, group, err))
         t = status_look(s, group, id, flags, err);

@@ -210,8 +210,7 @@ int stint_task_steps(stint *s, const char *group, const char *id,
         return err_null(err, "s, id, fn");
     struct journal j = {.fn = fn, .arg = arg};
     group_name named, part;
-    if (task_ref_read(&group, &id, named, err))
-        return -1;
+    task_ref_split(&group, &id, named);
     int rc = status_find(s, group, id, part, err);
     if (rc == 0)
         rc = pages_read(s, part, id, &j, err);
