@@ -123,7 +123,8 @@ def check_itself() -> None:
 
 def main() -> bool:
     root = pathlib.Path(sys.argv[1])
-    rooms = [row[0][0] for row in table((root / PAGE).read_text(), 'room')]
+    page = (root / PAGE).read_text()
+    rooms = [row[0][0] for row in table(page, 'room | holds')]
     check_itself()
     found = []
     for package in PACKAGES:
