@@ -13,6 +13,7 @@ from pathlib import Path
 REPLACED = (
     ("moduleOf", "optionalPackage"),
     ("../lib/id.js?again", "./driver.mjs?again"),  # any module will do
+    ("run.sleep('a', '1h')", "run.sleep('a', '1 hour')"),  # still no span
 )
 IMPORT = re.compile(r"import \{([^}]*)\} from '([./\w]*/lib/)\w+\.c?js';")
 EXPORTS = re.compile(r"^module\.exports = \{([^}]*)\};", re.M)
