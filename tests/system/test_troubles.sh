@@ -237,6 +237,26 @@ follow 'function checkout'
 until_true 60 "and ends the flood" are_called 0
 equal "a workflow that waits for a signal goes on" 1 "$(count --function checkout --kind paused)"
 
+# ---- A worker dies, and another takes its place ------------------------------------------
+
+pretend() { # NAME GROUP AGE_S LEFT_MS LEASE_MS: registers a worker that has a run
+    local record="{\"name\": \"$1\", \"groups\": [\"$2\"], \"status\": \"ACTIVE\", \"running\": 1,
+        \"started_ms\": $((($(date +%s) - $3) * 1000)), \"lease_ms\": $5}"
+    redis-cli -s "$tmp/s" FCALL stint_fleet_heartbeat 1 '{stint}' 1 0 "$1.x" "$record" "$4" "$2" >/dev/null
+}
+pretend gone ferry 7200 1 1800000 # Its lease of half an hour ends now.
+until_true 30 "a death is a trouble" has 'gone.*worker_dead'
+equal "a dead worker runs nothing" 0 \
+    "$("$STINT" workers --json | python3 -c 'import json, sys
+print(*(w["running"] for w in map(json.loads, sys.stdin) if w["shown"] == "gone"))')"
+pretend elder ferry 3600 600000 600000
+pretend stranger other 120 600000 600000
+pretend young ferry -600 600000 600000
+has 'gone.*worker_dead' || fail "an older worker, another group and a start do not end it"
+pretend young ferry 120 600000 600000
+lacks 'gone.*worker_dead' || fail "a new worker ends it"
+for name in gone elder stranger young; do pretend $name ferry 0 0 0; done
+
 # ---- Redis restarts --------------------------------------------------------------------
 
 kill "$second"

@@ -100,7 +100,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_WORKER_DEAD] = {"worker_dead", WARNING, "workers",
         "a worker has died",
         "worker {name} has died: its last heartbeat came {time} ago",
-        "look for the reason in its log. Its tasks go to any worker that serves their group, and Stint forgets it after an hour"},
+        "look for the reason in its log, and start a worker with the same groups. This ends when that one has run for a minute, or else after an hour. Its tasks go to any worker that serves their group"},
     [TROUBLE_RUNS_LOST] = {"runs_lost", WARNING, "workers",
         "a worker has lost its lease, and has given up runs",
         "worker {name} has lost its lease, and gave up a run {time} ago",

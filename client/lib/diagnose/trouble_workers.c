@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* The troubles of workers, and the loss of data that they have noticed. */
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include <jansson.h>
 
 #include "trouble.h"
 
@@ -16,6 +19,9 @@ enum {
 struct fleet {
     struct trouble_look *look;
     size_t n_dead;
+    /* For each list of groups, how many ms ago the youngest worker started that
+     * serves them and has outlived its start. */
+    json_t *youngest;
     int64_t data_lost_ms; /* the latest time that a live worker has noted */
 };
 
@@ -39,16 +45,20 @@ static void worker_tell(struct trouble_look *l,
     trouble_tell(l, &f);
 }
 
+static double age_of(const struct trouble_look *l,
+                     const struct stint_worker_status *w)
+{
+    /* started_ms is by the clock of its host. */
+    return (double)l->now_ms + (double)w->skew_ms - (double)w->started_ms;
+}
+
 /* Returns the worker's first trouble that is not part of a normal start, or NULL.
  * The sentence is that of worker/decide/rooms.c. */
 static const char *impairment_of(const struct trouble_look *l,
                                  const struct stint_worker_status *w)
 {
-    /* started_ms is by the clock of its host. */
-    double age_ms =
-        (double)l->now_ms + (double)w->skew_ms - (double)w->started_ms;
     for (int64_t i = 0; i < w->n_troubles; i++)
-        if (age_ms >= START_MS ||
+        if (age_of(l, w) >= START_MS ||
             strcmp(w->troubles[i], "it is still loading its tasks") != 0)
             return w->troubles[i];
     return NULL;
@@ -62,6 +72,28 @@ static int is_awaited(const struct trouble_look *l,
            w->heartbeat_age_ms > l->uptime_ms;
 }
 
+/* Returns the age in ms of the youngest worker with the same groups. */
+static double youngest_of(const struct fleet *fleet,
+                          const struct stint_worker_status *w)
+{
+    const json_t *age = json_object_get(fleet->youngest, w->groups);
+    return age != NULL ? json_real_value(age) : HUGE_VAL;
+}
+
+/* A death is a trouble until a worker that started later has taken the place. */
+static int death_judge(const struct stint_worker_status *w, void *arg)
+{
+    struct fleet *fleet = arg;
+    struct trouble_look *l = fleet->look;
+    if (strcmp(w->status, "DEAD") == 0 &&
+        youngest_of(fleet, w) > (double)w->heartbeat_age_ms)
+        worker_tell(l, w,
+                    (struct trouble_facts){TROUBLE_WORKER_DEAD,
+                                           .time_ms = w->heartbeat_age_ms,
+                                           .is_fading = is_awaited(l, w)});
+    return 0;
+}
+
 static int worker_judge(const struct stint_worker_status *w, void *arg)
 {
     struct fleet *fleet = arg;
@@ -70,12 +102,12 @@ static int worker_judge(const struct stint_worker_status *w, void *arg)
     if (strcmp(w->status, "DEAD") == 0) {
         fleet->n_dead++;
         l->n_awaited += (size_t)is_awaited(l, w);
-        worker_tell(l, w,
-                    (struct trouble_facts){TROUBLE_WORKER_DEAD,
-                                           .time_ms = w->heartbeat_age_ms,
-                                           .is_fading = is_awaited(l, w)});
         return 0;
     }
+    double age_ms = age_of(l, w);
+    /* Without memory for this, the death stays a trouble. */
+    if (age_ms >= START_MS && age_ms < youngest_of(fleet, w))
+        json_object_set_new(fleet->youngest, w->groups, json_real(age_ms));
     ++*(is_active ? &l->n_active : &l->n_resting);
     if (is_active && w->busy < w->concurrency)
         room_note(l, w->groups);
@@ -105,9 +137,13 @@ static int worker_judge(const struct stint_worker_status *w, void *arg)
 
 int trouble_look_workers(struct trouble_look *l)
 {
-    struct fleet fleet = {.look = l};
-    if (trouble_read_clock(l) ||
-        stint_workers(l->s, worker_judge, &fleet, l->err))
+    struct fleet fleet = {.look = l, .youngest = json_object()};
+    int failed =
+        trouble_read_clock(l) ||
+        stint_workers(l->s, worker_judge, &fleet, l->err) ||
+        (fleet.n_dead > 0 && stint_workers(l->s, death_judge, &fleet, l->err));
+    json_decref(fleet.youngest);
+    if (failed)
         return -1;
     const char *why = l->n_resting > 0
                           ? "all live workers are disabled or leaving"

@@ -179,6 +179,7 @@ static int worker_show(const struct worker_row *row, stint_workers_fn fn,
     const json_t *shown = json_object_get(o, "runs");
     char *runs = json_is_array(shown) ? json_write(shown, JSON_COMPACT) : NULL;
     failed |= json_is_array(shown) && runs == NULL;
+    const char *busy = json_object_get(o, "busy") ? "busy" : "running";
     const char *troubles[TROUBLES_MAX];
     struct stint_worker_status w = {
         .name = row->name,
@@ -187,7 +188,7 @@ static int worker_show(const struct worker_row *row, stint_workers_fn fn,
         .groups = groups.data != NULL ? groups.data : "",
         .status = dead ? "DEAD" : record_text(o, "status"),
         .concurrency = record_i64(o, "concurrency"),
-        .running = record_i64(o, "running"),
+        .running = dead ? 0 : record_i64(o, "running"),
         .version = record_text(o, "version"),
         .started_ms = record_i64(o, "started_ms"),
         .heartbeat_age_ms = age > 0 ? age : 0,
@@ -204,7 +205,7 @@ static int worker_show(const struct worker_row *row, stint_workers_fn fn,
         .reaper_calls = record_i64(o, "reaper_calls"),
         .rss_kb = record_i64(o, "rss_kb"),
         .runs = runs != NULL ? runs : "[]",
-        .busy = record_i64(o, json_object_get(o, "busy") ? "busy" : "running"),
+        .busy = dead ? 0 : record_i64(o, busy),
         .data_lost_ms = record_i64(o, "data_lost_ms"),
         .run_lost_ms = record_i64(o, "run_lost_ms"),
         .troubles = troubles,

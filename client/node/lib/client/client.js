@@ -71,12 +71,13 @@ function several(one, other, id) {
 
 // Makes a worker's row of its record. end: of its lease.
 function workerRow(name, end, o, nowMs) {
+    const isDead = end < nowMs;
     return {
         name, host: o.host ?? '', pid: o.pid ?? 0,
         groups: (o.groups ?? []).join(','),
-        status: end < nowMs ? 'DEAD' : o.status ?? '',
-        concurrency: o.concurrency ?? 0, running: o.running ?? 0,
-        busy: o.busy ?? o.running ?? 0,
+        status: isDead ? 'DEAD' : o.status ?? '',
+        concurrency: o.concurrency ?? 0, running: isDead ? 0 : o.running ?? 0,
+        busy: isDead ? 0 : o.busy ?? o.running ?? 0,
         version: o.version ?? '', release: releaseOf(name),
         started: o.started_ms ? timeWrite(o.started_ms) : null,
         heartbeat_age_ms: Math.max(0, nowMs - end + (o.lease_ms ?? 0)),

@@ -31,10 +31,12 @@ def _worker(name: str, left_ms: int, record: str) -> dict[str, Any]:
         o = dict(json.loads(record))
     except (TypeError, ValueError):
         o = {}
+    if left_ms < 0:
+        o.update(status="DEAD", running=0, busy=0)
     return {
         "name": name, "shown": o.get("name", ""),
         "release": release_of(name),
-        "status": "DEAD" if left_ms < 0 else o.get("status", ""),
+        "status": o.get("status", ""),
         **{key: o.get(key, "") for key in ("host", "version")},
         **{key: ",".join(o.get(key, ())) for key in ("groups", "functions")},
         **{key: o.get(key, 0) for key in _NUMBERS},
