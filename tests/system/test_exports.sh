@@ -55,7 +55,8 @@ task_is() { # WHAT, the cell limits, the cell start_time, a part of the task
 task_is "a key with blanks" 'db api/Müller & Söhne, mail/a' now '["db","api/Müller & Söhne","mail/a"]'
 equal "without a doubt" "" "$(grep warning <<<"$errout")"
 task_is "a name behind a key" 'api/Acme Corp' 46450.39583 '["api/Acme","Corp"]'
-contains "is named" "names two limits" "$errout"
+contains "is named" 'row.csv:2: warning: Corp is read as a limit of its own' "$errout"
+contains "with the remedy" '["api/Acme Corp"]' "$errout"
 contains "and so is a spreadsheet's number for a date" "seconds since 1970" "$errout"
 exits "a comma behind a key" 0 "$STINT" queue-task say --limit 'api/acme, db' --dry-run
 contains "is named" 'is read as ["api/acme, db"]' "$errout"

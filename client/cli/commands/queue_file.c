@@ -590,6 +590,9 @@ int queue_file_run(const struct common *common, const struct queue_file *f)
     b.seen = NULL;
     if (b.in.doubt)
         message("%s: warning: %s", b.name, b.in.doubt);
+    if (*b.in.cell_doubt)
+        message("%s:%zu: warning: %s", b.name, b.in.doubt_number,
+                b.in.cell_doubt);
     if (csv_head_has_index(&b.in.head))
         message("%s: warning: the first column has no name, so it is left out",
                 b.name);

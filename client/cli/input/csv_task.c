@@ -269,10 +269,12 @@ static json_t *flag_value(const char *text)
     return json_string(text);
 }
 
-/* Sets *doubt if a key of a limit may have been cut. */
-static json_t *list_value(const char *text, bool is_limit, const char **doubt)
+/* Fills an empty `doubt` if a key of a limit may have been cut. */
+static json_t *list_value(const char *text, bool is_limit,
+                          char doubt[static STINT_ERROR_LEN])
 {
     static const char between[] = ",; \t\n";
+    const char *cell = text;
     json_t *list = *text == '[' ? json_loads(text, 0, NULL) : NULL;
     if (list)
         return list;
@@ -281,10 +283,11 @@ static json_t *list_value(const char *text, bool is_limit, const char **doubt)
     for (text += strspn(text, between); *text; text += strspn(text, between)) {
         size_t len = item_len(text, between, is_limit);
         bool has_key = is_limit && memchr(text, '/', len);
-        if (follows_key && !has_key)
-            *doubt = "a cell such as api/Acme Corp names two limits, api/Acme "
-                     "and Corp; to have one key, write the cell as JSON: "
-                     "[\"api/Acme Corp\"]";
+        if (follows_key && !has_key && !*doubt)
+            snprintf(doubt, STINT_ERROR_LEN,
+                     "%.*s is read as a limit of its own; if it belongs to the "
+                     "key, write the cell as JSON: [\"%.100s\"]",
+                     (int)(len < 40 ? len : 40), text, cell);
         follows_key = has_key;
         json_t *word = json_stringn(text, len);
         if (!word) {
@@ -300,7 +303,8 @@ static json_t *list_value(const char *text, bool is_limit, const char **doubt)
 /* Returns the value of a cell, or NULL and *why. A value that is wrong for its
  * option stays text, so that the library refuses it by name. */
 static json_t *cell_value(const struct csv_column *col, const char *cell,
-                          const char **doubt, char why[static STINT_ERROR_LEN])
+                          char doubt[static STINT_ERROR_LEN],
+                          char why[static STINT_ERROR_LEN])
 {
     json_error_t error;
     json_t *value = NULL;
@@ -410,7 +414,7 @@ static const char *nameless_cause(const struct csv_head *h,
 }
 
 char *csv_task(const struct csv_head *h, const struct csv *row,
-               const char **doubt, struct stint_errors *errors)
+               char doubt[static STINT_ERROR_LEN], struct stint_errors *errors)
 {
     char why[STINT_ERROR_LEN];
     const char *cell = row->text;

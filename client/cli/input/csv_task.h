@@ -33,9 +33,9 @@ int csv_head_read(struct csv_head *h, const struct csv *row,
 void csv_head_free(struct csv_head *h);
 /* Returns the row as the JSON of a task, or of the vars in an export. The
  * caller frees it. Returns NULL if the row is empty, or if *errors tells what
- * is wrong with it. Sets *doubt to a sentence if a cell may be meant in another
- * way. */
+ * is wrong with it. If `doubt` is empty and a cell may be meant in another way,
+ * it gets a sentence that says so. */
 char *csv_task(const struct csv_head *h, const struct csv *row,
-               const char **doubt, struct stint_errors *errors);
+               char doubt[static STINT_ERROR_LEN], struct stint_errors *errors);
 
 #endif

@@ -224,7 +224,9 @@ static ssize_t csv_entry(struct entries *e)
         if (row_read(e, c) < 0)
             return -1;
         free(e->text);
-        e->text = csv_task(&e->head, &e->csv, &e->doubt, &e->errors);
+        if (!*e->cell_doubt)
+            e->doubt_number = e->number;
+        e->text = csv_task(&e->head, &e->csv, e->cell_doubt, &e->errors);
         e->len = e->text ? strlen(e->text) : 0;
         e->room = e->len;
         if (e->text || e->errors.n)

@@ -35,6 +35,9 @@ struct entries {
     struct csv_head head;
     /* A warning about the first row of an export, or NULL. */
     const char *doubt;
+    /* A warning about the first doubtful cell, or "", and its line. */
+    char cell_doubt[STINT_ERROR_LEN];
+    size_t doubt_number;
     /* What is wrong with a row. The text is empty then. */
     struct stint_errors errors;
     /* Why there are no more entries, or "" if the file has ended. */
