@@ -109,17 +109,11 @@ static const struct command *command_find(const char *name)
 
 static int command_unknown(const char *name)
 {
-    const struct command *best = NULL;
-    size_t least = 4;
-    for (size_t i = 0; i < COMMANDS; i++) {
-        size_t d = word_distance(name, commands[i].name);
-        if (d < least) {
-            least = d;
-            best = &commands[i];
-        }
-    }
-    if (best)
-        message("unknown command %s; did you mean %s?", name, best->name);
+    struct word_nearest near = {.word = name};
+    for (size_t i = 0; i < COMMANDS; i++)
+        word_offer(&near, commands[i].name, sizeof near.best);
+    if (*near.best)
+        message("unknown command %s; did you mean %s?", name, near.best);
     else
         message("unknown command %s; see stint --help", name);
     return EXIT_USAGE;

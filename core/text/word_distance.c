@@ -1,10 +1,33 @@
 /* SPDX-License-Identifier: MIT */
 #include "word_distance.h"
 
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
 #include <stint/stint.h>
+
+/* clang-format off */
+/* begin generated: synonyms */
+/* Pairs of schema/synonyms.toml: " other=own ", without underscores. */
+static const char synonyms[] =
+    " kwargs=vars taskid=id jobid=id name=taskname shadow=taskname "
+    "queue=groupname routingkey=groupname queue=group queues=group "
+    "routingkey=group countdown=starttime eta=starttime delay=starttime "
+    "startdate=starttime expires=stoptime enddate=stoptime "
+    "timelimit=timeout softtimelimit=timeout every=period "
+    "repeatevery=period runevery=period crontab=cronline pattern=cronline "
+    "schedule=cronline tz=timezone retries=retryfailed "
+    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryfailed "
+    "defaultretrydelay=retrydelay backoff=retrybackoff "
+    "retrybackoffmax=retrymaxdelay resultexpires=resultttl "
+    "removeoncomplete=resultttl removeonfail=resultttl "
+    "ignoreresult=discardresults ratelimit=limits limiter=limits "
+    "deduplication=unique concurrency=running max=running duration=per "
+    "since=from add=queuetask enqueue=queuetask call=queuetask "
+    "revoke=stoptask cancel=stoptask remove=deletetask retry=requeuetask ";
+/* end generated: synonyms */
+/* clang-format on */
 
 size_t word_distance(const char *a, const char *b)
 {
@@ -31,6 +54,17 @@ size_t word_distance(const char *a, const char *b)
     return row[n];
 }
 
+static bool is_synonym(const char *word, const char *name)
+{
+    char pair[128], *end = pair;
+    snprintf(pair, sizeof pair, " %s=%s ", word, name);
+    for (const char *at = pair; *at != '\0'; at++)
+        if (*at != '_' && *at != '-')
+            *end++ = *at;
+    *end = '\0';
+    return strstr(synonyms, pair) != NULL;
+}
+
 void word_offer(struct word_nearest *n, const char *known, size_t len)
 {
     char word[33], name[sizeof n->best];
@@ -41,9 +75,9 @@ void word_offer(struct word_nearest *n, const char *known, size_t len)
         if (*at >= 'A' && *at <= 'Z')
             *at = (char)(*at - 'A' + 'a');
     size_t n_word = strlen(word);
-    size_t distance = n_word >= 3 && strncmp(word, name, n_word) == 0
-                          ? 0
-                          : word_distance(word, name);
+    bool is_meant = (n_word >= 3 && strncmp(word, name, n_word) == 0) ||
+                    is_synonym(word, name);
+    size_t distance = is_meant ? 0 : word_distance(word, name);
     if (distance <= (n_word + 2) / 3 &&
         (n->best[0] == '\0' || distance < n->distance)) {
         memcpy(n->best, name, strlen(name) + 1);

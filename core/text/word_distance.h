@@ -10,8 +10,9 @@ size_t word_distance(const char *a, const char *b);
 
 /* Looks for the known name that is nearest to an unknown one. Set `word`, zero
  * the rest, and offer each known name. A name is near if it begins with the word,
- * or differs in about a third of it. Of equally near ones, the first wins. A name
- * that is not near would mislead: "repeats" does not mean "retries". */
+ * if it differs in about a third of it, or if schema/synonyms.toml says that the
+ * word means it. Of equally near ones, the first wins. A name that is not near
+ * would mislead. */
 struct word_nearest {
     const char *word; /* borrowed */
     char best[64];    /* "": none is near */

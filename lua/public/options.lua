@@ -150,4 +150,22 @@ options.STATS_REPLY = {
     'idle'
 }
 
+-- Pairs of schema/synonyms.toml: " other=own ", without underscores.
+options.SYNONYMS =
+    " kwargs=vars taskid=id jobid=id name=taskname shadow=taskname " ..
+    "queue=groupname routingkey=groupname queue=group queues=group " ..
+    "routingkey=group countdown=starttime eta=starttime delay=starttime " ..
+    "startdate=starttime expires=stoptime enddate=stoptime " ..
+    "timelimit=timeout softtimelimit=timeout every=period " ..
+    "repeatevery=period runevery=period crontab=cronline pattern=cronline " ..
+    "schedule=cronline tz=timezone retries=retryfailed " ..
+    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryfailed " ..
+    "defaultretrydelay=retrydelay backoff=retrybackoff " ..
+    "retrybackoffmax=retrymaxdelay resultexpires=resultttl " ..
+    "removeoncomplete=resultttl removeonfail=resultttl " ..
+    "ignoreresult=discardresults ratelimit=limits limiter=limits " ..
+    "deduplication=unique concurrency=running max=running duration=per " ..
+    "since=from add=queuetask enqueue=queuetask call=queuetask " ..
+    "revoke=stoptask cancel=stoptask remove=deletetask retry=requeuetask "
+
 return options

@@ -175,7 +175,10 @@ end
 local function nearest(name)
     local lower, best, least = string.lower(name), nil, floor((#name + 2) / 3) + 1
     for _, known in ipairs(options.NAMES) do
-        local d = #name >= 3 and sub(known, 1, #name) == lower and 0 or distance(lower, known)
+        local pair = string.gsub(format(' %s=%s ', lower, known), '[_-]', '')
+        local is_meant = #name >= 3 and sub(known, 1, #name) == lower
+                         or string.find(options.SYNONYMS, pair, 1, true)
+        local d = is_meant and 0 or distance(lower, known)
         if d < least then
             best, least = known, d
         end

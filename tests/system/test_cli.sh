@@ -20,6 +20,12 @@ contains "it is named" frobnicate "$errout"
 equal "nothing on stdout" "" "$out"
 exits "a word near one" 2 "$STINT" qeue-task
 contains "what is meant" "did you mean queue-task?" "$errout"
+exits "a command of Celery" 2 "$STINT" revoke 1
+contains "gets ours" "did you mean stop-task?" "$errout"
+exits "an option of Celery" 2 "$STINT" queue-task f --max-retries 3
+contains "gets ours" "the nearest is --retry-failed" "$errout"
+exits "an option of BullMQ" 2 "$STINT" limit api --concurrency 3
+contains "gets ours" "the nearest is --running" "$errout"
 exits "unknown option" 2 "$STINT" queue-task hello --colour red
 contains "it is named" colour "$errout"
 exits "unknown option of list" 2 "$STINT" list --frobnicate

@@ -163,7 +163,8 @@ INTRODUCTION = '''\
 A call means the same on the command line, over HTTP, in Python and in Node.js.
 
 - An unknown argument is refused, and the message names the nearest one if
-  any is near.
+  any is near. For a word of Celery or BullMQ, such as `countdown` or
+  `attempts`, it names Stint's word.
 - `None` and `null` mean that an argument is not given. Only as the `limit` of
   a list in Python and Node.js do they mean all.
 - An action on many tasks needs a filter. The empty filter means every task: it

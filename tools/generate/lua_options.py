@@ -8,6 +8,7 @@ import limits
 import options
 import prose
 import status
+import synonyms
 import verbs
 from source import Source
 
@@ -75,4 +76,6 @@ def write(source: Source) -> str:
         f'options.COUNTS = {{{counts}}}\n',
         names('STATS_REPLY', "The reply of stats, after Redis's time.",
               [name.lower() for name in stats.reply_positions()]),
+        f'-- {synonyms.COMMENT}\n'
+        f'options.SYNONYMS =\n{synonyms.literals(source, " ..")}\n',
         'return options\n'])

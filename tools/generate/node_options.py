@@ -6,6 +6,7 @@ import limits
 import options
 import prose
 import status
+import synonyms
 from options import Option
 from source import Source
 
@@ -61,6 +62,9 @@ const ANNOUNCED = {json.dumps(announced)};
 const SHOWN = {json.dumps([o.name for o in every if o.is_shown])};
 // The counts of a status, and their keys in a state record.
 const COUNTS = {json.dumps(counts)};
+// {synonyms.COMMENT}
+const SYNONYMS =
+{synonyms.literals(source, " +")};
 '''
 
 

@@ -30,13 +30,14 @@ import python_options
 import python_verbs
 import queued
 import reasons
+import synonyms
 import web_actions
 import web_options
 from node_module import commonjs
 from output import Output
 
 OUTPUTS: list[Output] = [
-    # From options.toml, record.toml and status.toml:
+    # From options.toml, record.toml, status.toml and synonyms.toml:
     Output('lua/base/fields.lua', lua_fields.write),
     Output('lua/public/options.lua', lua_options.write),
     Output('core/task/option_table.c', c_options.tables),
@@ -61,6 +62,7 @@ OUTPUTS: list[Output] = [
     Output('docs/reference/options.md', docs_options.options_page),
     Output('docs/reference/status.md', docs_options.status_page),
     Output('docs/keys.md', docs_options.record_tables, 'record'),
+    Output('core/text/word_distance.c', synonyms.for_c, 'synonyms'),
 
     # From queued.toml:
     Output('lua/task/kind.lua', queued.for_lua, 'kind'),

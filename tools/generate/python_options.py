@@ -4,6 +4,7 @@ import limits
 import options
 import prose
 import status
+import synonyms
 from options import Option
 from source import Source
 
@@ -82,6 +83,9 @@ ANNOUNCED = {announced!r}
 SHOWN = {tuple(o.name for o in every if o.is_shown)!r}
 # The counts of a status, and their keys in a state record.
 COUNTS = {counts!r}
+# {synonyms.COMMENT}
+SYNONYMS = (
+{synonyms.literals(source, "")})
 '''
 
 

@@ -104,6 +104,23 @@ const ANNOUNCED = [["cronline", "cron"], ["caller", "caller"], ["limits", "limit
 const SHOWN = ["timeout", "repeats", "period", "prevent_drift", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled", "result_ttl", "discard_results", "cronline", "timezone", "max_crashes", "depends_on", "on_dependency", "broadcast", "sync_output", "durability", "tags", "traceparent", "missed", "batch", "after_batch", "on_failure", "limits", "unique", "unique_for", "on_duplicate", "caller", "detached"];
 // The counts of a status, and their keys in a state record.
 const COUNTS = [["times_run", "run"], ["times_failed", "failed"]];
+// Pairs of schema/synonyms.toml: " other=own ", without underscores.
+const SYNONYMS =
+    " kwargs=vars taskid=id jobid=id name=taskname shadow=taskname " +
+    "queue=groupname routingkey=groupname queue=group queues=group " +
+    "routingkey=group countdown=starttime eta=starttime delay=starttime " +
+    "startdate=starttime expires=stoptime enddate=stoptime " +
+    "timelimit=timeout softtimelimit=timeout every=period " +
+    "repeatevery=period runevery=period crontab=cronline pattern=cronline " +
+    "schedule=cronline tz=timezone retries=retryfailed " +
+    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryfailed " +
+    "defaultretrydelay=retrydelay backoff=retrybackoff " +
+    "retrybackoffmax=retrymaxdelay resultexpires=resultttl " +
+    "removeoncomplete=resultttl removeonfail=resultttl " +
+    "ignoreresult=discardresults ratelimit=limits limiter=limits " +
+    "deduplication=unique concurrency=running max=running duration=per " +
+    "since=from add=queuetask enqueue=queuetask call=queuetask " +
+    "revoke=stoptask cancel=stoptask remove=deletetask retry=requeuetask ";
 
 module.exports = {ANNOUNCED, ARGS_BYTES_MAX, CALL_DEADLINE_MS, CHUNK_BYTES_MAX, CHUNK_NAMES_MAX,
                   CHUNK_PARENTS_MAX, CHUNK_TASKS_MAX, CHUNK_TIED_MAX, CONTEXT_BYTES_MAX, COUNTS,
@@ -112,5 +129,5 @@ module.exports = {ANNOUNCED, ARGS_BYTES_MAX, CALL_DEADLINE_MS, CHUNK_BYTES_MAX, 
                   JSON_DEPTH_MAX, KEYRING_MAX, KEY_BYTES_MAX, LONG_S, MAP_CHILDREN_MAX, NEEDS,
                   OUTPUT_BYTES_MAX, PARTS_MAX, RESULT_BYTES_MAX, SCRIPT_LIBRARY, SEAL_BYTES_MAX,
                   SEAL_PLAIN_BYTES, SHOWN, SIGNAL_BYTES_MAX, STATE_BYTES_MAX, STEP_CHILDREN_MAX,
-                  STEP_NAME_BYTES_MAX, STEP_VALUE_BYTES_MAX, STORED, TAGS_MAX, TASK_LIMITS_MAX,
-                  TEN_YEARS_S, WORD_BYTES_MAX};
+                  STEP_NAME_BYTES_MAX, STEP_VALUE_BYTES_MAX, STORED, SYNONYMS, TAGS_MAX,
+                  TASK_LIMITS_MAX, TEN_YEARS_S, WORD_BYTES_MAX};

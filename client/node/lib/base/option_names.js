@@ -2,6 +2,7 @@
 // The names of options. `group_name` is another name of `group`.
 'use strict';
 const {StintError} = require('./errors.js');
+const {SYNONYMS} = require('./generated.js');
 
 // An option of this package: the arguments that make a task's unique key.
 const UNIQUE_ARGS = Symbol('unique arguments');
@@ -37,8 +38,9 @@ function distance(a, b) {
  * @param {string} name @param {string[]} known */
 function unknownName(name, known) {
     const word = name.slice(0, 32).toLowerCase();
-    const far = known.map((one) =>
-        word.length >= 3 && one.startsWith(word) ? 0 : distance(word, one));
+    const isMeant = (/** @type {string} */ one) => (word.length >= 3 && one.startsWith(word)) ||
+        SYNONYMS.includes(` ${word}=${one} `.replace(/[_-]/g, ''));
+    const far = known.map((one) => isMeant(one) ? 0 : distance(word, one));
     const least = Math.min(...far);
     return least <= (word.length + 2) / 3
         ? `unknown option; the nearest is ${known[far.indexOf(least)]}` : 'unknown option';

@@ -7,6 +7,7 @@ from functools import cached_property
 from typing import Any
 
 from . import stored_error
+from .generated import SYNONYMS
 
 _CAUSE = vars(BaseException)["__cause__"]
 
@@ -186,12 +187,17 @@ def _distance(a: str, b: str) -> int:
     return row[-1]
 
 
+def _is_meant(word: str, name: str) -> bool:
+    return (len(word) >= 3 and name.startswith(word)) or \
+        f" {word}={name} ".replace("_", "").replace("-", "") in SYNONYMS
+
+
 def unknown_name(name: object, known: Iterable[str]) -> str:
     """Returns the sentence that refuses an unknown option.
     core/text/word_distance.h says which names are near."""
     word = str(name)[:32].lower()
-    far = {one: 0 if len(word) >= 3 and one.startswith(word)
-           else _distance(word, one) for one in known}
+    far = {one: 0 if _is_meant(word, one) else _distance(word, one)
+           for one in known}
     nearest = min(far, key=far.__getitem__, default="")
     if nearest and far[nearest] <= (len(word) + 2) // 3:
         return "unknown option; the nearest is " + nearest

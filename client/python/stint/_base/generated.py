@@ -109,3 +109,20 @@ ANNOUNCED = {'cronline': 'cron', 'caller': 'caller', 'limits': 'limit', 'after_b
 SHOWN = ('timeout', 'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results', 'cronline', 'timezone', 'max_crashes', 'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability', 'tags', 'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique', 'unique_for', 'on_duplicate', 'caller', 'detached')
 # The counts of a status, and their keys in a state record.
 COUNTS = {'times_run': 'run', 'times_failed': 'failed'}
+# Pairs of schema/synonyms.toml: " other=own ", without underscores.
+SYNONYMS = (
+    " kwargs=vars taskid=id jobid=id name=taskname shadow=taskname "
+    "queue=groupname routingkey=groupname queue=group queues=group "
+    "routingkey=group countdown=starttime eta=starttime delay=starttime "
+    "startdate=starttime expires=stoptime enddate=stoptime "
+    "timelimit=timeout softtimelimit=timeout every=period "
+    "repeatevery=period runevery=period crontab=cronline pattern=cronline "
+    "schedule=cronline tz=timezone retries=retryfailed "
+    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryfailed "
+    "defaultretrydelay=retrydelay backoff=retrybackoff "
+    "retrybackoffmax=retrymaxdelay resultexpires=resultttl "
+    "removeoncomplete=resultttl removeonfail=resultttl "
+    "ignoreresult=discardresults ratelimit=limits limiter=limits "
+    "deduplication=unique concurrency=running max=running duration=per "
+    "since=from add=queuetask enqueue=queuetask call=queuetask "
+    "revoke=stoptask cancel=stoptask remove=deletetask retry=requeuetask ")
