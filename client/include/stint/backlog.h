@@ -21,8 +21,8 @@ struct stint_late {
      * group's pause), "function" (a worker that can run them), "breaker",
      * "limit" or "parent". */
     const char *reason;
-    /* "" for all tasks of the reason. Otherwise a function, the NAME of a limit
-     * with all its keys, or NAME/KEY. */
+    /* This is "" in the row that counts all tasks of the reason. Otherwise it
+     * is a function, the NAME of a limit with all its keys, or NAME/KEY. */
     const char *name;
     int64_t tasks;
     /* How long the oldest of them has been due. */
@@ -39,13 +39,14 @@ struct stint_late {
 typedef int (*stint_late_fn)(const struct stint_late *l, void *arg);
 
 /* Calls `fn` for the total of each reason that holds tasks of a group. After a
- * total come the functions or limits that hold most tasks, or hold them longest,
- * the largest first. An open breaker has a row even if it holds no task.
- * If over 200 tasks of a part wait for a free worker or the end of a pause, their
- * functions get rows, too. These numbers are estimated from a sample of 200.
+ * total come the functions or limits that hold most tasks, or hold them
+ * longest, the largest first. An open breaker has a row even if it holds no
+ * task. If over 200 tasks of one part of the group wait for a free worker or
+ * the end of a pause, their functions get rows, too. These numbers are
+ * estimated from a sample of 200.
  *
- * The time that this takes does not grow with the number of tasks or keys. If
- * `group` is NULL, it looks at every group, as stint_stats does.
+ * The call's time does not grow with the number of tasks or keys. If `group` is
+ * NULL, it looks at every group, as stint_stats does.
  *
  * Errors: INVALID. */
 STINT_API STINT_CHECKED int stint_backlog(stint *s, const char *group,

@@ -30,8 +30,8 @@ struct stint_options {
     const char *spool;
     /* The most that the files of the spool may take. 0 means 64 MiB. */
     int64_t spool_max_bytes;
-    /* The `method` with which declarations stand in the audit log, up to 15
-     * bytes. NULL means "C". With "", the library records none. */
+    /* The `method` that the audit log shows for declarations, in up to 15
+     * bytes. NULL means "C". With "", the library logs no declarations. */
     const char *audit_as;
 };
 #define STINT_OPTIONS_INIT {sizeof(struct stint_options), 0, 0, 0, 0, 0, 0}
@@ -75,7 +75,8 @@ struct stint_task_options {
     const char *start_time;
     /* The task does not start after this time. */
     const char *stop_time;
-    /* How long a run may take. 60 leaves it to the function; 60.0001 is 60. */
+    /* How long a run may take. With the default, 60, the function's own timeout
+     * applies if it has one. To insist on 60 s, pass 60.0001. */
     double timeout_s;
     /* The number of successful runs; 0 means without end. The default, -1,
      * means 1, or 0 with a cronline. */
@@ -123,8 +124,8 @@ struct stint_task_options {
      * its disk ("2"), also on a replica ("3"), or on N replicas ("replicas=N").
      * It fails with INVALID if Redis is not set up for that. */
     const char *durability;
-    /* Up to 16 words to find the task by, as a JSON array. Each has 1 to 64 of
-     * A-Za-z0-9_.:/-. */
+    /* Up to 16 words to find the task by, as a JSON array. Each has 1 to 64
+     * characters of A-Za-z0-9_.:/-. */
     const char *tags;
     /* The W3C Trace Context of the caller. */
     const char *traceparent;
@@ -135,9 +136,9 @@ struct stint_task_options {
     /* Up to three limits, each NAME or NAME/KEY, as a JSON array. See
      * stint_set_limit. */
     const char *limits;
-    /* A unique key of any text, of up to 512 bytes. No other task with
-     * this key is queued until this one has ended. With "", Stint makes the key
-     * of function, args and vars. */
+    /* A unique key of any text, of up to 512 bytes. No other task with this key
+     * is queued until this one has ended. With "", Stint makes the key from
+     * function, args and vars. */
     const char *unique;
     /* If it is not 0, the task owns its key for this long, whether it has ended
      * or not. */
@@ -153,8 +154,8 @@ struct stint_task_options {
     const char *batch;
     /* The batch that the task waits for. */
     const char *after_batch;
-    /* The workflow of which the task is a child, as PART/ID@LIFE. The worker
-     * gives this word to a workflow that opens a call. */
+    /* The workflow that has called this task, as PART/ID@LIFE. A workflow gets
+     * this text from its worker when it opens a call. */
     const char *caller;
     /* If it is not 0, the task goes on when its caller is stopped. */
     int detached;
@@ -315,7 +316,7 @@ struct stint_spool_status {
     uint64_t n_tasks;
     /* The calls that have queued them. */
     uint64_t n_calls;
-    /* Those of the tasks that may be in Redis already. */
+    /* How many of the tasks may be in Redis already. */
     uint64_t n_unsure;
     /* The size of all files. */
     uint64_t bytes;
@@ -420,7 +421,7 @@ struct stint_status {
     /* The progress that a RUNNING task has reported, or -1. A workflow keeps
      * it between its runs. */
     double percent;
-    /* The text that it has reported with that, or NULL. */
+    /* The text that the task has reported with its progress, or NULL. */
     const char *progress;
     /* A JSON array. */
     const char *tags;
@@ -443,9 +444,10 @@ struct stint_status {
     const char *options;
     /* "next" or "end". */
     const char *on_failure;
-    /* Why something cannot be decrypted, or NULL. Such args and vars are
-     * "null", and such texts of runs are NULL. With STINT_WITH_OUTPUT, this
-     * also covers the saved state and the signals that the task keeps. */
+    /* Why a part of the task cannot be decrypted, or NULL. Args and vars that
+     * cannot be decrypted are "null", and such texts of runs are NULL. With
+     * STINT_WITH_OUTPUT, this also covers the saved state and the signals that
+     * the task keeps. */
     const char *locked;
     /* With STINT_WITH_OUTPUT, the saved state as JSON, or NULL. */
     const char *state;
@@ -602,7 +604,7 @@ STINT_API STINT_CHECKED int stint_search(stint *s,
                                          char **cursor, uint64_t *scanned,
                                          struct stint_err *err);
 
-/* Receives a number of QUEUED tasks of one kind. */
+/* Receives the number of QUEUED tasks of one kind. */
 typedef void (*stint_kind_fn)(const char *kind, int64_t tasks, void *arg);
 
 /* Counts the QUEUED tasks of a group, or of all groups if `group` is NULL, and
@@ -610,9 +612,9 @@ typedef void (*stint_kind_fn)(const char *kind, int64_t tasks, void *arg);
  *
  * In each queue, it looks at the 20,000 tasks that are due last. It counts the
  * others by their queue and their time alone, so that a retry among them counts
- * as "due" or "later". After 100,000 tasks of a group it looks at none, and after
- * about 20,000 queues it stops. In these cases it sets *complete to 0. `complete`
- * may be NULL.
+ * as "due" or "later". Once it has looked at 100,000 tasks of a group, it
+ * counts all further ones in that way. It stops after about 20,000 queues. In
+ * these cases it sets *complete to 0. `complete` may be NULL.
  *
  * Errors: those of stint_stats. `fn` still gets what was counted. */
 STINT_API STINT_CHECKED int stint_kinds(stint *s, const char *group,
@@ -708,9 +710,9 @@ struct stint_requeued {
     int runs_once;
     /* Why it was refused, or NULL if it is requeued. */
     const struct stint_err *why;
-    /* The name of a failed step that the workflow does not try again, because a
-     * later step may have undone the work, or NULL. stint_requeue_from_step
-     * tries it again. */
+    /* The name of a failed step that the workflow does not try again, or NULL.
+     * The failure is kept because a later step may have undone the work.
+     * stint_requeue_from_step tries the step again. */
     const char *kept_failure;
 };
 
@@ -831,9 +833,9 @@ struct stint_act_options {
     /* With 1, the call only counts. */
     int dry_run;
     /* The most tasks that one call changes. 0 means 500, which is also the
-     * maximum. "requeue" adds their ancestors that fit the filter. If it meets
-     * tasks with limits, it takes up to 10,000, and queues them in their old
-     * order. */
+     * maximum. "requeue" may exceed it in two ways. It adds the ancestors of
+     * these tasks that fit the filter. And if it meets tasks with limits, it
+     * takes up to 10,000, and queues them in their old order. */
     size_t limit;
     /* Where to continue, or NULL for the first call. */
     const char *cursor;
@@ -860,15 +862,18 @@ struct stint_act_options {
 /* The counts of one call of stint_act. Initialize it with STINT_ACTED_INIT. */
 struct stint_acted {
     size_t size;
-    /* The tasks that fit, those that were changed (0 in a dry run), and those
-     * that were not, because another client was quicker or their status forbids
+    /* `matched` counts the tasks that fit. `done` counts those that were
+     * changed, and is 0 in a dry run. `failed` counts those that were not
+     * changed, because another client was quicker or their status forbids
      * it. */
     uint64_t matched, done, failed;
     /* The tasks that the call has looked at. */
     uint64_t scanned;
-    /* If the filter of "delete" names a status, ended tasks stay while a dependent
-     * task, a workflow, a batch or a waiting client needs them. If it names a kind,
-     * needed QUEUED tasks stay. They count only here. */
+    /* The tasks that "delete" has kept because something needs them. They are
+     * not in the other counts. If the filter names a status, an ended task
+     * stays while a dependent task, a workflow, a batch or a waiting client
+     * needs it. If the filter names a kind, QUEUED tasks that are needed
+     * stay. */
     uint64_t needed;
 };
 #define STINT_ACTED_INIT {sizeof(struct stint_acted), 0, 0, 0, 0, 0}
@@ -881,8 +886,9 @@ struct stint_acted {
  * It sets *cursor as stint_search does. Call it again with that cursor until it
  * is NULL. By then it has reached every task that fitted the whole time, even
  * one that moved, and has changed none twice. With "stop" and "delete", no task
- * that fits runs or fails because another one was changed first. A call that
- * only prepares this, or that looks for moved tasks, may match nothing.
+ * that fits runs or fails because another one was changed first. A call may
+ * match nothing because it only prepares the tasks for that guarantee, or looks
+ * for tasks that have moved.
  *
  * Errors: INVALID (an option is wrong, a filter is "", or the action does not
  * apply to the statuses of the filter), and those of the action. After an
@@ -923,8 +929,8 @@ struct stint_graph_node {
     size_t n_parents;
     /* Each parent as GROUP/ID. */
     const char *const *parents;
-    /* 1 for the task that stint_why names as the first cause of the wait of the
-     * task that you have asked for. */
+    /* 1 if this task is the first cause that stint_why names for the wait of
+     * the task whose graph you have asked for. */
     int is_first_cause;
 };
 
@@ -980,11 +986,11 @@ struct stint_worker_status {
     int64_t calls, calls_us;
     /* The tasks that it has expired, recovered or removed as the reaper. */
     int64_t reaped;
-    /* Those of the calls that it has made as the reaper. */
+    /* How many of `calls` it has made as the reaper. */
     int64_t reaper_calls;
     /* The memory that its process uses now. */
     int64_t rss_kb;
-    /* Its up to 20 longest runs, as a JSON array of objects with "id",
+    /* Its longest runs, at most 20, as a JSON array of objects with "id",
      * "function" and "since" (RFC 3339). */
     const char *runs;
     /* What keeps it from doing all of its work, as sentences such as "it cannot
@@ -1073,7 +1079,8 @@ struct stint_stats {
     /* The same as oldest_due_ms, but only for the tasks that are counted in
      * `due`, which any worker may take. */
     int64_t oldest_ready_ms;
-    /* The breakers that are open, in the part of the group that has most. */
+    /* The number of open breakers. For a group in parts, it is the highest
+     * number that one part has. */
     int64_t breakers_open;
     /* The runs that have ever failed or timed out, whether or not a retry
      * followed. A task that has failed without a run counts as one. */
@@ -1131,8 +1138,8 @@ struct stint_limit_options {
     int64_t rate;
     /* The window of `rate`, up to 31 days. */
     double per_s;
-    /* How many of `rate` may start at once. The others are spread over the
-     * window. */
+    /* How many of the `rate` tasks may start at once. The others are spread
+     * over the window. */
     int64_t burst;
     /* How many tasks may wait. Queueing more fails with STATE. */
     int64_t waiting;
@@ -1179,8 +1186,8 @@ STINT_API STINT_CHECKED int stint_limits(stint *s, const char *group,
                                          const char *limit, stint_limit_fn fn,
                                          void *arg, struct stint_err *err);
 
-/* A limit that tasks of `group` have named within the last day, and that
- * restricts nothing because it has no settings there. It has settings in the
+/* A limit that restricts nothing because it is set in the wrong group. Tasks of
+ * `group` have named it within the last day, but it has settings only in the
  * group `set_in`. */
 struct stint_stray_limit {
     const char *name, *group, *set_in;
@@ -1321,7 +1328,7 @@ struct stint_repair_options {
     /* It receives the number of checked tasks from time to time, and may be
      * NULL. */
     void (*on_step)(uint64_t checked, void *arg);
-    /* It is passed to both. */
+    /* It is passed to on_fault and on_step. */
     void *arg;
 };
 #define STINT_REPAIR_OPTIONS_INIT                                              \

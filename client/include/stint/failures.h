@@ -21,7 +21,7 @@ extern "C" {
 #define STINT_FAILURE_DAYS 14
 
 /* The tasks of one function that have failed with the same error. To find them,
- * search for `function` and `error_digest`, and for the kind "retrying" to find
+ * search for `function` and `error_digest`. Add the kind "retrying" to find
  * those that wait for a retry. */
 struct stint_failure {
     size_t size;
@@ -47,8 +47,8 @@ struct stint_failure {
     const char *first_release;
     /* How many of `count` are tasks that are being retried. */
     int64_t retrying;
-    /* The failed runs of all of them. The earlier runs of a task count for the
-     * error of its last one. */
+    /* The failed runs of all these tasks. A task's earlier runs count in the
+     * row for the error of its last run. */
     int64_t failed_runs;
 };
 
@@ -59,10 +59,10 @@ typedef int (*stint_failure_fn)(const struct stint_failure *f, void *arg);
  * largest first. It ignores o->limit and o->cursor. With o->status, it leaves
  * out the tasks that are being retried.
  *
- * It looks at no more than o->scan ended tasks, where 0 means 100,000, and at
- * as many due ones and later ones. Each of these searches stops after 3 s,
- * unless o->scan is SIZE_MAX. It sets *complete to 0 if one of these
- * bounds has left tasks out.
+ * It searches the ended tasks, the due ones and those that are due later, and
+ * looks at no more than o->scan of each. 0 means 100,000. Each of these
+ * searches stops after 3 s, unless o->scan is SIZE_MAX. It sets *complete to 0
+ * if one of these bounds has left tasks out.
  *
  * Errors: those of stint_search. `fn` still gets the rows that were found. */
 STINT_API STINT_CHECKED int stint_failures(stint *s,

@@ -52,9 +52,9 @@ struct stint_measure {
     /* The runs of schedules that were not retried, and after which the schedule
      * went on. The counts of ended tasks do not have these. */
     int64_t schedule_completed, schedule_failed, schedule_timeout;
-    /* The runs that have failed or timed out within the last five to ten minutes,
-     * and those that have completed since the first of them. Both are 0 for a
-     * whole group. */
+    /* The runs that have failed or timed out within the last five to ten
+     * minutes, and the runs that have completed since the first of those
+     * failures. Both are 0 in the row for a whole group. */
     int64_t recent_failed, recent_completed;
 };
 
@@ -82,7 +82,8 @@ struct stint_point {
     /* The tasks that were queued since the previous point. */
     int64_t queued_total;
     /* The tasks that have ended since the previous point. A run that is
-     * retried, or after which a schedule went on, counts as such a task. */
+     * retried, or after which a schedule went on, counts as an ended task
+     * here. */
     int64_t completed, failed, timeout, stopped, expired;
     /* The times of the runs since the previous point. */
     struct stint_quantiles queue_time, run_time;

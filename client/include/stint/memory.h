@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Ended tasks give way to living ones. While a shard of Redis uses more than a
- * share of its maxmemory, the reaper deletes the oldest ended tasks that nothing
- * needs, completed ones before failed ones. A Redis without a cluster is one
- * shard. */
+/* Stint deletes ended tasks early to keep room for those that have not ended.
+ * While a shard of Redis uses more than a share of its maxmemory, the reaper
+ * deletes the oldest ended tasks that nothing needs, completed ones before
+ * failed ones. A Redis without a cluster is one shard. */
 #ifndef STINT_MEMORY_H
 #define STINT_MEMORY_H
 
@@ -14,12 +14,15 @@ extern "C" {
 
 /* ---- Memory and retention ------------------------------------------------ */
 
-/* When ended tasks give way. Initialize it with STINT_MEMORY_INIT. */
+/* The settings that say when ended tasks are deleted early. Initialize it with
+ * STINT_MEMORY_INIT. */
 struct stint_memory {
     size_t size;
-    /* Above so many percent of a shard's maxmemory. 0 means never. */
+    /* Deleting begins above this percentage of a shard's maxmemory. 0 means
+     * never. */
     int share;
-    /* The bytes that stand for maxmemory where that is 0. 0 means none. */
+    /* This takes the place of maxmemory in a shard whose maxmemory is 0. With
+     * 0, there is no budget. */
     int64_t budget_bytes;
 };
 #define STINT_MEMORY_INIT {sizeof(struct stint_memory), 0, 0}
@@ -29,13 +32,13 @@ struct stint_shortage {
     size_t size;
     /* HOST:PORT of a primary, or "" without a cluster. */
     const char *shard;
-    /* What it uses, and its maxmemory or the budget. */
+    /* The memory that the shard uses, and its maxmemory or the budget. */
     int64_t used_bytes, limit_bytes;
-    /* It keeps ended tasks only for about so long. This is 0 if none has been
-     * deleted early within the last hour. */
+    /* About how long the shard keeps ended tasks at present. This is 0 if it
+     * has deleted none early within the last hour. */
     double kept_s;
-    /* 1 if it is above the share, and deleting ended tasks gains nothing: living
-     * tasks, needed results or other data fill it. */
+    /* 1 if the shard is above the share, and deleting ended tasks gains
+     * nothing. Unfinished tasks, needed results or other data fill it then. */
     int is_stuck;
 };
 
@@ -58,9 +61,9 @@ STINT_API STINT_CHECKED int stint_set_memory(stint *s, int share,
                                              int64_t budget_bytes,
                                              struct stint_err *err);
 
-/* Makes a group keep its ended tasks for at most so many seconds, unless something
- * needs them. This also applies to tasks that have ended already. With 0, each task
- * is kept as its result_ttl says.
+/* Makes a group keep its ended tasks for at most `seconds`, unless something
+ * needs them. This also applies to tasks that have ended already. With 0, each
+ * task is kept as its result_ttl says.
  *
  * Errors: INVALID. */
 STINT_API STINT_CHECKED int stint_set_retention(stint *s, const char *group,

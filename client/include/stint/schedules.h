@@ -33,7 +33,7 @@ struct stint_schedule {
     const char *trouble;
     /* When the last successful run ended, since the epoch, or 0. */
     int64_t last_success_ms;
-    /* The median duration of the successful ones among `runs`, or -1. */
+    /* The median duration of the successful runs in `runs`, or -1. */
     int64_t usual_ms;
     /* The last 20 runs, newest first. */
     size_t n_runs;
@@ -43,12 +43,13 @@ struct stint_schedule {
     /* "leaving" if the schedule moves or is removed when its run ends,
      * "arriving" if it waits for such a run in its old group, or NULL. */
     const char *move;
-    /* When the error of the last failed run first came, or 0, and the release of
-     * that run, or NULL. */
+    /* When the error of the last failed run first occurred, or 0. error_release
+     * is the release of the run in which it first occurred, or NULL. */
     int64_t error_since_ms;
     const char *error_release;
-    /* The failed runs since the last success, with the trials of a breaker. After
-     * a requeue or another new start, only the last 20 runs before it count. */
+    /* The failed runs since the last success, including the trial runs of a
+     * breaker. After a requeue or another new start, only the last 20 runs
+     * before it count. */
     int64_t failures;
 };
 
@@ -60,8 +61,9 @@ typedef int (*stint_schedule_fn)(const struct stint_schedule *c, void *arg);
 enum {
     /* Only the schedules that are in trouble. */
     STINT_ONLY_TROUBLE = 1,
-    /* Read only about STINT_FEW_MAX schedules, and as many that are in trouble.
-     * This is for callers that ask often, and includes STINT_SHORT_SEARCH. */
+    /* Read only about STINT_FEW_MAX schedules, and as many again of those that
+     * are in trouble. This is for callers that ask often, and includes
+     * STINT_SHORT_SEARCH. */
     STINT_FEW_SCHEDULES = 2,
     /* Search only 20,000 tasks for schedules that an older version has stored. */
     STINT_SHORT_SEARCH = 4
@@ -75,9 +77,9 @@ enum {
  *
  * It reads at most 10,000 schedules and 64 MiB, and as much again for those in
  * trouble. Until the reaper has found the schedules that an older version has
- * stored, it searches up to five million tasks for them. It also does so while a
- * Redis without functions has the scripts of that version. It sets *complete to
- * 0 if it may have left some out.
+ * stored, it searches up to five million tasks for them. It also searches while
+ * a Redis without functions still has the scripts of that version. It sets
+ * *complete to 0 if it may have left some out.
  *
  * Errors: INVALID (the name of the group). If some groups of a cluster are away,
  * `fn` still gets the schedules of the others. */

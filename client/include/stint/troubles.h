@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Is anything wrong? One list of troubles answers that for `stint doctor`,
- * `stint top`, the dashboard, the metrics and the webhooks. */
+/* Lists what is wrong with Redis, the workers and the groups. `stint doctor`,
+ * `stint top`, the dashboard, the metrics and the webhooks all show this one
+ * list of troubles. */
 #ifndef STINT_TROUBLES_H
 #define STINT_TROUBLES_H
 
@@ -27,41 +28,46 @@ struct stint_trouble {
     const char *shard;
     /* The group, or NULL. */
     const char *group_name;
-    /* The worker, schedule, function, limit or release that has it, or NULL. */
+    /* The worker, schedule, function, limit or release that has the trouble, or
+     * NULL. */
     const char *subject;
-    /* The function or the key of a limit that has most of the tasks, or NULL. */
+    /* The function, or the key of a limit, to which most of the affected tasks
+     * belong, or NULL. */
     const char *name;
     /* What the code means. It names nothing of your application. */
     const char *summary;
     /* What is wrong, and what to do. Commands stand between backticks. */
     const char *text, *remedy;
-    /* The main line of a task's error that belongs to it, or NULL. */
+    /* The main line of the error of an affected task, or NULL. */
     const char *error;
     /* The longest wait in seconds, the share of failed runs, or 0. */
     double value;
     /* The schedule, or NULL. */
     const struct stint_schedule *schedule;
-    /* 1 if it is no trouble any more or not yet: see `with_fading`. */
+    /* 1 if this is not a trouble yet, or not any more: see `with_fading`. */
     int is_fading;
 };
 
 /* The thresholds of stint_troubles. */
 struct stint_trouble_options {
     size_t size;
-    /* Due tasks are a trouble when they have waited so long. With 0 that is a
-     * minute, or half a minute if as much work is still ahead. */
+    /* Due tasks are a trouble when they have waited for this long. With 0, the
+     * threshold is a minute, or half a minute if the remaining work will take
+     * at least another half minute. */
     double late_s;
-    /* Failed runs are a trouble if they are at least `failure_rate` of the recent
-     * runs of a function, or of a group's runs within `window_s`, and at least
-     * `min_failures`. */
+    /* Failed runs are a trouble if there are at least `min_failures`, and their
+     * share is at least `failure_rate`. The share is that of a function's
+     * recent runs, or of a group's runs within `window_s`. */
     double failure_rate, window_s;
     int64_t min_failures;
-    /* 1: tasks that wait for their parents can be late, too. */
+    /* With 1, tasks that wait for their parents can be late, too. */
     int with_parents;
-    /* 1: also pass what has reached half its threshold, and the waits in a paused
-     * group. An alert that has fired can last while these do. */
+    /* With 1, `fn` also gets troubles that have reached only half their
+     * threshold, and the waits in a paused group. An alert that has fired can
+     * use these to keep firing. */
     int with_fading;
-    /* 1: judge the failed runs of whole groups, and not those of each function. */
+    /* With 1, failed runs are judged for each group instead of each
+     * function. */
     int by_group;
 };
 
