@@ -249,7 +249,7 @@ class Caller {
             if (err.code !== 'NOSCRIPT')
                 throw err;
             await this.#scriptLoad(verb, key);
-            if (verb === 'queue_task') // queueing/send.js repeats batches in order
+            if (verb === 'queue_task') // queueing/send.js repeats chunks in order
                 throw err;
             return this.command(key, argv);
         }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Sends tasks to Redis in batches, each to one part of a group. The batches of
-// a window go out together; the next window waits for them. A batch whose reply
-// was lost is sent again, marked as repeated. A batch for a wrong number of
+// Sends tasks to Redis in chunks, each to one part of a group. The chunks of
+// a window go out together; the next window waits for them. A chunk whose reply
+// was lost is sent again, marked as repeated. A chunk for a wrong number of
 // parts wrote nothing; its tasks go out anew.
 'use strict';
 const {Refused, StintError} = require('../base/errors.js');
@@ -11,7 +11,7 @@ const {mayRetry} = require('../connection/scripts.js');
 const {batchesJoin} = require('./batch_join.js');
 const {parentPlace, parentsAreFar} = require('./parents.js');
 
-const FLIGHT_MAX = 4; // full batches in flight
+const FLIGHT_MAX = 4; // full chunks in flight
 const WINDOW_MAX = 8192; // tasks in flight to several groups or parts
 const TASK_BYTES = 1000; // of a task besides its text, at most
 const NEWS_MAX = 8; // changes of a group's parts before the client pauses
@@ -24,13 +24,13 @@ function bytesOf(task) {
 // How many of a call's bytes the task takes: also a share for each limit, and
 // for each batch that the task before it does not name, and one if it has a
 // unique key or parents.
-function weightOf(task, batch) {
+function weightOf(task, chunk) {
     const named = task.rules.match(/\b(?:limit|batch|behind)=\S+/g);
     const isTied = task.depends.length > 0 || task.rules.includes('unique=');
     const bytes = bytesOf(task) + (isTied ? CHUNK_BYTES_MAX / CHUNK_TIED_MAX : 0);
     if (named === null)
         return bytes;
-    const before = batch.tasks.at(-1)?.rules.split(' ') ?? [];
+    const before = chunk.tasks.at(-1)?.rules.split(' ') ?? [];
     return bytes + CHUNK_BYTES_MAX / CHUNK_NAMES_MAX * named.filter(
         (rule) => rule.startsWith('limit=') || !before.includes(rule)).length;
 }
@@ -53,28 +53,28 @@ function windowSize(groups, tasks, from) {
     return n;
 }
 
-// Returns batches: [{group, base, parts, isAgain, tasks}].
+// Returns chunks: [{group, base, parts, isAgain, tasks}].
 function deal(groups, tasks) {
-    const batches = [], open = new Map();
+    const chunks = [], open = new Map();
     for (const task of tasks) {
         const base = groups.route(task.group, task.id);
         const isAgain = task.mayExist;
-        let batch = open.get(base);
-        if (batch === undefined || batch.isAgain !== isAgain ||
-            batch.tasks.length === CHUNK_TASKS_MAX ||
-            batch.parents + task.depends.length > CHUNK_PARENTS_MAX ||
-            batch.bytes + weightOf(task, batch) > CHUNK_BYTES_MAX) {
-            batch = {group: task.group, base, isAgain,
+        let chunk = open.get(base);
+        if (chunk === undefined || chunk.isAgain !== isAgain ||
+            chunk.tasks.length === CHUNK_TASKS_MAX ||
+            chunk.parents + task.depends.length > CHUNK_PARENTS_MAX ||
+            chunk.bytes + weightOf(task, chunk) > CHUNK_BYTES_MAX) {
+            chunk = {group: task.group, base, isAgain,
                      parts: groups.partsOf(task.group), tasks: [], bytes: 0,
                      parents: 0, tickets: ''};
-            open.set(base, batch);
-            batches.push(batch);
+            open.set(base, chunk);
+            chunks.push(chunk);
         }
-        batch.bytes += weightOf(task, batch);
-        batch.tasks.push(task);
-        batch.parents += task.depends.length;
+        chunk.bytes += weightOf(task, chunk);
+        chunk.tasks.push(task);
+        chunk.parents += task.depends.length;
     }
-    return batches;
+    return chunks;
 }
 
 function rulesOf(groups, task) {
@@ -88,32 +88,32 @@ function rulesOf(groups, task) {
 /** Returns the arguments of the script queue_task.
  * @param {import('../connection/routing.js').Groups} groups
  * @returns {string[]} */
-function batchWords(groups, batch) {
-    const args = [`${batch.isAgain ? 1 : 0}${
-        batch.parts > 1 ? ` ${batch.parts}` : ''}${batch.tickets}`];
-    for (const task of batch.tasks)
+function chunkWords(groups, chunk) {
+    const args = [`${chunk.isAgain ? 1 : 0}${
+        chunk.parts > 1 ? ` ${chunk.parts}` : ''}${chunk.tickets}`];
+    for (const task of chunk.tasks)
         args.push(task.id, task.function, task.start, task.stop,
                   rulesOf(groups, task), task.text);
     return args;
 }
 
-async function batchSend(caller, groups, batch) {
-    const args = batchWords(groups, batch);
+async function chunkSend(caller, groups, chunk) {
+    const args = chunkWords(groups, chunk);
     const losses = caller.connection.losses;
-    const reply = await caller.once('queue_task', batch.base, args);
-    if (reply.length >= 5 && !batch.isAgain &&
+    const reply = await caller.once('queue_task', chunk.base, args);
+    if (reply.length >= 5 && !chunk.isAgain &&
         caller.connection.losses !== losses)
         throw new StintError('UNKNOWN', 'the connection was lost: it may ' +
                              'have been sent twice');
     return reply;
 }
 
-// Makes the error for a batch that was refused.
-function batchRefusal(batch, reply) {
-    const first = batch.tasks[Number(reply[1])];
+// Makes the error for a chunk that was refused.
+function chunkRefusal(chunk, reply) {
+    const first = chunk.tasks[Number(reply[1])];
     const errors = {};
     for (let i = 1; i + 3 < reply.length; i += 4)
-        if (batch.tasks[Number(reply[i])] === first)
+        if (chunk.tasks[Number(reply[i])] === first)
             errors[reply[i + 2]] = reply[i + 3];
     return new Refused(reply[2], errors, first.index, first.id);
 }
@@ -124,12 +124,12 @@ async function windowQueue(caller, groups, tasks, {place, isLast}, onDone) {
     while (left.length > 0) {
         for (const group of new Set(left.map((task) => task.group)))
             await groups.register(group);
-        const batches = deal(groups, left);
-        for (const batch of batches)
-            batch.tickets = await batchesJoin(caller, groups, batch);
+        const chunks = deal(groups, left);
+        for (const chunk of chunks)
+            chunk.tickets = await batchesJoin(caller, groups, chunk);
         if (place?.isBehind)
             await place.turn(caller.deadline);
-        const sent = batches.map((batch) => batchSend(caller, groups, batch).catch((err) => err));
+        const sent = chunks.map((chunk) => chunkSend(caller, groups, chunk).catch((err) => err));
         if (isLast)
             place?.leave();
         else if (place !== undefined)
@@ -138,22 +138,22 @@ async function windowQueue(caller, groups, tasks, {place, isLast}, onDone) {
         const there = new Set();
         let why = null, fault = null;
         for (const [i, answer] of answers.entries()) {
-            const batch = batches[i];
+            const chunk = chunks[i];
             if (['KEPT', 'REPLACED'].includes(answer[2])) {
                 for (let k = 1; k + 3 < answer.length; k += 4)
-                    batch.tasks[Number(answer[k])].duplicate =
+                    chunk.tasks[Number(answer[k])].duplicate =
                         {word: answer[k + 1], note: answer[k + 2], id: answer[k + 3]};
-                batch.tasks.forEach((task) => there.add(task));
+                chunk.tasks.forEach((task) => there.add(task));
             } else if (Array.isArray(answer) && answer.length < 5) {
-                batch.tasks.forEach((task) => there.add(task));
+                chunk.tasks.forEach((task) => there.add(task));
             } else if (Array.isArray(answer)) {
-                fault ??= batchRefusal(batch, answer);
+                fault ??= chunkRefusal(chunk, answer);
             } else if (answer.code === 'PARTS') {
-                why = await reroute(groups, batch, answer) ?? why;
+                why = await reroute(groups, chunk, answer) ?? why;
             } else if (mayRetry(answer)) {
                 // The Redis client may send later what waited for a connection.
                 if (['UNKNOWN', 'UNREACHABLE'].includes(answer.code))
-                    batch.tasks.forEach((task) => { task.mayExist = true; });
+                    chunk.tasks.forEach((task) => { task.mayExist = true; });
                 why = answer;
             } else {
                 fault ??= answer;
@@ -177,14 +177,14 @@ async function windowQueue(caller, groups, tasks, {place, isLast}, onDone) {
 }
 
 // Learns the group's parts. Returns an error if they are being changed.
-async function reroute(groups, batch, refusal) {
+async function reroute(groups, chunk, refusal) {
     const parts = Number(/ (\d+)/.exec(refusal.message)?.[1] ?? 0);
     if (parts > 0) {
-        groups.learn(batch.group, parts, true);
+        groups.learn(chunk.group, parts, true);
         return null;
     }
-    await groups.refresh(batch.group);
-    return new StintError('BUSY', `the parts of group ${batch.group} are ` +
+    await groups.refresh(chunk.group);
+    return new StintError('BUSY', `the parts of group ${chunk.group} are ` +
         'being changed; if that does not end, run stint group again');
 }
 
@@ -203,4 +203,4 @@ async function flightQueue(caller, groups, tasks, onProgress, place = undefined)
     }
 }
 
-module.exports = {batchWords, bytesOf, flightQueue};
+module.exports = {chunkWords, bytesOf, flightQueue};

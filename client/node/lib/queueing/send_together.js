@@ -10,7 +10,7 @@ const {CHUNK_BYTES_MAX, CHUNK_TASKS_MAX} = require('../base/generated.js');
 const {nextTick} = require('../base/real_timers.js');
 const {Place} = require('../connection/call_order.js');
 const {mayRetry} = require('../connection/scripts.js');
-const {batchWords, bytesOf} = require('./send.js');
+const {chunkWords, bytesOf} = require('./send.js');
 
 /** @typedef {import('../connection/routing.js').Groups} Groups */
 /** @typedef {object} Call
@@ -95,7 +95,7 @@ class Gatherer {
                 await place.turn(groups.caller.deadline);
             if (groups.partsOf(group) !== call.parts)
                 return new StintError('PARTS', 'the group has other parts');
-            const words = batchWords(
+            const words = chunkWords(
                 groups, {isAgain: false, parts: call.parts, tickets: '', tasks});
             if (tasks.length > 1) // only a task that is alone can name its waiter
                 tasks.forEach((task) => { task.watch = ''; });

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""Sends tasks to Redis in batches, each to one part of a group. A batch whose
-reply was lost is sent again, marked as repeated. A batch for a wrong number of
+"""Sends tasks to Redis in chunks, each to one part of a group. A chunk whose
+reply was lost is sent again, marked as repeated. A chunk for a wrong number of
 parts wrote nothing; its tasks go out anew.
 
 Simple tasks first get one try by `send_simple`, which leaves every other
@@ -38,7 +38,7 @@ def _names_size(rules: str, before: str) -> int:
     return n * (CHUNK_BYTES_MAX // CHUNK_NAMES_MAX)
 
 
-class _Batch:
+class _Chunk:
     """Tasks for one call. parts: how many the group is believed to have; again:
     Redis may have the tasks."""
 
@@ -130,9 +130,9 @@ class Flight:
                 first = i
         self._send_all(tasks[first:])
 
-    def _deal(self, tasks: list[Task]) -> deque[_Batch]:
-        batches: deque[_Batch] = deque()
-        last: dict[str, _Batch] = {}  # of each part
+    def _deal(self, tasks: list[Task]) -> deque[_Chunk]:
+        chunks: deque[_Chunk] = deque()
+        last: dict[str, _Chunk] = {}  # of each part
         for group in dict.fromkeys(t.group for t in tasks):
             self.link.register(group)
         for t in tasks:
@@ -141,23 +141,23 @@ class Flight:
             # all its calls say so, where no other task can have the id.
             again = t.may_exist or (t.made and self.link.repeats)
             if base not in last or not last[base].take(t, again):
-                last[base] = _Batch(t.group, base,
+                last[base] = _Chunk(t.group, base,
                                     self.link.parts_of(t.group), again)
                 last[base].take(t, again)
-                batches.append(last[base])
-        return batches
+                chunks.append(last[base])
+        return chunks
 
     def _send_all(self, tasks: list[Task]) -> None:
-        batches = self._deal(tasks)
+        chunks = self._deal(tasks)
         news = tries = 0
-        while batches:
-            batch = batches[0]
+        while chunks:
+            chunk = chunks[0]
             try:
-                reply = self._send(batch)
+                reply = self._send(chunk)
             except Failed as why:
                 if why.code == "PARTS":
-                    self._reroute(batch.group, why)
-                    batches = self._deal([t for one in batches
+                    self._reroute(chunk.group, why)
+                    chunks = self._deal([t for one in chunks
                                           for t in one.tasks])
                     news += 1
                     if news < NEWS_MAX and why.text != "PARTS 0":
@@ -165,17 +165,17 @@ class Flight:
                 elif not why.may_retry():
                     raise why.as_error() from why.__cause__
                 elif why.code == "UNKNOWN":
-                    batch.again = True
-                    for t in batch.tasks:
+                    chunk.again = True
+                    for t in chunk.tasks:
                         t.may_exist = True
-                call_order.repeat(self.link, batch.group)
+                call_order.repeat(self.link, chunk.group)
                 tries += 1
                 if not self.link.deadline.pause(tries):
                     raise why.as_error() from why.__cause__
                 continue
-            self._judge(batch, reply)
+            self._judge(chunk, reply)
             self.link.deadline.restart()
-            batches.popleft()
+            chunks.popleft()
             news = tries = 0
 
     def _reroute(self, group: str, why: Failed) -> None:
@@ -185,32 +185,32 @@ class Flight:
         else:  # it is being changed
             self.link.refresh(group)
 
-    def _send(self, batch: _Batch) -> list[Any]:
+    def _send(self, chunk: _Chunk) -> list[Any]:
         link = self.link
-        args = _words(link, batch.tasks, batch.again, batch.parts,
-                      batches_join(link, batch.base, batch.tasks))
+        args = _words(link, chunk.tasks, chunk.again, chunk.parts,
+                      batches_join(link, chunk.base, chunk.tasks))
         losses = link.deadline.losses
-        is_last = len(self.queued) + len(batch.tasks) == self.count
+        is_last = len(self.queued) + len(chunk.tasks) == self.count
         with call_order.sending(link, is_last):
-            reply = link.caller.once("queue_task", batch.base, *args)
-        if len(reply) >= 5 and not batch.again and \
+            reply = link.caller.once("queue_task", chunk.base, *args)
+        if len(reply) >= 5 and not chunk.again and \
                 link.deadline.losses != losses:
             raise Failed("UNKNOWN", "the connection was lost: it may have been "
                                     "sent twice")
         return reply
 
-    def _judge(self, batch: _Batch, reply: list[Any]) -> None:
+    def _judge(self, chunk: _Chunk, reply: list[Any]) -> None:
         if len(reply) >= 5 and reply[2] in ("KEPT", "REPLACED"):
             for i in range(1, len(reply) - 3, 4):
-                t = batch.tasks[int(reply[i])]
+                t = chunk.tasks[int(reply[i])]
                 t.duplicate = reply[i + 1], reply[i + 3]
                 t.note = reply[i + 2]
         elif len(reply) >= 5:
             errors = {reply[i + 2]: reply[i + 3]
                       for i in range(1, len(reply) - 3, 4)
                       if reply[i] == reply[1]}
-            bad = batch.tasks[int(reply[1])]
+            bad = chunk.tasks[int(reply[1])]
             raise Refused(errors, reply[2], bad.index)
-        self.queued += batch.tasks
+        self.queued += chunk.tasks
         if self.progress is not None:
             self.progress(len(self.queued), self.count)
