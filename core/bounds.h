@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Every limit of the program, with its reason. Lua's twins stand at the top
- * of lua/base/bounds.lua. Not named limits.h: headers of others ask for the
- * system's by that name.
+/* Every limit of the program, with its reason. The scripts have the same limits
+ * at the top of lua/base/bounds.lua. This file is not named limits.h, because
+ * other headers include the system's file of that name.
  *
  * docs/limits.md is made of what stands below "Manual" here and in
  * broker/http/http_limits.h: tests/lint/limits.py --write. A comment there is
@@ -9,7 +9,8 @@
 #ifndef STINT_CORE_BOUNDS_H
 #define STINT_CORE_BOUNDS_H
 
-/* Comments behind macros go on in the next line. */
+/* The formatter is off, because comments behind macros continue on the next
+ * line. */
 /* clang-format off */
 
 /* ---- Manual: a task ------------------------------------------------------- */
@@ -110,45 +111,58 @@
 /* ---- Within --------------------------------------------------------------- */
 
 #define PAYLOAD_BYTES_MAX   (1024 * 1024) /* a task with all that it has */
-#define SEAL_PLAIN_BYTES    2048          /* more are compressed */
-#define SEAL_BYTES_MAX      (4 * 1024 * 1024) /* decompressed: more than any
-                                             task or run has */
+/* A larger payload is compressed before it is sealed. */
+#define SEAL_PLAIN_BYTES    2048
+/* The most that a payload may decompress to. No task or run has that much. */
+#define SEAL_BYTES_MAX      (4 * 1024 * 1024)
 #define PARTS_SUFFIX_MAX    4             /* "~255" behind a group's name */
 #define STEP_CHILDREN_MAX   250           /* children that one step names */
-#define HELD_MAX            5000          /* tasks a worker holds, all told */
+#define HELD_MAX            5000 /* all tasks that a worker holds */
 #define RUN_FILES           5             /* open files of a program that runs:
                                              four pipes and a pidfd */
-#define FILES_KEPT          64            /* for connections and the like */
-#define CASTS_LEAST         16            /* runs of broadcasts at once, beyond
-                                             the slots, if files suffice */
-#define CHUNK_TASKS_MAX     250           /* tasks a script call: 250 * 4
-                                             values stay below unpack's 1,000 */
-#define CHUNK_BYTES_MAX     (512 * 1024)  /* a script call's arguments, and one
-                                             task: Redis takes 7 ms a MiB */
-#define CHUNK_PARENTS_MAX   500           /* parents of the tasks of a script
-                                             call, or one task: 8 us each */
-#define CHUNK_NAMES_MAX     40            /* limits and batches that the tasks
-                                             of a script call name: each counts
-                                             as that share of its bytes */
-#define CHUNK_TIED_MAX      100           /* tasks of a script call that have a
-                                             unique key or parents: the same */
+/* open files that are kept for connections and the like */
+#define FILES_KEPT          64
+/* How many runs of broadcasts a worker may have beyond its slots, if it has
+ * enough open files. */
+#define CASTS_LEAST         16
+/* The tasks in one call of a script. Their 250 * 4 values stay within the 1,000
+ * of Lua's unpack. */
+#define CHUNK_TASKS_MAX     250
+/* The arguments of one call, unless a single task is larger. Redis takes 7 ms
+ * for each MiB. */
+#define CHUNK_BYTES_MAX     (512 * 1024)
+/* The parents of the tasks in one call, unless a single task has more. Redis
+ * takes 8 us for each. */
+#define CHUNK_PARENTS_MAX   500
+/* The limits and batches that the tasks in one call name. Each name counts as
+ * this fraction of CHUNK_BYTES_MAX. */
+#define CHUNK_NAMES_MAX     40
+/* The tasks in one call that have a unique key or parents. Each counts as this
+ * fraction of CHUNK_BYTES_MAX. */
+#define CHUNK_TIED_MAX      100
 #define CYCLE_NODES_MAX     10000         /* tasks and batches that a client asks
                                              about when it looks for a cycle */
-#define PROGRESS_MS         1000          /* progress is published so often,
-                                             where sync_output says nothing */
-#define CALL_DEADLINE_MS    5000          /* a reply later than that is unknown */
-#define REPLY_BYTES_MAX     (64 * 1024 * 1024) /* of Redis: far beyond any of
-                                             ours, for servers gone wrong */
-#define REPLY_ELEMENTS_MAX  1000000       /* and all of its parts together */
-#define ASYNC_CALLS_MAX     1000          /* of a stint_async at once */
-#define FIBER_STACK_BYTES   (512 * 1024)  /* of each of them: what is not touched
-                                             takes no memory */
+/* How often progress is published if the task has no sync_output. */
+#define PROGRESS_MS         1000
+/* If a reply takes longer, the call fails with UNKNOWN. */
+#define CALL_DEADLINE_MS    5000
+/* The size of a reply of Redis. Ours are far smaller, so this only guards
+ * against a broken server. */
+#define REPLY_BYTES_MAX     (64 * 1024 * 1024)
+/* The elements of a reply, counted over all its levels. */
+#define REPLY_ELEMENTS_MAX  1000000
+/* The calls that one stint_async has under way at once. */
+#define ASYNC_CALLS_MAX     1000
+/* The stack of each such call. Pages that are not touched take no memory. */
+#define FIBER_STACK_BYTES   (512 * 1024)
 #define FIBERS_KEPT_MAX     64            /* stacks kept for later calls */
-/* A lease outlives one lost heartbeat, and with the next beat of any other
- * worker a dead one's tasks are back within three. */
+/* A lease outlives one lost heartbeat. The next heartbeat of any other worker
+ * notices that it has ended, so a dead worker's tasks are back within three
+ * heartbeats. */
 #define LEASE_MS(hb_ms)     ((hb_ms) * 19 / 10)
-#define REAP_TASKS_MAX      150           /* tasks a reaper's step moves: 5 ms
-                                             of Redis at 30 us each */
+/* The tasks that one step of the reaper moves. At 30 us each, that takes Redis
+ * 5 ms. */
+#define REAP_TASKS_MAX      150
 
 /* With more groups, a broker reads only the counts of those that are idle. */
 #define GROUPS_MANY 100

@@ -126,10 +126,11 @@ int err_from_reply(struct stint_err *err, const char *text, size_t len)
         code = STINT_AUTH;
     if (word == 10 &&
         (!memcmp(text, "MASTERDOWN", 10) || !memcmp(text, "NOREPLICAS", 10)))
-        code = STINT_READONLY; /* it passes, and nothing was written */
+        code = STINT_READONLY; /* It is temporary, and nothing was written. */
     int n = len < 190 ? (int)len : 190;
     if (code != STINT_REDIS && code <= STINT_TOO_BIG && (size_t)n > word) {
-        text += word + 1; /* our own words: the sentence behind is enough */
+        /* Our scripts' errors need only the sentence behind the word. */
+        text += word + 1;
         n -= (int)word + 1;
     }
     if (n == 0 || *text == '\0')

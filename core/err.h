@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Errors are for what goes wrong in the world. check() is for our own bugs. */
+/* Errors are for failures that come from outside. check() is for our own
+ * bugs. */
 #ifndef STINT_CORE_ERR_H
 #define STINT_CORE_ERR_H
 
@@ -24,15 +25,16 @@ int has_null(const void *pointers, size_t n);
  * STINT_CODES. WRONGPASS and NOPERM become AUTH, and MASTERDOWN and NOREPLICAS
  * become READONLY. Returns -1. */
 int err_from_reply(struct stint_err *err, const char *text, size_t len);
-/* Redis 6 puts words of its own before the error of a command in a script.
- * Returns the length of these, if the error is one that callers act on. */
+/* Redis 6 puts a prefix of its own before the error of a command in a script.
+ * Returns the length of that prefix, if the error is one that callers act
+ * on. */
 size_t err_script_prefix(const char *text, size_t len);
 /* Returns 1 if Redis has refused a connection because it has too many. */
 int err_is_maxclients(const struct stint_err *err);
 /* A public function begins with ERR_OWN(err). From there on, `err` is an empty
- * error of its own, so that nothing depends on what the caller's holds. When
- * the function returns, an error is copied to the caller's, unless that is
- * NULL. */
+ * error of its own, so that nothing depends on what the caller's error holds.
+ * When the function returns, an error is copied to the caller's `err`, unless
+ * that is NULL. */
 struct err_own {
     struct stint_err own, *callers;
 };
@@ -51,7 +53,8 @@ void errors_add(struct stint_errors *errors, const char *field, const char *fmt,
 #define check(x) ((x) ? (void)0 : check_failed(__FILE__, __LINE__, #x))
 _Noreturn void check_failed(const char *file, int line, const char *what);
 
-/* Follows the message that a task whose result is wanted does not exist. */
+/* This text follows the message that a task does not exist, if the caller wants
+ * its result. */
 #define ERR_WHY_GONE                                                           \
     ". An ended task is deleted after its result_ttl, or when Redis is short " \
     "of memory"

@@ -45,7 +45,7 @@ static size_t size_of(const void *sized)
     return size;
 }
 
-/* All behind the size that both have. */
+/* Copies the members behind `size`, as far as both structs have them. */
 static void fields_copy(void *to, const void *from)
 {
     size_t n = size_of(from) < size_of(to) ? size_of(from) : size_of(to);

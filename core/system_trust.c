@@ -16,7 +16,8 @@ static bool has_entries(const char *folder)
 {
     DIR *dir = opendir(folder);
     if (dir == NULL)
-        return access(folder, X_OK) == 0; /* OpenSSL need not list it */
+        /* OpenSSL needs no right to list the directory. */
+        return access(folder, X_OK) == 0;
     const struct dirent *entry;
     do
         entry = readdir(dir);

@@ -12,7 +12,8 @@
  * 0, or -1 with the reason in OpenSSL's queue of errors. */
 int system_trust_load(SSL_CTX *ctx);
 
-/* Returns true if the host has none, as a slim image of a container. */
+/* Returns true if the host has no certificates, as in a slim container
+ * image. */
 bool system_trust_is_missing(void);
 
 #endif

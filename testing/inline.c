@@ -14,21 +14,23 @@
 #include "text/buf.h"
 
 struct inline_slot {
-    struct stint_run pub;     /* what the handler sees; first */
-    struct inline_slot *next; /* started later */
+    /* The handler sees this. It must be the first member. */
+    struct stint_run pub;
+    struct inline_slot *next; /* the run that was started next */
     struct inline_executor *executor;
     struct run *run;
     int64_t due_ms;          /* when its timeout passes */
-    enum run_outcome ending; /* RUN_COMPLETED: nobody ended it */
+    enum run_outcome ending; /* RUN_COMPLETED unless it was cancelled */
     struct capture capture;  /* its log */
     int64_t n_saved;         /* states that the server has */
     struct run_progress progress;
 };
 
 struct inline_executor {
-    struct executor base; /* first */
+    struct executor base; /* It must be the first member. */
     struct inline_options o;
-    struct inline_slot *first, **end; /* started; the first one may run */
+    /* The started runs. Only the first one may be running. */
+    struct inline_slot *first, **end;
 };
 
 /* ---- For the handler ----------------------------------------------------- */
@@ -141,7 +143,7 @@ static void inline_saved(struct executor *base, struct run *run, int64_t n)
     ((struct inline_slot *)run->slot)->n_saved = n;
 }
 
-/* As in thread.c. */
+/* Fills the result, as thread.c does. */
 static void slot_judge(struct inline_slot *r, int status,
                        struct run_result *result)
 {

@@ -81,7 +81,7 @@ stint_task *stint_schedule_from_json(const char *json, size_t len,
     task_nulls_drop(o);
     if (!json_is_object(o)) {
         t = stint_task_from_json(json, len, errors, err);
-        if (t != NULL) /* the text is fine, so memory was short */
+        if (t != NULL) /* The text is valid, so memory was short. */
             out_of_memory(err);
         stint_task_free(t);
         t = NULL;
@@ -216,8 +216,8 @@ static int fleet_step(stint *s, const char *const *words, struct stint_err *err)
 
 /* ---- One schedule --------------------------------------------------------- */
 
-/* Returns the group of the i-th element of y->begun if that is a place of the
- * schedule `id`, otherwise NULL. */
+/* Returns the group of the i-th element of y->begun, if that element is a place
+ * ID/GROUP of the schedule `id`. Otherwise it returns NULL. */
 static const char *old_group(const struct sync *y, size_t i, const char *id)
 {
     size_t len, n = strlen(id);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The functions of glibc 2.36 that libevent and libcrypt use. The program of
- * pip and npm has them itself, so that it runs with glibc 2.34: see
+ * pip and npm defines them itself, so that it runs with glibc 2.34: see
  * glibc_lower.c. Like those of glibc, they ask the kernel each time. */
 #define _GNU_SOURCE /* the declarations, where the C library has them */
 #include <errno.h>
@@ -22,7 +22,7 @@ void arc4random_buf(void *buffer, size_t size)
         if (n >= 0)
             done += (size_t)n;
         else if (errno != EINTR)
-            abort(); /* the caller cannot be told */
+            abort(); /* There is no way to tell the caller. */
     }
 }
 

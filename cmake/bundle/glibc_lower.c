@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* glibc_lower LIBRARY: changes the copy of a library of this host, so that it
- * does not ask for glibc 2.36 if it needs that only for what arc4random.c has.
- * The loader refuses a library that names an unknown version, whoever defines
- * the functions. Any other library stays as it is.
+/* glibc_lower LIBRARY: changes a copy of one of this host's libraries so that
+ * it does not require glibc 2.36. It does so only if the library needs that
+ * version just for the functions of arc4random.c. The loader would refuse a
+ * library that names an unknown version, even if the program defines the
+ * functions. Any other library stays as it is.
  *
  * Only the table of needed versions changes: the entry for 2.36 gets the name
  * of another entry. The program's own functions satisfy any version. */

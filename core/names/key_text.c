@@ -63,7 +63,7 @@ const char *key_unique_encode(char to[static KEY_STORED_CAP], const char *key)
     return to;
 }
 
-/* A long value goes on in fields " more=". */
+/* Joins a long value, which continues in fields " more=". */
 static size_t value_join(char to[static KEY_STORED_CAP], const char *at,
                          const char *end)
 {

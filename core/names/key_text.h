@@ -10,8 +10,9 @@
 #include "bounds.h"
 
 enum {
-    LIMIT_TEXT_CAP = STINT_NAME_LEN + KEY_BYTES_MAX + 2,    /* NAME/KEY */
-    KEY_STORED_CAP = STINT_NAME_LEN + 3 * KEY_BYTES_MAX + 2 /* either, stored */
+    LIMIT_TEXT_CAP = STINT_NAME_LEN + KEY_BYTES_MAX + 2, /* NAME/KEY */
+    /* a limit or a unique key in its stored form */
+    KEY_STORED_CAP = STINT_NAME_LEN + 3 * KEY_BYTES_MAX + 2
 };
 
 #define LIMIT_TEXT_RULE                                                        \

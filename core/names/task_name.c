@@ -85,8 +85,8 @@ void task_id_make(char id[static STINT_ID_LEN + 1])
 {
     uint64_t r, us = (uint64_t)clock_wall_us();
     random_fill(&r, sizeof(r));
-    /* 12 bits of the millisecond (RFC 9562, 6.2, method 3): tasks that a
-     * program makes one after the other keep that order. */
+    /* These 12 bits hold the fraction of the millisecond (RFC 9562, 6.2, method
+     * 3). So the ids that a program makes sort in the order of their making. */
     uint64_t high = us / 1000 << 16 | 0x7000 | us % 1000 * 4096 / 1000;
     uint64_t low = (r >> 2) | (UINT64_C(1) << 63);
     for (int i = 25; i >= 0; i--) {

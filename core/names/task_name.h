@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stint/stint.h>
 
-/* Predicates for names, at both ends of the wire. */
+/* These check names, both in clients and in workers. */
 int task_id_is_valid(const char *id, size_t len);      /* A-Za-z0-9_.:- */
 int task_name_is_valid(const char *name, size_t len);  /* A-Za-z0-9_.:/- */
 int task_group_is_valid(const char *name, size_t len); /* A-Za-z0-9_.- */
@@ -25,7 +25,8 @@ void task_id_make(char id[static STINT_ID_LEN + 1]);
 /* Returns the ms at which task_id_make has made the id, or 0 for other ids. */
 int64_t task_id_time(const char *id);
 
-/* 1 to BATCH_NAME_LEN of the characters of an id. */
+/* The name of a batch has 1 to BATCH_NAME_LEN of the characters that an id may
+ * have. */
 enum { BATCH_NAME_LEN = 64 };
 int task_batch_is_valid(const char *name, size_t len);
 

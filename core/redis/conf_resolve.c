@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the Redis of a program that does not name one. The only place that
- * starts the embedded Redis. */
+/* Finds the Redis of a program that does not name one. This is the only place
+ * that starts the embedded Redis. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -10,7 +10,8 @@
 #include "err.h"
 #include "redis/url/conf.h"
 
-#define MARK_LEAST (1 << 23) /* of a run; the lower bits tell which */
+/* The least mark of a run. The lower bits tell which run it is. */
+#define MARK_LEAST (1 << 23)
 
 /* Set on threads that run C functions of a worker. */
 static _Thread_local const struct conf *inherited;
@@ -20,9 +21,9 @@ void conf_inherit(const struct conf *c)
     inherited = c;
 }
 
-/* A worker sets STINT_WORKER for its processes. One that has lost its
- * environment still has the worker's mark, a limit that is infinite elsewhere
- * (see worker/run/process/orphan.h). */
+/* A worker sets STINT_WORKER for its processes. A process that has lost its
+ * environment still has the worker's mark. That is a resource limit which is
+ * infinite elsewhere (see worker/run/process/orphan.h). */
 static int is_inside_run(void)
 {
     struct rlimit mark;

@@ -2,8 +2,8 @@
 /* The first argument of each script is the protocol, the second the time: 0
  * means Redis's clock. If the library is missing or old, it is loaded, and
  * calls made meanwhile fail with NOSCRIPT. In a cluster each primary has its
- * own library. Only the one that misses it is loaded: others may have a newer
- * one.
+ * own library. The library is loaded only into the primary that lacks it,
+ * because others may have a newer one.
  *
  * Without functions each verb is a script with its own copy of the modules that
  * it needs, several MB in all. So a caller asks which scripts Redis lacks, and
@@ -29,10 +29,10 @@ struct script_wait {
     struct script_caller *c;
     script_done_fn fn;
     void *arg;
-    char key[KEY_CAP]; /* the call's: where it went */
+    char key[KEY_CAP]; /* the key that has routed the call */
     long found;        /* For loading: the version that Redis has, or -1. */
     int by_scripts;    /* it was sent as EVALSHA, not as FCALL */
-    enum script_id id; /* of a call */
+    enum script_id id; /* the script that is called */
     int64_t sent_us;   /* by the clock of the meter, if there is one */
 };
 
@@ -120,7 +120,8 @@ static int reply_is_missing(const struct redisReply *r)
             strncmp(r->str, "ERR Function not found", 22) == 0);
 }
 
-/* The store of a cluster never hands these over. */
+/* Returns 1 for a redirection. Only a plain store passes these on: the store of
+ * a cluster handles them. */
 static int reply_is_moved(const struct redisReply *r)
 {
     return r->type == REDIS_REPLY_ERROR && (strncmp(r->str, "MOVED ", 6) == 0 ||
@@ -131,7 +132,7 @@ static void script_ignore(const struct redisReply *reply,
                           const struct stint_err *err, void *arg)
 {
     (void)reply, (void)err,
-        (void)arg; /* the next call tells whether it helped */
+        (void)arg; /* The next call shows whether it has worked. */
 }
 
 static void script_load_at(struct script_caller *c, const char *key,
@@ -257,8 +258,8 @@ static int reply_is_denied(const struct redisReply *r)
     return r->type == REDIS_REPLY_ERROR && strncmp(r->str, "NOPERM", 6) == 0;
 }
 
-/* Starts again with the same rules as scripts, if the reply calls for that.
- * Returns 1 if it has; w is freed then. */
+/* If the reply says that Redis has no functions, this loads the same code as
+ * plain scripts instead. It then frees w and returns 1. */
 static int script_falls_back(struct script_wait *w, const struct redisReply *r)
 {
     struct script_wait was = *w;
@@ -270,7 +271,8 @@ static int script_falls_back(struct script_wait *w, const struct redisReply *r)
     return 1;
 }
 
-/* The user may not load: somebody else has to. */
+/* Sets the error for a user who may not load the library, so that somebody else
+ * has to. */
 static void script_denied(const struct script_wait *w,
                           const struct redisReply *reply, struct stint_err *err)
 {
@@ -285,8 +287,8 @@ static void script_denied(const struct script_wait *w,
             has, SCRIPT_LIBRARY, reply->str);
 }
 
-/* Loaded: tell the caller as if it had asked for one element. Another build of
- * our version will do for who may not load. */
+/* Takes the reply to the load, and passes the outcome to the caller. A user who
+ * may not load can go on with another build of our version. */
 static void script_on_loaded(const struct redisReply *reply,
                              const struct stint_err *why, void *arg)
 {
@@ -315,7 +317,7 @@ static void script_load_library(struct script_caller *c, struct script_wait *w)
     store_call_at(c->store, w->key, 4, argv, len, script_on_loaded, w);
 }
 
-/* The wait is over; frees it. */
+/* Frees w, and passes the error to its callback. */
 static void script_wait_fail(struct script_wait *w, const struct stint_err *err)
 {
     struct script_wait over = *w;
@@ -327,7 +329,7 @@ static void script_on_exists(const struct redisReply *reply,
                              const struct stint_err *why, void *arg)
 {
     struct script_caller *c = arg;
-    (void)why; /* without an answer, NOSCRIPT tells what is missing */
+    (void)why; /* Without an answer, NOSCRIPT will tell what is missing. */
     for (size_t id = 0; id < SCRIPT_N && reply_n(reply) == SCRIPT_N; id++)
         c->lacks[id] =
             id != SCRIPT_FLEET_LIST && reply_at(reply, id)->integer != 1;
@@ -347,7 +349,8 @@ static void script_ask_exists(struct script_caller *c, const char *key)
 void script_ask_old(struct script_caller *c, const char *group,
                     store_reply_fn fn, void *arg)
 {
-    /* The SHA1 of its queue_task. Such a program loads all scripts at once. */
+    /* This is the SHA-1 of the script queue_task of 0.1.0, which loads all its
+     * scripts at once. */
     const char *argv[] = {"SCRIPT", "EXISTS",
                           "5e666980138c3ae0aef5af72994dbb39d790d794"};
     const size_t len[] = {6, 6, 40};
@@ -385,8 +388,9 @@ static int script_is_ours(const struct redisReply *reply)
     return *sha1 == ' ' && strcmp(sha1 + 1, lua_library_sha1) == 0;
 }
 
-/* A newer major version is at work there: its functions, or its data. They stay
- * as they are. (An older one would have said a lower protocol.) */
+/* Returns 1 and sets err if Redis has the functions or the data of a newer
+ * major version. These must stay as they are. An older library names a lower
+ * protocol, and is replaced. */
 static int script_is_refused(const struct redisReply *reply,
                              struct stint_err *err)
 {
@@ -405,7 +409,7 @@ static int script_is_refused(const struct redisReply *reply,
     return 1;
 }
 
-/* Hears which library Redis has. */
+/* Takes the reply that says which library Redis has. */
 static void script_on_version(const struct redisReply *reply,
                               const struct stint_err *why, void *arg)
 {
@@ -437,7 +441,8 @@ static void script_on_version(const struct redisReply *reply,
     char *sha1;
     if (reply->type == REDIS_REPLY_ARRAY)
         w->found = script_version(reply, &sha1);
-    /* Missing or older; a real refusal shows again at the load. */
+    /* The library is missing or older. If Redis has refused for another reason,
+     * the load fails with that error. */
     if (c->no_functions)
         script_load_first(c, w);
     else

@@ -12,8 +12,8 @@
 #include "redis/connection/store.h"
 
 #define SCRIPT_PROTOCOL "1"
-/* Raise it with each release that changes lua/: a newer library serves older
- * callers, too. */
+/* The version of the library. Raise it with each release that changes lua/. A
+ * newer library serves older callers, too. */
 #define SCRIPT_LIBRARY 4
 
 /* SCRIPT_VERB is VERB.lua. The build makes lua_scripts[] of this list. */
@@ -248,8 +248,8 @@ int script_wake_key(const struct script_caller *c, char *key, size_t cap,
  * with NULL to the fleet. Returns its length. */
 int script_signal_key(const struct script_caller *c, char *key, size_t cap,
                       const char *group, const char *worker);
-/* Writes a key without a meaning, for a write in the hash slot of the group.
- * Returns its length. */
+/* Writes a key that holds no data of ours. It serves to make a write in the
+ * hash slot of the group. Returns the key's length. */
 int script_written_key(const struct script_caller *c, char *key, size_t cap,
                        const char *group);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* What people do to a task that is queued: the table of schema/actions.toml, for
- * the library, the command line and HTTP. */
+/* The changes that users can make to a task after it was queued. The table
+ * comes from schema/actions.toml, and serves the library, the command line and
+ * HTTP. */
 #ifndef STINT_CORE_CHANGES_H
 #define STINT_CORE_CHANGES_H
 
@@ -32,9 +33,9 @@ struct change {
     enum change_id id;
     const char *name; /* in stint_act_options, and in HTTP */
     enum script_id script;
-    const char *states; /* the statuses in which a task can be changed so */
-    /* The statuses in which that must wait, because a worker has the task. It
-     * may be "". */
+    const char *states; /* the statuses in which the change is possible */
+    /* The statuses in which the change must wait, because a worker has the
+     * task. It may be "". */
     const char *busy;
     /* A repeated call may fail because the first one has worked. Then the task
      * has one of these statuses. Each has a blank before it, and GONE stands

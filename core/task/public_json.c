@@ -46,7 +46,7 @@ static void members_hide(const struct task_json *how, json_t *v)
     }
 }
 
-/* A field that is JSON text. */
+/* Adds a field whose value is JSON text. */
 static void value_put(const struct task_json *how, json_t *o, const char *name,
                       const char *json)
 {

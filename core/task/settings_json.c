@@ -18,7 +18,7 @@ static void members_remove(json_t *o, const char *const *names)
 
 static json_t *task_read(stint *s, const char *group, const char *id)
 {
-    /* Runs change these, or they name the task. */
+    /* These are no settings: runs change them, or they name the task. */
     static const char *const left_out[] = {
         "id",           "group_name",  "last_run_time", "times_run",
         "times_failed", "worker",      "reason",        "progress",
@@ -138,7 +138,7 @@ void settings_merge(json_t *all, const char *id, json_t *own)
 
 /* ---- A change of all tasks that fit a filter ----------------------------- */
 
-/* Adds `old` to the different old values of a setting. Takes both values over. */
+/* Adds `old` to the distinct old values of a setting. It takes both values. */
 static void bulk_add(json_t *noted, const char *name, json_t *old, json_t *now)
 {
     if (json_object_get(noted, name) == NULL)

@@ -172,7 +172,8 @@ static int task_find_key(char key[static KEY_STORED_CAP],
     return 0;
 }
 
-/* A declaration replaces a task by itself: nothing may tie it to others. */
+/* Returns why the task cannot be declared, or NULL. A declaration replaces a
+ * single task, so nothing may tie that task to others. */
 static const char *task_obstacle(const struct task_fields *f, const char *key)
 {
     if (f->id == NULL)
@@ -221,7 +222,7 @@ int task_keys_load(struct keyring *keys, struct stint_err *err)
                    why);
 }
 
-/* Says in err what errors says at length. */
+/* Sums up the wrong fields in err. */
 static void errors_sum_up(const struct stint_errors *errors,
                           struct stint_err *err)
 {
@@ -328,8 +329,8 @@ stint_task *stint_task_from_json(const char *json, size_t len,
     return t;
 }
 
-/* Takes the arguments out of the options if they can be copied unread. A unique
- * key and encryption need them as a tree. */
+/* Takes the arguments out of the options if they can be copied without parsing.
+ * A unique key and encryption need them parsed. */
 static const char *flat_args_take(struct stint_task_options *o)
 {
     const char *args = o->args;
@@ -437,7 +438,8 @@ int task_note_comparison(struct stint_task *t, const struct task_comparison *c,
                          int64_t edited, struct stint_err *err)
 {
     struct rules r;
-    char *old = strstr(t->rules, " meaning="); /* of an earlier try, and last */
+    /* An earlier try has added these rules at the end. */
+    char *old = strstr(t->rules, " meaning=");
     if (old != NULL)
         *old = '\0';
     if (*c->meaning == '\0')
@@ -484,7 +486,8 @@ static int cron_after(const char *cronline, const char *timezone,
     return 0;
 }
 
-/* A unique key may look like a rule, but no blank is in front of it. */
+/* Returns 1 if the rules have `begin`. A unique key may contain that text, but
+ * never with a blank before it. */
 static int rules_have_begin(const char *rules)
 {
     return strncmp(rules, "begin=", 6) == 0 || strstr(rules, " begin=") != NULL;
@@ -518,7 +521,7 @@ int task_cron_next_ms(const char *task, size_t len, int64_t after_ms,
                       int64_t *next_ms, struct stint_err *err)
 {
     json_t *o = task_text_load(task, len);
-    if (o == NULL) /* it was read before: there is no memory */
+    if (o == NULL) /* The text was parsed before, so memory is short. */
         return err_set(err, STINT_NOMEM, "out of memory");
     const char *line = json_string_value(json_object_get(o, "cronline"));
     const char *zone = json_string_value(json_object_get(o, "timezone"));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* A task before it is queued. This header also includes those for names,
- * durability, and what Redis keeps of a task. Only task_keys_load reads a file
- * of the user's. */
+ * durability, and what Redis keeps of a task. Of these functions, only
+ * task_keys_load reads a file that the user has named. */
 #ifndef STINT_CORE_TASK_H
 #define STINT_CORE_TASK_H
 
@@ -40,8 +40,9 @@ struct stint_task {
     char holder[STINT_ID_LEN + 1];
     /* Whether that task was "kept" or "replaced". It is NULL without one. */
     const char *duplicate;
-    char note[12];        /* what Redis says about a declaration: "restarted",
-                       "stopped", "superseded", or nothing of interest */
+    /* What Redis has said about a declaration. Only "restarted", "stopped" and
+     * "superseded" matter. */
+    char note[12];
     int is_declared;      /* stint_task_declare was called. */
     const char *obstacle; /* why it cannot be declared; a constant, or NULL */
     struct durability durability;
@@ -56,8 +57,8 @@ struct stint_task {
 
 /* Removes the options that are null, which means that they are not given. */
 void task_nulls_drop(json_t *object);
-/* Does stint_task_from_json for a parsed object. `errors` must not be NULL.
- * Unless flat_args is NULL, it stands for the object's args: see
+/* Works like stint_task_from_json, but takes a parsed object. `errors` must not
+ * be NULL. If flat_args is not NULL, it is used as the object's args: see
  * text/json_flat.h. */
 struct stint_task *task_from_object(json_t *object, const char *flat_args,
                                     struct stint_errors *errors,
@@ -85,7 +86,8 @@ int task_compare(struct task_comparison *c, const struct stint_task *t,
  * task_meaning.c. */
 int task_adopt_stored(struct stint_task *t, const char *stored, size_t len,
                       struct stint_err *err);
-/* Gives an edited task the rule `unique`, with a key that was made. */
+/* Gives an edited task the rule `unique`, with a key that Stint has made from
+ * its function and arguments. */
 int task_note_key(struct stint_task *t, const char key[static 41],
                   struct stint_err *err);
 /* Appends rules to those of the task. Errors: NOMEM. */

@@ -64,7 +64,8 @@ json_t *task_edit_read(const char *json, struct stint_errors *errors,
     return NULL;
 }
 
-/* Moves the arguments, plain or encrypted; to NULL: drops them. */
+/* Moves the arguments, whether plain or encrypted. If `to` is NULL, it drops
+ * them. */
 static int arguments_move(json_t *from, json_t *to)
 {
     static const char *const names[] = {"sealed", "args", "vars", "context"};
@@ -77,7 +78,8 @@ static int arguments_move(json_t *from, json_t *to)
     return 0;
 }
 
-/* Gives the task the arguments in `kept`, which gets all other members. */
+/* Gives the task the arguments in `kept`. For that, it copies all other members
+ * of the task into `kept`. */
 static int arguments_restore(stint_task *t, json_t *kept)
 {
     json_t *made = task_text_load(t->text, t->text_len);
@@ -143,8 +145,9 @@ static int options_add_rules(json_t *o, const struct task_state *st,
     return -bad;
 }
 
-/* Some defaults come and go with a cronline. Without it and without a new
- * period, a task runs once, and not every minute. */
+/* Removes the defaults that change when a task gains or loses a cronline. A
+ * task that loses it and gets no new period must run once, and not every
+ * minute. */
 static void options_drop_implied(json_t *o, const struct task_state *st,
                                  const json_t *changes)
 {
@@ -163,7 +166,7 @@ static void options_drop_implied(json_t *o, const struct task_state *st,
         json_object_del(o, "on_failure");
 }
 
-/* Makes `o`, the stored task, the options of the changed one. */
+/* Turns `o`, the stored task, into the options of the changed task. */
 static int options_edit(json_t *o, const char *record, json_t *changes,
                         struct stint_err *err)
 {

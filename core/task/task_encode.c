@@ -55,7 +55,8 @@ void rules_add_count(struct rules *r, const char *key, int64_t value,
     rules_add(r, key, text);
 }
 
-/* By hand: printf would write the locale's decimal point. */
+/* This formats by hand, because printf would write the locale's decimal
+ * point. */
 static void factor_add(struct rules *r, const char *key, int64_t value)
 {
     char text[32];
@@ -78,7 +79,8 @@ static void half_step_add(struct rules *r, const char *key, int64_t priority)
     rules_add(r, key, text);
 }
 
-/* Tells the script of an option that the JSON holds. */
+/* Adds a rule for an option that is stored in the JSON, so that the script
+ * knows of it. */
 static void announce(struct rules *r, const struct task_fields *f,
                      const struct field *d)
 {
@@ -140,7 +142,7 @@ static bool is_usual(const struct task_fields *f, const struct field *d)
                                      strcmp(f->task_name, f->function) == 0);
 }
 
-/* Returns a new reference; NULL: out of memory. */
+/* Returns a new reference, or NULL without memory. */
 static json_t *value_make(const struct task_fields *f, const struct field *d)
 {
     switch (d->kind) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What a stored task means, whatever its bytes: to compare it, and to make its
- * unique key. */
+/* Reads what a stored task means, regardless of how its bytes are spelt or
+ * encrypted. That serves to compare the task, and to make its unique key. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,7 +41,8 @@ static int values_are_equal(json_t *a,
     return json_equal(a, b);
 }
 
-/* NULL: it cannot be read, or decrypted; errno is ENOMEM or 0. */
+/* Returns the decrypted task, or NULL if it cannot be read or decrypted. errno
+ * is then ENOMEM or 0. */
 static json_t *plain_read(const char *text, size_t len)
 {
     char why[KEYRING_WHY];
@@ -56,8 +57,8 @@ static json_t *plain_read(const char *text, size_t len)
     return o;
 }
 
-/* The same without what is no part of the meaning. The rules compare the limits,
- * in whatever order. */
+/* Does the same, but leaves out what is no part of the meaning. The limits are
+ * left out because the rules compare them, in any order. */
 static json_t *meaning_read(const char *text, size_t len)
 {
     json_t *o = plain_read(text, len);
@@ -95,7 +96,8 @@ int task_compare(struct task_comparison *c, const struct stint_task *t,
 {
     json_t *own = meaning_read(t->text, t->text_len);
     *c = (struct task_comparison){0};
-    if (own == NULL) /* its key has gone since: Redis compares the bytes */
+    if (own == NULL)
+        /* Its encryption key has gone since, so Redis compares the bytes. */
         return errno == ENOMEM ? err_set(err, STINT_NOMEM, "out of memory") : 0;
     json_t *other = stored != NULL ? meaning_read(stored, len) : NULL;
     int is_short_of_memory = stored != NULL && other == NULL && errno == ENOMEM;
@@ -136,7 +138,8 @@ int task_adopt_stored(struct stint_task *t, const char *stored, size_t len,
     return 1;
 }
 
-/* The key as a client without encryption makes it. -1: out of memory. */
+/* Makes the unique key as a client without encryption does. Returns -1 without
+ * memory. */
 static int key_make(char key[static 41], char former[static 41],
                     const char *text)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* fuzz_record compares this with task_run_json, which must give the same. */
+/* Writes the task for a run as text, without parsing it into a tree. The result
+ * must equal that of task_run_json, which fuzz_record checks. */
 #define _GNU_SOURCE /* mempcpy */
 #include "task_run_text.h"
 
@@ -10,9 +11,9 @@
 #include "text/json_plain.h"
 #include "text/time_text.h"
 
-#define ADDED_BYTES 580 /* by keys, numbers and times */
+#define ADDED_BYTES 580 /* what keys, numbers and times add */
 
-/* Can the text stand between quotes as it is? */
+/* Returns 1 if the text can stand between quotes as it is. */
 static int needs_no_escape(const char *text)
 {
     while (*text >= ' ' && *text <= '~' && *text != '"' && *text != '\\')

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The options of a task, out of what Redis keeps of it: the way back of the
- * table by which they were read. */
+/* Writes the options of a task from what Redis keeps of it. It uses the table
+ * by which they were read, in the other direction. */
 #define _GNU_SOURCE /* memmem */
 #include <inttypes.h>
 #include <stdio.h>
@@ -22,8 +22,8 @@ static size_t digits_len(const char *text, size_t len)
     return n;
 }
 
-/* The bytes of the number that JSON would read at the beginning; 0: there is
- * none, or more follows. */
+/* Returns the length of the JSON number with which the text begins. Returns 0
+ * if there is none, or if something other than a blank follows it. */
 static size_t number_len(const char *text, size_t len)
 {
     size_t sign = len > 0 && text[0] == '-';
@@ -37,7 +37,8 @@ static size_t number_len(const char *text, size_t len)
     return at == len || text[at] == ' ' ? at : 0;
 }
 
-/* The number behind " KEY=" in the record; *n 0: the default holds. */
+/* Returns the number behind " KEY=" in the record, and sets *n to its length.
+ * If that is 0, the default applies. */
 static const char *rule_find(const char *record, size_t len, const char *key,
                              size_t *n)
 {
@@ -57,7 +58,7 @@ static int kept_add(struct buf *to, const json_t *v)
     return rc;
 }
 
-/* A unique key, which may be any text. */
+/* Adds the unique key, which may be any text. */
 static int key_add(struct buf *to, const char *record, size_t len)
 {
     const char *at = len > 0 ? memmem(record, len, " unique=", 8) : NULL;
@@ -71,7 +72,8 @@ static int key_add(struct buf *to, const char *record, size_t len)
     return rc;
 }
 
-/* By hand: printf would write the locale's decimal point. */
+/* This formats by hand, because printf would write the locale's decimal
+ * point. */
 static int seconds_add(struct buf *to, int64_t ms)
 {
     char text[32];
@@ -84,7 +86,8 @@ static int seconds_add(struct buf *to, int64_t ms)
     return buf_add(to, text, (size_t)n);
 }
 
-/* A number that no word has stands for the last word. */
+/* Adds the word of a choice. An index that is out of range stands for the last
+ * word. */
 static int choice_add(struct buf *to, const struct field *d, long index)
 {
     long i = 0;
@@ -93,7 +96,7 @@ static int choice_add(struct buf *to, const struct field *d, long index)
     return buf_printf(to, "\"%s\"", d->choices[i]) < 0 ? -1 : 0;
 }
 
-/* A rule's value as the option has it. */
+/* Adds a rule's value in the form that its option has. */
 static int rule_add(struct buf *to, const struct field *d, const char *value,
                     size_t len)
 {
@@ -121,7 +124,8 @@ static int option_add(struct buf *to, const struct field *d, const json_t *task,
         return key_add(to, record, len);
     if (n == 0)
         return buf_add_str(to, d->usual != NULL ? d->usual : "null");
-    if (strcmp(d->rule, "level") != 0) /* that is both of two options */
+    /* The rule `level` holds both priority and immediate. */
+    if (strcmp(d->rule, "level") != 0)
         return rule_add(to, d, value, n);
     return d->kind == FIELD_FLAG
                ? buf_add_str(to, st->immediate ? "true" : "false")

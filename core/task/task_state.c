@@ -42,7 +42,7 @@ json_t *task_text_load(const char *text, size_t len)
 
 /* ---- The state record ---------------------------------------------------- */
 
-/* Takes the next word; -1: there is none, or it is too long. */
+/* Takes the next word. Returns -1 if there is none, or if it is too long. */
 static int word_take(const char **at, const char *end, char *word, size_t cap)
 {
     const char *start = *at;
@@ -68,8 +68,9 @@ static int i64_take(const char **at, const char *end, int64_t *n)
     return *stop != '\0' || errno != 0 ? -1 : 0;
 }
 
-/* "5", "-3", and with half a step more when immediate: "5.5", "-0.5". By hand:
- * strtod would want the locale's decimal point. */
+/* Reads a priority such as "5" or "-3". An immediate task has half a step more:
+ * "5.5" or "-0.5". This parses by hand, because strtod would expect the
+ * locale's decimal point. */
 static void level_read(struct task_state *st, const char *value)
 {
     long n = strtol(value, NULL, 10);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What Redis knows of a task, and what a run is told. */
+/* Decodes what Redis knows of a task, and writes the task as a run gets it. */
 #ifndef STINT_CORE_TASK_STATE_H
 #define STINT_CORE_TASK_STATE_H
 
@@ -210,8 +210,8 @@ json_t *task_run_json(const char *id, const char *group, const char *task,
  * task is no schedule. */
 int64_t task_scheduled_ms(const struct task_state *st);
 
-/* Returns the queued_time that a run is told, by which it tells its task from an
- * earlier one with the same id. It is 0 if Stint has made the id. */
+/* Returns the queued_time that a run gets. The run uses it to tell its task
+ * from an earlier one with the same id. It is 0 if Stint has made the id. */
 int64_t task_run_queued_ms(const char *id, const struct task_state *st);
 
 /* Returns 1 if the run that is due was stopped, so that a worker must skip it. */

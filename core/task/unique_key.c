@@ -48,7 +48,7 @@ static int has_whole_real(json_t *v)
     return is_whole_real(v);
 }
 
-/* Returns a copy with integers for the whole reals; NULL: out of memory. */
+/* Returns a copy in which whole reals are integers, or NULL without memory. */
 static json_t *wholes_copy(json_t *v)
 {
     const char *name;

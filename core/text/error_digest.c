@@ -7,10 +7,11 @@
 
 #include "sha1.h"
 
-#define WORDS_CAP  4096 /* bytes of words that count */
-#define HEX_ID_LEN 8    /* shorter ones may be words: "faded" */
+#define WORDS_CAP 4096 /* Only this many bytes of words count. */
+/* Shorter hexadecimal texts may be words, such as "faded". */
+#define HEX_ID_LEN 8
 
-/* Not isalnum, which asks the locale. */
+/* This avoids isalnum, which depends on the locale. */
 static bool char_is_in_word(char c)
 {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||

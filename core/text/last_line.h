@@ -11,7 +11,8 @@
  * NULL. Returns `to`. */
 char *last_line(char *to, size_t cap, const char *text);
 /* `cut` holds the beginning of `whole`, and has room for `max` bytes and a NUL.
- * Makes room for the last line of `whole`, if the cut has lost it. */
+ * If `cut` lacks the last line of `whole`, this shortens it and appends that
+ * line. */
 void last_line_keep(char *cut, size_t max, const char *whole);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Times as people write them. No strtod and no strptime: both follow the
- * locale, and a time must mean the same everywhere. Digits are read by hand
- * into integers, so there is no rounding either: what is finer than a
- * millisecond is cut off. */
+/* Reads and writes times as people write them. It uses neither strtod nor
+ * strptime, because both follow the locale, and a time must mean the same
+ * everywhere. Digits are read by hand into integers, so nothing is rounded.
+ * What is finer than a millisecond is cut off. */
 #include "time_text.h"
 
 #include <stdio.h>
@@ -24,7 +24,8 @@ static int is_digit(char c)
     return c >= '0' && c <= '9';
 }
 
-/* Reads "." digits, if there is a dot. NULL: a dot without digits. */
+/* Reads a dot and its digits, if there is a dot. Returns NULL for a dot without
+ * digits. */
 static const char *fraction_read(const char *at, int64_t *nano)
 {
     int64_t unit = 100000000;
@@ -52,7 +53,8 @@ static const char *decimal_read(const char *at, struct decimal *d)
     return fraction_read(at, &d->nano);
 }
 
-/* The number times unit_ms. -1: beyond the year 9999. */
+/* Sets *ms to the number times unit_ms. Returns -1 if that is beyond the year
+ * 9999. */
 static int decimal_scale(const struct decimal *d, int64_t unit_ms, int64_t *ms)
 {
     if (d->whole > TIME_MS_MAX / unit_ms)
@@ -179,7 +181,8 @@ static int date_is_valid(const struct date *d)
            (d->second <= 59 || (d->second == 60 && d->minute == 59));
 }
 
-/* Reads a date that has an offset, or one that has none. */
+/* Reads a date. has_offset says whether it must have an offset, or must have
+ * none. */
 static int date_read(const char *at, int has_offset, int64_t *ms)
 {
     struct date d = {0};

@@ -40,7 +40,8 @@ static inline int time_spells_date(int64_t ms)
     return ms % 1000 == 0 && n / 10000 >= 1900 && n / 10000 <= 2099 &&
            month >= 1 && month <= 12 && day >= 1 && day <= 31;
 }
-/* Returns 1 if the text is a time as a number that spells no date. */
+/* Returns 1 if the text is a number of seconds since the epoch whose digits do
+ * not spell a date. */
 int time_text_is_seconds(const char *text);
 /* Writes RFC 3339 in UTC with milliseconds: "2026-11-23T20:02:50.123Z". Returns
  * text. */

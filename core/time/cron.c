@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads cron expressions into bit sets, and finds their next run. The search
- * goes month by month, with the days of a month as one set of 31 bits: it
- * never walks over minutes. It works on local time alone; the zone is asked what
- * the clocks have shown already, and when they show the result. */
+ * goes month by month, with the days of a month as one set of 31 bits: it never
+ * walks over minutes. It works only with local time. It asks the zone which
+ * local times have passed already, and at which instant the result occurs. */
 #include "cron.h"
 
 #include <inttypes.h>
@@ -18,7 +18,7 @@
 #define ALL_HOURS ((1u << 24) - 1)
 #define NEVER_S   INT64_MAX
 
-#define EVERY_MS_MAX INT64_C(10000000000000) /* of a period */
+#define EVERY_MS_MAX INT64_C(10000000000000) /* the longest period */
 
 enum { MINUTE, HOUR, DAY, MONTH, WEEKDAY, FIELDS };
 enum { LAST_DAY = 0 }; /* the bit of L */
@@ -26,8 +26,9 @@ enum { LAST_DAY = 0 }; /* the bit of L */
 struct field_kind {
     const char *name;
     int min, max;
-    int numbers_max;    /* the highest that may be written; 7 is a Sunday */
-    const char *names;  /* from min, three letters each */
+    /* The highest number that may be written. 7 is a Sunday. */
+    int numbers_max;
+    const char *names;  /* the names from min on, with three letters each */
     const char *wanted; /* for messages */
 };
 
@@ -58,7 +59,7 @@ struct field {
     struct stint_err *err;
 };
 
-/* Messages do not show more of it. */
+/* Returns how much of the slice a message shows. */
 static int shown_len(struct slice s)
 {
     return s.len < 40 ? (int)s.len : 40;
@@ -70,7 +71,8 @@ static int field_fail(const struct field *f, const char *reason)
                    shown_len(f->part), f->part.at, reason);
 }
 
-/* Up to the first such character, which is not part of it, or to the end. */
+/* Returns the slice up to the first `stop`, without it, or else the whole
+ * slice. */
 static struct slice slice_until(struct slice s, char stop)
 {
     const char *end = memchr(s.at, stop, s.len);
@@ -79,14 +81,14 @@ static struct slice slice_until(struct slice s, char stop)
     return s;
 }
 
-/* What is behind the first n characters and the one that ended them. */
+/* Returns what follows the first n characters and their separator. */
 static struct slice slice_after(struct slice s, size_t n)
 {
     struct slice rest = {s.at + n + 1, s.len - n - 1};
     return rest;
 }
 
-/* -1: no number, or over 999. */
+/* Returns the number, or -1 if the slice is no number or is over 999. */
 static int number_read(struct slice s)
 {
     int n = 0;
@@ -109,7 +111,7 @@ static int name_read(const struct field_kind *kind, struct slice s)
     return -1;
 }
 
-/* A number or a name, within the field. */
+/* Reads a number or a name that is within the field's range. */
 static int value_read(const struct field *f, struct slice s, int *value)
 {
     const struct field_kind *kind = f->kind;
@@ -156,7 +158,7 @@ static int step_read(const struct field *f, struct slice s, int *step)
     return field_fail(f, reason);
 }
 
-/* The element of the list that `part` is. */
+/* Reads f->part, which is one element of the list. */
 static int part_read(struct field *f)
 {
     struct slice part = f->part;
@@ -215,7 +217,8 @@ static struct slice word_next(const char **at)
     return s;
 }
 
-/* Their number first: with one too many, every other complaint misleads. */
+/* Checks the number of fields. That comes first, because with one field too
+ * many, any other complaint would mislead. */
 static int fields_count(const char *text, struct stint_err *err)
 {
     int n = 0;
@@ -237,7 +240,8 @@ static int fields_count(const char *text, struct stint_err *err)
     return 0;
 }
 
-/* "1h30m", as "@every" has it in other schedulers, in ms. -1: it is not that. */
+/* Reads a duration such as "1h30m", as "@every" takes it in other schedulers.
+ * Returns it in ms, or -1 if the text is no such duration. */
 static int64_t every_read(const char *at)
 {
     int64_t ms, sum_ms = 0;
@@ -256,7 +260,8 @@ static int64_t every_read(const char *at)
     return sum_ms > 0 && sum_ms <= EVERY_MS_MAX ? sum_ms : -1;
 }
 
-/* A period, which is no cronline: the message says how to ask for it. */
+/* Refuses "@every", which is a period and no cronline. The message says how to
+ * ask for a period. */
 static void every_refuse(const char *text, struct stint_err *err)
 {
     while (is_blank(*text))
@@ -277,7 +282,8 @@ static void every_refuse(const char *text, struct stint_err *err)
             seconds);
 }
 
-/* "@daily" to its fields; any other text stays. NULL: err is set. */
+/* Returns the five fields for a name such as "@daily", and any other text as it
+ * is. Returns NULL after it has set err. */
 static const char *macro_expand(const char *text, struct stint_err *err)
 {
     static const struct {
@@ -317,9 +323,10 @@ static const char *macro_expand(const char *text, struct stint_err *err)
     return NULL;
 }
 
-/* A day of the month that none of the months has. With `either` the day of
- * the week brings a match; else every date meets every day of the week in
- * the 400 years after which the calendar begins anew. */
+/* Refuses a day of the month that none of the expression's months has. With
+ * `either`, the day of the week still matches. Otherwise a possible date is
+ * enough, because each date falls on each day of the week within the calendar's
+ * cycle of 400 years. */
 static int days_check(const struct cron *c, struct slice days,
                       struct stint_err *err)
 {
@@ -367,7 +374,7 @@ int cron_parse(struct cron *c, const char *text, struct stint_err *err)
 
 /* ---- Searching --------------------------------------------------------- */
 
-/* The lowest member from n on, or -1. */
+/* Returns the lowest member that is at least n, or -1. */
 static int set_next(uint64_t set, int n)
 {
     for (; n < 64; n++)
@@ -376,7 +383,7 @@ static int set_next(uint64_t set, int n)
     return -1;
 }
 
-/* The days of a month that match, bits 1 to 31. */
+/* Returns the days of a month that match, as bits 1 to 31. */
 static uint32_t days_of_month(const struct cron *c, int year, int month)
 {
     int length = month_length(year, month);
@@ -392,7 +399,8 @@ static uint32_t days_of_month(const struct cron *c, int year, int month)
     return days & (uint32_t)((UINT64_C(2) << length) - 1);
 }
 
-/* The first day from this one on that matches. -1: none up to YEAR_MAX. */
+/* Moves *d to the first matching day from *d on. Returns -1 if there is none up
+ * to YEAR_MAX. */
 static int day_find(const struct cron *c, struct day *d)
 {
     for (; d->year <= YEAR_MAX; d->year++, d->month = 1) {
@@ -409,7 +417,7 @@ static int day_find(const struct cron *c, struct day *d)
     return -1;
 }
 
-/* The first time from this minute of a day on that matches. -1: none. */
+/* Returns the first matching minute of a day from `minute` on, or -1. */
 static int minute_find(const struct cron *c, int minute)
 {
     int hour = set_next(c->hours, minute / 60);
@@ -424,7 +432,8 @@ static int minute_find(const struct cron *c, int minute)
     return hour < 0 ? -1 : hour * 60 + found;
 }
 
-/* The first local time that matches, not before this one. -1: none. */
+/* Finds the first matching local time from from_s on. Returns -1 if there is
+ * none. */
 static int local_find(const struct cron *c, int64_t from_s, int64_t *found_s)
 {
     int64_t number = day_of_time(from_s);
@@ -435,7 +444,7 @@ static int local_find(const struct cron *c, int64_t from_s, int64_t *found_s)
         return -1;
     int64_t day = day_number(d);
     minute = minute_find(c, day == number ? minute : 0);
-    if (minute < 0) { /* too late on the day we came from */
+    if (minute < 0) { /* No match is left on the first day. */
         d = day_from_number(day + 1);
         if (day_find(c, &d))
             return -1;
@@ -446,7 +455,8 @@ static int local_find(const struct cron *c, int64_t from_s, int64_t *found_s)
     return 0;
 }
 
-/* Each local time counts once: a skipped one right after the gap. */
+/* Returns the next match if each local time counts only once. A skipped local
+ * time matches right after the gap. */
 static int64_t once_find(const struct cron *c, const struct zone *z,
                          int64_t after_s)
 {
@@ -456,18 +466,19 @@ static int64_t once_find(const struct cron *c, const struct zone *z,
     return zone_first_s(z, local_s);
 }
 
-/* The first instant after that one at which clocks show a match. */
+/* Returns the first instant after after_s at which the clocks show a match. */
 static int64_t shown_find(const struct cron *c, const struct zone *z,
                           int64_t after_s)
 {
     struct zone_span span;
     int64_t local_s, at_s = after_s + 1;
 
-    for (;;) { /* a turn for each change of the clocks near a match */
+    for (;;) { /* Each turn handles one change of the clocks near a match. */
         if (local_find(c, at_s - ZONE_OFFSET_S_MAX, &local_s))
             return NEVER_S;
         if (at_s < local_s - ZONE_OFFSET_S_MAX)
-            at_s = local_s - ZONE_OFFSET_S_MAX; /* no clock shows it before */
+            /* No clock can show the match before then. */
+            at_s = local_s - ZONE_OFFSET_S_MAX;
         zone_span_at(z, at_s, &span);
         if (local_find(c, at_s + span.offset_s, &local_s) == 0 &&
             local_s - span.offset_s < span.until_s)

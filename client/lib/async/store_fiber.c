@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* Each command that is sent has a record, which stays until its reply comes. So
- * a call can be cancelled before that: its records then belong to no call.
- * Without a connection a command waits for one a little while, as the blocking
+/* The store of one call of a stint_async. Each command that is sent has a
+ * record, which stays until its reply comes. If the call is cancelled before
+ * that, its records stay and belong to no call.
+ *
+ * Without a connection, a command waits a little for one, just as the blocking
  * store connects first. If none comes, the command fails, and the caller
  * repeats it. */
 #include "store_fiber.h"
@@ -11,14 +13,15 @@
 #include "err.h"
 #include "time/clock.h"
 
-#define CONNECTION_MS 250 /* longer than the first attempts to connect again */
+/* This is longer than the first attempts to reconnect. */
+#define CONNECTION_MS 250
 
 /* A command whose reply has not come. */
 struct ask {
-    struct stint_call *c; /* NULL: cancelled */
+    struct stint_call *c; /* NULL if the call was cancelled */
     store_reply_fn fn;
     void *arg;
-    struct ask *next, *prev; /* of the same call */
+    struct ask *next, *prev; /* in the list of its call */
 };
 
 static void ask_unlink(struct ask *k)
@@ -48,10 +51,12 @@ static void ask_on_reply(const struct redisReply *reply,
         async_wake(k.c);
 }
 
-/* Waits for a connection, unless that has just failed. A command sent from
- * inside a reply (a->current is another) loads missing rules. One load serves
- * all calls, so they wait for it; in a cluster each primary has rules of its
- * own, and each call loads them where it goes. */
+/* Waits for a connection, unless that has just failed.
+ *
+ * A command that is sent from a reply's callback, where a->current is not c,
+ * loads missing scripts. One load serves all calls, so they wait for it. In a
+ * cluster, each primary has its own scripts, and each call loads them into the
+ * primary that it uses. */
 static void fiber_connect(struct stint_call *c)
 {
     struct stint_async *a = c->a;
@@ -61,7 +66,7 @@ static void fiber_connect(struct stint_call *c)
         return;
     async_load(a);
     int64_t until = clock_mono_ms() + c->s.timeout_ms;
-    do /* a slow Redis may take longer to load the rules */
+    do /* A slow Redis may take longer to load the scripts. */
         async_yield_ms(c, CALL_CONNECTION,
                        c->s.timeout_ms < CONNECTION_MS ? c->s.timeout_ms
                                                        : CONNECTION_MS);
@@ -80,7 +85,8 @@ static void fiber_fail(struct stint_call *c, enum stint_code code,
         pending_lacks_memory(fn, arg);
 }
 
-/* Returns the record of a command that may be sent. NULL: it has failed. */
+/* Returns the record for a command that may be sent, or NULL if the command has
+ * failed already. */
 static struct ask *fiber_ask(struct stint_call *c, store_reply_fn fn, void *arg)
 {
     int as_scripts = c->s.caller.no_functions;
@@ -92,7 +98,9 @@ static struct ask *fiber_ask(struct stint_call *c, store_reply_fn fn, void *arg)
     else if (!c->a->is_ready)
         code = c->a->why.code;
     else if (c->s.caller.no_functions != as_scripts)
-        code = STINT_UNREACHABLE; /* it is not how this Redis is called */
+        /* The command was written for FCALL but this Redis needs EVALSHA, or
+         * the reverse. */
+        code = STINT_UNREACHABLE;
     struct ask *k = code == STINT_OK ? malloc(sizeof(*k)) : NULL;
     if (k == NULL) {
         fiber_fail(c, code == STINT_OK ? STINT_NOMEM : code, fn, arg);
@@ -189,7 +197,8 @@ static void fiber_pause(struct store *base, int64_t ms)
         async_yield_ms(c, CALL_TIME, ms);
 }
 
-/* The calls of others that are under way fail, and are repeated. */
+/* Reconnects. The commands that other calls have under way fail, and are
+ * repeated. */
 static void fiber_reset(struct store *base)
 {
     store_async_reset(((struct stint_call *)base)->a->net);

@@ -12,7 +12,6 @@
  * - The walk goes through the sets of tasks, and misses some that move.
  * - The sweep goes through all records, and misses none. It also changes the
  *   doomed tasks that fit no more, and releases those that a requeue has held.
- *
  *   And it reports the tasks that cannot be changed because a worker has them.
  *
  * A deletion by status leaves the ended tasks that something needs, and one by kind
@@ -38,12 +37,13 @@
 #include "requeue.h"
 #include "sized.h"
 
-#define ACT_MAX       500
-#define ORDERED_MAX   10000  /* The most tasks of a page whose order matters. */
-#define ORDERED_SCAN  100000 /* how many such a page looks at */
-#define FLIGHT        100    /* calls at once */
-#define ASKS_MAX      3      /* questions whether another part needs a task */
-#define READERS_STEPS 10000  /* calls that check the dependents of one task */
+#define ACT_MAX      500
+#define ORDERED_MAX  10000  /* The most tasks of a page whose order matters. */
+#define ORDERED_SCAN 100000 /* how many such a page looks at */
+#define FLIGHT       100    /* calls at once */
+/* How often it asks whether another part needs a task. */
+#define ASKS_MAX      3
+#define READERS_STEPS 10000 /* calls that check the dependents of one task */
 
 /* The phases that are described above. The cursor has the number. */
 enum act_phase { PHASE_FIRST, PHASE_WALK = 2, PHASE_SWEEP };
@@ -69,7 +69,7 @@ struct acting {
     const struct group_list *groups; /* NULL means those of the filter. */
     struct stint_acted sum;
     struct search q;
-    char how[48]; /* of the search */
+    char how[48]; /* the `how` of the search */
     struct act_task *tasks;
     size_t n, room, most;
     int lacks_memory;
@@ -111,8 +111,8 @@ static int act_is_due(const struct acting *a, const struct stint_status *t)
 {
     const struct task_state *st = a->q.st;
     int is_sweep = a->phase == PHASE_SWEEP;
-    /* A bulk change that died has left it doomed. Disabled tasks may be ahead of
-     * it at a limit, so the walk enables those first. */
+    /* A bulk change that died has left this task doomed. Disabled tasks may be
+     * ahead of it at a limit, so the walk enables those first. */
     if (act_is(a, CHANGE_ENABLE) && !st->disabled && st->waits == 0 &&
         st->n_limits > 0 && st->doomed_ms > a->q.now_ms)
         return is_sweep || a->q.is_exact || a->o.dry_run;
@@ -166,8 +166,9 @@ static int cuts_number(const char *beginning, const char *id)
     return n > 0 && strlen(id) > n && strspn(id + n - 1, "0123456789") > 1;
 }
 
-/* A stint_list_fn. Parts of a broadcast are not changed one by one. A task that
- * is named by its id needs one phase: no other one waits for it. */
+/* This stint_list_fn adds a task to the page. The copies of a broadcast are not
+ * changed one by one. A task that is named by its id needs only one phase,
+ * because no other task of this change waits for it. */
 static int act_collect(const struct stint_status *t, void *arg)
 {
     struct acting *a = arg;
@@ -455,8 +456,8 @@ static int act_read(struct acting *a, const struct stint_act_options *o,
 
 /* ---- Phases ------------------------------------------------------------------- */
 
-/* This begins our part of the cursor, which stands before that of the search.
- * No group's name begins so. */
+/* This character begins our part of the cursor, which stands before that of the
+ * search. No group's name begins with it. */
 #define MARK '@'
 
 /* Reads what act_cursor wrote. Returns the cursor of the search. */
@@ -488,7 +489,7 @@ static char *act_cursor(const struct acting *a)
     return strdup(text);
 }
 
-/* Sets what the search of the phase says besides its filter. */
+/* Sets the search's mode for the present phase. */
 static void act_aim(struct acting *a)
 {
     struct search_filter waiting = a->q.f;
@@ -539,7 +540,8 @@ static int act_open(struct acting *a, stint *s, const char *cursor,
     snprintf(states, sizeof(states), "%s %s", a->order.change->states,
              a->order.change->busy);
     search_filter_narrow(&a->q.f, states);
-    if (a->q.o.scan > a->sum.scanned) /* by earlier phases of this step */
+    /* Earlier phases of this step have used up a part of the scan. */
+    if (a->q.o.scan > a->sum.scanned)
         a->q.o.scan -= a->sum.scanned;
     a->q.is_prefix = a->is_under_way;
     a->most = a->o.limit - (a->o.dependents ? 0 : a->sum.matched);
@@ -549,7 +551,8 @@ static int act_open(struct acting *a, stint *s, const char *cursor,
     return a->began_ms < 0 ? -1 : 0;
 }
 
-/* Groups of a cluster that are away are reported after all others are done. */
+/* Returns 1 if the error is to be reported later. Groups of a cluster that are
+ * away are reported after all others are done. */
 static int is_for_later(const struct acting *a, const struct stint_err *why)
 {
     return a->phase == PHASE_FIRST && store_is_cluster(a->q.s->store) &&
@@ -642,7 +645,8 @@ static int act_choose(struct acting *a, stint *s, json_t *chosen,
     return 0;
 }
 
-/* Takes one step, as a dependent may have ancestors on any page. */
+/* Does the whole change in one step, because a dependent may have ancestors on
+ * any page. */
 static int act_with_dependents(struct acting *a, stint *s,
                                struct stint_err *err)
 {

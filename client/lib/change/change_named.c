@@ -15,7 +15,7 @@
 #include "names/task_name.h"
 
 struct named {
-    const char *group; /* NULL: look the task up in every group */
+    const char *group; /* NULL means to look in every group. */
     const char *id;
     group_name own_group;
 };

@@ -14,7 +14,8 @@
 #include "names/task_name.h"
 #include "time/clock.h"
 
-/* Does `text` end in one of the states? Each has a blank before it. */
+/* Returns 1 if `text` ends in one of the states. In `states`, each has a blank
+ * before it. */
 static int state_is_one_of(const char *text, const char *states)
 {
     const char *word = strrchr(text, ' ');

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Changes some options of a task: reads it, edits it, and writes it back unless
- * somebody else has changed it in between. Then it begins again. */
+/* Changes some options of a task. It reads the task, edits it, and writes it
+ * back. If somebody else has changed the task in between, it begins again. */
 #include <string.h>
 
 #include "change_task.h"
@@ -17,12 +17,12 @@ enum { EDIT_UNCHANGED, EDIT_CHANGED, EDIT_STALE };
 struct edit {
     struct stint *s;
     const char *id;
-    group_name part; /* that has the task */
+    group_name part; /* the part that has the task */
     json_t *changes;
     struct stint_errors *errors;
 };
 
-/* Closes the arguments. */
+/* Calls the verb edit_task, and closes the arguments. */
 static struct redisReply *edit_call(const struct edit *e, struct args *args,
                                     struct stint_err *err)
 {
@@ -64,8 +64,8 @@ static int edit_write(const struct edit *e, const char *version,
     return rc;
 }
 
-/* A unique key that was made of the arguments is made anew of the edited ones.
- * r: the task as it was read. */
+/* If the unique key was made from the arguments, this makes it anew from the
+ * edited ones. r has the task as it was read. */
 static int edit_follow_key(const struct edit *e, const struct redisReply *r,
                            stint_task *t, struct stint_err *err)
 {
@@ -94,7 +94,9 @@ static int edit_try(const struct edit *e, struct stint_err *err)
         task_edit(e->id, reply_str(r, 2, &len), reply_str(r, 3, &len),
                   e->changes, e->errors, err);
     if (t != NULL) {
-        t->is_declared = 1; /* for the next match of its cronline */
+        /* The start is computed as for a declared task: the next match of its
+         * cronline. */
+        t->is_declared = 1;
         if (task_cron_start(t, reply_i64(r, 0) / 1000, err) == 0 &&
             edit_follow_key(e, r, t, err) == 0)
             rc = edit_write(e, reply_str(r, 1, &len), t, err);

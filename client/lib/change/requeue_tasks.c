@@ -44,8 +44,8 @@ static int id_choose(struct requeueing *q, const char *group, const char *id,
 
 /* ---- Dependents ---------------------------------------------------------- */
 
-/* Chooses the child if its outcome begins with `blame`. One that keeps no
- * outcome is chosen if it failed without a run. */
+/* Chooses the child if its outcome begins with `blame`. A child that keeps no
+ * outcome is chosen if it has failed without a run. */
 static int child_choose(struct requeueing *q, const char *ref,
                         const char *blame, struct stint_err *err)
 {
@@ -73,8 +73,8 @@ struct place {
     int64_t order[REQUEUE_ORDER_LEN];
 };
 
-/* Chooses the dependents among the children of t->ref, and fills t->order.
- * most: how many tasks may be chosen in all. */
+/* Chooses the dependents among the children of t->ref, and fills t->order. At
+ * most `most` tasks may be chosen in all. */
 static int children_choose(struct requeueing *q, struct place *t, size_t most,
                            struct stint_err *err)
 {
@@ -135,7 +135,8 @@ static int chosen_sort(struct requeueing *q, struct place *places, size_t n,
     return rc ? err_set(err, STINT_NOMEM, "out of memory") : 0;
 }
 
-/* An object keeps its keys in order, so the loop meets those that it adds. */
+/* Chooses the dependents of all chosen tasks. A JSON object keeps its keys in
+ * order, so the loop also visits the tasks that it adds. */
 static int dependents_choose(struct requeueing *q, struct stint_err *err)
 {
     size_t most = json_object_size(q->chosen) + REQUEUE_CHOSEN_MAX;
@@ -193,7 +194,7 @@ int requeue_chosen(struct requeueing *q, unsigned flags, struct stint_err *err)
     return rc;
 }
 
-/* q has s, fn, arg and from_step. */
+/* The caller has set s, fn, arg and from_step in q. */
 static int ids_requeue(struct requeueing q, const char *group,
                        const char *const *ids, size_t n, unsigned flags,
                        struct stint_err *err)

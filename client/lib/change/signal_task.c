@@ -37,7 +37,7 @@ static int signal_send(stint *s, const char *group, const char *id,
     return what;
 }
 
-/* Returns the data as Redis keeps it; free it. */
+/* Returns the data as Redis keeps it. The caller frees it. */
 static char *data_encode(const char *id, const char *data,
                          struct stint_err *err)
 {

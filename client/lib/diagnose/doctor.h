@@ -20,7 +20,8 @@ struct doctor {
     int wanted;       /* the level of durability; 0 accepts any */
     /* The level that Redis is set up for, as far as the looks have seen. */
     int level;
-    struct missing missing; /* looks that a silent primary spoils */
+    /* the looks that failed because a primary is silent */
+    struct missing missing;
     struct stint_err *err;
     stint_finding_fn fn;
     void *arg;
@@ -50,8 +51,8 @@ int look_durability(struct doctor *d, struct finding *f);
 enum release_state {
     RELEASE_FIXED,   /* It has all the fixes that we know of. */
     RELEASE_UNKNOWN, /* It is newer than what we know, or has no number. */
-    RELEASE_LEFT,    /* Its line gets no more fixes. */
-    RELEASE_BEHIND   /* Later releases of its line close holes. */
+    RELEASE_LEFT,    /* Its series of releases gets no more fixes. */
+    RELEASE_BEHIND   /* Later releases of its series fix security holes. */
 };
 enum release_state release_judge(int is_valkey, const char *version);
 int look_version(struct doctor *d, struct finding *f);

@@ -82,7 +82,8 @@ static void groups_say(const struct doctor *d, const struct trouble_look *l,
                     time_text_span(oldest_ms, (char[TIME_TEXT_LEN]){0}));
 }
 
-/* What a check says if it has no trouble. A fixed text speaks of all groups. */
+/* What a check says if it has no trouble. A row with a fixed `text` is about
+ * all groups. */
 static const struct {
     const char *name;
     void (*say)(const struct doctor *d, const struct trouble_look *l,

@@ -48,7 +48,7 @@ int look_policy(struct doctor *d, struct finding *f)
     return 0;
 }
 
-/* Returns 1 if Redis refuses to tell this setting, -1 if no answer came. */
+/* Returns 1 if Redis refuses to show this setting, and -1 if no answer came. */
 static int setting_is_hidden(struct doctor *d, const char *name)
 {
     char value[SETTING_CAP];
@@ -170,8 +170,8 @@ int look_disk_state(struct doctor *d, struct finding *f)
         return 0;
     }
     /* If the append-only file was cut in the middle of a script, that script
-     * stays open in it, and the start after next carries out a part of it (seen
-     * with 7.0.15). */
+     * stays open in it, and Redis carries out a part of it at its second
+     * restart (seen with 7.0.15). */
     char rewritten[16];
     info_text(d->info, "aof_last_rewrite_time_sec", rewritten,
               sizeof(rewritten));
@@ -220,7 +220,8 @@ int look_replicas(struct doctor *d, struct finding *f)
     return 0;
 }
 
-/* Comes after the looks that find the level. What is not known does not count. */
+/* Judges the level, after the other looks have found it. A level that is not
+ * known does not count as reached. */
 int look_durability(struct doctor *d, struct finding *f)
 {
     if (d->level < d->wanted)

@@ -13,7 +13,7 @@
 #define FAULT   STINT_FINDING_FAULT
 #define UNKNOWN STINT_FINDING_UNKNOWN
 
-#define CLOCK_OFF_MS 2000 /* people read times of both */
+#define CLOCK_OFF_MS 2000 /* People compare times of both clocks. */
 
 static int look_clock(struct doctor *d, struct finding *f)
 {

@@ -58,8 +58,8 @@ struct trouble_row {
 };
 extern const struct trouble_row trouble_table[TROUBLE_CODES];
 
-/* Templates for a case that the words of the row do not fit. NULL keeps the
- * row's. */
+/* Other templates, for a case that those of the table's row do not fit. Where
+ * one is NULL, the row's template applies. */
 struct trouble_words {
     const char *text, *remedy;
 };
@@ -116,17 +116,18 @@ struct trouble_look {
     int lacks_memory;
 };
 
-/* Tells l->fn all troubles. Set s, o, fn, arg and err before, and zero the rest.
- * Afterwards the caller may read the counts, and frees l->groups. */
+/* Passes all troubles to l->fn. Set s, o, fn, arg and err first, and zero the
+ * rest. Afterwards the caller may read the counts, and must free l->groups. */
 int troubles_find(struct trouble_look *l);
 /* Passes one trouble to l->fn. */
 void trouble_tell(struct trouble_look *l, const struct trouble_facts *f);
 /* Does the same for workers_behind, and adds the remedy for the function
  * facts.name. */
 void trouble_tell_flood(struct trouble_look *l, struct trouble_facts facts);
-/* Returns 1 if a trouble of this check of doctor was told. */
+/* Returns 1 if l->fn has got a trouble that belongs to this check of doctor. */
 int trouble_has_told(const struct trouble_look *l, const char *check);
-/* Tells the troubles of the primaries whose INFO is this text. */
+/* Finds the troubles of the primaries in the text of INFO, and passes them to
+ * l->fn. */
 void trouble_judge_info(struct trouble_look *l, const char *info);
 /* Returns NULL if there is no such group. */
 struct trouble_group *trouble_group_find(const struct trouble_look *l,
@@ -134,8 +135,8 @@ struct trouble_group *trouble_group_find(const struct trouble_look *l,
 /* Sets l->now_ms. */
 int trouble_read_clock(struct trouble_look *l);
 
-/* Each of these tells the troubles of one topic. It returns -1 with l->err if
- * Redis has not answered or has refused. */
+/* Each of these passes the troubles of one topic to l->fn. It returns -1 with
+ * l->err if Redis has not answered or has refused. */
 int trouble_look_shards(struct trouble_look *l);
 int trouble_look_retention(struct trouble_look *l);
 int trouble_look_parts(struct trouble_look *l);

@@ -20,19 +20,22 @@
 enum {
     REASON_CAP = sizeof(((struct stint_why *)0)->reason),
     REF_CAP = STINT_NAME_LEN + STINT_ID_LEN + 16,
-    PARENTS_MAX = 20, /* that one reason names */
-    VALUES_MAX = 8    /* of one reason */
+    PARENTS_MAX = 20, /* the most parents that one reason names */
+    VALUES_MAX = 8    /* the most values of one reason */
 };
 
 /* What the records of the group's live workers say. */
 struct fleet {
-    const char *group, *function, *holder; /* the script asks about these */
-    int is_missing;  /* the node of the cluster with the records is away */
-    int holder_died; /* the worker that has the task */
+    /* The script has asked about these. */
+    const char *group, *function, *holder;
+    int is_missing;  /* The cluster's node with the records is away. */
+    int holder_died; /* The worker that has the task is dead. */
     int64_t knowing; /* workers that have the function */
-    int64_t active, slots, busy; /* those of them that take tasks */
+    /* the active ones among them, with their slots */
+    int64_t active, slots, busy;
     int64_t troubled;
-    char troubled_worker[STINT_NAME_LEN + 1]; /* the first by name */
+    /* Of the workers with troubles, the first by name. */
+    char troubled_worker[STINT_NAME_LEN + 1];
     char trouble[REASON_CAP];
 };
 
@@ -79,7 +82,8 @@ static int worker_count(const struct stint_worker_status *w, void *arg)
         f->holder_died = 1;
     if (is_dead || !names_have(w->groups, f->group))
         return 0;
-    troubles_note(f, w); /* a trouble may be why it lacks the function */
+    /* A trouble may be why the worker lacks the function. */
+    troubles_note(f, w);
     if (!names_have(w->functions, f->function))
         return 0;
     f->knowing++;
@@ -91,7 +95,8 @@ static int worker_count(const struct stint_worker_status *w, void *arg)
     return 0;
 }
 
-/* If a cluster lacks the node with the workers, the other reasons still count. */
+/* Reads the workers. It is no error if their node of a cluster is away, because
+ * the other reasons are still of use. */
 static int fleet_read(stint *s, struct fleet *f, struct stint_err *err)
 {
     struct missing m;
@@ -105,7 +110,7 @@ static int fleet_read(stint *s, struct fleet *f, struct stint_err *err)
 
 /* ---- Asking the script --------------------------------------------------- */
 
-/* f: NULL in the first call. */
+/* Calls the script. f is NULL in the first call. */
 static struct redisReply *why_call(const struct explaining *e,
                                    const struct fleet *f, struct stint_err *err)
 {
@@ -150,7 +155,8 @@ static struct redisReply *why_ask(struct explaining *e, struct stint_err *err)
 
 /* ---- What the script cannot see ------------------------------------------ */
 
-/* ref: PART/ID. It is changed. */
+/* Appends a description of the task `ref`, which is PART/ID. It modifies
+ * `ref`. */
 static void task_describe(stint *s, char *ref, char text[static REASON_CAP])
 {
     struct stint_err ignored = {0};
@@ -190,7 +196,7 @@ static int batch_describe(const struct stint_batch *b, void *arg)
     return 0;
 }
 
-/* ref: PART/ID of a task, or PART/@NAME of a batch. */
+/* `ref` is PART/ID for a task, or PART/@NAME for a batch. */
 static void parent_describe(stint *s, char *ref, char text[static REASON_CAP])
 {
     struct stint_err ignored = {0};
@@ -289,7 +295,7 @@ static void failure_write(stint *s, const char *ref,
 }
 
 /* Appends the sentence about the first cause. A parent that is running needs
- * none, because the reason before has said so. */
+ * none, because the previous reason has said that. */
 static int cause_write(const struct explaining *e, char text[static REASON_CAP],
                        struct stint_err *err)
 {

@@ -56,7 +56,8 @@ static int row_put(struct event_page *p, const struct event_row *row)
     return 0;
 }
 
-/* The next word of a line, which is cut off there; NULL: the line has none. */
+/* Returns the next word of a line, and ends it with a NUL. Returns NULL if
+ * there is none. */
 static char *word_take(char **at)
 {
     char *word = *at;
@@ -68,7 +69,7 @@ static char *word_take(char **at)
     return word;
 }
 
-/* One line: those that are alike. */
+/* Adds the events of one line. They differ only in their ids. */
 static int line_add(struct event_page *p, struct event_row *row, char *line,
                     int64_t behind)
 {
@@ -78,7 +79,7 @@ static int line_add(struct event_page *p, struct event_row *row, char *line,
     const char *fence = word_take(&at);
     row->function = word_take(&at);
     if (row->function == NULL)
-        return 0; /* not of our making */
+        return 0; /* Stint has not written this line. */
     row->fence = strtoll(fence, NULL, 10);
     row->worker = strcmp(row->worker, "-") == 0 ? "" : row->worker;
     row->function = strcmp(row->function, "*") == 0 ? NULL : row->function;
@@ -141,8 +142,9 @@ void event_page_sort(struct event_page *p)
 
 /* ---- Functions ----------------------------------------------------------- */
 
-/* By task; of one task, those that know its function first. A part of a
- * broadcast is of the broadcast's function. */
+/* Orders rows by their task. A copy of a broadcast counts as the broadcast,
+ * whose function it has. knowing_order also puts those rows of a task first
+ * that know its function. */
 static int task_order(const struct event_row *x, const struct event_row *y)
 {
     size_t x_len = strcspn(x->id, "@"), y_len = strcspn(y->id, "@");
@@ -160,7 +162,8 @@ static int knowing_order(const void *a, const void *b)
     return order != 0 ? order : (x->function == NULL) - (y->function == NULL);
 }
 
-/* Rows of one task stand together: what the first knows, all get to know. */
+/* Copies the function from the first row of each task to its other rows, which
+ * follow that one. */
 static void functions_spread(struct event_row **rows, size_t n)
 {
     for (size_t i = 1; i < n; i++)
@@ -182,8 +185,8 @@ static int names_keep(struct event_page *p, struct redisReply *r,
     return 0;
 }
 
-/* Asks for those of n rows, all of one base. *done: how many were answered, at
- * least one. */
+/* Asks Redis for the functions of n rows, which are all of one part. Sets *done
+ * to the number of rows that were answered, which is at least 1. */
 static int functions_ask(struct event_page *p, struct stint *s,
                          struct event_row **rows, size_t n, size_t *done,
                          struct stint_err *err)
@@ -198,14 +201,15 @@ static int functions_ask(struct event_page *p, struct stint *s,
     args_close(&a);
     if (r == NULL || names_keep(p, r, err))
         return -1;
-    *done = reply_n(r) > 1 ? reply_n(r) - 1 : n; /* never none */
+    *done = reply_n(r) > 1 ? reply_n(r) - 1 : n; /* This is never 0. */
     *done = *done < n ? *done : n;
     for (size_t i = 0; i < *done; i++)
         rows[i]->function = reply_str(r, i + 1, &len);
     return 0;
 }
 
-/* first: the first row of each task that is not known; borrowed by ask. */
+/* Looks up the functions that the rows lack. `first` is room for the first row
+ * of each such task. */
 static int functions_look_up(struct event_page *p, struct stint *s,
                              struct event_row **rows, size_t n,
                              struct event_row **first, struct stint_err *err)

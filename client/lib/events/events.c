@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Reading events. Several streams (of groups, and of their parts) become one:
- * of each only what happened before the earliest moment at which one of them was
- * read is shown, so that nothing can come later that belongs in between. */
+/* Reads events, and merges the streams of several groups and parts into one. It
+ * shows only what happened before the earliest moment at which one of the
+ * streams was read. So no event can come later that belongs in between. */
 #include <hiredis/hiredis.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,19 +16,20 @@
 #include "sized.h"
 #include "task/task.h"
 
-#define CALL_EVENTS_MAX 2000 /* asked of Redis at once: entries of 100 KB */
-#define BASE_CALLS_MAX  10   /* of one stream in one call */
-#define NEWEST_MAX      1000 /* events.lua looks at no more entries */
+/* The most events that one call asks for. Their entries take 100 KB. */
+#define CALL_EVENTS_MAX 2000
+#define BASE_CALLS_MAX  10   /* the most calls for one stream in one read */
+#define NEWEST_MAX      1000 /* events.lua reads no more entries than this */
 
 struct reading {
     stint *s;
-    const char *task_id;      /* NULL: any */
-    int to_end;               /* "$" */
-    int only;                 /* one stream is looked at */
+    const char *task_id;      /* NULL means any task. */
+    int to_end;               /* The cursor is "$". */
+    int only;                 /* Only one stream is read. */
     struct event_place after; /* valid unless from_start */
     int from_start;
     struct event_page page;
-    struct event_place horizon; /* nothing behind it is known for sure */
+    struct event_place horizon; /* Events after this place may be incomplete. */
     int has_horizon;
 };
 
@@ -39,8 +40,8 @@ static void horizon_lower(struct reading *g, const struct event_place *p)
     g->has_horizon = 1;
 }
 
-/* The end of what can be said about a stream that was read to its end: `at` is
- * the last event, if there is one. */
+/* Lowers the horizon for a stream that was read to its end. `at` is its last
+ * event, or NULL. */
 static void end_note(struct reading *g, const struct event_place *at,
                      int64_t now_us)
 {
@@ -48,7 +49,7 @@ static void end_note(struct reading *g, const struct event_place *at,
     if (g->only && at != NULL)
         end = *at;
     else if (g->only && !g->to_end)
-        return; /* nothing has moved */
+        return; /* The cursor stays where it is. */
     horizon_lower(g, &end);
 }
 
@@ -66,8 +67,9 @@ static struct redisReply *events_call(struct reading *g, const char *base,
     return r;
 }
 
-/* Takes the entries of an answer. *at: the last event looked at; 0: there were
- * none. */
+/* Adds the entries of a reply to the page, and sets *at to the last event that
+ * Redis has looked at. Returns 0 if there was none, 1 if there was one, or
+ * -1. */
 static int reply_take(struct reading *g, const char *base,
                       const struct redisReply *r, int64_t *behind,
                       struct event_place *at, struct stint_err *err)
@@ -76,7 +78,7 @@ static int reply_take(struct reading *g, const char *base,
     struct event_place entry;
     if (event_entry_read(at, reply_str(r, 2, &len)))
         return 0;
-    at->n = EVENT_N_MAX; /* of entries that were left out */
+    at->n = EVENT_N_MAX; /* This holds if Redis has left that entry out. */
     snprintf(at->base, sizeof(at->base), "%s", base);
     for (size_t i = 3; i + 2 < reply_n(r); i += 3) {
         uint32_t last;
@@ -93,8 +95,8 @@ static int reply_take(struct reading *g, const char *base,
     return 1;
 }
 
-/* One stream, from where the cursor is: until there are as many as are wanted,
- * or it ends, or it has been long enough. */
+/* Reads one stream from the cursor on. It stops when it has enough events, at
+ * the end of the stream, or after BASE_CALLS_MAX calls. */
 static int base_read(struct reading *g, const char *base, struct stint_err *err)
 {
     char from[48] = "-";
@@ -168,7 +170,8 @@ static int base_newest(struct reading *g, const char *base,
     return found < 0 ? -1 : 0;
 }
 
-/* Which streams: those of n groups; of a task's group only its part. */
+/* Reads the streams of all parts of n groups. For one task, it reads only the
+ * part that would have the task. */
 static int groups_read(struct reading *g, group_name *groups, size_t n,
                        struct stint_err *err)
 {
@@ -189,7 +192,7 @@ static int groups_read(struct reading *g, group_name *groups, size_t n,
     return rc;
 }
 
-/* Behind the horizon nothing is shown: the next call will. */
+/* Drops the events after the horizon. The next call shows them. */
 static void page_cut(struct reading *g)
 {
     struct event_page *p = &g->page;
@@ -203,7 +206,8 @@ static void page_cut(struct reading *g)
     event_page_sort(p);
 }
 
-/* Shows them; `stopped` is the last one then, otherwise NULL. */
+/* Passes the events to fn. If fn stops, this returns the place of the last one
+ * that it got, and otherwise NULL. */
 static const struct event_place *page_show(struct reading *g, stint_event_fn fn,
                                            void *arg)
 {
@@ -233,8 +237,9 @@ static const struct event_place *page_show(struct reading *g, stint_event_fn fn,
     return NULL;
 }
 
-/* Where to go on: behind the last one shown if there may be more, else behind
- * all that is known. Never back. */
+/* Writes where the next call goes on. If there may be more events, that is
+ * after the last one shown, and otherwise at the horizon. The cursor never
+ * moves back. */
 static void cursor_write(struct reading *g, const struct event_place *stopped,
                          size_t limit, char cursor[STINT_CURSOR_LEN + 1])
 {

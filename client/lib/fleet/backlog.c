@@ -13,7 +13,7 @@
 
 enum { ROW = 6, ROWS_MAX = 1000 };
 
-/* In the order in which they are shown. */
+/* The reasons, in the order in which they are shown. */
 static const char *const reasons[] = {"worker",  "paused", "function",
                                       "breaker", "limit",  "parent"};
 enum { REASONS = sizeof(reasons) / sizeof(*reasons) };
@@ -25,7 +25,7 @@ struct row {
 };
 
 struct backlog {
-    struct row *rows; /* of one group */
+    struct row *rows; /* the rows of one group */
     size_t n, cap;
     stint_late_fn fn;
     void *arg;

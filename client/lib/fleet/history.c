@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* How a group was: samples of what is counted since the start, as the rules
- * took them (sample.lua), and what lies between two of them. */
+/* Reads the history and the rates of a group. Both come from the samples that
+ * sample.lua takes. A sample has the counts since the group began, so the
+ * difference of two samples tells what happened in between. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,9 +12,9 @@
 #include "measures.h"
 #include "redis/part.h"
 
-#define RATE_MS      60000 /* of how long a rate is */
-#define RATE_LATE_MS 15000 /* a sample may be so much older */
-#define RATE_SAMPLES 16    /* more than a minute of them */
+#define RATE_MS      60000 /* the time that a rate covers */
+#define RATE_LATE_MS 15000 /* how much older its first sample may be */
+#define RATE_SAMPLES 16    /* These cover more than a minute. */
 
 /* The rings, as in lua/features/measures.lua. */
 static const struct {
@@ -37,14 +38,16 @@ enum {
 };
 
 struct sample {
-    int64_t at_ms; /* 0: there is none */
+    int64_t at_ms; /* 0 if there is no sample */
     int64_t gauge[GAUGE_N];
-    int64_t oldest_ms; /* since when the oldest is due; 0: nothing is */
+    /* Since when the oldest due task has been due, or 0 if none is. */
+    int64_t oldest_ms;
     int64_t count[COUNT_N];
     struct durations queue, run;
 };
 
-/* One of qI=n and rI=n. */
+/* Reads the count of one bucket: qI=n for queue times, or rI=n for run
+ * times. */
 static int sample_bucket(struct sample *s, const char *text, const char **rest)
 {
     const char *equals = strchr(text, '=');
@@ -58,8 +61,8 @@ static int sample_bucket(struct sample *s, const char *text, const char **rest)
     return 0;
 }
 
-/* The words of sample_of in lua/features/measures.lua, behind the time. -1: it
- * is none. */
+/* Reads a time, followed by the words that sample_of in
+ * lua/features/measures.lua writes. Returns -1 if the text is no sample. */
 static int sample_read(struct sample *s, const char *text)
 {
     int64_t *const numbers[] = {&s->at_ms,
@@ -100,8 +103,8 @@ static void sample_add(struct sample *to, const struct sample *more)
     durations_add(&to->run, &more->run);
 }
 
-/* A count may be smaller than before: the group was forgotten, Redis came back
- * with older data. Then nothing is told of the time between. */
+/* Subtracts an earlier count. A count may have shrunk, because the group was
+ * forgotten or Redis came back with older data. The difference is 0 then. */
 static void count_less(int64_t *n, int64_t before)
 {
     *n = *n > before ? *n - before : 0;
@@ -114,7 +117,7 @@ static void durations_less(struct durations *d, const struct durations *before)
         count_less(&d->bucket[i], before->bucket[i]);
 }
 
-/* What was counted since `before` stays. */
+/* Leaves in *s only what was counted since `before`. */
 static void sample_less(struct sample *s, const struct sample *before)
 {
     for (int i = 0; i < COUNT_N; i++)
@@ -149,14 +152,16 @@ static int history_sample(const struct redisReply *r, size_t i,
 
 /* ---- History --------------------------------------------------------------- */
 
-/* Steps of one part, then of all parts. */
+/* The time steps of a history, for the present part and for the sum of all
+ * parts. */
 struct steps {
     int64_t step_ms, first; /* number of the first step since the epoch */
     int n;
-    struct sample *of_part, *sum; /* n each, owned */
+    struct sample *of_part, *sum; /* n samples each; owned */
 };
 
-/* Samples to the steps in which they were taken; the list is newest first. */
+/* Puts each sample into the step in which it was taken. The reply has the
+ * newest sample first. */
 static void steps_place(struct steps *t, const struct redisReply *r)
 {
     struct sample s;
@@ -170,8 +175,9 @@ static void steps_place(struct steps *t, const struct redisReply *r)
     }
 }
 
-/* No sample in a step: nothing has changed. What was counted at the next is of
- * that step. */
+/* Adds the present part to the sum. A step without a sample counts as
+ * unchanged, and what the next sample has counted belongs to that sample's
+ * step. */
 static void steps_add(struct steps *t, const struct sample *now)
 {
     const struct sample *before = NULL;
@@ -188,7 +194,7 @@ static void steps_add(struct steps *t, const struct sample *now)
             sample_less(&one, &t->of_part[i]);
         if (is_there)
             before = &t->of_part[i];
-        if (i == t->n - 1) { /* how it is now is known */
+        if (i == t->n - 1) { /* The last step gets the present values. */
             memcpy(one.gauge, now->gauge, sizeof(one.gauge));
             one.oldest_ms = now->oldest_ms;
         }
@@ -291,7 +297,7 @@ int stint_history(stint *s, const char *group, enum stint_span span,
 
 /* ---- Rates ------------------------------------------------------------------ */
 
-/* Of a part: adds how it is now, and what it did in the time of a rate. */
+/* Adds one part's present counts to *sum, and its rates to *rate. */
 static int rate_part(stint *s, const char *group, int part, struct sample *sum,
                      struct stint_rate *rate, struct stint_err *err)
 {
@@ -316,7 +322,8 @@ static int rate_part(stint *s, const char *group, int part, struct sample *sum,
         return err_set(err, STINT_PROTOCOL, "history: no sample of now");
     if (window_ms > 0)
         sample_less(&now, &before);
-    /* Long ago: it was still so when the time of the rate began. */
+    /* If the earlier sample is much older, its counts still held when the last
+     * minute began. */
     if (window_ms > RATE_MS + RATE_LATE_MS)
         window_ms = RATE_MS;
     double window_s = (double)window_ms / 1000;
@@ -343,7 +350,7 @@ struct rate_teller {
     void *arg;
 };
 
-/* 1: fn wants no more. */
+/* Returns 1 if fn wants no more. */
 static int rate_group(stint *s, const char *group, void *arg,
                       struct stint_err *err)
 {

@@ -10,14 +10,15 @@
 
 enum {
     DEPTH = 20000,     /* records that are read in one queue */
-    READ_MAX = 100000, /* and in one group */
-    CALLS_MAX = 450,   /* for one part: 250 read records, 200 only count */
+    READ_MAX = 100000, /* records that are read in one group */
+    /* The calls for one part, of which 250 read records and 200 only count. */
+    CALLS_MAX = 450,
     FIRST_ROW = 4
 };
 
 struct counting {
     int64_t tasks[TASK_KINDS];
-    int64_t read; /* in the present group */
+    int64_t read; /* records read in the present group */
     int is_complete;
 };
 

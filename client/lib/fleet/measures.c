@@ -13,9 +13,12 @@
 #include "handle/parts.h"
 #include "redis/part.h"
 
-#define STEP_FIELDS   2000
-#define STEPS_MAX     1000 /* of a part: more than 201 functions can need */
-#define FUNCTIONS_MAX 200  /* told apart, as in each part */
+#define STEP_FIELDS 2000
+/* The most steps for one part. The 201 functions that a part can have need
+ * fewer. */
+#define STEPS_MAX 1000
+/* The functions that get rows of their own, as in each part. */
+#define FUNCTIONS_MAX 200
 #define OTHER         "(other)"
 
 /* ---- Buckets ------------------------------------------------------------- */
@@ -82,9 +85,9 @@ static double quantile_s(const struct durations *d, int64_t count, double q)
     return bounds_s[MEASURE_BOUNDS - 1];
 }
 
-/* Returns a time that the longest one has certainly reached. It is what the sum
- * leaves for each time of the highest bucket, if all others are as long as their
- * buckets allow. */
+/* Returns a lower bound of the longest time. It assumes that all times in lower
+ * buckets are as long as their buckets allow, and divides the rest of the sum
+ * among the times in the highest bucket. */
 static double longest_s(const struct durations *d)
 {
     int top = MEASURE_BUCKETS - 1;
@@ -126,17 +129,17 @@ void durations_tell(const struct durations *d, struct stint_quantiles *q)
 enum end_kind { END_COMPLETED, END_FAILED, END_TIMEOUT, END_STOPPED, END_N };
 
 struct function_measure {
-    char name[STINT_NAME_LEN + 1]; /* "": the group's */
+    char name[STINT_NAME_LEN + 1]; /* "" for the whole group */
     struct durations queue, run;
     int64_t ended[END_N], went_on[END_N], recent[END_N], lost;
 };
 
 struct measures {
-    struct function_measure *at; /* owned, by name */
+    struct function_measure *at; /* owned, and sorted by name */
     size_t n, cap;
 };
 
-/* Where the name is, or belongs. */
+/* Returns the index of the name, or the index at which it would be inserted. */
 static size_t measures_find(const struct measures *m, const char *name)
 {
     size_t low = 0, high = m->n;
@@ -171,8 +174,8 @@ static struct function_measure *measures_row(struct measures *m,
     return &m->at[i];
 }
 
-/* One field: KIND or KIND FUNCTION, see features/measures.lua. What is not known
- * is of a newer version. */
+/* Adds one field, which is KIND or KIND FUNCTION: see features/measures.lua. It
+ * ignores unknown kinds, which come from a newer version. */
 static void row_add(struct function_measure *f, const char *kind, size_t len,
                     int64_t n)
 {
@@ -207,7 +210,7 @@ static int measures_add(struct measures *m, const char *field, size_t len,
     if (blank != NULL) {
         size_t name_len = len - kind_len - 1;
         if (name_len == 0 || name_len > STINT_NAME_LEN)
-            return 0; /* nobody's */
+            return 0; /* No function has such a name. */
         memcpy(name, blank + 1, name_len);
         name[name_len] = '\0';
     }
@@ -221,12 +224,12 @@ static int measures_add(struct measures *m, const char *field, size_t len,
 
 /* ---- Reading -------------------------------------------------------------- */
 
-/* What a scan has last told of one field in a part. */
+/* One field of a part, as a scan has returned it. */
 struct field {
     const char *text; /* borrowed from a reply */
     size_t len;
     int64_t n;
-    size_t order; /* later is newer */
+    size_t order; /* A higher number means a newer value. */
 };
 
 struct fields {
@@ -284,7 +287,7 @@ static int fields_read(stint *s, const char *base, struct fields *f,
     return 0;
 }
 
-/* A scan may tell a field twice: only the newer counts. */
+/* A scan may return a field twice. Only the newer value counts. */
 static int fields_add_up(struct fields *f, struct measures *m)
 {
     if (f->n > 0)

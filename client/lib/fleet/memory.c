@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* When ended tasks give way, and the shards that the reaper has found short of
- * memory (reaper/reaper_memory.c). */
+/* Reads and sets when ended tasks are deleted early, and lists the shards that
+ * the reaper has found short of memory (reaper/reaper_memory.c). */
 #include <string.h>
 
 #include "err.h"
@@ -53,7 +53,7 @@ static void value_add(struct args *a, int64_t value)
         args_add_i64(a, value);
 }
 
-/* A smaller budget is a number whose unit was forgotten. */
+/* A smaller budget is refused, because its unit was probably forgotten. */
 #define BUDGET_MIN (1 << 20)
 
 int stint_set_memory(stint *s, int share, int64_t budget_bytes,

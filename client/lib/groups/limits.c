@@ -62,7 +62,8 @@ int stint_set_limit(stint *s, const char *group, const char *limit,
 
 /* ---- What is set, and who waits ------------------------------------------- */
 
-/* A value of "running=5 rate=100 per=60000"; -1: it has none. */
+/* Returns the named value from a text such as "running=5 rate=100 per=60000",
+ * or -1 if it is missing. */
 static int64_t value_of(const char *text, const char *name)
 {
     size_t len = strlen(name);
@@ -72,7 +73,8 @@ static int64_t value_of(const char *text, const char *name)
     return -1;
 }
 
-/* Tells of those in a reply of limits.lua; what fn returns. */
+/* Passes the limits in a reply of limits.lua to fn. Returns fn's last
+ * result. */
 static int limits_tell(const struct redisReply *r, stint_limit_fn fn, void *arg)
 {
     size_t len;

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* A change is made in part 0, which everybody asks in the end, and then copied.
- * Whoever copies looks at part 0 once more afterwards: so the last change wins in
- * all parts, whoever else was at it. While the number of parts is changed, who
- * does that gives new parts the settings before they open (regroup.c). A call
- * that failed in the middle may be repeated. */
+/* Changes the settings of a group. A change is made in part 0, whose settings
+ * are the valid ones, and is then copied to the other parts. After copying, the
+ * client reads part 0 again. So the last change wins in all parts, even if
+ * several clients make changes at once.
+ *
+ * A client that changes the number of parts gives the new parts the settings
+ * before they open (regroup.c). A call that has failed halfway may be
+ * repeated. */
 #include "settings.h"
 
 #include <hiredis/hiredis.h>
@@ -15,10 +18,12 @@
 #include "redis/part.h"
 #include "task/task.h"
 
-#define SPREAD_TRIES 20  /* of others' changes in a row */
-#define MISSING_MS   500 /* for a part, once another one could not be reached */
+#define SPREAD_TRIES 20 /* how often it copies while others make changes */
+/* The timeout for each further part, once one part could not be reached. */
+#define MISSING_MS 500
 
-/* One call of set_parts: verb, and what it is to take over. */
+/* Calls set_parts with `verb`. `text` has the settings that the part is to take
+ * over. */
 static struct redisReply *settings_call(struct stint *s, const char *base,
                                         const char *verb, const char *text,
                                         struct stint_err *err)
@@ -26,7 +31,8 @@ static struct redisReply *settings_call(struct stint *s, const char *base,
     struct args a;
     args_init(&a);
     args_add_str(&a, verb);
-    args_add_str(&a, "-"); /* who, how many, how far: of close and open */
+    /* The next three arguments matter only for "close" and "open". */
+    args_add_str(&a, "-");
     args_add_str(&a, "1");
     args_add_str(&a, "1");
     args_add_str(&a, text);
@@ -76,7 +82,8 @@ static int settings_give_all(struct stint *s, const char *group,
         struct stint_err why = {0};
         if (settings_give(s, group, k, text, &why) == 0)
             continue;
-        rc = err_set(err, why.code, "%s", why.text); /* the first one stays */
+        /* The first error stays. */
+        rc = err_set(err, why.code, "%s", why.text);
         if (!store_is_cluster(s->store) || !client_may_retry(why.code))
             break;
         if (s->timeout_ms > MISSING_MS)
@@ -106,7 +113,7 @@ int settings_spread(struct stint *s, const char *group, struct stint_err *err)
 
 /* ---- Changing them --------------------------------------------------------- */
 
-/* Tells one part, in the words of the script. */
+/* Calls a script on one part, and drops the reply. */
 static int part_tell(struct stint *s, enum script_id script, const char *group,
                      int part, const struct args *args, struct stint_err *err)
 {
@@ -210,7 +217,8 @@ int stint_set_breaker(stint *s, const char *group, int64_t failures,
     ERR_OWN(err);
     if (s == NULL)
         return err_null(err, "s");
-    int fits = window_s > 0 && window_s < 1e9; /* the script has the limits */
+    /* The script checks the exact bounds. */
+    int fits = window_s > 0 && window_s < 1e9;
     struct args a;
     args_init(&a);
     args_add_i64(&a, failures);

@@ -43,7 +43,8 @@ int parents_are_far(const struct stint *s, const stint_task *t)
 
 /* ---- Messages ------------------------------------------------------------ */
 
-/* Reads the words of "KIND GROUP ID FROM WORD". -1: not a message. */
+/* Splits a message "KIND GROUP ID FROM WORD" into its words. Returns -1 if the
+ * text is no message. */
 static int message_split(const char *text, char words[5][TASK_REF_CAP])
 {
     for (int i = 0; i < 5; i++) {
@@ -74,8 +75,8 @@ static struct redisReply *courier_call(struct courier *c, enum script_id id,
     return r;
 }
 
-/* Returns the next messages of a group, or NULL. Redis first forgets those of
- * `delivered` (NULL: none); that call has one try. */
+/* Returns the next messages of a group, or NULL. Unless `delivered` is NULL,
+ * Redis first forgets the messages in it, and the call is tried only once. */
 static struct redisReply *courier_fetch(struct courier *c, const char *group,
                                         const struct redisReply *delivered)
 {
@@ -102,13 +103,13 @@ static struct redisReply *courier_fetch(struct courier *c, const char *group,
 
 static int deliver(struct courier *c, const char *group, int answers);
 
-/* Delivers one message. answers: also the answer, if it causes one. -1: a call
- * failed. */
+/* Delivers one message. With `answers`, it also delivers the answer that the
+ * message may cause. Returns -1 if a call has failed. */
 static int message_deliver(struct courier *c, const char *text, int answers)
 {
     char words[5][TASK_REF_CAP];
     if (message_split(text, words))
-        return 0; /* nobody could read it, so it may go */
+        return 0; /* Nobody could read it, so it may be dropped. */
     struct args a;
     args_init(&a);
     args_add_str(&a, words[0]);
@@ -131,7 +132,7 @@ static int message_deliver(struct courier *c, const char *text, int answers)
     return rc;
 }
 
-/* -1: a call failed. */
+/* Returns -1 if a call has failed. */
 static int deliver(struct courier *c, const char *group, int answers)
 {
     struct redisReply *r = courier_fetch(c, group, NULL);

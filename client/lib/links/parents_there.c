@@ -38,7 +38,7 @@ int there_want(struct there *t, const char *group, const char *id)
     return name_map_put(&t->by_ref, one->ref, one);
 }
 
-/* 0, or -1 and err. */
+/* Looks up ids in a group. Returns 0, or -1 and fills *err. */
 static int ids_are(struct stint *s, const char *group, const char *const *ids,
                    size_t n, unsigned char *is, struct stint_err *err)
 {
@@ -46,11 +46,13 @@ static int ids_are(struct stint *s, const char *group, const char *const *ids,
         return -1;
     if (memchr(is, 0, n) == NULL)
         return 0;
-    int news = parts_refresh(s, group, err); /* looked in the wrong part? */
+    /* If the parts have changed, we may have looked in the wrong one. */
+    int news = parts_refresh(s, group, err);
     return news > 0 ? stint_ids_exist(s, group, ids, n, is, err) : news;
 }
 
-/* Those of one group from index `first` on, as many as go into a call. */
+/* Asks about the task at index `first`, and about as many later ones of its
+ * group as fit into one call. */
 static int there_ask_some(struct there *t, struct stint *s, size_t first,
                           struct stint_err *err)
 {

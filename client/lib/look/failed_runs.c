@@ -55,7 +55,8 @@ static int runs_tell(const struct failed_runs *f, const struct stint_status *t)
     return 0;
 }
 
-/* The history may have lost the run in which the last error first came. */
+/* Reports when the schedule's last error first occurred, because that run may
+ * not be kept any more. */
 static int first_tell(const struct failed_runs *f,
                       const struct stint_schedule *c,
                       const struct stint_status *t)
@@ -102,6 +103,7 @@ int failed_runs_find(stint *s, const char *group, struct failed_runs *f,
         why = x.err;
     if (why.code == STINT_NOMEM || client_may_retry(why.code))
         return err_set(err, why.code, "%s", why.text);
-    f->is_cut |= why.code != STINT_OK; /* such as a user who lacks the right */
+    /* For example, our user may lack the right. */
+    f->is_cut |= why.code != STINT_OK;
     return 0;
 }

@@ -11,14 +11,16 @@ struct failed_runs {
     /* Receives the schedule with the status and the error of one run, and the
      * time when that run ended. */
     void (*fn)(const struct stint_status *t, int64_t ended_ms, void *arg);
-    /* Receives the same for the last error of a schedule, with the time and the
-     * worker's release at which it first came. This is no further run. */
+    /* Receives the schedule with its last error, and with the time and the
+     * worker's release at which that error first occurred. This does not count
+     * as another run. */
     void (*on_first)(const struct stint_status *t, int64_t ended_ms, void *arg);
     void *arg;
     int is_cut; /* set if some runs may have been left out */
 };
 
-/* `group` may be NULL for all. Errors: NOMEM, or Redis is away. */
+/* Passes the failed runs to f->fn. `group` may be NULL for all groups. Errors:
+ * NOMEM, and those of a connection. */
 int failed_runs_find(stint *s, const char *group, struct failed_runs *f,
                      struct stint_err *err);
 

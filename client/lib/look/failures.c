@@ -221,7 +221,8 @@ static int tally_search(struct tally *y, stint *s,
         if (fn == tally_add)
             y->q.f = y->filter;
         y->q.how = " FAILING";
-        y->q.is_listing = 1; /* so the bounds leave out the oldest tasks */
+        /* In this order, the bounds leave out the oldest tasks. */
+        y->q.is_listing = 1;
         if (search_page(&y->q, &why) && rc == 0)
             rc = err_set(err, why.code, "%s", why.text);
         if (y->lacks_memory)
@@ -233,8 +234,9 @@ static int tally_search(struct tally *y, stint *s,
     return rc;
 }
 
-/* Searches the later tasks and the due ones apart, so that a flood of due tasks
- * does not hide those that wait for the time of their retry. */
+/* Searches the tasks that are due later separately from the due ones. So a
+ * flood of due tasks does not hide those that wait for the time of their
+ * retry. */
 static int tally_retried(struct tally *y, stint *s,
                          struct stint_search_options o, struct stint_err *err)
 {

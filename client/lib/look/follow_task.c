@@ -10,7 +10,8 @@
 #include "status.h"
 #include "watch.h"
 
-/* The runs of a broadcast are tasks of their own, which wake nobody. */
+/* Returns how long to sleep between two looks. A running broadcast is polled,
+ * because its runs are tasks of their own and wake nobody. */
 static int64_t follow_sleep_ms(const struct stint_status *t)
 {
     return strcmp(t->worker, "*") == 0 && strcmp(t->status, "RUNNING") == 0
@@ -44,7 +45,8 @@ int stint_follow_task(stint *s, const char *group, const char *id,
         stint_status_free(t);
         if (is_over)
             return 0;
-        if (s->memory.server != NULL) /* nothing happens there meanwhile */
+        if (s->memory.server != NULL)
+            /* Nothing happens in the in-memory Redis while we wait. */
             return err_set(err, STINT_TIMEOUT, "it has not ended");
         parts_route(s, in, id, w.part);
         watch_begin(&w);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The graph a task is part of. It is walked in breadth from that task, over
- * parents (a task's own words) and children (what Redis knows of it), a batch
- * of one group a call; then handed out in an order in which parents come before
- * their children, by a walk in depth without recursion. */
+/* Finds the graph that a task is part of. It walks breadth first from that
+ * task, through the parents that each task names and the children that Redis
+ * has recorded. Each call reads a chunk of tasks of one group. A depth-first
+ * walk without recursion then hands the tasks out, parents before children. */
 #include <errno.h>
 #include <hiredis/hiredis.h>
 #include <jansson.h>
@@ -23,19 +23,22 @@
 
 #define NODES_DEFAULT 10000
 #define NODES_MAX     1000000
-#define STEP          50 /* tasks a call: each may name very many children */
+/* The tasks in one call. Each may name very many children. */
+#define STEP 50
 
 struct node {
     char *ref; /* GROUP/ID */
     group_name group;
     char status[12]; /* "" until it was asked for */
     char function[STINT_NAME_LEN + 1];
-    char *name;      /* task_name, or NULL */
-    size_t *parents; /* nodes; sorted and each once in the end */
+    char *name; /* task_name, or NULL */
+    /* Indexes of nodes. In the end they are sorted, and each occurs once. */
+    size_t *parents;
     size_t n_parents, parents_room;
-    size_t alias; /* index + 1 of who was meant: an id that stood alone
-                           is of another group; 0: it is itself */
-    int alone;    /* met as an id alone */
+    /* If a bare id has turned out to mean a task of another group, this is the
+     * index of that node plus 1. Otherwise it is 0. */
+    size_t alias;
+    int alone; /* A child has named it by a bare id. */
 };
 
 struct graph {
@@ -43,7 +46,8 @@ struct graph {
     struct node *nodes;
     size_t n, room, aliases;
     size_t limit;
-    struct name_map by_ref; /* value: index + 1, as nodes move */
+    /* Its values are index + 1, because the nodes move. */
+    struct name_map by_ref;
     struct first_cause cause;
 };
 
@@ -60,7 +64,8 @@ static void graph_free(struct graph *g)
     name_map_close(&g->by_ref);
 }
 
-/* The node of GROUP/ID, a new one if need be. -1: err. */
+/* Returns the index of the node for GROUP/ID, which it adds if need be. Returns
+ * -1 after an error. */
 static int64_t graph_node(struct graph *g, const char *ref,
                           struct stint_err *err)
 {
@@ -100,7 +105,7 @@ static int parent_add(struct graph *g, size_t child, size_t parent,
 
 /* ---- Reading ------------------------------------------------------------- */
 
-/* "ID" or "GROUP/ID", as the task names its parent. */
+/* Adds a parent, which the task names as "ID" or "GROUP/ID". */
 static int node_add_parent(struct graph *g, size_t i, const char *named,
                            struct stint_err *err)
 {
@@ -140,7 +145,7 @@ static int node_read_task(struct graph *g, size_t i, const char *task,
     return rc;
 }
 
-/* Nobody has it here: is it of another group? */
+/* Looks in all groups for a parent that its child's group does not have. */
 static int node_look_elsewhere(struct graph *g, size_t i, struct stint_err *err)
 {
     char ref[TASK_REF_CAP];
@@ -148,11 +153,12 @@ static int node_look_elsewhere(struct graph *g, size_t i, struct stint_err *err)
     struct stint_err why = {0};
     if (status_locate(g->s, NULL, node_id(&g->nodes[i]), group, &why))
         return why.code == STINT_NOT_FOUND || why.code == STINT_INVALID
-                   ? 0 /* or which of several is meant cannot be told */
+                   ? 0 /* With INVALID, several groups have the id. */
                    : err_set(err, why.code, "%s", why.text);
     snprintf(ref, sizeof(ref), "%.*s/%s", (int)part_group_len(group), group,
              node_id(&g->nodes[i]));
-    g->aliases++; /* first, for it takes no room of the limit */
+    /* Count it first, so that the alias does not count against the limit. */
+    g->aliases++;
     int64_t to = graph_node(g, ref, err);
     if (to < 0 || (size_t)to == i)
         g->aliases--;
@@ -161,7 +167,8 @@ static int node_look_elsewhere(struct graph *g, size_t i, struct stint_err *err)
     return to < 0 ? -1 : 0;
 }
 
-/* The four elements of family's reply from `at`. */
+/* Reads one task from the reply of family: four elements, from index `at`
+ * on. */
 static int node_read(struct graph *g, size_t i, const struct redisReply *r,
                      size_t at, struct stint_err *err)
 {
@@ -191,7 +198,8 @@ static int node_read(struct graph *g, size_t i, const struct redisReply *r,
     return 0;
 }
 
-/* Asks for the node and more of its part that come soon after it. */
+/* Asks Redis about the node, and about those of the following nodes that are in
+ * the same part. */
 static int graph_step(struct graph *g, size_t first, struct stint_err *err)
 {
     size_t which[STEP], n = 0;
@@ -216,7 +224,8 @@ static int graph_step(struct graph *g, size_t first, struct stint_err *err)
     if (r == NULL)
         return -1;
     int rc = 0;
-    size_t told = (reply_n(r) - 1) / 4; /* the others come with a later step */
+    /* The other tasks come with a later step. */
+    size_t told = (reply_n(r) - 1) / 4;
     for (size_t k = 0; k < n && k < told && rc == 0; k++)
         rc = node_read(g, which[k], r, 1 + 4 * k, err);
     client_reply_free(r);
@@ -231,7 +240,8 @@ static int size_compare(const void *a, const void *b)
     return *x < *y ? -1 : *x > *y;
 }
 
-/* Both sides of an edge may have told of it. */
+/* Resolves aliases, and removes duplicate parents. Both ends of an edge may
+ * have reported it. */
 static void parents_tidy(struct graph *g, struct node *v)
 {
     size_t n = 0;
@@ -246,7 +256,8 @@ static void parents_tidy(struct graph *g, struct node *v)
     v->n_parents = n;
 }
 
-/* 1: fn wants no more; -1: out of memory. */
+/* Passes the node to fn. Returns 1 if fn wants no more, and -1 without
+ * memory. */
 static int node_show(const struct graph *g, const struct node *v,
                      stint_graph_fn fn, void *arg)
 {
@@ -271,8 +282,8 @@ static int node_show(const struct graph *g, const struct node *v,
 
 enum { FRESH, OPEN, DONE };
 
-/* From one node over its parents, these first. An id that was deleted and
- * queued again may close a ring: there the way just ends. */
+/* Hands out the ancestors of a node, and then the node. An id that was deleted
+ * and queued again may form a cycle, at which the walk just stops. */
 static int graph_descend(const struct graph *g, size_t from,
                          unsigned char *color, size_t *stack, size_t *edge,
                          stint_graph_fn fn, void *arg)
@@ -330,7 +341,8 @@ static int graph_look(stint *s, const char *group, const char *id, size_t limit,
     task_ref_split(&group, &id, named);
     if (!task_id_is_valid(id, strlen(id)))
         return err_set(err, STINT_NOT_FOUND, "there is no task %.128s", id);
-    group_name *all = client_groups(s, &n_all, err); /* and their parts */
+    /* This also learns the parts of each group. */
+    group_name *all = client_groups(s, &n_all, err);
     if (all == NULL)
         return -1;
     free(all);

@@ -11,7 +11,7 @@
 #include "status.h"
 #include "time/clock.h"
 
-#define FRESH_MS 1000 /* a number of parts heard before is asked for again */
+#define FRESH_MS 1000 /* An older number of parts is read again. */
 
 /* Sets exists[i] for the ids that belong to this part, and no others. */
 static int exist_part(stint *s, const char *group, int part,

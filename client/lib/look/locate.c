@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Which group has a task, where only its id is known: all are asked at once. Ids
- * are unique in a group only, and to take any of several tasks would change the
- * wrong one. */
+/* Finds the group that has a task, if only the id is known. It asks all groups
+ * at once. An id is unique only within a group, so taking the first match could
+ * change the wrong task. */
 #include <hiredis/hiredis.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,8 +16,8 @@
 
 #define FLIGHT 250 /* groups asked at once */
 
-/* Of a cluster some groups may be away: so long they are waited for, and so long
- * once another one has the task. */
+/* Some groups of a cluster may be away. We wait for them for MISSING_MS, or for
+ * FOUND_MS once another group has the task. */
 #define MISSING_MS 3000
 #define FOUND_MS   500
 
@@ -26,12 +26,12 @@ struct locating {
     const char *id;
     int kept;
     const group_name *groups;
-    unsigned char *heard; /* of each: it has answered */
+    unsigned char *heard; /* 1 for each group that has answered */
     size_t n, n_heard;
-    group_name *holders; /* two */
+    group_name *holders; /* room for two */
     int n_holders;
-    struct stint_err away;   /* why another try is worth it */
-    struct stint_err denied; /* why one cannot say */
+    struct stint_err away;   /* an error that is worth another try */
+    struct stint_err denied; /* why a group has refused to answer */
 };
 
 static void group_send(struct locating *l, size_t i, struct client_answer *to)
@@ -68,7 +68,7 @@ static void group_hear(struct locating *l, size_t i,
     l->n_holders++;
 }
 
-/* Asks all that have not answered. */
+/* Asks all groups that have not answered yet. */
 static void groups_ask(struct locating *l)
 {
     l->away = (struct stint_err){0};

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Looking for tasks: part by part of group by group, in the order of their
- * names, in bounded steps. Redis leaves out what certainly does not fit; what
- * fits is decided here. In a listing the ended tasks come last: search_ended.c. */
+/* Searches for tasks in bounded steps. It goes through the groups in the order
+ * of their names, and through each group part by part. Redis leaves out the
+ * tasks that certainly do not fit, and the client decides about the rest. In a
+ * listing the ended tasks come last: see search_ended.c. */
 #include "search.h"
 
 #include <hiredis/hiredis.h>
@@ -17,15 +18,17 @@
 #include "sized.h"
 #include "status.h"
 
-#define STEP           150 /* tasks that Redis looks at in a call: about 1 ms */
-#define STEP_IDS       500 /* where ids or records alone say most */
-#define SCAN_SCHEDULED 100000 /* schedules are few, and cheap to tell */
+#define STEP 150 /* tasks that Redis looks at in a call: about 1 ms */
+/* the same if ids or records alone decide most cases */
+#define STEP_IDS       500
+#define SCAN_SCHEDULED 100000 /* Schedules are few, and cheap to recognize. */
 #define SCAN           2000
-#define ID_MADE_LEN    26 /* by task_id_make; nobody types half of one by chance */
+/* The length of an id from task_id_make. Nobody types half of one by chance. */
+#define ID_MADE_LEN 26
 
 /* ---- The cursor ------------------------------------------------------------ */
 
-/* Reads "main~3,…". -1: it is none of ours. */
+/* Reads a cursor such as "main~3,…". Returns -1 if it is not one of ours. */
 static int cursor_read(const char *cursor, group_name group, int *part,
                        char rest[static SEARCH_CURSOR_CAP])
 {
@@ -61,8 +64,9 @@ static void cursor_set(struct search *q, const char *part, const char *rest)
 
 /* ---- Tasks ------------------------------------------------------------------ */
 
-/* One that may fit: its state record is element i of the reply, then task, due
- * and what came of it. -1: out of memory. */
+/* Checks whether a task fits, and passes it on if so. Element i of the reply is
+ * its record, followed by the task, its due time and its outcome. Returns -1
+ * without memory. */
 static int search_meet(struct search *q, const char *part, const char *id,
                        const struct redisReply *r, size_t i)
 {
@@ -120,8 +124,8 @@ static void time_add(struct args *a, int64_t ms)
 
 enum { WORD_CAP = STINT_NAME_LEN + 3 };
 
-/* A JSON string that the task must have, unless the word is "". `end` is the
- * closing quote, or "" if the string only has to begin with the word. */
+/* Adds a JSON string that the task must contain, unless the word is "". `end`
+ * is the closing quote, or "" if the string only has to begin with the word. */
 static void word_add(struct args *a, char text[static WORD_CAP],
                      const char *word, const char *end)
 {
@@ -179,7 +183,7 @@ struct redisReply *search_call(struct search *q, const char *part,
     return r;
 }
 
-/* rest: where to begin in it. */
+/* Searches one part, from the cursor `rest` on. */
 static int search_part(struct search *q, const char *part,
                        char rest[static SEARCH_CURSOR_CAP],
                        struct stint_err *err)
@@ -221,8 +225,9 @@ static int search_group(struct search *q, const char *group, int first,
 
 /* ---- By an id ---------------------------------------------------------------- */
 
-/* The task of exactly that id, wherever it is. 1: there is one (which may not
- * fit otherwise), 0, -1: err. */
+/* Looks for the task with exactly that id in each group. Returns 1 if there is
+ * one, even if it does not fit the other filters. Returns 0 if there is none,
+ * and -1 after an error. */
 static int search_id(struct search *q, group_name *groups, size_t n,
                      struct stint_err *err)
 {
@@ -278,7 +283,7 @@ static int by_name(const void *a, const void *b)
 
 /* Where a page begins. */
 struct start {
-    group_name group; /* "": at the beginning */
+    group_name group; /* "" means the first group. */
     int part;
     char rest[SEARCH_CURSOR_CAP];
 };
@@ -302,7 +307,8 @@ static int search_each(struct search *q, group_name *groups, size_t n,
     return rc;
 }
 
-/* The tasks that have not ended, group by group; then the ended ones of all. */
+/* Lists the tasks that have not ended, group by group, and then the ended tasks
+ * of all groups. */
 static int search_listing(struct search *q, group_name *groups, size_t n,
                           struct start *at, struct missing *m,
                           struct stint_err *err)

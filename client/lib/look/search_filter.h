@@ -11,16 +11,21 @@
 #include "task/task.h"
 
 struct search_filter {
-    char states[100]; /* words with blanks between them; "": all */
-    char kinds[80];   /* as search.lua takes them: " +due +later"; "": all */
-    const char *function; /* borrowed from the options, as is id; "": any */
-    const char *id;       /* how it begins */
+    /* The wanted statuses, with blanks between them. "" means all. */
+    char states[100];
+    /* The wanted kinds as search.lua takes them, such as " +due +later". ""
+     * means all. */
+    char kinds[80];
+    /* This and the following texts are borrowed from the options. "" fits every
+     * task. */
+    const char *function;
+    const char *id; /* the beginning of the id */
     const char *tag, *batch;
-    const char *limit;     /* "": any */
-    const char *waits_for; /* a word of search_waits.h; "": anything */
-    const char *digest;    /* of the error; "": any */
-    int whole_errors;      /* Redis is to send errors of any size */
-    /* Lower case; "": any. */
+    const char *limit;
+    const char *waits_for; /* a word of search_waits.h */
+    const char *digest;    /* the digest of the error */
+    int whole_errors;      /* Redis must send errors of any size. */
+    /* These texts are in lower case. "" fits every task. */
     char name[SEARCH_TEXT_MAX + 1], error[SEARCH_TEXT_MAX + 1];
     char text[SEARCH_TEXT_MAX + 1];
     /* -1 means no bound. The next two say whether they are relative to Redis's
@@ -34,7 +39,7 @@ struct search_filter {
  * or NULL if there is none. */
 const char *search_state(const char *text, size_t n);
 
-/* Errors: INVALID (an option). */
+/* Checks the options, and fills the filter. Errors: INVALID. */
 int search_filter_read(struct search_filter *f,
                        const struct stint_search_options *o,
                        struct stint_err *err);
@@ -55,8 +60,8 @@ int search_fits(const struct search_filter *f, const struct stint_status *t,
  * between them. Returns 0 if none is left. */
 int search_filter_narrow(struct search_filter *f, const char *words);
 
-/* Keeps FAILED and TIMEOUT, and asks for whole errors. INVALID: neither state
- * is wanted. */
+/* Keeps only the statuses FAILED and TIMEOUT, and asks for whole errors.
+ * Errors: INVALID, if the filter wants neither status. */
 int search_filter_failures(struct search_filter *f, struct stint_err *err);
 
 #endif

@@ -78,7 +78,7 @@ static json_t *box_load(struct status_box *b, const char *text, size_t len)
     return v;
 }
 
-/* JSON as text; NULL for none. */
+/* Returns the value as JSON text, or NULL if there is no value. */
 static const char *box_json(struct status_box *b, const json_t *v)
 {
     char *s = v ? json_write(v, JSON_COMPACT | JSON_ENCODE_ANY) : NULL;
@@ -119,7 +119,8 @@ void stint_status_free(struct stint_status *t)
 
 /* ---- Runs --------------------------------------------------------------- */
 
-/* The evidence of how a run ended: an object with these keys, or NULL. */
+/* Returns the evidence of how a run ended, as an object with these keys, or
+ * NULL. */
 static const char *outcome_evidence(struct status_box *b, const json_t *o)
 {
     static const char *const keys[] = {"error_class", "exit_status",
@@ -148,7 +149,8 @@ static void run_outcome(struct status_box *b, struct stint_run_status *run,
     json_decref(o);
 }
 
-/* "STATUS fence worker start stop payload"; returns the fence. */
+/* Reads a run from a line "STATUS fence worker start stop payload". Returns the
+ * fence. */
 static uint64_t run_from_line(struct status_box *b,
                               struct stint_run_status *run, const char *line,
                               size_t len)
@@ -164,7 +166,7 @@ static uint64_t run_from_line(struct status_box *b,
     run->worker = box_printf(b, "%s", strcmp(worker, "-") ? worker : "");
     run->start_time_ms = start;
     run->stop_time_ms = stop;
-    if ((size_t)at < len) /* behind the space */
+    if ((size_t)at < len) /* The payload follows the blank. */
         run_outcome(b, run, line + at + 1, len - (size_t)at - 1);
     return strtoull(fence, NULL, 10);
 }
@@ -176,8 +178,8 @@ int status_has_ended(const char *status)
            strcmp(status, "EXPIRED") == 0;
 }
 
-/* Returns 1 if the record holds a run, the current or the last one. That of a
- * broadcast does not, because its runs are those of its copies. */
+/* Returns 1 if the record holds a run, which is the current or the last one.
+ * The record of a broadcast holds none, because its copies have the runs. */
 static int state_is_run(const struct task_state *st)
 {
     if (st->cast)
@@ -204,8 +206,9 @@ static void run_from_state(struct status_box *b, const struct task_state *st)
     run->stop_time_ms = runs ? 0 : st->stop_ms;
 }
 
-/* Element i of a reply and the next two: a part of a broadcast. One that has
- * ended is gone and a line of the history. */
+/* Adds the run of one copy of a broadcast, whose record is element i of the
+ * reply. A copy that has ended has no record any more, and is a line of the
+ * history instead. */
 static void run_from_part(struct status_box *b, const struct redisReply *r,
                           size_t i, const char *id)
 {
@@ -225,8 +228,8 @@ static void run_from_part(struct status_box *b, const struct redisReply *r,
     }
 }
 
-/* Adds the running parts of a broadcast, which are tasks of their own. A call
- * returns as many as fit. */
+/* Adds the running copies of a broadcast, which are tasks of their own. Each
+ * call returns as many as fit into a reply. */
 static int parts_ask(struct stint *s, struct status_box *b, const char *base,
                      const char *const *ids, size_t n, struct stint_err *err)
 {
@@ -267,13 +270,14 @@ static int parts_read(struct stint *s, struct status_box *b, int64_t n,
 
 /* Ended runs come in pages. A page that ends with MORE may have a next one. */
 struct run_lines {
-    size_t
-        own;  /* index of the run that the record tells of; there may be none */
+    /* The index of the run that the record holds. There may be no such run. */
+    size_t own;
     size_t n; /* lines so far */
     int more;
 };
 
-/* Runs may end while pages are read. Then some come twice. */
+/* Returns 1 if the run is among the first n. A run can come twice if others end
+ * while the pages are read. */
 static int run_is_known(const struct status_box *b, size_t n,
                         const struct stint_run_status *run)
 {
@@ -301,7 +305,8 @@ static int box_lines(struct status_box *b, const struct task_state *st,
         const char *line = reply_str(page, i, &len);
         struct stint_run_status *run = box_run(b);
         uint64_t fence = run_from_line(b, run, line, len);
-        /* The history knows better how the record's run ended. */
+        /* If the history also has the record's run, its line has the better
+         * facts. */
         int is_own = l->n == 0 && i == 0 && l->own + 1 < b->pub.n_runs &&
                      fence == st->fence;
         if (is_own)
@@ -315,8 +320,8 @@ static int box_lines(struct status_box *b, const struct task_state *st,
     return 0;
 }
 
-/* All runs there are, newest first; without STINT_WITH_RUNS at least the latest.
- * lines: the first page of those that are over. */
+/* Reads all runs, newest first. Without STINT_WITH_RUNS, it reads at least the
+ * latest. `lines` is the first page of the runs that are over. */
 static int box_runs(struct stint *s, struct status_box *b,
                     const struct task_state *st, unsigned flags,
                     const struct redisReply *lines, struct stint_err *err)
@@ -440,7 +445,7 @@ static void status_times(struct stint_status *p, const struct task_state *st)
     p->on_failure = st->onward ? "next" : "end";
 }
 
-/* record: what st was decoded from. */
+/* Writes the task's options. `record` is the text from which st was decoded. */
 static void status_options(struct status_box *b, const json_t *task,
                            const struct task_state *st, const char *record,
                            size_t len)
@@ -520,9 +525,9 @@ static void status_progress(struct status_box *b, const struct task_state *st,
     json_decref(o);
 }
 
-/* Fills result, output and error of the task. The record has them: of the last
- * run, of the whole broadcast, or why it never ran. payload: from the
- * record. */
+/* Fills the task's result, output and error. `payload` comes from the record.
+ * It has the outcome of the last run or of the whole broadcast, or the reason
+ * why the task never ran. */
 static void status_outcome(struct status_box *b, const struct task_state *st,
                            const char *payload, size_t len)
 {
@@ -533,7 +538,8 @@ static void status_outcome(struct status_box *b, const struct task_state *st,
     if (p->n_runs > 0)
         last = b->runs[0];
     if (st->cast && strcmp(st->status, "RUNNING") == 0)
-        last = (struct stint_run_status){0}; /* every part has its own */
+        /* Each copy has its own outcome. */
+        last = (struct stint_run_status){0};
     if (of_record && len > 0)
         run_outcome(b, &last, payload, len);
     p->result = last.result;
@@ -691,7 +697,7 @@ struct stint_status *status_of_reply(struct stint *s, const char *in,
         rc = status_build(s, b, in, id, flags, r, err);
     if (rc == 0)
         return &b->pub;
-    err_set(err, STINT_NOMEM, "out of memory"); /* unless it is set */
+    err_set(err, STINT_NOMEM, "out of memory"); /* An earlier error stays. */
     stint_status_free(b != NULL ? &b->pub : NULL);
     return NULL;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Makes statuses of tasks; for all calls that look at tasks. */
+/* Makes a struct stint_status from a reply, for all calls that look at
+ * tasks. */
 #ifndef STINT_LIB_STATUS_H
 #define STINT_LIB_STATUS_H
 
@@ -8,9 +9,10 @@
 
 struct box_text;
 
-/* A status and the memory of its strings; zeroed before use. */
+/* A status and the memory of its strings. Zero it before use. */
 struct status_box {
-    struct stint_status pub; /* first: what the caller has */
+    /* The caller gets this member, so it must be the first. */
+    struct stint_status pub;
     struct stint_run_status *runs;
     struct box_text *texts;
     int failed; /* out of memory */
@@ -22,16 +24,18 @@ void status_box_clear(struct status_box *b);
  * and reason. Returns -1 without memory. */
 int status_fill(struct status_box *b, struct task_state *st, const char *group,
                 const char *id, const struct redisReply *r, size_t i);
-/* Sets the error from what a run has left. */
+/* Sets the status's error from the payload of a run. */
 void status_error(struct status_box *b, const char *payload, size_t len);
-/* Returns in a few words why the task is in its state; "": nothing to say. */
+/* Returns in a few words why the task is in its state, or "" if there is
+ * nothing to say. */
 const char *status_reason(struct status_box *b, const struct task_state *st,
                           int64_t now_ms);
 
 int status_has_ended(const char *status);
 
-/* task_status for n ids (at most CHUNK_TASKS_MAX) of a group: five elements
- * each, from 1. how: see task_status.lua. */
+/* Calls the verb task_status for n ids of a group, at most CHUNK_TASKS_MAX. The
+ * reply has five elements for each task, from element 1 on. task_status.lua
+ * describes `how`. */
 struct redisReply *status_call(struct stint *s, const char *group,
                                const char *how, const char *const *ids,
                                size_t n, struct stint_err *err);
@@ -46,10 +50,11 @@ struct stint_status *status_of_reply(struct stint *s, const char *in,
 /* Returns 1 if the task at element i of a reply exists, and is not pruned. */
 int status_is_there(const struct redisReply *r, size_t i);
 
-/* Finds the part of `group` that would have the task. If group is NULL, finds
- * the one group that has it. In locate.c. Errors: NOT_FOUND; call
- * parts_look_again then. INVALID: several groups have the id, and the text
- * names two. */
+/* Finds the part of `group` that would have the task. If group is NULL, it
+ * finds the one group that has the task. This function is in locate.c.
+ *
+ * Errors: NOT_FOUND, after which the caller should call parts_look_again.
+ * INVALID if several groups have the id, and the text names two of them. */
 int status_locate(struct stint *s, const char *group, const char *id,
                   group_name found, struct stint_err *err);
 

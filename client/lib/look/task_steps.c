@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Shows the journal of a workflow. The parts of a call stand behind it and have
- * its children, so all pages are read before the first step is shown. Values are
- * decrypted one at a time, since they may grow a thousandfold. */
+/* Shows the journal of a workflow. The children of a call are stored in later
+ * steps of their own, called its parts. So all pages are read before the first
+ * step is shown. Values are decrypted one at a time, since they may grow a
+ * thousandfold. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,10 +20,11 @@ enum { FIRST_ROW = 3, ROW = 3 }; /* in a reply of load_steps */
 struct journal {
     struct redisReply **pages;
     size_t n_pages, room;
-    /* By the name of a call: a list of its children, and why a part is locked. */
+    /* Both have the names of calls as keys. `children` has the list of a call's
+     * children, and `locked` why one of its parts cannot be decrypted. */
     json_t *children, *locked;
     struct keyring own_keys;
-    const struct keyring *keys; /* NULL: the key file cannot be read */
+    const struct keyring *keys; /* NULL if the key file cannot be read */
     stint_step_fn fn;
     void *arg;
 };
@@ -67,7 +69,8 @@ static int pages_read(stint *s, const char *part, const char *id,
 
 typedef int row_fn(struct journal *j, struct row *row, struct stint_err *err);
 
-/* Calls fn for the parts, or for all other steps, until it returns non-zero. */
+/* Calls fn for the parts of calls, or without `parts` for all other steps,
+ * until fn returns non-zero. */
 static int rows_visit(struct journal *j, int parts, row_fn *fn,
                       struct stint_err *err)
 {

@@ -21,20 +21,22 @@
 #include "status.h"
 #include "time/clock.h"
 
-#define LOOK_MS      1000
-#define UNWATCHED_MS 5000 /* until on_end hears of a task that wakes nobody */
-#define WAIT_S_MAX   1e12 /* as good as for ever */
+#define LOOK_MS 1000
+/* The longest time until on_end hears of a task that is not watched. */
+#define UNWATCHED_MS 5000
+#define WAIT_S_MAX   1e12 /* A longer timeout means no limit. */
 
 enum { WAIT_LOST = -1, WAIT_ENDED = -2 };
 
-static const char GONE[] = "GONE"; /* deleted while somebody waited */
+static const char GONE[] = "GONE"; /* the status of a task deleted meanwhile */
 
 struct waiting {
     stint *s;
     struct watch *watch;
     const char *const *ids;
     size_t n, ended, not_completed;
-    int *where; /* index of its group, or one of the above */
+    /* For each task, the index of its group, or WAIT_LOST or WAIT_ENDED. */
+    int *where;
     /* As `where`, but it stays when the task has ended. It is NULL with many
      * ids. */
     int *holder;
@@ -43,11 +45,12 @@ struct waiting {
     unsigned short *slots; /* part_slot of each */
     group_name *groups;
     size_t n_groups;
-    size_t n_common; /* the first groups, in which a plain ID is looked for */
-    int *named;      /* index of the GROUP of GROUP/ID, or -1 */
+    /* A plain ID is looked for only in the first n_common groups. */
+    size_t n_common;
+    int *named;          /* index of the GROUP of GROUP/ID, or -1 */
     stint_end_fn on_end; /* may be NULL */
     void *arg;
-    int64_t limit_ms; /* of looking at them, see client_limit */
+    int64_t limit_ms; /* The time limit of a look: see client_limit. */
 };
 
 static void wait_end(struct waiting *w, size_t id, const char *status)
@@ -85,7 +88,8 @@ static void wait_hear(struct waiting *w, size_t id, int group,
         wait_end(w, id, st.status);
 }
 
-/* Asks one part of a group of `parts` for its ids that stand at `from`. */
+/* Asks one part of a group, which has `parts` parts, about its ids whose
+ * `where` is `from`. */
 static int wait_ask_part(struct waiting *w, int group, int part, int parts,
                          int from, struct stint_err *err)
 {
@@ -115,7 +119,7 @@ static int wait_ask_part(struct waiting *w, int group, int part, int parts,
     return 0;
 }
 
-/* Asks the group for all ids that stand at `from`. */
+/* Asks the group about all ids whose `where` is `from`. */
 static int wait_ask(struct waiting *w, int group, int from,
                     struct stint_err *err)
 {
@@ -128,7 +132,8 @@ static int wait_ask(struct waiting *w, int group, int from,
     return rc;
 }
 
-/* Groups that are missing matter only if a task is in no other. */
+/* Finds the group of each task. Groups that are away matter only if a task is
+ * in none of the others. */
 static int wait_locate(struct waiting *w, struct stint_err *err)
 {
     struct missing m;
@@ -156,8 +161,8 @@ static int wait_locate(struct waiting *w, struct stint_err *err)
     return 0;
 }
 
-/* Picks the last open tasks of one part, because they usually end last.
- * Watching all would slow down their workers. */
+/* Picks the tasks to watch: the last unfinished ones of one part, because they
+ * usually end last. Watching all tasks would slow down their workers. */
 static void wait_pick(struct waiting *w)
 {
     struct watch *watch = w->watch;
@@ -176,7 +181,8 @@ static void wait_pick(struct waiting *w)
 static void wait_sleep(struct waiting *w, int64_t ms)
 {
     size_t n_open = w->n - w->ended;
-    /* Many tasks share a look, as it costs more. */
+    /* A look at many tasks costs more, so pause first to let several of them
+     * end. */
     int64_t rest_ms =
         n_open / 8 < WATCH_PAUSE_MS ? (int64_t)(n_open / 8) : WATCH_PAUSE_MS;
     wait_pick(w);
@@ -192,7 +198,7 @@ static void wait_sleep(struct waiting *w, int64_t ms)
     watch_sleep(w->watch, ms - rest_ms);
 }
 
-/* until_ms 0: for ever. */
+/* An until_ms of 0 means no limit. */
 static int wait_loop(struct waiting *w, int64_t until_ms, stint_progress_fn fn,
                      struct stint_err *err)
 {
@@ -215,24 +221,27 @@ static int wait_loop(struct waiting *w, int64_t until_ms, stint_progress_fn fn,
     }
 }
 
-/* By when to have ended; 0: there is no such time. */
+/* Returns the deadline of the wait, or 0 if it has none. */
 static int64_t wait_until(const struct stint *s, double timeout_s)
 {
     if (s->memory.server != NULL)
-        timeout_s = 0; /* nothing happens there while we wait */
+        /* Nothing happens in the in-memory Redis while we wait. */
+        timeout_s = 0;
     return timeout_s >= 0 && timeout_s < WAIT_S_MAX
                ? clock_mono_ms() + (int64_t)(timeout_s * 1000)
                : 0;
 }
 
-/* By when to have looked: it has to look once. */
+/* Returns the deadline for calls to Redis. It leaves time for one look, even if
+ * the wait's timeout is shorter. */
 static int64_t wait_limit(int64_t until_ms)
 {
     int64_t least_ms = clock_mono_ms() + LOOK_MS;
     return until_ms == 0 || until_ms > least_ms ? until_ms : least_ms;
 }
 
-/* Redis was away until the time was up: what was waited for did not happen. */
+/* Turns the error into TIMEOUT if Redis was away until the time was up. Returns
+ * -1. */
 static int wait_in_vain(const struct waiting *w, int64_t until_ms,
                         struct stint_err *err)
 {
@@ -247,7 +256,8 @@ static int wait_in_vain(const struct waiting *w, int64_t until_ms,
                    w->n - w->ended, w->n, why.text);
 }
 
-/* Returns the index of the group, which it adds if need be. -1: err. */
+/* Returns the index of the group, which it adds if need be. Returns -1 after an
+ * error. */
 static int wait_group(struct waiting *w, const char *group,
                       struct stint_err *err)
 {

@@ -16,8 +16,8 @@
 #include "handle/client.h"
 #include "task/task.h"
 
-/* Which tasks may be in Redis already? One of these counts as queued if Redis
- * has an equal task; any other is refused. */
+/* Says which tasks may be in Redis already. Such a task counts as queued if
+ * Redis has an equal one. Any other task whose id is taken is refused. */
 enum queueing_again {
     QUEUEING_FIRST,  /* none */
     QUEUEING_AGAIN,  /* all */
@@ -31,34 +31,40 @@ struct queueing {
     size_t n;
     enum queueing_again again;
     int is_dry; /* the tasks have the rule dry=1, so nothing is written */
-    stint_progress_fn fn; /* hears how many are queued; NULL: nobody does */
+    /* This gets the number of queued tasks. It may be NULL. */
+    stint_progress_fn fn;
     void *arg;
-    struct stint_errors *errors; /* by field; NULL: not wanted */
-    /* Of one task without rules or parents; NULL: nobody waits. Its first
-     * sending has this rule, and on_sent(arg) may add to the same packet. */
+    /* This gets the errors by field. It may be NULL. */
+    struct stint_errors *errors;
+    /* The rule by which the caller watches the task, or NULL if it does not
+     * wait. This is only for a single task without rules or parents. The first
+     * call that sends the task has this rule, and on_sent may add commands to
+     * the same packet. */
     const char *watch_rule;
     void (*on_sent)(const char *part, void *arg);
 
-    size_t done;      /* the first so many are in Redis */
-    int is_refused;   /* one of them was refused: */
-    size_t bad;       /* its index */
-    int sent;         /* some may have reached Redis */
+    size_t done;      /* The first `done` tasks are in Redis. */
+    int is_refused;   /* A task was refused. */
+    size_t bad;       /* the index of that task */
+    int sent;         /* Some tasks may have reached Redis. */
     const char *away; /* a group that could not take its tasks, or NULL;
                          borrowed from a task */
 
     struct durability durability; /* the highest that a task asks for */
-    stint_task *const *given;     /* tasks, as the caller ordered them */
-    stint_task **ordered;         /* owned; NULL: the caller's order is fine */
+    stint_task *const *given;     /* the tasks in the caller's order */
+    /* The sorted tasks, or NULL if the caller's order is fine. It is owned. */
+    stint_task **ordered;
 };
 
-/* Queues all tasks in Redis. Notes in task->sent which may be there, also if it
- * fails. Errors: those of the steps. */
+/* Queues all tasks in Redis. Even if it fails, it sets task->sent in each task
+ * that may be there. Errors: those of the steps. */
 int queue_tasks(struct queueing *q, struct stint_err *err);
 
-/* The steps. Each returns 0, or -1 and err. */
+/* These are the steps. Each returns 0, or -1 and fills *err. */
 
-/* Errors: INVALID (Redis is not set up for the durability; or, with is_refused,
- * a cronline that never matches), or of the call. */
+/* Checks that the tasks may be queued. Errors: INVALID if Redis is not set up
+ * for the durability, INVALID with is_refused if a cronline never matches, and
+ * those of a call. */
 int queue_check(struct queueing *q, struct stint_err *err);
 struct durability queue_durability(stint_task *const *tasks, size_t n);
 
@@ -66,26 +72,31 @@ struct durability queue_durability(stint_task *const *tasks, size_t n);
 struct redisReply *queue_stored_read(stint *s, const char *group,
                                      const char *id, struct stint_err *err);
 
-/* Errors: NOMEM, or of the call. */
+/* Compares each declared task with the one that Redis has. Errors: NOMEM, and
+ * those of a call. */
 int queue_declared_compare(struct queueing *q, struct stint_err *err);
 
-/* Gives each task that Redis has under another encryption key the stored bytes.
- * Returns 1 if there was such a task, or 0. Errors: NOMEM, or of the call. */
+/* If Redis has the same task under another encryption key, this gives the task
+ * the stored bytes. Returns 1 if there was such a task, and otherwise 0.
+ * Errors: NOMEM, and those of a call. */
 int queue_adopt_stored(struct queueing *q, struct stint_err *err);
 
-/* Completes the names of parents to GROUP/ID and sorts q->tasks. An id alone
- * means a task of this call, else one in Redis; in both cases of the child's
- * own group first. Errors: NOT_FOUND (no such parent), INVALID (a cycle, which
- * the text names), or of the call. */
+/* Completes the names of parents to GROUP/ID, and sorts q->tasks so that
+ * parents come first. An id without a group means a task of this call, or else
+ * one in Redis. In both cases, the child's own group is tried first. Errors:
+ * NOT_FOUND (no such parent), INVALID (a cycle, which the text names), and
+ * those of a call. */
 int queue_order(struct queueing *q, struct stint_err *err);
 /* Puts the caller's order back. */
 void queue_order_end(struct queueing *q);
 
-/* After queue_order. Errors: INVALID with is_refused, NOMEM, or of the call. */
+/* Refuses a member that would wait for its own batch. Call it after
+ * queue_order. Errors: INVALID with is_refused, NOMEM, and those of a call. */
 int queue_cycle_check(struct queueing *q, struct stint_err *err);
 
-/* Errors: with is_refused EXISTS, INVALID or NOT_FOUND; BUSY (the parts of the
- * group are being changed), or of the call. */
+/* Sends the tasks to Redis. Errors: EXISTS, INVALID or NOT_FOUND with
+ * is_refused, BUSY (the parts of the group are being changed), and those of a
+ * call. */
 int queue_send(struct queueing *q, struct stint_err *err);
 
 /* Waits until enough replicas have the tasks. Errors: UNKNOWN (queued, but too

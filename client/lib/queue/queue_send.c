@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* The third step of queueing. A window is the next stretch of the tasks; all of
- * it must be in Redis before the next one begins, so memory is bounded. Its
- * tasks go out in chunks, one call each, many at a time, each to the part of
- * the group where its tasks belong.
+/* Sends tasks to Redis, window by window. A window is the next stretch of the
+ * tasks. All of it must be in Redis before the next one begins, so memory is
+ * bounded. Its tasks go out in chunks. Each chunk is one call to the part of
+ * the group where its tasks belong, and many calls are under way at once.
  *
  * A chunk whose answer got lost is sent again with a flag: an equal task that
  * is there counts as queued then. Redis refuses a chunk that assumes a wrong
- * number of parts and writes nothing; its tasks are dealt out anew. */
+ * number of parts and writes nothing. The tasks of that chunk are then put into
+ * new chunks. */
 #include "queue.h"
 
 #include <hiredis/hiredis.h>
@@ -26,7 +27,8 @@
 #define FLIGHT_MAX 4    /* full chunks in flight */
 #define WINDOW_MAX 8192 /* tasks in flight to several groups or parts */
 #define BYTES_MAX  ((size_t)FLIGHT_MAX * CHUNK_BYTES_MAX)
-#define NEWS_MAX   8 /* new numbers of parts heard before we take a rest */
+/* We pause after the number of parts has changed this often in a row. */
+#define NEWS_MAX 8
 
 enum task_state_of_window {
     TASK_NEW,
@@ -37,13 +39,14 @@ enum task_state_of_window {
 /* Tasks for one call. */
 struct chunk {
     const char *group; /* borrowed from the first task */
-    int part, parts;   /* where it goes: part number `part` of `parts` */
-    int again;         /* its tasks are UNKNOWN */
-    int is_open;       /* takes more tasks */
+    int part, parts; /* It goes to the part with this number, out of `parts`. */
+    int again;       /* Its tasks are TASK_UNKNOWN. */
+    int is_open;     /* takes more tasks */
     size_t n, bytes, parents;
-    size_t first, last; /* a chain through window.next */
+    size_t first, last; /* Its tasks form a chain through window.next. */
     char head[16];      /* the first argument of the call */
-    char *tickets;      /* the same if its tasks name batches, or NULL; owned */
+    /* This replaces `head` if its tasks name batches. It is owned, or NULL. */
+    char *tickets;
     struct client_answer answer;
 };
 
@@ -51,13 +54,14 @@ struct window {
     struct queueing *q;
     size_t room, n;       /* tasks, counted from q->done on */
     unsigned char *state; /* of each task */
-    size_t *next;         /* the task behind it in its chunk */
+    size_t *next;         /* for each task, the next one in its chunk */
     struct chunk *chunks;
     size_t n_chunks, chunks_room;
-    size_t most;           /* chunks in flight; few once a connection was
-                              lost with many */
+    /* The most chunks under way. It is lowered once a connection was lost with
+     * many. */
+    size_t most;
     size_t heard;          /* chunks queued by the last sending */
-    struct stint_err last; /* why some must be sent again */
+    struct stint_err last; /* why some chunks must be sent again */
 };
 
 static const struct stint_task *window_task(const struct window *w, size_t i)
@@ -183,7 +187,8 @@ static void chunk_send(const struct window *w, struct chunk *b)
         free(rules[--n_rules]);
 }
 
-/* Those that were not queued, as another task has their unique key. */
+/* Notes the tasks that were not queued because another task has their unique
+ * key. */
 static void chunk_note_duplicates(const struct window *w, const struct chunk *b)
 {
     const struct redisReply *r = b->answer.reply;
@@ -249,15 +254,16 @@ static void chunk_mark(struct window *w, const struct chunk *b, int state)
         w->state[i] = (unsigned char)state;
 }
 
-/* No answer came. Only if Redis may have carried out the call does the next try
- * accept an equal task. */
+/* Call it if no answer came. The next try accepts an equal task only if Redis
+ * may have carried out this call. */
 static void chunk_doubt(struct window *w, const struct chunk *b)
 {
     if (b->answer.err.code == STINT_UNKNOWN)
         chunk_mark(w, b, TASK_UNKNOWN);
 }
 
-/* Redis has another number of parts, or is changing it: "PARTS N", N 0. */
+/* Handles the error "PARTS N", which says that the group has N parts. N is 0
+ * while that number is being changed. */
 static int chunk_reroute(struct window *w, const struct chunk *b,
                          struct stint_err *err)
 {
@@ -337,7 +343,7 @@ static struct chunk *chunk_new(struct window *w, const struct stint_task *t,
     return b;
 }
 
-/* The open chunk for that part of the group, or NULL. */
+/* Returns the open chunk for that part of the group, or NULL. */
 static struct chunk *chunk_open(struct window *w, const char *group, int part)
 {
     for (size_t k = w->n_chunks; k-- > 0;) {
@@ -374,12 +380,12 @@ static int window_chunk(struct window *w, size_t i, struct chunk **found)
     if (b == NULL)
         return -1;
     b->again = again;
-    b->is_open = !t->is_declared; /* that is alone in its call */
+    b->is_open = !t->is_declared; /* A declaration has a call to itself. */
     *found = b;
     return 0;
 }
 
-/* Deals the tasks that are not in Redis yet out to chunks. */
+/* Distributes the tasks that are not in Redis yet among chunks. */
 static int window_deal(struct window *w, struct stint_err *err)
 {
     w->n_chunks = 0;
@@ -405,7 +411,7 @@ static int window_deal(struct window *w, struct stint_err *err)
     return 0;
 }
 
-/* Sends the chunks and reads all answers, also behind one that has failed, so
+/* Sends the chunks and reads all answers, even after one that has failed, so
  * that what is in Redis is counted. The first error wins. */
 static int window_send(struct window *w, struct stint_err *err)
 {
@@ -483,12 +489,13 @@ static int window_queue(struct window *w, struct stint_err *err)
             return -1;
         if (window_is_done(w))
             return 0;
-        if (w->heard > 0) { /* there is progress, so there is more time */
+        if (w->heard > 0) { /* Progress restarts the timeout. */
             until_ms = clock_mono_ms() + w->q->s->timeout_ms;
             tries = news = 0;
         }
         if (w->last.code == STINT_OK && (w->heard > 0 || ++news < NEWS_MAX))
-            continue; /* more chunks, or other parts: no reason to wait */
+            /* Only further chunks or other parts are left, so do not wait. */
+            continue;
         if (client_pause(w->q->s, ++tries, until_ms))
             return err_set(err, w->last.code ? w->last.code : STINT_BUSY, "%s",
                            w->last.code ? w->last.text

@@ -5,14 +5,14 @@
  * The answers MOVED, ASK, TRYAGAIN and CLUSTERDOWN mean that nothing has
  * happened. The caller gets UNREACHABLE and repeats the call, as after a lost
  * connection. MOVED corrects the map, so the next try finds the node. Do not
- * repeat calls here: that would need a copy of each, and be a second place that
- * decides about tries.
+ * repeat calls here: that would need a copy of each, and would make a second
+ * place that decides about retries.
  *
- * ASK is not followed, on purpose. While a slot is being moved its keys are at
- * two nodes; a script would see the half that has arrived, take a task that is
- * still on its way for one that does not exist, and write beside it. Since the
- * one key that a script names never exists itself, the old node answers ASK to
- * every script for as long as the move takes: the group stands still, whole.
+ * ASK is not followed, on purpose. While a slot is being moved, its keys are at
+ * two nodes. A script would see only the keys that have arrived, and would
+ * treat a task that is still on its way as missing. The one key that a script
+ * names never exists, so the old node answers ASK to every script during the
+ * move. The group therefore stands still, and stays consistent.
  * (tests/system/test_reshard.sh shows what becomes of a group otherwise.) */
 #include "store_cluster.h"
 
@@ -26,7 +26,7 @@
 
 /* How the answers of all primaries become one: any of them, the one that all
  * have given, or their texts joined. An error always wins. Among integers the
- * smallest does, so WAIT tells how many replicas have the write everywhere. */
+ * smallest wins, so WAIT tells how many replicas have the write everywhere. */
 enum combine { COMBINE_ANY, COMBINE_SAME, COMBINE_JOIN };
 
 struct command {
@@ -57,7 +57,7 @@ static struct command command_find(int argc, const char *const *argv)
         if (strcasecmp(commands[i].name, argv[0]) == 0)
             c = commands[i];
     if (c.key >= argc || (c.key == 3 && strcmp(argv[2], "0") == 0))
-        c.key = 0; /* "0": it has no key */
+        c.key = 0; /* With "0" keys, a script has no key. */
     return c;
 }
 
@@ -153,7 +153,7 @@ void cluster_ask(struct store *node, store_reply_fn fn, void *arg)
     store_call(node, 2, argv, len, fn, arg);
 }
 
-/* Takes the map. Connections of nodes that both maps have are kept. */
+/* Takes the new map. It keeps the connections to nodes that both maps have. */
 static void cluster_adopt_take(struct cluster *c, struct slots *fresh)
 {
     struct cluster_node *kept[SLOTS_NODES_MAX] = {0};
@@ -226,7 +226,8 @@ static int reply_begins(const struct redisReply *r, const char *word)
     return r->len >= n && memcmp(r->str, word, n) == 0;
 }
 
-/* Returns 1 if the node has said "not here" or "not now". */
+/* Returns 1 if the node has redirected the call, or cannot serve it at
+ * present. */
 static int routed_is_refused(struct cluster_node *n,
                              const struct redisReply *reply,
                              struct stint_err *why)
@@ -243,7 +244,8 @@ static int routed_is_refused(struct cluster_node *n,
     if (redirects && reply->str[0] == 'M') {
         if (to.host[0] == '\0')
             memcpy(to.host, n->at.host, sizeof(to.host));
-        (void)slots_move(&n->cluster->slots, slot, &to); /* full: refreshed */
+        /* If the map is full, its refresh corrects it. */
+        (void)slots_move(&n->cluster->slots, slot, &to);
         err_set(why, STINT_UNREACHABLE,
                 "slot %u of the cluster has moved to "
                 "%.100s:%d",
@@ -293,7 +295,8 @@ static void cluster_fail(struct cluster *c, enum stint_code code,
     c->form->soon(c);
 }
 
-/* Without a map calls fail as opening the store does. */
+/* Returns the code with which a call fails. Without a map, that is the error of
+ * opening the store. */
 static enum stint_code cluster_fault(const struct cluster *c)
 {
     return c->slots.n_nodes == 0 && c->why.code != STINT_OK ? c->why.code
@@ -344,19 +347,19 @@ struct gather {
     store_reply_fn fn;
     void *arg;
     enum combine how;
-    int n, left;          /* nodes asked, answers to come */
+    int n, left; /* the nodes that were asked, and the answers still to come */
     struct stint_err err; /* the first call that failed */
     size_t error_len;     /* the length of the first error reply, or 0 */
     char error[200];
-    long long least; /* of n_integers */
+    long long least; /* the smallest of the n_integers replies */
     int n_integers;
-    uint64_t hash; /* of the first answer */
+    uint64_t hash; /* the hash of the first answer */
     int differ;
     char *text; /* the joined texts, or NULL before the first */
     size_t text_len;
     struct gather_node {
         struct gather *all;
-        char line[320]; /* STORE_INFO_NODE */
+        char line[320]; /* its line STORE_INFO_NODE */
     } nodes[];
 };
 
@@ -379,7 +382,7 @@ static uint64_t hash_reply(uint64_t hash, const struct redisReply *r)
     return hash;
 }
 
-/* INFO's answers: some kilobytes a primary. */
+/* Appends an answer to INFO, which has some kilobytes for each primary. */
 static void gather_join(struct gather *g, const char *more, size_t len)
 {
     char *text = realloc(g->text, g->text_len + len + 1);

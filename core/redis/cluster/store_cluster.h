@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* What both stores of a cluster share: the map, a store for each primary, and
- * sending each call to the right one. */
+/* The blocking and the asynchronous store of a cluster share this code. It
+ * keeps the map and a store for each primary, and sends each call to the right
+ * primary. */
 #ifndef STINT_CORE_STORE_CLUSTER_H
 #define STINT_CORE_STORE_CLUSTER_H
 
@@ -11,16 +12,18 @@
 
 struct cluster;
 
-/* A primary and what connects us to it. */
+/* A primary, and our connection to it. */
 struct cluster_node {
     struct cluster *cluster;
     struct conf_node at;
     struct store *store;       /* owned */
     struct cluster_node *next; /* in cluster.leaving */
-    int is_up;                 /* async: connected */
-    int is_tried;              /* async: connected or failed once */
-    int is_silent;             /* the last call to it has failed */
-    int is_leaving;            /* left the map, will be closed */
+    int is_up; /* It is connected. Only the asynchronous store sets this. */
+    /* It has connected or failed once. Only the asynchronous store sets
+     * this. */
+    int is_tried;
+    int is_silent;  /* the last call to it has failed */
+    int is_leaving; /* It has left the map, and will be closed. */
 };
 
 /* What the blocking and the asynchronous store do differently. */
@@ -29,7 +32,7 @@ struct cluster_form {
      * callback. */
     struct store *(*open_node)(struct cluster *c, struct cluster_node *n,
                                const struct conf *conf, struct stint_err *err);
-    /* Asks for the map soon, as it seems to be old. */
+    /* Asks for the map soon, because it seems to be out of date. */
     void (*refresh)(struct cluster *c);
     /* Looks at `failed` and `leaving` soon, but not inside this call. */
     void (*soon)(struct cluster *c);
@@ -38,22 +41,26 @@ struct cluster_form {
 struct cluster {
     struct store base;
     const struct cluster_form *form;
-    struct conf conf; /* the URL's: nodes to begin with, password */
+    /* The settings of the URL, with the password and the nodes to begin
+     * with. */
+    struct conf conf;
     struct slots slots;
-    /* They have the indexes of slots.nodes. One that is not opened yet is
-     * NULL. */
+    /* The nodes, with the same indexes as slots.nodes. One that is not opened
+     * yet is NULL. */
     struct cluster_node *nodes[SLOTS_NODES_MAX];
     struct cluster_node *leaving;
     int hurries;                /* silent nodes are not asked */
     size_t outstanding;         /* calls that nodes have not answered */
-    struct pending_list failed; /* that no node got */
-    struct stint_err why;       /* why there is no map, or a node not opened */
+    struct pending_list failed; /* calls that could not be sent to any node */
+    /* Why there is no map, or why a node could not be opened. */
+    struct stint_err why;
 };
 
 void cluster_init(struct cluster *c, const struct store_ops *ops,
                   const struct cluster_form *form, const struct conf *conf);
-/* For store_ops: go by the key among the arguments (without one, to all
- * primaries), or by another key. */
+/* These implement store_ops. cluster_call routes a command by the key among its
+ * arguments, and sends a command without a key to all primaries.
+ * cluster_call_at routes it by the key that the caller passes. */
 void cluster_call(struct store *base, int argc, const char *const *argv,
                   const size_t *argv_len, store_reply_fn fn, void *arg);
 void cluster_call_at(struct store *base, const char *key, int argc,
@@ -63,13 +70,14 @@ const struct slots *cluster_map(const struct store *base);
 
 /* Sends CLUSTER SLOTS to an ordinary store. */
 void cluster_ask(struct store *node, store_reply_fn fn, void *arg);
-/* Makes the answer of the node at asked_host the map. Nodes that left it go to
- * `leaving`. Errors (the old map stays): INVALID (no cluster), UNREACHABLE (it
- * has no slots yet), those of slots_parse. */
+/* Replaces the map with the reply of the node at asked_host. Nodes that have
+ * left the map go to `leaving`. After an error the old map stays. Errors:
+ * INVALID (the server is no cluster), UNREACHABLE (it has no slots yet), and
+ * those of slots_parse. */
 int cluster_learn(struct cluster *c, const struct redisReply *reply,
                   const char *asked_host, struct stint_err *err);
-/* Writes the k-th node to ask for the map: those of the URL, then those of the
- * map, then the first again. */
+/* Writes the k-th node to ask for the map. The nodes of the URL come first, and
+ * then those of the map. After the last one, the order begins again. */
 void cluster_candidate(const struct cluster *c, unsigned k,
                        struct conf_node *at);
 int cluster_candidates(const struct cluster *c); /* how many */
@@ -80,7 +88,7 @@ struct cluster_node *cluster_node_open(struct cluster *c, int index);
 void cluster_node_leave(struct cluster *c, int index);
 /* Closes nodes in `leaving`. Never call it in a callback of a node. */
 void cluster_sweep(struct cluster *c);
-/* Closes all nodes; callbacks run. */
+/* Closes all nodes, which runs the callbacks of their calls. */
 void cluster_close_nodes(struct cluster *c);
 void cluster_free(struct cluster *c);
 

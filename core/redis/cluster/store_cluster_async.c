@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/* The store of a cluster on an event loop: one ordinary store for each primary,
- * which connects and reconnects by itself, and one more for as long as it takes
- * to ask a node for the map.
+/* The store of a cluster on an event loop. It has an ordinary store for each
+ * primary, which connects and reconnects by itself. It opens one more for as
+ * long as it takes to ask a node for the map.
  *
- * If a primary is lost, only calls to it fail. When it is back, or another took
- * its place, on_state hears "connected" again, and a worker tells every group
- * what it holds, also those at other primaries. That is rare, and simpler than
- * a state for each node.
+ * If a primary is lost, only calls to it fail. When it is back, or another node
+ * has taken its place, on_state gets "connected" again. A worker then tells
+ * every group what it holds, even the groups at other primaries. That is rare,
+ * and simpler than a state for each node.
  *
- * With a key (for calls that block) only that key's node is connected to. */
+ * A store for calls that block has a key, and connects only to that key's
+ * node. */
 #include <event2/event.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,9 +22,11 @@
 #include "time/clock.h"
 
 #define ASK_DEADLINE_MS 2000
-#define ASK_EVERY_MS    500  /* at most so often, however much has moved */
-#define ASK_AGAIN_MS    1000 /* while a primary is away */
-/* After a node that did not answer; doubled for each, up to ASK_AGAIN_MS. */
+/* the least time between two requests for the map */
+#define ASK_EVERY_MS 500
+#define ASK_AGAIN_MS 1000 /* between requests while a primary is away */
+/* The pause after a node has not answered. It doubles with each further one, up
+ * to ASK_AGAIN_MS. */
 #define ASK_MIN_MS 20
 
 struct cluster_async {
@@ -33,15 +36,17 @@ struct cluster_async {
     store_state_fn on_state;
     void *arg;
     int has_key;
-    unsigned key_slot; /* of the one key it is for */
+    unsigned key_slot; /* the hash slot of its key */
     struct event *soon, *ask;
-    struct store *asker; /* NULL: nobody is being asked */
-    struct conf_node at; /* who is asked */
+    struct store *asker; /* the store that asks for the map, or NULL */
+    struct conf_node at; /* the node that it asks */
     unsigned candidate;
-    int n_failed;         /* askings in a row */
-    int64_t asked_ms;     /* the last time, mono */
-    enum stint_code told; /* the last reason on_state heard; OK: connected */
-    int told_maxclients;  /* it has heard of that in this outage */
+    int n_failed;     /* failed requests in a row */
+    int64_t asked_ms; /* when it last asked, by the monotonic clock */
+    /* The last code that on_state got. OK means connected. */
+    enum stint_code told;
+    /* In this outage, on_state has heard that Redis has too many clients. */
+    int told_maxclients;
     int is_up;
     int is_closing;
     uint64_t random;
@@ -88,7 +93,8 @@ static void async_refresh(struct cluster *c)
     async_ask_in(s, wait_ms < 0 ? 0 : jitter_ms(s, wait_ms + 1));
 }
 
-/* May be called in a callback of the asker, which then closes later. */
+/* This may be called in a callback of the asker. That store then closes after
+ * the callback. */
 static void async_end_asking(struct cluster_async *s)
 {
     struct store *asker = s->asker;
@@ -115,8 +121,8 @@ static int async_wants(const struct cluster_async *s, int index)
     return !s->has_key || s->c.slots.owner[s->key_slot] == index;
 }
 
-/* Connects to all nodes that are wanted, and closes others. 1: one of them is
- * away. */
+/* Connects to all nodes that are wanted, and closes the others. Returns 1 if a
+ * wanted node is away. */
 static int async_connect_nodes(struct cluster_async *s)
 {
     struct cluster *c = &s->c;
@@ -138,7 +144,7 @@ static void async_on_slots(const struct redisReply *reply,
     struct cluster_async *s = arg;
     struct stint_err why = {0};
     if (s->asker == NULL)
-        return; /* it was closed before this came */
+        return; /* The asker was closed before this reply came. */
     if (reply == NULL) {
         async_ask_failed(s, err);
         return;
@@ -209,9 +215,9 @@ static void async_on_node(int connected, const struct stint_err *why, void *arg)
         n_untried += !other->is_tried;
     }
     if (!connected)
-        async_refresh(&s->c); /* another may have taken its place */
+        async_refresh(&s->c); /* Another node may have taken its place. */
     if (!s->is_up && n_untried > 0)
-        return; /* not one after the other while they all come */
+        return; /* Report once, after all nodes have been tried. */
     if (n_up == 0)
         async_tell(s, 0, why);
     else if (!s->is_up || connected)

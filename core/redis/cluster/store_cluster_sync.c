@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The blocking store of a cluster: one blocking store for each primary,
- * connected at its first call. The map is asked for over a connection of its
- * own when the store is opened, and again before a call when something has
- * failed and nothing is outstanding. wait writes to all nodes first, so that
- * they work at the same time. */
+/* The blocking store of a cluster. It has a blocking store for each primary,
+ * which connects at its first call. It asks for the map over a separate
+ * connection when it is opened. After a failure it asks again before the next
+ * call, if no call is under way. `wait` writes to all nodes first, so that they
+ * work at the same time. */
 #include <hiredis/hiredis.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,17 +13,17 @@
 #include "store_cluster.h"
 #include "time/clock.h"
 
-#define ASK_SOON_MS     300  /* one node of several: do not wait for long */
-#define ASK_DEADLINE_MS 2000 /* if none has answered so soon */
+#define ASK_SOON_MS     300  /* how long each node gets in the first round */
+#define ASK_DEADLINE_MS 2000 /* the same in the second round */
 #define ASK_EVERY_MS    100
 
 struct cluster_sync {
     struct cluster c;
-    int64_t timeout_ms; /* of a reply */
-    int64_t hurry_ms;   /* the same, while one hurries; 0: one does not */
+    int64_t timeout_ms; /* for a reply */
+    int64_t hurry_ms;   /* the timeout while it hurries, or else 0 */
     unsigned candidate; /* the node that answered last */
-    int64_t asked_ms;   /* when, mono */
-    int is_stale;       /* the map */
+    int64_t asked_ms;   /* when it last asked, by the monotonic clock */
+    int is_stale;       /* The map must be read again. */
     int is_waiting;     /* callbacks may run */
 };
 
@@ -86,13 +86,14 @@ static int sync_ask(struct cluster_sync *s, struct stint_err *err)
         s->candidate++;
         if (why.code != STINT_UNREACHABLE && why.code != STINT_UNKNOWN &&
             i + 1 >= n)
-            break; /* time is no cure for that */
+            break; /* A longer wait does not help with this error. */
     }
     return err_set(err, first.code, "%s", first.text);
 }
 
-/* Only with nothing outstanding, as nodes may be closed. If nobody answers, the
- * old map stays; without one, calls fail with that error. */
+/* Reads a stale map again, but only if no call is under way, because nodes may
+ * be closed. If no node answers, the old map stays. If there is no old map,
+ * calls fail with that error. */
 static void sync_refresh_now(struct cluster_sync *s)
 {
     struct stint_err why = {0};
@@ -126,7 +127,7 @@ static void sync_refresh(struct cluster *c)
 
 static void sync_soon(struct cluster *c)
 {
-    (void)c; /* wait sees to it */
+    (void)c; /* sync_wait does this work. */
 }
 
 static const struct cluster_form sync_form = {sync_open_node, sync_refresh,
@@ -181,7 +182,7 @@ static void sync_hurry(struct store *base, int64_t ms)
         struct cluster_node *n = s->c.nodes[i];
         if (n == NULL)
             continue;
-        n->is_silent = 0; /* that was before */
+        n->is_silent = 0; /* Give each node another chance. */
         single_sync_set_deadline(n->store, sync_deadline_ms(s));
     }
 }

@@ -53,9 +53,9 @@ struct store_ops {
     /* Lets other calls run for `ms`, or for less if this call is cancelled. If
      * this is NULL, there are no other calls, and the caller sleeps. */
     void (*pause)(struct store *s, int64_t ms);
-    /* Has the store wait at most `ms` for a reply, and not ask again a node
-     * that has not answered. This is for looking at many groups of a cluster,
-     * and 0 switches it off. It may be NULL. */
+    /* Has the store wait at most `ms` for a reply, and skip nodes that have
+     * failed to answer. This is for looking at many groups of a cluster. An
+     * `ms` of 0 switches it off. The function may be NULL. */
     void (*hurry)(struct store *s, int64_t ms);
     /* Drops the connection and makes a new one. Commands under way fail with
      * UNKNOWN. This is NULL in a store without a connection. */
@@ -130,13 +130,15 @@ static inline void store_async_refresh(struct store *s)
         s->ops->refresh(s);
 }
 
-/* In a cluster a call goes where its first key is. One without a key (CONFIG,
- * WAIT, PING...) goes to all primaries. The answer is the first failure or
- * error if there is one, else the smallest of integers, else one of the
- * replies; those to CONFIG must all be the same. If a slot has moved, or is
- * being moved, the call fails with UNREACHABLE: nothing has happened, and the
- * next try finds the new node. Never close the store of a cluster in a
- * callback. */
+/* In a cluster, a command goes to the node that has its first key. A command
+ * without a key, such as CONFIG, WAIT or PING, goes to all primaries. Its
+ * answer is the first failure or error if there is one. Otherwise it is the
+ * smallest reply if these are integers, or else any one reply. The replies to
+ * CONFIG must all be the same.
+ *
+ * If a hash slot has moved or is being moved, the call fails with UNREACHABLE.
+ * Nothing has happened then, and the next try finds the new node. Never close
+ * the store of a cluster in a callback. */
 
 /* The error reply if the primaries answer CONFIG differently. */
 #define STORE_DIFFERS "ERR the primaries of the cluster are not set up alike"
@@ -156,25 +158,31 @@ struct store *store_sync_open_later(const struct conf *conf, int64_t timeout_ms,
                                     struct stint_err *err);
 
 /* Opens a store on a libevent base (store_open_async.c). It never blocks. It
- * connects, and reconnects after 50 ms to 5 s (jittered; at least 1 s after
- * refused credentials). on_state hears 1 when it is ready (after AUTH, SELECT
- * and a HELLO that names no replica; Redis may still be LOADING, which the
- * first call hears), and 0 with the reason when it is lost. Without a
- * connection calls fail with UNREACHABLE. After an error reply READONLY,
- * LOADING, MASTERDOWN or NOAUTH it connects anew. A reply later than
- * deadline_ms drops the connection; 0: none does. During an outage on_state
- * hears again when the code changes, and once if Redis has too many clients. */
+ * connects, and after a failure it reconnects in 50 ms to 5 s, with jitter.
+ * After refused credentials it waits at least 1 s.
+ *
+ * on_state gets 1 when the store is ready: after AUTH, SELECT and a HELLO that
+ * shows that the server is no replica. Redis may still be loading then, and the
+ * first call fails with LOADING. on_state gets 0 and the reason when the
+ * connection is lost. During an outage it is called again when the error code
+ * changes, and once if Redis has too many clients.
+ *
+ * Without a connection, calls fail with UNREACHABLE. The store reconnects after
+ * the error replies READONLY, LOADING, MASTERDOWN and NOAUTH. It drops the
+ * connection if a reply takes longer than deadline_ms, unless that is 0. */
 typedef void (*store_state_fn)(int connected, const struct stint_err *why,
                                void *arg);
 struct store *store_async_open(const struct conf *conf, struct event_base *base,
                                int64_t deadline_ms, store_state_fn on_state,
                                void *arg, struct stint_err *err);
-/* The same, but in a cluster it connects only to the node that has `key`: for
- * calls that block. With key NULL on_state hears of a cluster:
- *   1          the map is known, all primaries were tried, one is connected;
- *              again when a primary comes back: look at everything anew
- *   1, reason  a primary is lost: its outstanding calls have failed
- *   0, reason  no primary is left */
+/* Does the same, but in a cluster it connects only to the node that has `key`.
+ * This is for calls that block. If `key` is NULL, it connects to all primaries,
+ * and on_state gets:
+ *   1          The map is known, all primaries were tried, and one is
+ *              connected. This comes again when a primary is back, and the
+ *              caller should then look at everything anew.
+ *   1, reason  A primary is lost, and its calls under way have failed.
+ *   0, reason  No primary is left. */
 struct store *store_async_open_at(const struct conf *conf,
                                   struct event_base *base, int64_t deadline_ms,
                                   const char *key, store_state_fn on_state,

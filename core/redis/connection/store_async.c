@@ -33,10 +33,10 @@
 
 enum async_state {
     ASYNC_DOWN,
-    ASYNC_ASKING,     /* sentinels, where the primary is */
-    ASYNC_LOOKING_UP, /* the address of a name */
+    ASYNC_ASKING,     /* It asks the sentinels where the primary is. */
+    ASYNC_LOOKING_UP, /* It resolves the host's name. */
     ASYNC_CONNECTING,
-    ASYNC_SHAKING, /* hands, by TLS */
+    ASYNC_SHAKING, /* The TLS handshake is under way. */
     ASYNC_HELLO,
     ASYNC_READY
 };
@@ -44,7 +44,8 @@ enum async_state {
 struct store_async {
     struct store base;
     struct conf conf;
-    struct conf *primary; /* what the sentinels said; NULL: conf is it */
+    /* The primary that the sentinels named, or NULL to use `conf`. */
+    struct conf *primary;
     struct event_base *events;
     int64_t deadline_ms;
     store_state_fn on_state;
@@ -52,29 +53,34 @@ struct store_async {
 
     enum async_state state;
     struct sentinel_asking *asking;
-    unsigned sentinel; /* the one to be asked first */
+    unsigned sentinel; /* the sentinel to ask first */
     struct name_query *name;
-    unsigned address; /* of several that the host's name has */
+    unsigned address; /* which of the host's addresses to try */
     redisContext *c;
-    struct tls *tls;                   /* of c; NULL: without */
-    struct reply_arena *arena;         /* its replies */
-    unsigned gen;                      /* counts connections */
-    struct event *readable, *writable; /* of c; before, of name */
+    struct tls *tls;           /* the TLS state of c, or NULL */
+    struct reply_arena *arena; /* the memory for the replies of c */
+    unsigned gen;              /* counts connections */
+    /* These watch c, or before that the lookup of the name. */
+    struct event *readable, *writable;
     struct event *timer, *soon;
     enum hello step; /* next step of the handshake */
     uint64_t queued; /* bytes ever given to c */
-    size_t unsent;   /* of them, when the timer looked last */
+    /* How many of them were unsent when the timer last looked. */
+    size_t unsent;
 
-    struct pending_list calls;  /* in the order of their replies */
-    struct pending_list failed; /* to be told from the loop */
-    struct stint_err why;       /* why there is no connection */
-    enum stint_code told;       /* what on_state heard last; OK: connected */
-    int told_maxclients;        /* it has heard of that in this outage */
-    int tell_lost;              /* on_state has to hear of why */
-    int64_t ready_ms;           /* when the connection was made, mono */
-    int attempts;               /* since one last stayed for 5 s */
+    struct pending_list calls; /* in the order of their replies */
+    /* failed calls whose callbacks are still to run */
+    struct pending_list failed;
+    struct stint_err why; /* why there is no connection */
+    /* The last code that on_state got. OK means connected. */
+    enum stint_code told;
+    /* In this outage, on_state has heard that Redis has too many clients. */
+    int told_maxclients;
+    int tell_lost;    /* on_state must be called with `why`. */
+    int64_t ready_ms; /* when it connected, by the monotonic clock */
+    int attempts;     /* attempts since a connection last held for 5 s */
     uint64_t random;
-    int busy; /* frames of ours below a callback */
+    int busy; /* how many of our functions are on the stack */
     int closing;
 };
 
@@ -95,7 +101,8 @@ static uint64_t random_next(struct store_async *s)
     return s->random;
 }
 
-/* Full jitter: anything up to 50 ms doubled for each attempt, at most 5 s. */
+/* Returns a random pause (full jitter). Its upper bound begins at 50 ms, and
+ * doubles with each attempt up to 5 s. */
 static int64_t backoff_ms(struct store_async *s)
 {
     int64_t max = BACKOFF_MIN_MS;
@@ -135,7 +142,8 @@ static void async_hangup(struct store_async *s)
     s->state = ASYNC_DOWN;
 }
 
-/* Our own calls, of the handshake, have no fn and are forgotten. */
+/* Moves all calls to `failed`. The calls of the handshake have no fn, and are
+ * dropped. */
 static void async_fail_all(struct store_async *s)
 {
     size_t left = s->c && s->c->obuf ? sdslen(s->c->obuf) : 0;
@@ -149,16 +157,17 @@ static void async_fail_all(struct store_async *s)
     }
 }
 
-/* Everything outstanding fails; a new attempt follows after wait_ms, or after
- * the back-off if that is -1. */
+/* Drops the connection, and fails all calls under way. A new attempt follows
+ * after wait_ms, or after the back-off if wait_ms is -1. */
 static void async_drop(struct store_async *s, const struct stint_err *why,
                        int64_t wait_ms)
 {
-    const struct stint_err copy = *why; /* of who is about to go, perhaps */
+    /* `why` may belong to something that is freed below. */
+    const struct stint_err copy = *why;
 
     async_fail_all(s);
     if (s->state != ASYNC_READY) {
-        s->address++; /* another one may answer */
+        s->address++; /* Another address or sentinel may answer. */
         s->sentinel++;
     }
     async_hangup(s);
@@ -209,7 +218,8 @@ static void async_tell_state(struct store_async *s, int connected)
         s->on_state(connected, connected ? NULL : &why, s->arg);
 }
 
-/* Leaves a frame of ours; the last one does the close that waited for it. */
+/* Ends one of the functions that `busy` counts. The last of them finishes a
+ * close that had to wait. */
 static void async_leave(struct store_async *s)
 {
     if (--s->busy > 0 || !s->closing)
@@ -220,7 +230,8 @@ static void async_leave(struct store_async *s)
     async_free(s);
 }
 
-/* What fails while this runs is told the next time: no endless loop here. */
+/* Runs the callbacks of failed calls. Calls that fail meanwhile wait for the
+ * next turn, so that this loop ends. */
 static void async_on_soon(evutil_socket_t fd, short what, void *arg)
 {
     struct store_async *s = arg;
@@ -246,7 +257,8 @@ static int async_send(struct store_async *s, int argc, const char *const *argv,
         .fn = fn, .arg = arg, .sent_ms = clock_mono_ms(), .begin = s->queued};
     size_t before = sdslen(s->c->obuf);
 
-    /* What fails later finds its place already there. */
+    /* Reserve room in `failed` now, so that failing the call later needs no
+     * memory. */
     if (pending_reserve(&s->calls, s->calls.n + 1) ||
         pending_reserve(&s->failed, s->failed.n + s->calls.n + 1))
         return -1;
@@ -256,8 +268,9 @@ static int async_send(struct store_async *s, int argc, const char *const *argv,
         return -1;
     s->queued += sdslen(s->c->obuf) - before;
     pending_push(&s->calls, &call);
-    /* Written in this turn of the loop, with the commands that follow: to ask
-     * first whether there is room would take three more system calls. */
+    /* Write in this turn of the loop, together with the commands that follow.
+     * Asking first whether the socket has room would take three more system
+     * calls. */
     event_active(s->writable, EV_WRITE, 0);
     return 0;
 }
@@ -335,7 +348,8 @@ static void async_reply(struct store_async *s, redisReply *reply)
         async_hello_reply(s, reply);
         return;
     }
-    /* A replica answers reads and refuses writes: only what lasts counts. */
+    /* Reset the back-off only after the connection has lasted. A reply alone
+     * proves little, because a replica answers reads and refuses writes. */
     if (clock_mono_ms() - s->ready_ms > BACKOFF_MAX_MS)
         s->attempts = 0;
     int is_fatal = reply_sends_away(&s->conf, reply);
@@ -347,7 +361,7 @@ static void async_reply(struct store_async *s, redisReply *reply)
         async_drop(s, &why, -1);
 }
 
-/* Bytes, as many as come at once. */
+/* Reads as many bytes as one read returns. */
 static int async_read_bytes(struct store_async *s)
 {
     struct reply_limit *limit = reply_arena_limit(s->arena);
@@ -363,7 +377,8 @@ static int async_read_bytes(struct store_async *s)
     return -1;
 }
 
-/* What came, reply by reply. 0: the connection is still the same. */
+/* Handles the replies that have come. Returns 0 if the connection is still the
+ * same. */
 static int async_read_replies(struct store_async *s)
 {
     unsigned gen = s->gen;
@@ -378,7 +393,8 @@ static int async_read_replies(struct store_async *s)
         }
         if (!reply)
             return 0;
-        if (s->calls.n == 0) { /* a farewell nobody asked for */
+        if (s->calls.n == 0) {
+            /* Redis has sent something unasked, as it does before it closes. */
             async_drop_text(s, STINT_UNREACHABLE, "unexpected reply");
             return -1;
         }
@@ -469,7 +485,7 @@ static void async_write(struct store_async *s)
     int rc = net_write(s->c, s->tls, &done);
     unsigned gen = s->gen;
     if (rc != REDIS_OK && s->state == ASYNC_HELLO && net_is_cut(s->c)) {
-        s->c->err = 0; /* why it was closed may be there to read */
+        s->c->err = 0; /* The reason for the close may be waiting to be read. */
         async_read(s);
     }
     if (gen != s->gen)
@@ -505,7 +521,7 @@ static int64_t async_patience_ms(const struct store_async *s)
                : CALL_DEADLINE_MS;
 }
 
-/* host: an address; NULL with a unix socket. */
+/* `host` is a numeric address, or NULL for a Unix socket. */
 static void async_dial(struct store_async *s, const char *host)
 {
     const struct conf *conf = async_conf(s);
@@ -611,7 +627,8 @@ static void async_on_found(const struct conf_node *to,
     async_leave(s);
 }
 
-/* No timer: whoever asks has one for each sentinel. */
+/* This sets no timer for the sentinels, because the query has its own for each
+ * of them. */
 static void async_connect(struct store_async *s)
 {
     struct stint_err why = {0};
@@ -627,7 +644,8 @@ static void async_connect(struct store_async *s)
         async_drop(s, &why, -1);
 }
 
-/* Bytes that the other end has not taken become fewer. */
+/* Returns 1 if the other end has taken some of our bytes since the last
+ * look. */
 static int async_is_moving(struct store_async *s)
 {
     size_t before = s->unsent;
@@ -636,8 +654,9 @@ static int async_is_moving(struct store_async *s)
     return s->unsent < before;
 }
 
-/* Half a deadline has passed, or all of it for the oldest call: what has come
- * meanwhile is read first, in case it was this process that slept. */
+/* The timer calls this after half a deadline, or when the oldest call has
+ * reached its deadline. It first reads what has come meanwhile, because the
+ * delay may be due to this process. */
 static void async_deadline(struct store_async *s)
 {
     unsigned gen = s->gen;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The parts both stores share. The calls are a ring that doubles; the
- * handshake is a table of steps, so that the blocking store can go through it
- * in a loop and the other one reply by reply. */
+/* The code that both stores share. The list of calls is a ring that doubles in
+ * size. The handshake is a table of steps, so that the blocking store can go
+ * through it in a loop, and the asynchronous one reply by reply. */
 #include "store_net.h"
 
 #include <errno.h>
@@ -127,7 +127,8 @@ int net_is_dead(int fd)
 {
     struct pollfd p = {.fd = fd, .events = POLLIN};
 
-    /* Nothing is asked, so whatever can be read is an end or a farewell. */
+    /* No call is under way, so anything readable is the end of the connection,
+     * or Redis's last message before it. */
     return poll(&p, 1, 0) > 0;
 }
 
@@ -161,7 +162,7 @@ void net_sigpipe_release(const struct net_sigpipe *p)
     errno = saved;
 }
 
-#define SEND_BYTES_MAX 16384 /* hiredis sends more than that */
+#define SEND_BYTES_MAX 16384 /* hiredis sends larger buffers itself. */
 #define KEEP_BYTES_MAX 65536 /* a larger buffer is freed when it is empty */
 
 void net_consume(redisContext *c, size_t n)
@@ -188,8 +189,8 @@ int net_write(redisContext *c, struct tls *tls, int *done)
 {
     if (tls != NULL)
         return tls_write(tls, c, done);
-    /* One system call instead of five. Whatever is left, an error too, is for
-     * hiredis. */
+    /* This takes one system call instead of five. hiredis handles all other
+     * cases, including errors. */
     if (c->err == 0 && c->obuf != NULL && sdslen(c->obuf) <= SEND_BYTES_MAX) {
         ssize_t n =
             send(c->fd, c->obuf, sdslen(c->obuf), MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -238,7 +239,7 @@ int hello_argv(const struct conf *conf, enum hello step, struct hello_words *w,
         w->argc = 3;
         break;
     case HELLO_PING:
-        w->argv[0] = "HELLO"; /* changes nothing, and tells the role */
+        w->argv[0] = "HELLO"; /* It changes nothing, and returns the role. */
         w->argc = 1;
         break;
     case HELLO_N: break;
@@ -252,9 +253,10 @@ static int reply_starts(const struct redisReply *r, const char *word)
     return r->len - at >= n && !memcmp(r->str + at, word, n);
 }
 
-/* A replica is behind: who asks it may see a task go backwards, and what it is
- * told is refused. The node of a cluster sends everybody to its primary; a
- * sentinel may be behind, and an old primary may not know that it is. */
+/* Refuses a replica. It lags behind, so a task might seem to go backwards, and
+ * it refuses writes. A node of a cluster needs no check, because it redirects
+ * calls to its primary. But a sentinel may be out of date, and an old primary
+ * may not know that it was replaced. */
 static int hello_check_role(const struct conf *conf,
                             const struct redisReply *reply,
                             struct stint_err *err)
@@ -284,7 +286,7 @@ static int hello_check_role(const struct conf *conf,
 static const char *const step_names[HELLO_N] = {"AUTH", "SELECT",
                                                 "CLIENT SETNAME", "HELLO"};
 
-/* Whom, and with which command, Redis did not want. */
+/* Sets an error that names the user and the command that Redis has refused. */
 static int hello_refused(const struct conf *conf, enum hello step,
                          const char *why, struct stint_err *err)
 {
@@ -295,8 +297,9 @@ static int hello_refused(const struct conf *conf, enum hello step,
                    step_names[step], why);
 }
 
-/* Protected mode: said to whoever comes from another host, before it asked for
- * anything. The first sentence tells why. */
+/* Reports protected mode, in which Redis refuses clients from other hosts
+ * before their first command. The first sentence of its reply gives the
+ * reason. */
 static int hello_denied(const struct conf *conf, const struct redisReply *reply,
                         struct stint_err *err)
 {
@@ -313,13 +316,16 @@ int hello_check(const struct conf *conf, enum hello step,
     if (reply->type != REDIS_REPLY_ERROR)
         return step == HELLO_PING ? hello_check_role(conf, reply, err) : 0;
     if (step == HELLO_PING && reply_starts(reply, "ERR unknown command"))
-        return 0; /* before Redis 6: it answers, and will say READONLY */
+        /* Before version 6, Redis has no HELLO. A replica will say READONLY
+         * later. */
+        return 0;
     if (reply_starts(reply, "DENIED "))
         return hello_denied(conf, reply, err);
     err_from_reply(&why, reply->str, reply->len);
     if (step != HELLO_AUTH && reply_starts(reply, "MISCONF"))
-        return 0; /* its disk fails: it refuses PING and all that writes, but
-                     not to be looked at */
+        /* If its disk fails, Redis refuses PING and all writes, but can still
+         * be read. */
+        return 0;
     if (reply_starts(reply, "ERR max number of clients"))
         return err_set(err, STINT_UNREACHABLE,
                        "cannot reach Redis at %.100s: "
@@ -335,7 +341,7 @@ int hello_check(const struct conf *conf, enum hello step,
         return hello_refused(conf, step, why.text, err);
     }
     if (step == HELLO_NAME)
-        return 0; /* a name is a nicety */
+        return 0; /* The connection works without a name. */
     return err_set(err, why.code, "Redis at %.100s: %.80s", conf->shown,
                    why.text);
 }

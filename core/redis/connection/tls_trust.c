@@ -68,7 +68,7 @@ static int pin_fits(struct tls_trust *trust, const X509 *certificate)
         return 0;
     for (size_t i = 0; i < n; i++)
         snprintf(trust->seen + 2 * i, 3, "%02x", digest[i]);
-    /* Commas part the pins, so this can only find a whole one. */
+    /* Commas separate the pins, so this can only match a whole one. */
     return strstr(trust->conf->tls_fingerprint, trust->seen) != NULL;
 }
 
@@ -180,7 +180,7 @@ static int context_identify(SSL_CTX *ctx, const struct conf *conf,
     return 0;
 }
 
-/* A passphrase cannot be asked for. */
+/* Refuses to give a passphrase, because there is nobody to ask for one. */
 static int context_passphrase(char *buf, int size, int is_for_writing, void *u)
 {
     (void)buf, (void)size, (void)is_for_writing, (void)u;
@@ -192,7 +192,7 @@ static int context_on_asked(SSL *ssl, X509 **cert, EVP_PKEY **key)
     struct tls_trust *t = SSL_get_app_data(ssl);
     (void)cert, (void)key;
     t->is_asked = 1;
-    return 0; /* we go on without; it may be content */
+    return 0; /* Go on without a certificate, which the server may accept. */
 }
 
 static SSL_CTX *context_new(struct tls_trust *trust, struct stint_err *err)

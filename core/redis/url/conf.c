@@ -23,7 +23,7 @@ static struct slice slice_to(const char *at, const char *end)
     return s;
 }
 
-/* Everything up to the first of `stops`, or to the end. */
+/* Returns the text up to the first character of `stops`, or to the end. */
 static struct slice slice_until(const char *at, const char *stops)
 {
     return slice_to(at, at + strcspn(at, stops));
@@ -157,7 +157,7 @@ static const char *slice_rfind(struct slice s, char c)
     return NULL;
 }
 
-/* user:password@ before the rest of the authority; cuts it off. */
+/* Reads user:password@ at the start of the authority, and cuts it off. */
 static int conf_cut_user(struct conf *c, struct slice *authority,
                          struct slice *user, struct stint_err *err)
 {
@@ -171,7 +171,7 @@ static int conf_cut_user(struct conf *c, struct slice *authority,
     return 0;
 }
 
-/* scheme://user:***@ into c->shown. Returns its length. */
+/* Writes scheme://user:***@ into c->shown. Returns its length. */
 static int conf_show_user(struct conf *c, const char *scheme, struct slice user)
 {
     int len = user.len < 60 ? (int)user.len : 60;
@@ -198,7 +198,8 @@ static void conf_show(struct conf *c, struct slice user)
                  c->port, c->db);
 }
 
-/* host:port, with [] around an IPv6 address. Returns what snprintf does. */
+/* Writes host:port, with [] around an IPv6 address. Returns what snprintf
+ * returns. */
 static int node_show(char *out, size_t cap, const struct conf_node *node)
 {
     return snprintf(out, cap,
@@ -206,7 +207,8 @@ static int node_show(char *out, size_t cap, const struct conf_node *node)
                     node->host, node->port);
 }
 
-/* The list that the scheme and user stand before. Returns the length. */
+/* Appends the list of nodes to the first n bytes of c->shown, which have the
+ * scheme and the user. Returns the new length. */
 static int conf_show_nodes(struct conf *c, int n, int n_nodes)
 {
     for (int i = 0; i < n_nodes; i++) {
@@ -228,7 +230,7 @@ static void conf_show_cluster(struct conf *c, struct slice user)
     conf_show_nodes(c, n, c->n_nodes);
 }
 
-/* What is said first is what they are called: the list may be long. */
+/* Writes c->shown for sentinels. A long list of them is cut. */
 static void conf_show_sentinel(struct conf *c, struct slice user)
 {
     int n =
@@ -307,7 +309,7 @@ static int conf_parse_unix(struct conf *c, const char *at,
     return 0;
 }
 
-/* One of a list of nodes. */
+/* Adds one node to the list. */
 static int conf_add_node(struct conf *c, struct slice hostport, int *n,
                          int port, struct stint_err *err)
 {
@@ -325,7 +327,7 @@ static int conf_add_node(struct conf *c, struct slice hostport, int *n,
     return 0;
 }
 
-/* host[:port],host[:port]...; the first is c->host, too. */
+/* Reads host[:port],host[:port]... The first node also becomes c->host. */
 static int conf_read_nodes(struct conf *c, struct slice list, int *n, int port,
                            struct stint_err *err)
 {
@@ -423,8 +425,8 @@ static const struct scheme {
     {"valkeys+sentinel://", 1, conf_parse_sentinel},
 };
 
-/* Does a /, ? or # in the password cut it off from its @? An @ in the value of
- * a parameter does not count. */
+/* Returns 1 if a /, ? or # in the password separates it from its @. An @ in the
+ * value of a parameter does not count. */
 static int password_is_cut(const char *at)
 {
     struct slice authority = slice_until(at, "/?#");
