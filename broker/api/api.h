@@ -6,7 +6,7 @@
 
 #include "http/call.h"
 
-/* Bounds of what may be asked for. */
+/* The bounds of what a request may ask for. */
 enum {
     API_LIMIT = 100,      /* rows of a page, by default */
     API_LIMIT_MAX = 1000, /* rows of a page, at most */
@@ -17,10 +17,10 @@ enum {
     API_WORKERS_MAX = 10000 /* workers in one answer */
 };
 
-/* ---- Looking at what came -------------------------------------------------
- * Each of these returns true, or answers with a problem and returns false: the
- * handler then has no more to do and returns 0. Names are one string, with a
- * blank between. */
+/* ---- Checking a request ---------------------------------------------------
+ * Each of these returns true, or answers with a problem and returns false. The
+ * handler then has no more to do, and returns 0. A list of names is one string
+ * with blanks between the names. */
 
 /* Checks that the query and the body have only these names. A `body` of NULL
  * allows any. The server calls this before a handler, with the names of
@@ -34,7 +34,7 @@ bool query_number(struct http_call *c, const char *name, int64_t least,
 /* Reads the parameter limit. 0 means `most`. */
 bool query_limit(struct http_call *c, int64_t most, int64_t otherwise,
                  int64_t *n);
-/* Reads 1, true, 0 or false; *on is 0 if it is not there. */
+/* Reads 1, true, 0 or false from the query. *on is 0 if the name is missing. */
 bool query_flag(struct http_call *c, const char *name, int *on);
 /* These read members of `o`. *text is borrowed, and is NULL if the member is
  * missing or null. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Changes all tasks that a filter matches. Each call does a bounded step.
- * Also changes several tasks by their ids. */
+/* Changes all tasks that a filter matches. Each call does one bounded step.
+ * These handlers also change several tasks by their ids. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +14,7 @@
 #include "task/settings_json.h"
 
 enum {
-    IDS_MAX = 10000,  /* of a request */
+    IDS_MAX = 10000,  /* ids in one request */
     STEP_TASKS = 200, /* how many a step changes */
     STEP_LOOK = 2000, /* how many such a step looks at */
     DRY_LOOK = 10000  /* how many a dry run's step looks at */
@@ -141,7 +141,8 @@ static int changed_hear(const char *id, int is_stopping,
 {
     (void)is_stopping;
     named_hear(&(struct stint_requeued){.id = id, .why = why}, arg);
-    /* Each further task would wait for Redis as long as this one. */
+    /* Stop if Redis is away, because each further task would wait for it as
+     * long as this one. */
     bool is_lost =
         why && (why->code == STINT_UNREACHABLE || why->code == STINT_UNKNOWN);
     if (is_lost)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Queues a copy of a task. The broker makes it, as clients may not see all. */
+/* Queues a copy of a task. The broker makes the copy, because some values may
+ * be hidden from the client. */
 #include <string.h>
 #include <time.h>
 
@@ -10,8 +11,9 @@
 #include "task/public_json.h"
 #include "task/unique_key.h"
 
-/* Returns `given` with the values of `old` where it says JSON_HIDDEN. Both are
- * borrowed, as is the result. *lost: `old` has no value in such a place. */
+/* Returns `given` with the values of `old` wherever `given` has JSON_HIDDEN.
+ * The arguments and the result are borrowed. It sets *lost if `old` has no
+ * value in such a place. */
 static json_t *hidden_restore(json_t *given, json_t *old, bool *lost)
 {
     const char *key, *text = json_string_value(given);
@@ -31,8 +33,8 @@ static json_t *hidden_restore(json_t *given, json_t *old, bool *lost)
     return given;
 }
 
-/* Was the task's unique key made of its function and arguments? Then a copy with
- * other arguments needs another key. */
+/* Returns true if the task's unique key was made from its function and
+ * arguments. A copy with other arguments then needs another key. */
 static bool key_is_default(const json_t *o, const char *function)
 {
     char made[41], former[41], why[KEYRING_WHY];
@@ -48,7 +50,8 @@ static bool key_is_default(const json_t *o, const char *function)
     return is_made && (!strcmp(key, made) || !strcmp(key, former));
 }
 
-/* The task as it would be queued now. NULL: out of memory. */
+/* Returns the options that would queue the same task now, or NULL without
+ * memory. */
 static json_t *original_read(const struct stint_status *t)
 {
     json_t *o = json_loads(t->options, 0, NULL);
@@ -99,8 +102,9 @@ static void unset_drop(json_t *o)
         json_object_del(o, "on_failure");
 }
 
-/* A change of anything else could reveal hidden values: another function, worker
- * or argument may print them, and a unique key may be their digest. */
+/* Returns true if the body changes only harmless options. Any other change
+ * could reveal hidden values: another function, worker or argument may print
+ * them, and a unique key may be their digest. */
 static bool only_timing_changes(const json_t *body)
 {
     size_t n = 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The next times of a cronline. Needs no Redis. */
+/* Returns the next matches of a cronline. This needs no Redis. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -25,7 +25,8 @@ static int tasks_add(const struct stint_stats *t, void *arg)
     return 0;
 }
 
-/* stint_failures does not tell how many tasks it has looked at. */
+/* Estimates how many tasks stint_failures has looked at, because it does not
+ * say so itself. */
 static int64_t errors_cost(stint *s, const char *group)
 {
     int64_t n = 0;

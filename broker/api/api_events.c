@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What happened lately, a page of it. */
+/* Returns a page of recent events. */
 #include "api.h"
 #include "task/public_json.h"
 #include "text/json_build.h"

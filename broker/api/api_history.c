@@ -73,7 +73,7 @@ int api_group_history(stint *s, struct http_call *c, struct stint_err *err)
 static int measure_add(const struct stint_measure *m, void *arg)
 {
     if (!*m->function)
-        return 0; /* the group in all */
+        return 0; /* This row is for the whole group. */
     json_t *o = json_new_object();
     json_put(o, "function", json_of_text(m->function));
     json_put(o, "started", json_of_number(m->started));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Looking for tasks, page by page. */
+/* Searches for tasks, page by page. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -3,9 +3,10 @@
  *
  * Requests can be repeated with the same ids: a task that is there already with
  * the same content counts as queued. Lines are queued in chunks, which bounds
- * memory. If some lines of a chunk are refused, the others are queued again
- * without them; if many are, task by task. So are lines that may replace the
- * task of their own id: they are no repetitions. Parents must be on lines before
+ * memory. If a few lines of a chunk are refused, the others are sent again
+ * without them. If many are refused, the chunk is queued task by task. A chunk
+ * is also queued task by task if a line may replace the task with its own id,
+ * because that must not count as a repetition. Parents must be on lines before
  * their children. */
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,10 +18,13 @@
 
 enum {
     CHUNK_LINES = 500,
-    CHUNK_BYTES = 1024 * 1024, /* of lines, about; a line more may be in it */
-    CHUNK_TRIES = 8,           /* more bad lines: it goes task by task */
-    LINES_MAX = 100000,        /* of a request: the answer is held in memory */
-    WRONG_TOLD_MAX = 1000 /* bad lines with all fields; later ones have one */
+    /* A chunk ends with the line that reaches this size. */
+    CHUNK_BYTES = 1024 * 1024,
+    CHUNK_TRIES = 8, /* With more bad lines, a chunk is queued task by task. */
+    /* The lines of one request, whose answer is held in memory. */
+    LINES_MAX = 100000,
+    /* So many bad lines get all their errors. Later ones get only the first. */
+    WRONG_TOLD_MAX = 1000
 };
 
 /* ---- What Redis refuses ---------------------------------------------------- */
@@ -31,7 +35,8 @@ static bool is_refusal(enum stint_code code)
            code == STINT_NOT_FOUND || code == STINT_STATE;
 }
 
-/* "ID: FIELD what is wrong": the field and the sentence. */
+/* Splits an error of the form "ID: FIELD what is wrong" into the field and the
+ * sentence. */
 static json_t *refusal_errors(const struct stint_err *err, const char *id)
 {
     static const char *const fields[] = {
@@ -40,7 +45,7 @@ static json_t *refusal_errors(const struct stint_err *err, const char *id)
         "limits", "unique",     "batch",    "broadcast"};
     const char *text = err->text[0] ? err->text : stint_code_text(err->code);
     size_t len = strlen(id);
-    len = len > 90 ? 90 : len; /* the library cuts it there */
+    len = len > 90 ? 90 : len; /* The library cuts the id at this length. */
     if (!strncmp(text, id, len) && text[len] == ':')
         text += len + 1 + (text[len + 1] == ' ');
     const char *field = err->code == STINT_EXISTS ? "id" : "task";
@@ -57,7 +62,8 @@ static json_t *refusal_errors(const struct stint_err *err, const char *id)
     return errors;
 }
 
-/* Gives a member the order of keys that it has in `stored`, if they are equal. */
+/* If a member of `o` equals the JSON in `stored`, this gives it the same order
+ * of keys. */
 static void order_adopt(json_t *o, const char *name, const char *stored)
 {
     json_t *v = json_loads(stored, JSON_ALLOW_NUL, NULL);
@@ -66,8 +72,9 @@ static void order_adopt(json_t *o, const char *name, const char *stored)
     json_decref(v);
 }
 
-/* Queues a task that may be there already; json is what it was made of. Redis
- * compares bytes, so a second try has the keys in the order of the stored task. */
+/* Queues a task that Redis may have already. `json` is the text from which the
+ * task was made. Redis compares bytes, so a second try puts the keys in the
+ * order of the stored task. */
 static int task_repeat(stint *s, stint_task *task, const char *json,
                        struct stint_err *err)
 {
@@ -129,7 +136,7 @@ static int task_queue(stint *s, struct http_call *c, stint_task *task,
         queued_answer(s, c, 201, task);
         return 0;
     }
-    /* Perhaps by the same request before. */
+    /* An earlier try of the same request may have queued the task. */
     if (err->code == STINT_EXISTS && !stint_task_declared(task)) {
         *err = (struct stint_err){0};
         if (!task_repeat(s, task, json, err)) {
@@ -146,7 +153,8 @@ static int task_queue(stint *s, struct http_call *c, stint_task *task,
     return 0;
 }
 
-/* The texts may come from a form. */
+/* Checks the times strictly, because a person may have typed them into a
+ * form. */
 static bool times_check(struct http_call *c, const json_t *o)
 {
     bool has_zone = json_is_string(json_object_get(o, "timezone"));
@@ -187,7 +195,8 @@ int api_queue(stint *s, struct http_call *c, struct stint_err *err)
     return api_queue_object(s, c, call_body(c), false, err);
 }
 
-/* Adds what the URL names, if anything. The body may repeat it. */
+/* Adds a value from the URL to `o`, unless it is NULL. The body may repeat the
+ * value, but must not contradict it. */
 static bool name_add(struct http_call *c, json_t *o, const char *name,
                      const char *value)
 {
@@ -248,10 +257,10 @@ int api_edit(stint *s, struct http_call *c, struct stint_err *err)
 enum line_state { LINE_WAITS, LINE_TWICE, LINE_QUEUED, LINE_BAD };
 
 struct line {
-    stint_task *task; /* NULL: it is none */
-    char *json;       /* what it was made of, or NULL */
+    stint_task *task; /* NULL if the line is no valid task */
+    char *json;       /* the text of the line, or NULL */
     enum line_state state;
-    char *errors; /* JSON object; NULL: {} */
+    char *errors; /* a JSON object; NULL means {} */
 };
 
 struct bulk {
@@ -261,8 +270,8 @@ struct bulk {
     struct line lines[CHUNK_LINES];
     size_t n_wrong;
     bool family;          /* a task of the chunk may depend on others */
-    bool replaces;        /* one may replace the task of its id */
-    struct stint_err why; /* Redis is lost */
+    bool replaces;        /* a task may replace the one with its id */
+    struct stint_err why; /* why Redis has not answered */
     char *answer;
     size_t len, room;
 };
@@ -293,7 +302,7 @@ static bool has_word(const char *text, size_t len, const char *word)
     return false;
 }
 
-/* Takes the next lines; false: there are none. */
+/* Reads the next chunk of lines. Returns false if there are no more. */
 static bool chunk_take(struct bulk *b)
 {
     size_t len, bytes = 0;
@@ -319,7 +328,8 @@ static bool chunk_take(struct bulk *b)
     return b->n > 0;
 }
 
-/* Queues one task and notes the result; -1: b->why. */
+/* Queues one task, and notes the result in its line. Returns -1 and sets b->why
+ * if Redis has failed. */
 static int line_queue(struct bulk *b, struct line *line)
 {
     struct stint_err err = {0};
@@ -350,8 +360,9 @@ static int lines_queue(struct bulk *b, enum line_state state)
     return 0;
 }
 
-/* Queues all waiting tasks in one call. 0: all are queued, or one more line is
- * settled; -1: b->why. *n: how many waited. */
+/* Tries to queue all waiting tasks in one call, and sets *n to their number.
+ * Returns 0 if all are queued or one more line is settled. Returns -1 and sets
+ * b->why if Redis has failed. */
 static int chunk_try(struct bulk *b, size_t *n)
 {
     stint_task *tasks[CHUNK_LINES];
@@ -372,12 +383,14 @@ static int chunk_try(struct bulk *b, size_t *n)
         return -1;
     }
     if (rc && b->family)
-        done = 0; /* parents went first: which are queued the next try tells */
+        /* Parents were sent first, so only the next try tells which tasks are
+         * queued. */
+        done = 0;
     for (size_t i = 0; i < (rc ? done : *n); i++)
         b->lines[of[i]].state = LINE_QUEUED;
     if (!rc || bad >= *n)
         return 0;
-    if (err.code == STINT_EXISTS) /* or it stands in the chunk twice */
+    if (err.code == STINT_EXISTS) /* The id may also be in the chunk twice. */
         b->lines[of[bad]].state = LINE_TWICE;
     else
         line_refuse(b, &b->lines[of[bad]],
@@ -412,7 +425,7 @@ static void answer_add(struct bulk *b, const char *text)
     b->len += len;
 }
 
-/* {"id":…,"errors":{…}}: ids need no escapes. */
+/* Adds {"id":…,"errors":{…}} to the answer. Ids need no escapes. */
 static void line_answer(struct bulk *b, struct line *line)
 {
     char *lost = NULL;
@@ -470,7 +483,7 @@ static bool is_untouched(const struct bulk *b)
 
 /* When Redis is lost, the remaining lines are answered without a try, so that
  * the client knows which to send again. If nothing was queued before, the whole
- * request fails: -1. */
+ * request fails, and this returns -1. */
 static int bulk_run(struct bulk *b, struct stint_err *err)
 {
     bool lost = false;

@@ -9,7 +9,8 @@
 struct answer {
     const struct http_call *call;
     json_t *steps;
-    size_t bytes; /* of their results, which grow when they are decrypted */
+    /* the size of their results, which grow when they are decrypted */
+    size_t bytes;
 };
 
 static int step_add(const struct stint_step *step, void *arg)

@@ -168,7 +168,8 @@ static int task_change(stint *s, struct http_call *c, change_fn change,
 {
     int64_t since_ms = change == stint_resume_task ? skipped_since(s, c) : 0;
     int rc = change(s, call_query(c, "group_name"), call_segment(c, "id"), err);
-    if (rc >= 0) /* 1: stint_stop_task has told its worker */
+    /* With 1, stint_stop_task has told the task's worker to end the run. */
+    if (rc >= 0)
         call_json(c, 200, skipped_put(changed(c, rc == 1), since_ms));
     return rc < 0 ? -1 : 0;
 }
@@ -253,7 +254,8 @@ int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
              : stint_requeue_tasks(s, group, &id, 1, flags, requeued_note, &r,
                                    err))
         return -1;
-    /* Dependents may follow a task that was requeued before. */
+    /* A task that was requeued earlier is refused with STATE. That is no error
+     * if its dependents were requeued now. */
     if (r.why.code && !(r.why.code == STINT_STATE && r.n_dependents)) {
         *err = r.why;
         return -1;

@@ -10,22 +10,25 @@
 #include "api_json.h"
 
 enum {
-    EVENTS_MAX = 1000, /* the last so many are shown */
-    APART_MS = 1000,   /* an event and a record of one script, at most */
-    LOOKS_MAX = 200,   /* calls, each of which looks at a bounded number */
+    EVENTS_MAX = 1000, /* Only the newest events are shown. */
+    /* An event and a record that one script has written are at most this far
+     * apart. */
+    APART_MS = 1000,
+    /* The most calls, each of which reads a bounded number of events. */
+    LOOKS_MAX = 200,
 };
 
 struct moment {
     int64_t at_ms;
-    size_t order; /* of equal times */
+    size_t order; /* breaks ties between equal times */
     int64_t fence;
-    bool is_noted; /* as a failure without a run */
+    bool is_noted; /* It was matched to a failure without a run. */
     json_t *o;
 };
 
 struct timeline {
-    size_t n, first; /* a ring, once it is full */
-    bool has_begun;  /* its queueing is among them */
+    size_t n, first; /* `at` becomes a ring once it is full. */
+    bool has_begun;  /* The event that queued the task is among them. */
     struct moment at[EVENTS_MAX];
 };
 
@@ -58,7 +61,7 @@ static int event_note(const struct stint_event *e, void *arg)
         .at_ms = e->at_ms,
         .fence = e->fence,
         .o = moment_json(e->at_ms, e->verb, e->status, e->worker, e->fence)};
-    if (!strcmp(e->verb, "queue_task")) /* of this life of its id */
+    if (!strcmp(e->verb, "queue_task")) /* The task with this id begins here. */
         t->has_begun = true;
     return 0;
 }
@@ -103,8 +106,9 @@ static bool is_end_of_run(const json_t *o)
     return false;
 }
 
-/* Adds what the run knows to its events; false: it has none. Later events, such
- * as a requeue, have its fence too, but do not tell how it ended. */
+/* Adds the run's error to its events. Returns false if the run has no events.
+ * Later events, such as a requeue, have the same fence, but do not tell how the
+ * run ended. */
 static bool run_is_noted(const struct http_call *c, struct timeline *t,
                          const struct stint_run_status *r)
 {
@@ -134,7 +138,7 @@ static void moment_add(struct timeline *t, int64_t at_ms, json_t *o)
     t->at[t->n++].o = o;
 }
 
-/* A failure without a run has no fence, so its time finds its event. */
+/* A failure without a run has no fence, so its event is found by its time. */
 static void failure_note(const struct http_call *c, struct timeline *t,
                          const struct stint_run_status *r)
 {

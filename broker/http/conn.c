@@ -38,7 +38,8 @@ static void conn_on_waste(struct bufferevent *bev, void *arg)
     evbuffer_drain(input, evbuffer_get_length(input));
 }
 
-/* Answers with a problem, past evhttp, and closes. */
+/* Writes a problem directly to the connection, bypassing evhttp, and closes
+ * it. */
 static void conn_refuse(struct conn *c, int status, const char *detail)
 {
     bufferevent_data_cb on_read, on_write;
@@ -50,7 +51,7 @@ static void conn_refuse(struct conn *c, int status, const char *detail)
     conn_hold(c, 0);
     bufferevent_getcb(c->bev, &on_read, &on_write, &on_event, &arg);
     if (on_event == NULL)
-        return; /* gone */
+        return; /* The connection is gone. */
     bufferevent_setcb(c->bev, conn_on_waste, NULL, on_event, arg);
     answer_refusal(bufferevent_get_output(c->bev), status, detail);
     bufferevent_enable(c->bev, EV_READ | EV_WRITE);
@@ -69,7 +70,8 @@ void conn_drop(struct conn *c)
 
 /* ---- Bytes that come ----------------------------------------------------- */
 
-/* Where the head ends, looking at what is new; 0: not yet. */
+/* Returns where the head ends, or 0 if it is not complete. It searches only the
+ * bytes that came after old_len. */
 static size_t head_end(const struct conn *c, size_t old_len)
 {
     for (size_t i = old_len > 3 ? old_len - 3 : 0; i + 4 <= c->head_len; i++)
@@ -78,8 +80,8 @@ static size_t head_end(const struct conn *c, size_t old_len)
     return 0;
 }
 
-/* The head is complete, or has reached its limit. Returns 0 or the status to
- * refuse it with. */
+/* Checks the head once it is complete or has reached its limit. Returns 0, or
+ * the status with which to refuse it. */
 static int conn_on_head(struct conn *c, size_t old_len, const char **detail)
 {
     size_t end = head_end(c, old_len);
@@ -102,7 +104,7 @@ static int conn_on_head(struct conn *c, size_t old_len, const char **detail)
     return 0;
 }
 
-/* The last n bytes of the input are new. */
+/* Handles the last n bytes of the input, which are new. */
 static int conn_feed(struct conn *c, struct evbuffer *input, size_t n,
                      const char **detail)
 {
@@ -137,7 +139,8 @@ static void conn_on_input(struct evbuffer *input,
     if (info->n_added == 0 || c->state == CONN_REFUSED)
         return;
     if (c->state == CONN_CALL || c->state == CONN_WRITE ||
-        c->state == CONN_STREAM) { /* the next request, too early */
+        c->state == CONN_STREAM) {
+        /* The next request has come before this one is answered. */
         if (evbuffer_get_length(input) > HTTP_NEXT_MAX)
             bufferevent_disable(c->bev, EV_READ);
         return;
@@ -188,7 +191,7 @@ int conn_begin(struct conn *c, struct evhttp_request *req, const char **detail)
     *detail = c->bad_detail;
     if (status == 0 && c->state != CONN_BODY) {
         *detail = "the request is broken";
-        status = 400; /* evhttp saw an end of the head that is none */
+        status = 400; /* evhttp has ended the head where we found no end. */
     }
     conn_move(c, CONN_CALL);
     return status;
@@ -281,8 +284,8 @@ static int conn_is_free(const struct conn *c)
     return on_event == NULL;
 }
 
-/* Read on while a refused client reads the reason. If bytes were unread at the
- * close, its system would drop our answer. */
+/* Keep reading while a refused client reads our answer. If we closed with
+ * unread bytes, the client's system would drop that answer. */
 static void conn_look_refused(struct conn *c, int64_t age_ms)
 {
     int is_written = evbuffer_get_length(bufferevent_get_output(c->bev)) == 0;
@@ -333,7 +336,7 @@ static void conn_look(struct conn *c, int64_t now_ms)
         break;
     case CONN_REFUSED: conn_look_refused(c, age_ms); break;
     case CONN_CALL:
-    case CONN_STREAM: break; /* bounded by who answers */
+    case CONN_STREAM: break; /* The code that answers limits the time. */
     }
 }
 

@@ -8,7 +8,8 @@
 
 /* ---- Decoding ------------------------------------------------------------ */
 
-/* The text ends with a NUL. */
+/* Returns 1 if the text is UTF-8 without control bytes. With `blanks`, tabs and
+ * line feeds are allowed. The text must end with a NUL. */
 static int text_is_clean(const char *text, size_t len, int blanks)
 {
     for (size_t i = 0, n; i < len; i += n) {
@@ -22,8 +23,8 @@ static int text_is_clean(const char *text, size_t len, int blanks)
     return 1;
 }
 
-/* Decodes `len` bytes at `from` to *to, which moves behind the NUL that it
- * adds. Returns NULL if they are not allowed. */
+/* Decodes `len` bytes at `from` into *to, adds a NUL, and moves *to behind it.
+ * Returns the text, or NULL if the bytes are not allowed. */
 static char *text_decode(char **to, const char *from, size_t len,
                          int plus_is_blank)
 {
@@ -68,7 +69,7 @@ static const char *id_split(struct target *t, char *s)
 
 static int path_parse(struct target *t, char **to, const char *path, size_t len)
 {
-    for (size_t i = 1; len > 1;) { /* "/" alone has none */
+    for (size_t i = 1; len > 1;) { /* The path "/" has no segments. */
         const char *slash = memchr(path + i, '/', len - i);
         size_t end = slash != NULL ? (size_t)(slash - path) : len;
         if (t->n_segments == HTTP_SEGMENTS_MAX)

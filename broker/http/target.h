@@ -20,17 +20,22 @@ struct target {
     const char *id_group; /* the GROUP of GROUP%2FID, or NULL */
 };
 
-/* "/path?query". 0; or the status to refuse it with: 400 (no path, bad
- * escapes, bytes that are no UTF-8, control bytes, "." and ".." and empty
- * segments, "/" or "\" in one, a fragment), 414 (too long, too many).
- * Only the id of a task may be GROUP%2FID, which adds the pair group_name
+/* Parses "/path?query". Returns 0, or the status with which to refuse it.
+ *
+ * The status is 400 for a missing path, a bad escape, bytes that are no UTF-8,
+ * control bytes and a fragment. It is also 400 for a segment that is ".", ".."
+ * or empty, or that contains "/" or "\". It is 414 if the target is too long,
+ * or has too many segments or pairs.
+ *
+ * Only the id of a task may be GROUP%2FID. That adds the pair group_name,
  * unless the query has it. */
 int target_parse(struct target *t, const char *text);
 /* Returns the first value of that name in the query, or NULL. */
 const char *target_query(const struct target *t, const char *name);
 /* Returns a name that the query has twice, or NULL. */
 const char *target_repeated(const struct target *t);
-/* Does a route's path ("/api/v1/tasks/{id}") fit? {name} takes any segment. */
+/* Returns 1 if the target fits a route's path, such as "/api/v1/tasks/{id}".
+ * {name} matches any segment. */
 int target_fits(const struct target *t, const char *path);
 /* Returns the segment that {name} in the route's path stands for, or NULL if
  * the path has no {name}. */

@@ -21,7 +21,7 @@ static int64_t scheduled_of(const struct snapshot_group *g)
     return g->stats.queued - g->stats.due;
 }
 
-/* name, value of a group `g`, help */
+/* Each row has the name, the value for a group `g`, and the help. */
 #define GROUP_GAUGES(X)                                                        \
     X("tasks_queued", g->stats.queued,                                         \
       "Tasks that wait to be assigned, due or scheduled.")                     \
@@ -39,7 +39,7 @@ static int64_t scheduled_of(const struct snapshot_group *g)
     X("group_workers", g->stats.workers, "Live workers of the group.")         \
     X("group_paused", g->stats.paused != 0, "1: nothing of it is handed out.")
 
-/* Autoscalers read the first of them, so even a brief group has these. */
+/* Autoscalers read the first gauges, so even a group with is_brief has them. */
 #define GAUGES_ALWAYS 2
 
 static int64_t gauge_value(const struct snapshot_group *g, size_t i)
@@ -90,7 +90,8 @@ static void ended_show(struct metric_writer *e, const struct snapshot *s)
         for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
             const struct metric_label labels[] = {{"group", s->groups[k].name},
                                                   {"status", rows[i].word}};
-            /* An alert sees the first failure only if the count was there before. */
+            /* An alert notices the first failure only if the count has existed
+             * before, so FAILED is always written. */
             if (rows[i].n != 0 || !s->groups[k].is_brief ||
                 strcmp(rows[i].word, "FAILED") == 0)
                 metric_count(e, labels, 2, rows[i].n);
@@ -242,7 +243,8 @@ static void worker_states_show(struct metric_writer *e,
     }
 }
 
-/* name, type, member of stint_worker_status, its unit, help */
+/* Each row has the name, the type, the member of stint_worker_status, its unit,
+ * and the help. */
 #define WORKER_ROWS(X)                                                         \
     X("running", METRIC_GAUGE, running, 1, "Tasks it runs.")                   \
     X("concurrency", METRIC_GAUGE, concurrency, 1, "Tasks it runs at most.")   \

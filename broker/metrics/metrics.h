@@ -12,11 +12,12 @@ int metrics_get(stint *s, struct http_call *c, struct stint_err *err);
 int health_ready(stint *s, struct http_call *c, struct stint_err *err);
 int autoscale_get(stint *s, struct http_call *c, struct stint_err *err);
 
-/* What is known of a group, for the advice. */
+/* The facts about a group from which scale_recommend computes its advice. */
 struct scale_input {
     int64_t due, running, assigned;
-    int64_t workers;       /* live workers that take its tasks */
-    double concurrency;    /* That of each worker, or 0 if there is none. */
+    int64_t workers; /* live workers that take its tasks */
+    /* The concurrency of each worker, or 0 if there is no worker. */
+    double concurrency;
     double arrivals_per_s; /* tasks that become due */
     double run_mean_s;     /* 0 if it is not known */
     double target_s;       /* the longest queue time that is wanted */

@@ -29,7 +29,8 @@ struct release {
 };
 
 struct reading {
-    size_t n_groups; /* that have been read; the index of the next one */
+    /* How many groups have been read. It is also the index of the next one. */
+    size_t n_groups;
     struct late_limit limits[LIMITS_MAX];
     size_t n_limits;
     struct release releases[RELEASES_MAX];

@@ -11,7 +11,7 @@
  * memory. */
 static void *room_for(void **at, size_t n, size_t size)
 {
-    /* Doubled whenever n is a power of two. */
+    /* The array doubles whenever n is a power of two. */
     if ((n & (n - 1)) == 0) {
         void *more = realloc(*at, (n > 0 ? 2 * n : 1) * size);
         if (more == NULL)
@@ -44,7 +44,8 @@ static int see_stats(const struct stint_stats *t, void *arg)
     s->n_groups++;
     snprintf(g->name, sizeof(g->name), "%s", t->group);
     g->stats = *t;
-    g->stats.group = NULL; /* the array may move */
+    /* It cannot point to `name`, because the array may move. */
+    g->stats.group = NULL;
     return 0;
 }
 
@@ -155,7 +156,8 @@ static int see_breakers(struct snapshot *to, stint *s, struct stint_err *err)
     return 0;
 }
 
-/* rc: the result of a call for all groups, some of which may be missing. */
+/* Takes the result of a call for all groups. If only some groups of a cluster
+ * are away, it notes that in s->missing and returns 0. */
 static int see_rest(struct snapshot *s, int rc, struct stint_err *err)
 {
     if (rc == 0 || s->n_groups == 0 || s->only != NULL ||
@@ -166,7 +168,7 @@ static int see_rest(struct snapshot *s, int rc, struct stint_err *err)
     return 0;
 }
 
-/* group: NULL for all. */
+/* Reads the rates and measures of a group, or with NULL of all groups. */
 static int see_details(struct snapshot *to, stint *s, const char *group,
                        unsigned what, struct stint_err *err)
 {
@@ -201,7 +203,8 @@ int snapshot_take(struct snapshot *to, stint *s, unsigned what,
         rc = to->n_groups > GROUPS_MANY
                  ? see_busy(to, s, what, err)
                  : see_details(to, s, to->only, what, err);
-    /* A part that is away would make it wait for the whole timeout. */
+    /* Skip the breakers if a primary is away, because the call would wait for
+     * the whole timeout. */
     if (rc == 0 && what & SNAPSHOT_MEASURES && to->missing.code == STINT_OK)
         rc = see_rest(to, see_breakers(to, s, err), err);
     if (rc == 0 && what & SNAPSHOT_WORKERS)

@@ -8,11 +8,12 @@
 
 #define SNAPSHOT_WORKERS_MAX   200 /* shown one by one */
 #define SNAPSHOT_FUNCTIONS_MAX 500 /* of all groups together */
-#define SNAPSHOT_BUCKETS       24  /* room for stint_measure_bounds and one */
+/* the bounds of stint_measure_bounds, plus one */
+#define SNAPSHOT_BUCKETS 24
 
 struct snapshot_measure {
     char function[STINT_NAME_LEN + 1]; /* "" for the whole group */
-    size_t group;                      /* its index */
+    size_t group;                      /* the index of its group */
     int64_t ended[5];        /* completed, failed, timeout, stopped, lost */
     int64_t of_schedules[3]; /* completed, failed, timeout */
     double queue_sum_s, run_sum_s;
@@ -21,15 +22,16 @@ struct snapshot_measure {
 
 struct snapshot_group {
     char name[STINT_NAME_LEN + 1];
-    struct stint_stats stats; /* Its `group` points to `name`. */
-    struct stint_rate rate;   /* It has no window if there is no rate. */
+    struct stint_stats stats; /* Its `group` is NULL: use `name`. */
+    struct stint_rate rate;   /* Its window_s is 0 if there is no rate. */
     struct snapshot_measure in_all;
-    int is_brief; /* It is idle among many groups, so only `stats` is filled. */
+    /* The group is idle and one of many, so only `stats` is filled. */
+    int is_brief;
 };
 
 struct snapshot_breaker {
     char function[STINT_NAME_LEN + 1];
-    size_t group; /* its index */
+    size_t group; /* the index of its group */
     int is_open;
     int64_t n_held;
 };
@@ -38,7 +40,7 @@ struct snapshot_worker {
     char *name, *host; /* owned */
     char *groups, *functions;
     char status[16];
-    /* Its texts are those of this struct, or NULL. */
+    /* Only its numbers are valid. The texts are in the members above. */
     struct stint_worker_status is;
 };
 
@@ -50,11 +52,13 @@ struct snapshot {
     size_t n_functions, n_functions_left;
     struct snapshot_worker *workers; /* owned; all of them */
     size_t n_workers;
-    struct snapshot_breaker *breakers; /* owned; with SNAPSHOT_MEASURES */
+    /* owned; filled with SNAPSHOT_MEASURES */
+    struct snapshot_breaker *breakers;
     size_t n_breakers;
     const char *only; /* one group, or NULL for all */
     int failed;       /* Memory has run out. */
-    /* Why a part of a cluster is away. Its code is OK if none is. */
+    /* Why some groups of a cluster could not be read. Its code is OK if all
+     * were. */
     struct stint_err missing;
 };
 

@@ -23,7 +23,7 @@ struct change {
     struct http_call *call;
     char path[PATH_LEN + 1]; /* below /api/v1 */
     int status;
-    int64_t tasks; /* -1: not known, or not about tasks */
+    int64_t tasks; /* -1 if it is not known, or not about tasks */
     json_t *old;   /* the settings before the change, or NULL */
 };
 
@@ -63,7 +63,8 @@ static int64_t answer_count(struct http_call *c)
     return n;
 }
 
-/* Query and body, without what tasks carry: that may be secret. */
+/* Returns the query and the body without the tasks' data, which may be
+ * secret. */
 static json_t *details_of(const struct http_call *c)
 {
     json_t *details = json_object(), *value;
@@ -230,14 +231,16 @@ static int change_run(stint *s, struct http_call *c, json_t *old,
         change.tasks = -1;
     int rc = c->route->run(s, c, err);
     change.status = rc < 0 ? answer_status(err->code, &word) : c->status;
-    /* A refusal changed nothing, unless a batch was stopped on the way. */
+    /* A refused request has changed nothing, unless it stopped a batch before
+     * it failed. */
     if (change.status / 100 == 4 && (batch == NULL || change.status != 409))
         return rc;
     if (change.status >= 400)
         change.tasks = -1;
     else if (batch == NULL)
         change.tasks = answer_count(c);
-    /* The later steps of a long search often find nothing. */
+    /* The later steps of a long search often find nothing, and are not recorded
+     * then. */
     if (change.tasks != 0 ||
         !json_is_string(json_object_get(c->body, "cursor")))
         change_record(s, &change);

@@ -43,7 +43,7 @@ static struct bufferevent *server_on_accept(struct event_base *base, void *arg)
     return bev;
 }
 
-/* "127.0.0.1:7420", "[::1]:0", "localhost:7420" */
+/* Parses an address such as "127.0.0.1:7420", "[::1]:0" or "localhost:7420". */
 static int listen_parse(const char *text, struct sockaddr_storage *at, int *len,
                         struct stint_err *err)
 {
@@ -59,7 +59,7 @@ static int listen_parse(const char *text, struct sockaddr_storage *at, int *len,
         strlen(colon + 1) > 5 || atol(colon + 1) > 65535)
         return err_set(err, STINT_INVALID, "listen: %.80s: no ADDRESS:PORT",
                        text);
-    /* It takes no port 0. */
+    /* libevent refuses port 0, so parse the address with port 1. */
     char address[80];
     const int is_any = atol(colon + 1) == 0;
     snprintf(address, sizeof(address), "%.*s:%s", (int)(colon - text), text,
@@ -75,7 +75,8 @@ static int listen_parse(const char *text, struct sockaddr_storage *at, int *len,
     return 0;
 }
 
-/* Checks one address. All are checked before it listens on the first one. */
+/* Checks one address. The broker checks all of them before it listens on
+ * any. */
 static int listen_check(struct server *s, const char *text,
                         struct stint_err *err)
 {
@@ -97,7 +98,8 @@ static int listen_check(struct server *s, const char *text,
         strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0, err);
 }
 
-/* Says where, with the port that it got. */
+/* Reports the URL on which the broker listens, with the port that it has
+ * got. */
 static void listen_tell(struct server *s, struct evconnlistener *l)
 {
     struct sockaddr_storage at;
@@ -175,7 +177,8 @@ static void server_on_resigned(void *arg)
     s->has_resigned = 1;
 }
 
-/* Logs an error and keeps what was read before. */
+/* Reads the users and tokens again. After an error, it logs that and keeps the
+ * old ones. */
 static void server_reload(struct server *s)
 {
     struct stint_err err = {0};
@@ -208,7 +211,7 @@ static void server_on_signal(evutil_socket_t number, short what, void *arg)
         evconnlistener_disable(s->listeners[i]);
 }
 
-/* Answers that are still being read. */
+/* Returns 1 if a client is still reading an answer. */
 static int server_is_writing(const struct server *s)
 {
     for (const struct conn *c = s->conns.first; c != NULL; c = c->next)
@@ -281,7 +284,8 @@ static int server_hooks(struct server *s, struct stint_err *err)
     return s->hooks != NULL ? 0 : -1;
 }
 
-/* The usual 1,024 open files are fewer than the connections. */
+/* Raises the limit of open files, because the usual 1,024 are too few for all
+ * connections. */
 static void server_files(struct server *s)
 {
     const rlim_t wanted = (rlim_t)2 * HTTP_CONNS_MAX;
@@ -330,7 +334,7 @@ static int server_open(struct server *s, struct stint_err *err)
                : 0;
 }
 
-/* Calls end first, while their connections still exist. */
+/* Ends the calls first, while their connections still exist. */
 static void server_close(struct server *s)
 {
     s->is_stopping = 1;

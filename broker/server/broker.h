@@ -16,15 +16,15 @@ struct broker_options {
     const char *name_space;
     /* A file of JSON, or NULL. The options below override it. */
     const char *config_path;
-    /* Addresses such as "[::1]:0". Without any, those of the file or the
-     * default hold. */
+    /* Addresses such as "[::1]:0". If there are none, the broker uses those of
+     * the file, or else the default. */
     struct broker_list listen;
     const char *users_path;
     const char *tokens_path;
     const char *certificate_path;
     const char *key_path;
     const char *base_path, *user_header, *groups_header;
-    /* These add to the file's. */
+    /* These are added to the lists of the file. */
     struct broker_list hosts, hide, origins, proxies, proxy_roles;
     stint_log_fn log; /* NULL for no log */
     void *log_arg;
@@ -33,10 +33,10 @@ struct broker_options {
     void (*listening)(const char *url);
 };
 
-/* Serves until SIGTERM or SIGINT. SIGHUP reads users and tokens again. Starts
- * without Redis, too. Errors: INVALID (the configuration is wrong, or it would
- * listen beyond loopback without authentication), SYSTEM (it cannot listen),
- * NOMEM. */
+/* Serves until SIGTERM or SIGINT. SIGHUP reads users and tokens again. The
+ * broker starts even if Redis is away. Errors: INVALID (the configuration is
+ * wrong, or it would listen beyond loopback without authentication), SYSTEM (it
+ * cannot listen), NOMEM. */
 int broker_run(const struct broker_options *o, struct stint_err *err);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Takes a request through all checks to its handler. A check that fails answers
- * and ends the way. Handlers that need Redis run in a fiber of
- * stint_async_call, so that the loop goes on. The answer is sent when the
- * handler has returned. */
+ * the request, and nothing further runs. Handlers that need Redis run in a
+ * fiber of stint_async_call, so that the loop goes on. The answer is sent when
+ * the handler has returned. */
 #include <event2/buffer.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,7 +30,7 @@ static int request_work(stint *s, void *arg, struct stint_err *err)
     return audit_wants(c) ? audit_run(s, c, err) : c->route->run(s, c, err);
 }
 
-/* No log line if the client has left. */
+/* Logs the request, unless its client has left. */
 static void request_say(struct http_call *c, int status)
 {
     char path[CALL_PATH_LEN + 1];
@@ -82,7 +82,8 @@ static void request_run(struct http_call *c)
 {
     struct stint_err err = {0};
     if (c->route->flags & ROUTE_STREAM) {
-        request_say(c, 200); /* it ends when somebody goes */
+        /* Log it now, because a stream lasts until one side closes it. */
+        request_say(c, 200);
         stream_open(&c->server->streams, c);
         return;
     }
@@ -120,7 +121,8 @@ static int request_confirm(stint *s, void *arg, struct stint_err *err)
                          : "the session has ended",
                      NULL);
     }
-    /* The dashboard needs its frame to say that Redis is away. */
+    /* The dashboard's page is served anyway, so that it can say that Redis is
+     * away. */
     return is_live < 0 && c->route->run != handle_root ? -1 : 0;
 }
 
@@ -151,7 +153,8 @@ static void request_start(struct http_call *c)
         request_done(-1, &err, c);
 }
 
-/* evhttp frees the request, unless it has let go of it. */
+/* Call it when the client has disconnected. evhttp frees the request, unless it
+ * has detached the request from its connection. */
 void server_on_gone(struct http_call *c, void *arg)
 {
     (void)arg;
@@ -169,7 +172,7 @@ void server_on_gone(struct http_call *c, void *arg)
 
 /* ---- Its body ------------------------------------------------------------ */
 
-/* Without its parameters, such as "; charset=utf-8". */
+/* Compares a content type, and ignores parameters such as "; charset=utf-8". */
 static int type_is(const char *header, const char *type)
 {
     size_t len = strcspn(header, "; \t");
@@ -244,7 +247,8 @@ static void request_body(struct http_call *c)
         call_problem(c, 400, "invalid", "the body is UTF-16: send UTF-8", NULL);
         return;
     }
-    evbuffer_drain(input, (size_t)mark); /* it was a file */
+    /* A body that comes from a file may begin with a byte order mark. */
+    evbuffer_drain(input, (size_t)mark);
     size_t len = evbuffer_get_length(input);
     if (lines) {
         c->lines = evbuffer_new();
@@ -261,8 +265,8 @@ static void request_body(struct http_call *c)
         call_problem(c, 503, "busy", "out of memory", NULL);
 }
 
-/* Returns what follows the base path; NULL: the target lies outside. Probes
- * need not know the base path. */
+/* Returns what follows the base path, or NULL if the target is not below it.
+ * Health probes need not use the base path. */
 static const char *below_base(const struct server *s, const char *uri)
 {
     size_t len = strlen(s->config.base_path);
@@ -299,7 +303,8 @@ static const struct asset *asset_find(const struct target *t)
 
 static void request_asset(struct http_call *c, const struct asset *a)
 {
-    char weak[100]; /* the same with gzip and without */
+    /* The ETag is weak, because it is the same with gzip and without. */
+    char weak[100];
     snprintf(weak, sizeof(weak), "W/%s", a->etag);
     call_header(c, "ETag", weak);
     call_header(c, "Cache-Control", "no-cache");
@@ -309,9 +314,10 @@ static void request_asset(struct http_call *c, const struct asset *a)
         call_bytes(c, 200, a->type, (const char *)a->bytes, a->len);
 }
 
-/* ---- Checks in their order: each returns, or has answered ---------------- */
+/* ---- The checks, in their order. One that fails answers the request. ---- */
 
-/* The dashboard's relative addresses need the slash behind the base path. */
+/* Answers a request outside the base path. The base path itself is redirected,
+ * because the dashboard's relative addresses need a slash behind it. */
 static void request_outside(struct http_call *c)
 {
     char path[CALL_PATH_LEN + 1], home[CONFIG_BASE_LEN + 2];
@@ -345,7 +351,8 @@ static void request_target(struct http_call *c)
             NULL);
 }
 
-/* Handlers read one value of a parameter, and would ignore a second one. */
+/* Refuses a repeated parameter, because a handler would read only its first
+ * value. */
 static void request_query(struct http_call *c)
 {
     const char *name = target_repeated(&c->target);
@@ -362,7 +369,7 @@ static void request_query(struct http_call *c)
                                "differs from the group in the id"));
 }
 
-/* There is no such route, or it has other methods. */
+/* Answers a request whose path has no route, or none with this method. */
 static void request_miss(struct http_call *c, const char *allow)
 {
     if (allow[0] == '\0') {
@@ -377,8 +384,9 @@ static void request_miss(struct http_call *c, const char *allow)
                      "this path has other methods", NULL);
 }
 
-/* Everybody may load the dashboard's files, which hold no data. For all else
- * authenticate first, even to learn that a path does not exist. */
+/* Everybody may load the dashboard's files, which hold no data. For everything
+ * else a client must authenticate first, even to learn that a path does not
+ * exist. */
 static void request_route(struct http_call *c)
 {
     char allow[64];
@@ -447,7 +455,7 @@ void server_on_request(struct evhttp_request *req, void *arg)
     for (size_t i = 0; i < sizeof(checks) / sizeof(*checks); i++) {
         checks[i](c);
         if (checks[i] == request_start)
-            return; /* it may be gone */
+            return; /* The call may have been freed. */
         if (c->status != 0)
             break;
     }

@@ -23,7 +23,8 @@ struct route_arguments {
 };
 /* They come from schema/calls.toml. The last row has no method. */
 extern const struct route_arguments route_arguments[];
-/* Returns NULL if the route is not of the API. */
+/* Returns the names that a route takes, or NULL if it is no route of the
+ * API. */
 const struct route_arguments *route_arguments_of(const struct route *r);
 
 #endif

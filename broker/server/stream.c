@@ -14,26 +14,27 @@
 #include "text/json_text.h"
 #include "time/clock.h"
 
-/* A client. */
+/* The stream of one client. */
 struct stream {
-    struct stream *next; /* of its topic */
+    struct stream *next; /* in the list of its topic */
     struct topic *topic;
     struct http_call *call;
     int64_t made_mono_ms, beat_mono_ms;
-    int is_dropped; /* it is told so, and goes soon */
-    int is_barred;  /* its user, token or session is gone: it hears no more */
+    int is_dropped; /* Its connection is being closed. */
+    /* Its user, token or session is gone, so it gets no more events. */
+    int is_barred;
 };
 
 /* A position in the events of a group, and the clients that follow from
  * there. */
 struct topic {
     struct topic *next;
-    char group[STINT_NAME_LEN + 1];    /* "": all */
-    char cursor[STINT_CURSOR_LEN + 1]; /* "$": the end, wherever that is */
+    char group[STINT_NAME_LEN + 1];    /* "" means all groups. */
+    char cursor[STINT_CURSOR_LEN + 1]; /* "$" means the end. */
     struct stream *streams;
-    struct evbuffer *news; /* of the question under way */
-    int asked;             /* in this round */
-    int n_new;             /* events that it brought */
+    struct evbuffer *news; /* the events of the call under way */
+    int asked;             /* It has had its call in this round. */
+    int n_new;             /* how many events that call has brought */
 };
 
 static void streams_ask(struct streams *all);
@@ -88,7 +89,8 @@ static void topic_take(struct topic *t, struct stream *st)
     t->streams = st;
 }
 
-/* Join clients that have reached the position of others. */
+/* Moves the clients of t to another topic that has the same position, and frees
+ * t if it has no clients left. */
 static void topic_join(struct streams *all, struct topic *t)
 {
     struct topic *other = topic_find(all, t->group, t->cursor, t);
@@ -123,7 +125,7 @@ void stream_gone(struct streams *all, struct http_call *c)
     call_free(c);
 }
 
-/* Our end: it has all that was written. */
+/* Ends a stream from our side. The client still gets all that was written. */
 static void stream_end(struct streams *all, struct stream *st)
 {
     struct http_call *c = st->call;
@@ -138,13 +140,14 @@ static void stream_write(struct stream *st, const void *bytes, size_t len)
 {
     struct evbuffer *chunk = evbuffer_new();
     if (chunk == NULL)
-        return; /* it misses it; out of memory it will miss more */
+        return; /* Without memory, the client misses these bytes. */
     evbuffer_add(chunk, bytes, len);
     evhttp_send_reply_chunk(st->call->req, chunk);
     evbuffer_free(chunk);
 }
 
-/* "GROUP/CURSOR" of Last-Event-ID; of all groups only the time of it counts. */
+/* Returns the cursor from the header Last-Event-ID, which is "GROUP/CURSOR", or
+ * else "$". In a stream of all groups, only the cursor's time counts. */
 static const char *stream_after(const struct http_call *c)
 {
     const char *id = call_input(c, "Last-Event-ID");
@@ -190,7 +193,7 @@ void stream_open(struct streams *all, struct http_call *c)
     streams_ask(all);
 }
 
-/* ---- Questions ----------------------------------------------------------- */
+/* ---- Reading ------------------------------------------------------------- */
 
 static int topic_note(const struct stint_event *e, void *arg)
 {
@@ -249,7 +252,8 @@ static void topic_done(int rc, const struct stint_err *err, void *arg)
         while (t->streams != NULL && t->streams->next != NULL)
             stream_end(all, t->streams);
         if (t->streams != NULL) {
-            stream_end(all, t->streams); /* and the topic */
+            /* The topic goes with its last stream. */
+            stream_end(all, t->streams);
             t = NULL;
         }
     }
@@ -261,7 +265,8 @@ static void topic_done(int rc, const struct stint_err *err, void *arg)
         streams_ask(all);
 }
 
-/* Asks for the next topic. After the last one a new round begins. */
+/* Reads the events of the next topic. After the last topic, a new round
+ * begins. */
 static void streams_ask(struct streams *all)
 {
     struct stint_err err = {0};
@@ -276,7 +281,8 @@ static void streams_ask(struct streams *all)
             has_more |= t->n_new >= STREAM_CHUNK;
             t->asked = 0;
         }
-        /* Rest a millisecond a client, or many clients would take a core. */
+        /* Rest for a millisecond for each client. Otherwise many clients would
+         * keep a core busy. */
         if (all->topics != NULL)
             streams_later(all, has_more && all->n < STREAM_POLL_MS
                                    ? all->n
@@ -303,7 +309,8 @@ static void streams_on_timer(evutil_socket_t fd, short what, void *arg)
 
 /* ---- Who may follow ------------------------------------------------------ */
 
-/* The sessions of the clients. Any broker may end one, so Redis is asked. */
+/* The sessions of the clients. Any broker may end a session, so they are looked
+ * up in Redis. */
 struct logins {
     size_t n;
     struct login {
@@ -332,7 +339,7 @@ static int logins_work(stint *s, void *arg, struct stint_err *err)
     return 0;
 }
 
-/* While Redis is away there are no events either. */
+/* Errors are ignored: while Redis is away, the clients get no events either. */
 static void logins_done(int rc, const struct stint_err *err, void *arg)
 {
     struct streams *all = arg;
@@ -374,7 +381,7 @@ static void streams_check(struct streams *all)
 
 /* ---- All of them --------------------------------------------------------- */
 
-/* 1: it has ended. */
+/* Ends the stream or keeps it alive, as needed. Returns 1 if it has ended. */
 static int stream_look(struct streams *all, struct stream *st, int64_t now_ms)
 {
     struct conn *conn = st->call->conn;

@@ -16,11 +16,14 @@
 #include "time/clock.h"
 
 enum {
-    KNOWN_MAX = 500,         /* errors in the notes */
-    NEW_ERRORS_MAX = 20,     /* of a look; the next look sends more */
-    QUIET_MS = 7 * 86400000, /* after which an error counts as new again */
-    SCAN_MORE = 1000,        /* tasks, beyond those that have ended lately */
-    SILENCE_MS = 3000,       /* A slower answer shows an outage. */
+    KNOWN_MAX = 500, /* the most errors in the notes */
+    /* The most that one look sends. The next look sends more. */
+    NEW_ERRORS_MAX = 20,
+    /* After this time, an error counts as new again. */
+    QUIET_MS = 7 * 86400000,
+    /* How many tasks a search reads beyond those that have ended lately. */
+    SCAN_MORE = 1000,
+    SILENCE_MS = 3000, /* A slower answer shows an outage. */
     RETURN_MS = 10000, /* how long workers get to connect after an outage */
     HASH_LEN = 12,
     KEY_CAP = STINT_NAME_LEN + 32
@@ -41,7 +44,7 @@ struct look {
     int64_t renewed_ms;
     int64_t now_ms;
     int64_t newest_ms; /* the latest failure that was found in a group */
-    size_t n_new;      /* errors in the page */
+    size_t n_new;      /* how many new errors the page has */
     bool is_behind;    /* A new error had no room in the page. */
     bool lacks_memory;
 };
@@ -139,8 +142,9 @@ static int error_meet(const struct stint_failure *f, void *arg)
     return 0;
 }
 
-/* Looks at the tasks that have ended since `before`. Those with a long ttl may
- * stand in front of them; then it looks further. */
+/* Looks for errors among the tasks that have ended since `before`. Tasks with a
+ * long result_ttl may be listed in front of them, so it searches further if it
+ * has found no recent failure. */
 static int errors_check(struct look *l, const char *group, const json_t *before,
                         const json_t *now, struct stint_err *err)
 {
@@ -241,7 +245,8 @@ static int groups_check(struct look *l, json_t *counts, struct stint_err *err)
     return 0;
 }
 
-/* An older broker notes the alerts of schedules apart, as GROUP/ID: TROUBLE. */
+/* Converts the notes of an older broker, which keeps the alerts of schedules
+ * separately, as GROUP/ID: TROUBLE. */
 static void schedules_adopt(struct look *l)
 {
     const char *place;
@@ -258,7 +263,8 @@ static void schedules_adopt(struct look *l)
     json_object_del(l->notes, "schedules");
 }
 
-/* Without notes that can be read, the hook begins now. */
+/* Reads the notes. If they cannot be read, the hook begins at the present
+ * time. */
 static void notes_read(struct look *l, const char *text)
 {
     l->notes = json_read(text, strlen(text), 0, NULL);

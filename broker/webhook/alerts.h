@@ -12,11 +12,15 @@
 
 #include "webhook_page.h"
 
-/* As webhook_page_read. `counts` is an object that the caller keeps from call to
- * call, and empties when it drops a page. It saves looking for failures in
- * groups that have had none since. The caller also keeps *resumes_ms, which is 0
- * at first. It is the monotonic time until which no look is taken after an outage
- * of Redis, because live workers seem dead until they have connected again. */
+/* Works like webhook_page_read, for a hook with alerts.
+ *
+ * `counts` is an object that the caller keeps from call to call, and empties
+ * when it drops a page. With it, this function skips the search for failures in
+ * groups that have had no new ones.
+ *
+ * The caller also keeps *resumes_ms, which is 0 at first. After an outage of
+ * Redis, no look is taken until that monotonic time, because live workers seem
+ * dead until they have connected again. */
 int alerts_read(struct webhook_page *p, stint *s,
                 const struct webhook_config *c, const char *who, const char *at,
                 json_t *counts, int64_t *resumes_ms, struct stint_err *err);

@@ -9,7 +9,7 @@
 #include "text/json_text.h"
 #include "time/clock.h"
 
-enum { AWAY_MS = 30000 }; /* a restart or a failover takes less */
+enum { AWAY_MS = 30000 }; /* A restart or a failover takes less. */
 
 /* Returns the body, or NULL without memory. The alert fires if there is `err`. */
 static char *body_write(const struct stint_err *err, int64_t wall_ms)
@@ -43,7 +43,7 @@ void away_note(struct away *a, const struct stint_err *err, int64_t mono_ms)
     if (!a->c->has_alerts || a->c->alerts.troubles == 0 ||
         (err != NULL &&
          (err->code == STINT_INVALID || err->code == STINT_NOMEM)))
-        return; /* these two errors are the broker's own */
+        return; /* These two errors come from the broker, not from Redis. */
     if (err == NULL || a->since_ms == 0)
         a->since_ms = err != NULL ? mono_ms : 0;
     bool fires = err != NULL && (a->fires || mono_ms - a->since_ms >= AWAY_MS);

@@ -10,15 +10,16 @@
 
 /* The state of one hook. It begins as all zero. */
 struct away {
-    int64_t since_ms;         /* mono: since when all calls have failed, or 0 */
+    /* Since when all calls have failed, on the monotonic clock, or 0. */
+    int64_t since_ms;
     bool fires;               /* the last alert was a firing one */
-    struct delivery *sending; /* or NULL */
+    struct delivery *sending; /* the delivery under way, or NULL */
     /* Set these before the first call. They are borrowed. */
     const struct webhook_net *net;
     const struct webhook_config *c;
     const char *who;
-    /* Hear of a delivery's failed first try, and of its end. The second one must
-     * set `sending` to NULL. */
+    /* on_retry is called when the first try of a delivery fails. on_sent is
+     * called when the delivery ends, and must set `sending` to NULL. */
     delivery_done_fn on_retry, on_sent;
     void *arg;
 };

@@ -15,7 +15,7 @@ enum { KEY_CAP = 512, TEXT_CAP = 1500, HASH_LEN = 12 };
  * hook. The alert of any other trouble is named by its code. */
 static const struct named {
     const char *code, *kind;
-    int reason; /* of long_wait, or -1 */
+    int reason; /* the reason of long_wait, or -1 */
 } names[] = {
     {"workers_behind", "long_wait", LATE_WORKER},
     {"group_unserved", "long_wait", LATE_WORKER},
@@ -85,7 +85,8 @@ static bool alert_send(const struct trouble_alerts *a, const char *key,
     size_t len = strcspn(k.kind, ":");
     snprintf(alert, sizeof(alert), "%.*s", (int)len, k.kind);
     snprintf(subject, sizeof(subject), "%s%s", k.group, k.kind + len);
-    if (*k.subject != '\0') { /* it becomes part of a header */
+    /* The subject is hashed, because it becomes part of a header. */
+    if (*k.subject != '\0') {
         const char *rest = key + strlen(k.kind) + 1;
         sha1_hex(rest, strlen(rest), hash);
         snprintf(subject, sizeof(subject), "%.*s", HASH_LEN, hash);

@@ -21,7 +21,7 @@ struct trouble_alerts {
     /* Sends an alert, and takes the body. Returns false if the page is full. */
     bool (*send)(void *arg, const char *alert, const char *subject, bool fires,
                  json_t *body);
-    /* Is called between two troubles. Returns false to end the look. */
+    /* This is called between two troubles. It returns false to end the look. */
     bool (*goes_on)(void *arg);
     void *arg;
 };

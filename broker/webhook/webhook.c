@@ -21,28 +21,32 @@
 #include "webhook_send.h"
 #include "webhook_sign.h"
 
-#define SENDING_MAX 4    /* of a hook at once */
-#define LOOK_MS     500  /* nothing has happened */
-#define TAKEN_MS    2000 /* another broker sends; Redis is not there */
-#define RENEW_MS    (WEBHOOK_LEASE_MS / 3)
+#define SENDING_MAX 4   /* the most deliveries of a hook at once */
+#define LOOK_MS     500 /* the pause after a look that found nothing */
+/* The pause while another broker has the lease, or Redis is away. */
+#define TAKEN_MS 2000
+#define RENEW_MS (WEBHOOK_LEASE_MS / 3)
 
 struct hook {
     struct webhooks *w;
     struct webhook_config c;
-    struct event *timer;               /* looks, or renews */
-    stint_call *call;                  /* the call under way, or NULL */
-    int is_reading;                    /* the call is to bring a page */
-    int is_checked;                    /* its groups were checked for events */
-    char warning[WEBHOOK_WARNING_CAP]; /* from that check, until it is logged */
-    json_t *counts;                    /* see alerts_read */
-    int64_t resumes_ms;                /* see alerts_read */
+    struct event *timer; /* starts a look, or renews the lease */
+    stint_call *call;    /* the call under way, or NULL */
+    int is_reading;      /* That call reads a page. */
+    int is_checked;      /* its groups were checked for events */
+    /* The warning of that check, until it is logged. */
+    char warning[WEBHOOK_WARNING_CAP];
+    json_t *counts;     /* see alerts_read */
+    int64_t resumes_ms; /* see alerts_read */
     int has_page;
-    struct webhook_page page;     /* being read, or sent */
-    struct webhook_page renewed;  /* of a call that only renews: no items */
-    char at[STINT_NOTES_LEN + 1]; /* behind what is done; "": not known */
+    struct webhook_page page; /* the page that is being read or sent */
+    /* The empty page of a call that only renews the lease. */
+    struct webhook_page renewed;
+    /* The position behind all that is delivered, or "" if it is not known. */
+    char at[STINT_NOTES_LEN + 1];
     struct delivery *sending[SENDING_MAX];
-    size_t next; /* of the page, to be sent */
-    int is_down; /* trouble was logged */
+    size_t next; /* the index of the page's next item to send */
+    int is_down; /* A failure has been logged. */
     struct away away;
 };
 
@@ -54,7 +58,7 @@ struct webhooks {
     struct log_limit log_limit;
     stint_async *async;
     struct webhook_net net;
-    size_t n_calls; /* under way */
+    size_t n_calls; /* calls under way */
     int is_stopping;
 };
 
@@ -79,10 +83,10 @@ static void webhooks_free(struct webhooks *w)
 static void hook_later(struct hook *h, int ms)
 {
     struct timeval t = {ms / 1000, ms % 1000 * 1000};
-    (void)event_add(h->timer, &t); /* asks for no memory */
+    (void)event_add(h->timer, &t); /* It needs no memory. */
 }
 
-/* Drops the page: the broker that has the lease sends it. */
+/* Drops the page. The broker that has the lease will send it. */
 static void hook_drop(struct hook *h)
 {
     json_object_clear(h->counts);
@@ -139,7 +143,8 @@ static void hook_send(struct hook *h)
             h->sending[i] = delivery_start(&h->w->net, &h->c, item->id,
                                            item->body, hook_on_sent, h);
             item->body = NULL;
-            if (h->sending[i] == NULL) { /* no memory: all of it once more */
+            if (h->sending[i] == NULL) {
+                /* Without memory, send the whole page again later. */
                 hook_drop(h);
                 hook_later(h, TAKEN_MS);
                 return;
@@ -160,7 +165,7 @@ static void hook_send(struct hook *h)
 static int hook_work(stint *s, void *arg, struct stint_err *err)
 {
     struct hook *h = arg;
-    struct stint_err ignored = {0}; /* the read below reports it */
+    struct stint_err ignored = {0}; /* The read below reports the error. */
     if (!h->is_checked && !h->c.has_alerts && !h->is_down)
         h->is_checked =
             webhook_events_check(h->warning, s, &h->c, &ignored) == 0;
@@ -218,7 +223,7 @@ static void hook_on_call(int rc, const struct stint_err *err, void *arg)
     if (rc != 0 && h->is_reading)
         webhook_page_close(&h->page);
     if (rc != 0)
-        hook_later(h, TAKEN_MS); /* what is on its way goes on */
+        hook_later(h, TAKEN_MS); /* The deliveries under way go on. */
     else if (h->is_reading)
         hook_on_read(h);
     else if (h->has_page && !h->renewed.is_held) {
@@ -236,7 +241,7 @@ static void hook_on_timer(evutil_socket_t fd, short what, void *arg)
     struct stint_err err = {0};
     (void)fd, (void)what;
     if (h->call != NULL)
-        return; /* its end goes on */
+        return; /* The end of that call sets the timer again. */
     h->is_reading = !h->has_page;
     if (stint_async_call(h->w->async, hook_work, hook_on_call, h, &h->call,
                          &err)) {
@@ -274,7 +279,7 @@ struct webhooks *webhooks_new(const json_t *array, int hides_error,
         struct hook *h = &hooks[w->n];
         h->w = w;
         if (webhook_config_read(&h->c, json_array_get(array, w->n), w->n, err))
-            continue; /* it is closed with the others */
+            continue; /* The hook is closed with the others. */
         h->c.hides_error = hides_error;
         h->counts = json_new_object();
         h->away = (struct away){.net = &w->net,

@@ -73,7 +73,8 @@ static int url_take(struct webhook_config *c, const struct evhttp_uri *u)
     return 0;
 }
 
-/* Only http and https, a host, no user, no fragment. */
+/* Reads the URL. It must be http or https, and have a host, but no user and no
+ * fragment. */
 static int url_read(struct webhook_config *c, const json_t *v,
                     struct stint_err *err)
 {
@@ -103,7 +104,7 @@ static int url_read(struct webhook_config *c, const json_t *v,
     return rc;
 }
 
-/* A line end at the end of the file is not of the secret. */
+/* Reads the secret. A line end at the end of the file is not part of it. */
 static int secret_read(struct webhook_config *c, const json_t *v,
                        struct stint_err *err)
 {
@@ -261,7 +262,7 @@ static int key_read(struct webhook_config *c, const char *key, const json_t *v,
                   : strcmp(key, "statuses") == 0  ? &c->statuses
                                                   : NULL;
     if (strcmp(key, "name") == 0)
-        return 0; /* it was the first */
+        return 0; /* It has been read already. */
     if (strcmp(key, "url") == 0)
         return url_read(c, v, err);
     if (strcmp(key, "secret_file") == 0)

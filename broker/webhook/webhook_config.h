@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The webhooks of a broker's configuration: where ends of which tasks are told.
+/* Reads the webhooks in a broker's configuration. Each says which ends of tasks
+ * are posted, and to which URL.
  *
  *   {"name": "billing", "url": "http://127.0.0.1:8080/stint",
  *    "secret_file": "/etc/stint/billing.secret", "groups": ["main"],
@@ -17,7 +18,7 @@
 #include <stint/stint.h>
 
 #define WEBHOOKS_MAX       32
-#define WEBHOOK_NAMES_MAX  256  /* of one list */
+#define WEBHOOK_NAMES_MAX  256  /* the most names in one list */
 #define WEBHOOK_SECRET_MAX 1024 /* bytes */
 #define WEBHOOK_URL_MAX    2000
 #define WEBHOOK_NAME_MAX   64
@@ -36,13 +37,14 @@ extern const char *const late_reasons[LATE_REASONS];
 /* The object "alerts" of a hook, which docs/http.md describes. */
 struct alert_config {
     int new_error;
-    /* 1 if it is asked for, -1 if it is on by default, and 0 if it is off. */
+    /* The alerts on schedules: 1 if they are asked for, -1 if they are on by
+     * default, and 0 if they are off. */
     int schedules;
-    /* With 1, all troubles are sent. With 0, only those of the other members
-     * are, and with -1 the faults too. */
+    /* With 1, the hook sends all troubles. With 0, it sends only those that the
+     * other members ask for. With -1, it also sends the faults. */
     int troubles;
     double failure_rate, wait_s;   /* thresholds, or 0 if not given */
-    double window_s, min_failures; /* of the failure rate */
+    double window_s, min_failures; /* These two apply to the failure rate. */
     double every_s;                /* between two looks */
     /* The reasons for long_wait: a bit for each enum late_reason. */
     unsigned wait_for;
@@ -71,7 +73,7 @@ int webhook_config_read(struct webhook_config *c, const json_t *object,
 void webhook_config_close(struct webhook_config *c);
 /* Returns 1 if the list has the word, or is NULL. */
 int webhook_list_has(const json_t *list, const char *word);
-/* Returns 1 if the hook is to be told of this. */
+/* Returns 1 if the hook wants this event. */
 int webhook_config_fits(const struct webhook_config *c,
                         const struct stint_event *e);
 

@@ -22,8 +22,8 @@ const char cmd_backlog_usage[] =
 
 struct showing {
     struct table table;
-    const char *name; /* of the limit whose keys are shown, or NULL */
-    int64_t age_ms;   /* of the oldest count */
+    const char *name; /* the limit whose keys are shown, or NULL */
+    int64_t age_ms;   /* the age of the oldest count */
     bool lacks_some;
 };
 

@@ -11,14 +11,15 @@
 
 /* What a command does, and to which tasks. */
 struct plan {
-    struct matching m; /* its change, priority and --reset are for IDs, too */
+    struct matching m; /* Its change, priority and reset also apply to IDs. */
     const char *group; /* With NULL, it is looked up. */
-    int all;           /* the empty filter is meant */
+    int all;           /* The user really means the empty filter. */
     int dependents;
     const char *from_step; /* may be NULL */
 };
 
-/* requeued: NULL unless the task has been requeued. */
+/* Prints the outcome for one task. `requeued` is NULL unless the task has been
+ * requeued. */
 static void result_print(bool json, const char *id, const char *word,
                          const struct stint_requeued *requeued,
                          const char *error)
@@ -94,7 +95,7 @@ static struct record ids_record(stint *s, const struct words *ids,
                                            .ids = ids->n > 1 ? ids : NULL});
 }
 
-/* In one call, so that children wait for parents. */
+/* Requeues all tasks in one call, so that children wait for their parents. */
 static int requeue_all(stint *s, const struct common *common,
                        const struct plan *p)
 {
@@ -147,7 +148,8 @@ static int changed_print(const char *id, int is_stopping,
     return status == EXIT_REDIS;
 }
 
-/* In one call, so that changing one task does not release or fail another. */
+/* Changes all tasks in one call, so that changing one does not release or fail
+ * another. */
 static int change_named(stint *s, const struct common *common,
                         const struct plan *p)
 {
@@ -162,8 +164,9 @@ static int change_named(stint *s, const struct common *common,
     return rc ? error_print(&err) : c.status;
 }
 
-/* A schedule with missed=all promises a run for each match, but goes on without
- * those that have passed while it was ended. */
+/* Warns if the schedule will skip runs. missed=all promises a run for each
+ * match, but a schedule that has ended does not make up for the matches since
+ * its end. */
 static void skipped_runs_warn(stint *s, const char *group, const char *id)
 {
     struct stint_status *t = stint_task_status(s, group, id, 0, NULL);
@@ -177,7 +180,7 @@ static void skipped_runs_warn(stint *s, const char *group, const char *id)
     stint_status_free(t);
 }
 
-/* Tries all, and returns the worst exit status. */
+/* Tries to change each task, and returns the worst exit status. */
 static int change_all(const struct common *common, const struct plan *p)
 {
     int status = EXIT_DONE;
@@ -195,7 +198,7 @@ static int change_all(const struct common *common, const struct plan *p)
 
 /* ---- The command line: these return -1 to go on, else the exit status ------- */
 
-/* set-priority: takes the last word. */
+/* For set-priority, takes the priority from the last word. */
 static int priority_take(const struct command *c, struct plan *p,
                          struct words *words)
 {

@@ -26,7 +26,7 @@ const char cmd_errors_usage[] =
     "digest as filters to list, requeue-task or delete-task. Add --kind\n"
     "retrying for those that wait for a retry.\n";
 
-/* A character an hour; the busiest hour is #. */
+/* Writes a chart with one character for each hour. The busiest hour is #. */
 static const char *chart_write(const int64_t *hours,
                                char text[static STINT_FAILURE_HOURS + 1])
 {

@@ -25,7 +25,7 @@ const char cmd_graph_usage[] =
     "deleted, or that its retention is over. If the task ID waits for\n"
     "parents, the first cause of that wait is marked.\n";
 
-/* One task of the graph: copies. */
+/* One task of the graph. The row owns its texts. */
 struct row {
     char *ref; /* GROUP/ID */
     char *id, *group, *function, *name, *status;
@@ -37,7 +37,7 @@ struct row {
 struct graph {
     struct row *rows;
     size_t n, room;
-    bool groups; /* there are several */
+    bool groups; /* The tasks are in several groups. */
 };
 
 static char *copy(const char *text)
@@ -95,7 +95,7 @@ static const char *ref_shown(const struct graph *g, const char *ref)
     return g->groups || !slash ? ref : slash + 1;
 }
 
-/* "<- a, b, … and 3 more" */
+/* Adds a cell such as "<- a, b, … and 3 more". */
 static void parents_cell(struct table *t, const struct graph *g,
                          const struct row *r)
 {
@@ -172,7 +172,7 @@ static const char *status_color(const char *status)
     return "#ffffff";
 }
 
-/* Text for within quotes. Control bytes become blanks. */
+/* Prints a text that stands within quotes. Control bytes become blanks. */
 static void dot_text(const char *text)
 {
     for (; *text; text++) {

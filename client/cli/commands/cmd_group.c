@@ -158,7 +158,8 @@ static int breaker_find(const struct stint_breaker *b, void *arg)
     return 0;
 }
 
-/* A breaker that is not open is no error: a trial may just have closed it. */
+/* Closes a breaker. It is no error if the breaker is not open, because a trial
+ * run may just have closed it. */
 static int breaker_close(stint *s, const char *group, const char *function,
                          struct stint_err *err)
 {

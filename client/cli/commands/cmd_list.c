@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* stint list: tasks, a line each. */
+/* stint list: prints a line for each task. */
 #include "input/filter.h"
 
 #include <stdlib.h>
@@ -26,12 +26,13 @@ const char cmd_list_usage[] =
     "then queued ones by priority and time. Ended tasks of all groups\n"
     "follow, newest first.\n";
 
-enum { ROWS_AT_ONCE = 100 }; /* aligned together; a list may be long */
+/* A long list is printed in tables of this many rows. */
+enum { ROWS_AT_ONCE = 100 };
 
 struct showing {
     bool json;
     size_t n;
-    size_t left; /* of the limit */
+    size_t left; /* how many more tasks the limit allows */
     struct table table;
 };
 
@@ -65,7 +66,7 @@ static int row_show(const struct stint_status *t, void *arg)
     return ferror(stdout);
 }
 
-/* Prints where the next page begins; NULL: there is none. */
+/* Prints where the next page begins. `cursor` is NULL after the last page. */
 static void cursor_print(const struct common *common, const char *cursor)
 {
     if (common->json) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* stint memory: shows and sets when ended tasks give way to living ones. */
+/* stint memory: shows and sets when ended tasks are deleted early to save
+ * memory. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -103,7 +104,7 @@ static int memory_show(stint *s, bool json, struct stint_err *err)
     return rc;
 }
 
-/* A value of -1 stays as it is. */
+/* For a value of -1, the setting stays as it is. */
 static int memory_run(const struct common *common, int share, int64_t budget)
 {
     int status = EXIT_DONE, rc = 0;

@@ -160,7 +160,7 @@ static int schedules_list_run(const struct command *c,
 static const struct subcommand {
     const char *name;
     int (*run)(const struct command *c, const struct schedules_options *o);
-    const char *options; /* those that it takes, each between blanks */
+    const char *options; /* the options that it takes, each between blanks */
 } subcommands[] = {
     {"list", schedules_list_run, " group trouble "},
     {"sync", schedules_sync_run,
@@ -175,8 +175,9 @@ static bool option_is_given(const struct option_row *row)
                                     : *(const char *const *)row->to != NULL;
 }
 
-/* An option that is ignored would mislead: with sync --group G, a user expects
- * that other groups are left alone. */
+/* Runs the subcommand, and refuses options that it does not take. Ignoring them
+ * would mislead: with sync --group G, a user expects that other groups are left
+ * alone. */
 static int subcommand_run(const struct command *c,
                           const struct schedules_options *o,
                           const struct option_row *rows, size_t n_rows)

@@ -20,8 +20,8 @@ const char cmd_groups_usage[] =
     "FAILED includes TIMEOUT here. stint stats shows every count, and stint\n"
     "group the parts of one group.\n";
 
-/* All counts: the name in JSON and stint_stats, the column's head and
- * colour. */
+/* Each row has a count's name in JSON and in stint_stats, and its column's head
+ * and colour. */
 #define STATS_COUNTS(X)                                                        \
     X(queued, "QUEUED", NONE)                                                  \
     X(due, "DUE", NONE)                                                        \
@@ -103,7 +103,8 @@ static int glance_add(const struct stint_stats *t, void *arg)
     return 0;
 }
 
-/* The rows as a table under its heads, or as JSON, which is the same for all. */
+/* Prints the groups as a table with these heads, or as JSON. The JSON is the
+ * same for both commands. */
 static int stats_show(const struct common *common, const char *group,
                       const char *const *heads, size_t n, stint_stats_fn add)
 {
@@ -117,7 +118,7 @@ static int stats_show(const struct common *common, const char *group,
     if (stint_stats(s, group, common->json ? row_json : add, &t, &err))
         status = ferror(stdout) ? EXIT_FAILED : error_print(&err);
     if (!common->json && (status == EXIT_DONE || t.n > t.columns))
-        table_print(&t); /* on an error, of the groups that could be asked */
+        table_print(&t); /* After an error, it has the groups that answered. */
     table_free(&t);
     stint_close(s);
     return status;

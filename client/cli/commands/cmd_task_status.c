@@ -45,7 +45,7 @@ static void count_field(const char *key, int64_t n)
 }
 
 /* Prints what a run has written. A terminal gets the lines that the output
- * would leave on it, a file or pipe gets the same bytes. */
+ * would have left on it. A file or pipe gets the bytes unchanged. */
 static void written_print(const struct common *common, const char *key,
                           const char *text)
 {
@@ -54,7 +54,7 @@ static void written_print(const struct common *common, const char *key,
         return;
     cell_print(key, FIELD_INDENT);
     if (terminal_of_stdout(&t, common)) {
-        t.width = 0; /* it is complete */
+        t.width = 0; /* The output is complete. */
         terminal_add(&t, text);
         terminal_end(&t);
         return;
@@ -64,7 +64,7 @@ static void written_print(const struct common *common, const char *key,
         putchar('\n');
 }
 
-/* "exit status 3, 12 MB" */
+/* Prints how the run ended, such as "exit status 3, 12 MB". */
 static void evidence_print(const struct common *common, const char *evidence)
 {
     json_error_t error;
@@ -165,7 +165,8 @@ static void status_print(const struct common *common,
     time_field("start_time", t->start_time_ms);
     time_field("stop_time", t->stop_time_ms);
     if (!strcmp(t->status, "QUEUED") || !strcmp(t->status, "ASSIGNED"))
-        time_field("next_run_time", t->next_run_time_ms); /* one is to come */
+        /* Another run is to come. */
+        time_field("next_run_time", t->next_run_time_ms);
     time_field("last_run_time", t->last_run_time_ms);
     count_field("times_run", t->times_run);
     count_field("times_failed", t->times_failed);

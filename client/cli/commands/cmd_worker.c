@@ -23,7 +23,7 @@
 #include "worker_celery.h"
 #include "worker_child.h"
 
-#define REDIS_WAIT_MS  60000 /* at the start */
+#define REDIS_WAIT_MS  60000 /* how long to wait for Redis at the start */
 #define REDIS_PAUSE_MS 500   /* between two tries */
 
 const char cmd_worker_usage[] =
@@ -148,8 +148,9 @@ static void signals_set(void (*handler)(int))
     sigaction(SIGHUP, &a, NULL);
 }
 
-/* A Redis that refuses our certificate counts as UNREACHABLE, too. Only the
- * text, which may quote an alert of TLS, tells that apart. */
+/* Returns 1 if the error may go away by waiting. A Redis that refuses our
+ * certificate is UNREACHABLE, too, and only the text tells that apart. It may
+ * quote an alert of TLS. */
 static int waiting_may_mend(const struct stint_err *err)
 {
     if (err->code == STINT_UNREACHABLE)
@@ -181,8 +182,9 @@ static int run_when_redis_is_there(stint_worker *w, stint_supervisor *s,
     return EXIT_DONE;
 }
 
-/* Returns how long to wait for Redis at the start. Nobody else would start the
- * embedded one, and an attached application waits for the worker's answer. */
+/* Returns how long to wait for Redis at the start. It does not wait for the
+ * embedded Redis, which nobody else would start. Nor does it wait if an
+ * attached application waits for the worker's answer. */
 static int64_t redis_wait_ms(const struct stint_worker_options *o,
                              int is_attached)
 {
@@ -267,8 +269,8 @@ static const char *link_find(const char *here)
     return a.st_dev == b.st_dev && a.st_ino == b.st_ino ? shown : NULL;
 }
 
-/* Changes to --directory, and sets o->directory: an absolute path with its links
- * left in it. Returns -1, or the exit status of an error. */
+/* Changes to --directory, and sets o->directory to its absolute path without
+ * resolving links. Returns -1 on success, or else the exit status. */
 static int directory_take(const struct command *c, const char *given,
                           struct stint_worker_options *o,
                           char path[static PATH_MAX])
@@ -393,7 +395,8 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         status = directory_take(c, g.directory, &o, directory);
     if (status < 0)
         status = given_check(c, &common, &g, &o);
-    /* Code that synchronizes schedules in the worker's processes reads it. */
+    /* Code that synchronizes schedules in the worker's processes reads this
+     * variable. */
     if (status < 0 && o.release != NULL &&
         setenv("STINT_RELEASE", o.release, 1))
         status = usage_fail(c, "--release: %s", strerror(errno));
@@ -416,7 +419,8 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
             status =
                 usage_fail(c, "--python, --node, --set: names must be UTF-8");
     }
-    /* A task may run the stint of another environment. */
+    /* A task must not inherit this, because it may run the stint of another
+     * environment. */
     unsetenv("STINT_PYTHON");
     if (status < 0) {
         struct log_print how = {.most = log_level_find(g.level)};
@@ -427,7 +431,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         o.watch = g.child.reload ? watch_find(g.child.node, dir) : NULL;
         o.log_output = (enum stint_log_output)log_output_find(g.log_output);
         o.announce =
-            /* An attached application does that itself. */
+            /* An attached application tells the service manager itself. */
             g.child.attach == INT64_MIN;
         o.log = log_print;
         o.log_arg = &how;

@@ -14,8 +14,8 @@
 
 enum { FAILURES_SHOWN = 10 };
 
-/* A purge asks before it deletes the other kinds. A disabled task may be a
- * schedule or a workflow, too. */
+/* A purge asks before it deletes kinds other than these. "disabled" is not
+ * among them, because a disabled task may be a schedule or a workflow. */
 #define PLAIN_KINDS "due,later,waiting,retrying"
 
 struct sum {
@@ -87,9 +87,9 @@ static void on_kind(const char *kind, int64_t tasks, void *arg)
     kinds_json_add(kind, tasks, g->kinds);
 }
 
-/* Changes all tasks that fit, step by step, sets *all, and adds to old_values.
- * Without old_values, it only counts. `total` is how many there are, or 0 if
- * that is not known. */
+/* Changes all tasks that fit, step by step. It sets *all, and adds to
+ * old_values. If old_values is NULL, it only counts. `total` is the number of
+ * tasks, or 0 if that is not known. */
 static int all_steps(stint *s, struct matching *m, json_t *old_values,
                      uint64_t total, struct sum *all, struct stint_err *err)
 {
@@ -198,8 +198,8 @@ static bool is_agreed(const struct matching *m, const struct sum *sum)
     return is_answer_yes("Go on?");
 }
 
-/* Returns true if a purge of all QUEUED tasks has met other than plain kinds,
- * and the user wants to keep those. */
+/* Returns true if a purge of all QUEUED tasks has met kinds that are not in
+ * PLAIN_KINDS, and the user wants to keep those. */
 static bool wants_plain_only(const struct matching *m, json_t *kinds)
 {
     const char *kind;

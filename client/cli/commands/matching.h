@@ -9,11 +9,12 @@
 
 struct matching {
     const struct change *change;
-    /* The caller sets priority and reset, and matching_run the rest. */
+    /* The caller sets priority and reset. matching_run sets the other
+     * members. */
     struct stint_act_options act;
     struct stint_search_options filter;
     int dry_run, yes;
-    /* It counts by kind, and asks about the tasks that are kept. */
+    /* A purge counts the tasks by kind, and asks about those that are kept. */
     bool is_purge;
 };
 
@@ -25,8 +26,8 @@ struct matching {
     "  --dry-run         Only count the tasks.\n"                              \
     "  --yes             Do not ask. Without it, stdin must be a terminal.\n"
 
-/* Returns -1 to go on. If a question is needed and nobody can be asked, it
- * returns the exit status. */
+/* Returns -1 if the command may go on. If it needs a confirmation and stdin is
+ * no terminal, this returns the exit status. */
 int matching_check(const struct command *c, const struct matching *m);
 /* Returns the exit status: 1 if any task could not be changed, or the answer
  * was no. */

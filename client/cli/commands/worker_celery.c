@@ -11,8 +11,8 @@
 #include "bounds.h"
 #include "worker_application.h"
 
-/* At a shutdown, Celery lets runs finish however long they take. It kills a run
- * at once at its time limit, and at `terminate`. */
+/* At a shutdown, Celery lets runs finish however long they take. But it kills a
+ * run at once when the time limit is reached, or on `terminate`. */
 #define SHUTDOWN_S (365.0 * 86400)
 #define GRACE_S    1.0
 

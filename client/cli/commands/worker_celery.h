@@ -14,10 +14,10 @@ struct celery {
     char max_rss[32];
 };
 
-/* Loads the application in a process that ends at once, and sets what the flags
- * have left open in f and o. It always sets o->groups, which the caller frees with
- * words_free(groups). Returns -1, or the exit status of an error that it has
- * printed. */
+/* Loads the application in a process that ends at once, and fills those members
+ * of f and o that no flag has set. It always sets o->groups, which the caller
+ * frees with words_free(groups). Returns -1 on success, or else the exit status
+ * of an error that it has printed. */
 int celery_ask(struct celery *celery, struct child_flags *f,
                struct stint_worker_options *o, const char *log_form,
                struct words *groups);

@@ -14,8 +14,8 @@
 #include "text/utf8.h"
 #include "time/cron.h"
 
-/* 3,650 days. Workers of earlier versions take a longer timeout for none, and
- * use their default. */
+/* This is 3,650 days. Workers of earlier versions would ignore a longer
+ * timeout, and use their default. */
 enum { NO_TIMEOUT_S = 315360000 };
 
 _Static_assert(STINT_SYNC_MAX <= FUNCTIONS_MAX, "each job is a function");
@@ -123,8 +123,8 @@ static void slug_write(char slug[static SLUG_BYTES + 1], const char *at,
 }
 
 /* The id does not depend on the line's number, so that a second import of an
- * edited crontab keeps the history of its schedules. Returns false if the id was
- * taken, and so needs a number. */
+ * edited crontab keeps the history of its schedules. Returns false if the name
+ * was taken, so that the id has got a number. */
 static bool id_write(const struct crontab_import *c, char id[static ID_BYTES])
 {
     char slug[SLUG_BYTES + 1];
@@ -151,7 +151,7 @@ static json_t *function_make(const struct crontab_import *c)
                   "HOME", "LOGNAME", "USER", "LANG", "no_new_privs", 0);
     if (l->user[0])
         json_put(entry, "user", json_string(l->user));
-    else /* the worker refuses both together */
+    else /* The worker refuses this together with "user". */
         json_put(entry, "keep_background", json_true());
     return entry;
 }
@@ -202,8 +202,9 @@ static void names_shorten(char *when)
     }
 }
 
-/* With a step that is longer than its field, cron uses only the first value. So
- * does the longest step that a cronline allows. Returns true if there was one. */
+/* Shortens steps that are longer than their field. With such a step, cron uses
+ * only the first value. The longest step that a cronline allows has the same
+ * effect. Returns true if it has changed a step. */
 static bool steps_shorten(char *when)
 {
     static const char *const longest[] = {"60", "24", "31", "12", "7"};
@@ -223,7 +224,8 @@ static bool steps_shorten(char *when)
     return has_changed;
 }
 
-/* No user and no command is called * or ?. */
+/* Returns true if the line seems to have a sixth field of time. No user and no
+ * command is called * or ?. */
 static bool has_sixth_field(const struct crontab_line *l)
 {
     const char *word = l->user[0] ? l->user : l->text;

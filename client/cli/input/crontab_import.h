@@ -21,13 +21,14 @@ struct crontab_import {
 
     json_t *variables;
     bool is_path_known; /* the crontab sets PATH, or a note names it */
-    size_t number;      /* of the last line */
+    size_t number;      /* the number of the last line */
     char title[CRONTAB_TITLE_BYTES + 1]; /* from the comment above */
     struct crontab_line line;
 };
 
 void crontab_import_open(struct crontab_import *c);
-/* Takes the line of that number. Blank lines may be skipped. */
+/* Converts one line, whose line number is `number`. The caller may skip blank
+ * lines. */
 void crontab_import_line(struct crontab_import *c, const char *text,
                          size_t number);
 void crontab_import_close(struct crontab_import *c);

@@ -23,7 +23,7 @@ void empty_url_warn(const char *url)
         (!url && !variable && !is_service()))
         return;
     if ((worker && *worker) || (embedded && !strcmp(embedded, "no")))
-        return; /* the library refuses these */
+        return; /* The library refuses these cases. */
     message("warning: %s is %s, so Stint uses the embedded Redis",
             url ? "--url" : "STINT_URL", url || variable ? "empty" : "not set");
 }

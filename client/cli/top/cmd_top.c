@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* stint top: a live screen of groups, workers and tasks; or one frame of it. */
+/* stint top: shows a live screen of groups, workers and tasks, or one frame of
+ * it. */
 #include "top.h"
 
 #include <stdlib.h>
@@ -24,7 +25,7 @@ const char cmd_top_usage[] =
     "disables or resumes a worker. Each of these asks first. / shows only\n"
     "the rows with a text, ? explains the keys, and q quits.\n";
 
-/* Of the terminal; else COLUMNS, else 80. */
+/* Returns the width of the terminal, or else COLUMNS, or else 80. */
 static size_t columns_here(void)
 {
     const char *text = getenv("COLUMNS");

@@ -16,8 +16,8 @@ enum {
     TOP_TASKS_MAX = 100,
     TOP_TROUBLES_MAX = 3,
     TOP_TROUBLES_MS = 10000, /* between two looks for troubles */
-    TOP_FAILED_SCAN = 10000, /* ended tasks looked at */
-    TOP_SAMPLES = 120        /* of a rate, for the sparklines */
+    TOP_FAILED_SCAN = 10000, /* the most ended tasks that one look reads */
+    TOP_SAMPLES = 120        /* samples of a rate, for the sparklines */
 };
 
 /* ---- A look ---------------------------------------------------------------- */
@@ -125,7 +125,7 @@ enum {
     FRAME_SPANS = 32
 };
 
-/* How a line is drawn from one of its bytes on. */
+/* The style of a line from the byte `from` on. */
 struct frame_span {
     size_t from;
     enum paint paint;
@@ -202,8 +202,8 @@ struct pane_kind {
     size_t (*count)(const struct top_look *look);
     void (*cell)(const struct top_look *look, size_t row, size_t column,
                  bool ascii, struct pane_cell *cell);
-    /* Writes the name by which the row is found again when others come and
-     * go. */
+    /* Writes a key that identifies the row, so that the selection stays on it
+     * when other rows come and go. */
     void (*key)(const struct top_look *look, size_t row, char key[TOP_KEY_LEN]);
 };
 extern const struct pane_kind top_panes[PANES];

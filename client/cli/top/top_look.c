@@ -110,7 +110,8 @@ static int failed_look(stint *s, const char *kind, struct top_look *look,
     char *cursor = NULL;
     o.status = kind ? NULL : "FAILED,TIMEOUT";
     o.kind = kind;
-    o.from = kind ? "now" : NULL; /* so that no flood stands before them */
+    /* Skip the due tasks, of which there may be a flood. */
+    o.from = kind ? "now" : NULL;
     o.limit = kind ? TOP_TASKS_MAX / 2 : TOP_TASKS_MAX;
     o.scan = TOP_FAILED_SCAN;
     int rc = stint_search(s, &o, failed_seen, look, &cursor, NULL, err);

@@ -16,8 +16,9 @@
 #include "time/clock.h"
 
 enum {
-    ANSWER_MS = 3000, /* Redis is away after so long */
-    CLOCK_LOOKS = 60, /* Redis's clock is read with every so many looks */
+    /* Without an answer in this time, Redis counts as away. */
+    ANSWER_MS = 3000,
+    CLOCK_LOOKS = 60, /* One in this many looks reads Redis's clock. */
     SIGNALS = 4
 };
 
@@ -27,12 +28,12 @@ struct screen {
     struct event *keys, *timer, *signals[SIGNALS];
     struct top_model model;
     struct top_view view;
-    struct top_look *look; /* under way; NULL: none */
+    struct top_look *look; /* the look under way, or NULL */
     int64_t looks;
     int64_t troubles_mono_ms; /* when to ask for the troubles again */
-    int64_t redis_off_ms;     /* Redis's clock less ours */
-    struct top_change asked;  /* waits for y or n */
-    struct top_change change; /* under way */
+    int64_t redis_off_ms;     /* Redis's clock minus ours */
+    struct top_change asked;  /* the change that waits for y or n */
+    struct top_change change; /* the change under way */
     bool is_changing, colour;
     int status;
 };
@@ -55,7 +56,8 @@ static int look_work(stint *handle, void *arg, struct stint_err *err)
     struct screen *s = arg;
     if (s->looks++ % CLOCK_LOOKS == 0) {
         struct stint_server_usage u = STINT_SERVER_USAGE_INIT;
-        struct stint_err ignored = {0}; /* it may not be allowed to us */
+        /* Our user may not be allowed to ask. */
+        struct stint_err ignored = {0};
         if (!stint_server_usage(handle, &u, &ignored))
             s->redis_off_ms = u.time_off_us / 1000;
     }
@@ -112,7 +114,7 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     (void)what;
     look_start(s);
     if (s->model.away_since_ms || !s->model.look)
-        draw(s); /* the clock goes on */
+        draw(s); /* Keep the clock on the screen running. */
 }
 
 /* ---- Changes ------------------------------------------------------------- */
@@ -232,7 +234,7 @@ static void on_keys(evutil_socket_t fd, short what, void *arg)
     int key, waiting = 0;
     (void)what;
     if (ioctl(fd, FIONREAD, &waiting) || waiting == 0) {
-        event_base_loopbreak(s->base); /* nobody is there any more */
+        event_base_loopbreak(s->base); /* The terminal is gone. */
         return;
     }
     for (int i = 0; i < 100 && (key = term_key()) != TERM_NONE; i++)

@@ -10,8 +10,9 @@
 enum {
     HEAD_ROWS = 4,
     FOOT_ROWS = 1,
-    PANE_COLUMNS = 16, /* no pane has more */
-    STACKED_LEAST = 15 /* rows for panes from which on all are shown */
+    PANE_COLUMNS = 16, /* no pane has more columns */
+    /* With at least this many rows, the panes are shown together. */
+    STACKED_LEAST = 15
 };
 
 /* ---- Which rows ---------------------------------------------------------- */
@@ -43,7 +44,7 @@ static bool row_fits(const struct top_view *v, const struct top_look *look,
 /* The rows that are shown, by their numbers in the look. */
 struct rows {
     size_t at[TOP_GROUPS_MAX];
-    size_t n, selected; /* place in `at` */
+    size_t n, selected; /* `selected` is an index into `at`. */
 };
 
 _Static_assert(TOP_GROUPS_MAX >= TOP_WORKERS_MAX &&
@@ -242,8 +243,8 @@ static size_t column_need(const struct pane_kind *kind,
     return need;
 }
 
-/* The first column takes the rest of the screen. It passes what it does not need
- * to the columns whose texts are cut, a character each in turn. */
+/* The first column takes the rest of the screen. It passes what it does not
+ * need to the columns whose texts are cut, one character to each in turn. */
 static void widths_find(const struct pane_kind *kind,
                         const struct top_look *look, size_t cols,
                         size_t widths[static PANE_COLUMNS])
@@ -398,7 +399,8 @@ static void foot_draw(const struct top_view *v, struct frame *f)
     char text[200];
     size_t row = f->rows - 1;
     if (*v->question) {
-        /* Cuts the beginning if the line is too short, as the end matters. */
+        /* If the line is too short, cut the question so that "y/n" stays
+         * visible. */
         size_t tail = sizeof " y/n" - 1;
         frame_put(f, row, v->question,
                   text_columns(v->question) + tail > f->cols ? f->cols - tail
