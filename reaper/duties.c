@@ -23,11 +23,12 @@
 #include "time/clock.h"
 #include "time/heartbeat.h"
 
-#define LOAD_AGAIN_MS 1000 /* somebody has to load the functions */
+/* The pause until it tries again to load the functions. */
+#define LOAD_AGAIN_MS 1000
 
 struct stint_duties {
     struct event_base *base; /* borrowed */
-    struct event *timer;     /* duties_tick */
+    struct event *timer;     /* the timer of the ticks */
     struct event *again;     /* load the functions again */
     struct conf conf;
     struct log log;
@@ -38,13 +39,13 @@ struct stint_duties {
     char name[STINT_NAME_LEN + 1];
     char name_space[STINT_NAME_LEN + 1];
     int64_t heartbeat_ms, lease_ms;
-    int connected; /* and our rules are loaded */
+    int connected; /* It is connected, and our scripts are loaded. */
     int leading;
-    int beating;          /* fleet_heartbeat outstanding */
-    int64_t beat_mono_ms; /* the next one */
+    int beating;          /* A fleet_heartbeat is under way. */
+    int64_t beat_mono_ms; /* when the next heartbeat is due */
     int has_resigned;
-    int leaving;                    /* and Redis is being told */
-    void (*on_resigned)(void *arg); /* NULL: nobody waits */
+    int leaving;                    /* The call that resigns is under way. */
+    void (*on_resigned)(void *arg); /* NULL if nobody waits */
     void *resigned_arg;
 };
 
@@ -95,7 +96,7 @@ static void duties_on_beat(const struct redisReply *reply,
 static void duties_on_leave(const struct redisReply *reply,
                             const struct stint_err *err, void *arg)
 {
-    (void)reply, (void)err; /* its lease ends all the same */
+    (void)reply, (void)err; /* After a failure, the lease ends by itself. */
     duties_gone(arg);
 }
 
@@ -105,7 +106,7 @@ static void duties_beat(struct stint_duties *d, int leave)
     struct args a;
     args_init(&a);
     args_add_str(&a, d->name);
-    args_add_str(&a, ""); /* no worker: no record */
+    args_add_str(&a, ""); /* It is no worker, so it has no record. */
     snprintf(lease, sizeof(lease), "%" PRId64, leave ? 0 : d->lease_ms);
     args_add_str(&a, lease);
     if (!leave)
@@ -151,7 +152,7 @@ static void duties_on_ready(const struct redisReply *reply,
                                     err->code == STINT_UNKNOWN);
     if (reply == NULL && !(is_lost && d->reaper.apart)) {
         const struct timeval tv = {LOAD_AGAIN_MS / 1000, 0};
-        if (!is_lost) /* it is the connection that is fine */
+        if (!is_lost) /* The connection works, so try again on it. */
             evtimer_add(d->again, &tv);
         return;
     }
@@ -172,7 +173,7 @@ static void duties_on_state(int connected, const struct stint_err *why,
 {
     struct stint_duties *d = arg;
     if (connected && why != NULL)
-        return; /* a part of a cluster is away, the rest goes on */
+        return; /* One primary of a cluster is away, and the others go on. */
     evtimer_del(d->again);
     if (connected) {
         script_load(&d->caller, NULL, duties_on_ready, d);
@@ -187,7 +188,7 @@ static void duties_on_state(int connected, const struct stint_err *why,
     reaper_missed(&d->reaper, NULL);
 }
 
-/* ---- The public face ----------------------------------------------------- */
+/* ---- Public functions ---------------------------------------------------- */
 
 static void duties_name(struct stint_duties *d)
 {

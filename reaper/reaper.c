@@ -17,8 +17,9 @@
 #include "redis/lua_scripts.h"
 #include "redis/part.h"
 
-#define RETAINED_MAX 1000000 /* ended tasks kept per group, all its parts */
-#define MESSAGES_MAX 100     /* on their way at once */
+/* The most ended tasks that a group keeps in all its parts. */
+#define RETAINED_MAX 1000000
+#define MESSAGES_MAX 100 /* messages under way at once */
 
 /* The first four are in the order in which wake tells when they are due. */
 enum duty {
@@ -40,19 +41,22 @@ enum duty {
  * leases. After a smaller step the reaper waits, because leases from before it
  * look like leases that were renewed since. */
 #define STEP_LEASES     4
-#define REWIND_AGAIN_MS 200 /* after a failure */
+#define REWIND_AGAIN_MS 200 /* the pause after a failure */
 
-/* Each tick looks at all groups. If there are thousands, ticks are rarer than
- * replies, and each asks a part of the groups. */
+/* Each tick goes through all groups. With thousands of groups, the reaper does
+ * not tick for every reply, and each tick asks only some of the groups. */
 #define GROUPS_PER_MS 1000
 #define ASKS_MIN      200
 #define ASKS_SHARE    50
 
-#define FORMER_AGAIN       10 /* periods, for parts without tasks and workers */
-#define SAMPLE_MS          10000 /* the shortest step of sample.lua */
-#define SAMPLE_IDLE_MS     60000 /* of a group that looks as it did */
-#define SAMPLE_AGAIN_MS    20    /* while it counts the keys of limits */
-#define SAMPLES_PER_SECOND 50    /* of all groups, and as many further steps */
+/* Periods between two looks at a former part without tasks and workers. */
+#define FORMER_AGAIN    10
+#define SAMPLE_MS       10000 /* the shortest step of sample.lua */
+#define SAMPLE_IDLE_MS  60000 /* for a group in which nothing has changed */
+#define SAMPLE_AGAIN_MS 20    /* while the verb counts the keys of limits */
+/* The limit for all groups together. As many steps of counting are allowed
+ * besides. */
+#define SAMPLES_PER_SECOND 50
 
 void reaper_init(struct reaper *r, struct script_caller *caller,
                  const struct log *log, const char *worker, int64_t period_ms,
@@ -87,8 +91,8 @@ static void reaper_forget_back(struct reaper *r, int64_t now_ms)
             r->groups[i]->back_ms = r->groups[i]->older_ms = 0;
 }
 
-/* Leases and due times from before are in the future now. The leader corrects
- * them. */
+/* Notes that Redis's clock has gone back. Earlier leases and due times are too
+ * far in the future now, and the leader corrects them. */
 static void reaper_went_back(struct reaper *r, const struct reaper_clock *c,
                              int64_t by_ms, int64_t now_ms)
 {
@@ -181,8 +185,8 @@ static int64_t reaper_sees_ms(const struct reaper_group *g)
 /* On its first look at Redis's clock, the reaper cannot tell a dead worker from
  * one whose lease ended by a step of the clock. A live worker sends a heartbeat
  * soon, or a second one if the first is lost. So leases that ended before the
- * returned time are left alone until *until_ms. That time is Redis's, or 0 if
- * no lease is spared. */
+ * returned time are left alone until *until_ms. The returned time is by Redis's
+ * clock, and is 0 if no lease is spared. */
 static int64_t reaper_spares(const struct reaper_group *g, int64_t now_ms,
                              int64_t *until_ms)
 {
@@ -256,8 +260,8 @@ static void reaper_on_duty(const struct redisReply *reply,
     if (g->doing == SCRIPT_SAMPLE)
         g->is_in_touch = reply != NULL;
     if (reply == NULL) {
-        /* After NOSCRIPT the call is simply repeated, and a sample may be
-         * lost. */
+        /* After NOSCRIPT the call is simply repeated, and a lost sample does no
+         * harm. So neither counts as a missed call. */
         if (err->code != STINT_NOSCRIPT && g->doing != SCRIPT_SAMPLE)
             g->missed = 1;
         g->due = 0;
@@ -304,8 +308,8 @@ static void reaper_on_duty(const struct redisReply *reply,
 
 /* ---- Messages to other groups -------------------------------------------- */
 
-/* A message: KIND GROUP ID FROM WORD. Its sender keeps it until it has arrived,
- * so it may arrive twice. */
+/* A message of the form KIND GROUP ID FROM WORD. Its sender keeps it until it
+ * has arrived, so it may arrive twice. */
 struct message {
     struct reaper_group *from;
     char group[STINT_NAME_LEN + 1]; /* the group that it is for */
@@ -414,16 +418,16 @@ static void reaper_deliver(struct reaper_group *g)
 
 /* ---- Samples --------------------------------------------------------------- */
 
-/* Makes a sample due once a step in groups where something happens, and rarely
- * in idle ones. `word` is what wake says of the group's activity. Shortens
- * *wait_ms if the next sample is due earlier, except for a group that is seen
- * for the first time. */
+/* Makes a sample due once in each step of SAMPLE_MS if something happens in the
+ * group, and rarely if it is idle. `word` is what wake says of the group's
+ * activity. This shortens *wait_ms if the next sample is due earlier, except
+ * for a group that is seen for the first time. */
 static void reaper_plan_sample(struct reaper_group *g, const char *word,
                                int64_t redis_ms, int64_t now_ms,
                                int64_t *wait_ms)
 {
     if (word[0] == '\0')
-        return; /* an older library */
+        return; /* An older library does not send it. */
     snprintf(g->heard, sizeof(g->heard), "%s", word);
     int is_idle = strcmp(g->heard, g->sampled) == 0;
     if (now_ms >= g->sample_mono_ms && (!is_idle || now_ms >= g->idle_mono_ms))
@@ -479,7 +483,8 @@ static void reaper_on_old(const struct redisReply *reply,
 
 /* ---- Duties ---------------------------------------------------------------- */
 
-/* Ids spread tasks evenly over the parts of a group. */
+/* Returns how many ended tasks one part may keep. Ids spread the tasks evenly
+ * over the parts of a group. */
 static int64_t reaper_retains(const struct reaper_group *g)
 {
     char group[STINT_NAME_LEN + 1];

@@ -55,7 +55,7 @@ struct reaper {
     int64_t back_until_mono_ms;
     int is_back;    /* Some correction is left to do. */
     int fleet_busy; /* The fleet's correction is under way. */
-    /* When the second began for which the next two count. */
+    /* The start of the second in which n_samples and n_steps count. */
     int64_t samples_mono_ms;
     int n_samples;     /* samples in that second */
     int n_steps;       /* further steps of counting in that second */
@@ -75,12 +75,13 @@ void reaper_init(struct reaper *r, struct script_caller *caller,
                  int64_t lease_ms, int64_t (*clock)(void));
 /* Makes the reaper watch the memory of Redis, which needs INFO. */
 void reaper_watch_memory(struct reaper *r);
-/* Adds a group to look after: "main", or "main 8" if it has 8 parts. It may be
- * known already. */
+/* Adds a group to look after: "main", or "main 8" if it has 8 parts. The reaper
+ * may know the group already. */
 void reaper_add_group(struct reaper *r, const char *text, size_t len);
 /* Returns how many parts a group has, as far as the reaper knows. */
 int reaper_parts_of(const struct reaper *r, const char *group);
-/* Has the groups and their parts read again when they are one period old. */
+/* Has the reaper read the groups and their parts again once its list is one
+ * period old. */
 void reaper_list_soon(struct reaper *r);
 /* Returns the name of the i-th group or part, or NULL if there are not so
  * many. */
@@ -92,8 +93,8 @@ int64_t reaper_tick(struct reaper *r, int64_t now_mono_ms);
 void reaper_look(struct reaper *r, const char *group);
 /* Does the same for all its groups. */
 void reaper_look_all(struct reaper *r);
-/* Call it when Redis stood still until now. Other workers could not renew their
- * leases either, so they get the time to do so. */
+/* Call it when Redis has been unresponsive until now. Other workers could not
+ * renew their leases either, so the reaper gives them time to do so. */
 void reaper_was_away(struct reaper *r, int64_t now_ms);
 /* Call it with Redis's time from each reply about a group, so that a jump of
  * Redis's clock does not make all leases expire at once. */

@@ -24,11 +24,11 @@ struct reaper_group {
     enum script_id doing; /* the verb of the call under way */
     int due;              /* duties still to do, a set of enum duty */
     int64_t fire_mono_ms; /* DUTY_FIRE waits until then. */
-    /* How far the clock had gone back before back_ms. This is corrected
-     * afterwards, as nobody can tell whether it was corrected already. */
+    /* How far the clock had gone back in an earlier jump. It is corrected after
+     * back_ms, because nobody can tell whether that was done already. */
     int64_t older_ms;
     int64_t back_ms; /* how far Redis's clock has gone back, or 0 */
-    int64_t rewind_at, rewind_stay; /* where rewind goes on */
+    int64_t rewind_at, rewind_stay; /* the cursor of the verb rewind */
     int64_t rewind_mono_ms;         /* The verb rewind waits until then. */
     struct reaper_clock clock;      /* used if the groups are `apart` */
     int missed;           /* A call has failed, and none was answered since. */
@@ -36,13 +36,13 @@ struct reaper_group {
     int64_t sample_mono_ms; /* DUTY_SAMPLE waits until then. */
     int64_t idle_mono_ms;   /* In an idle group, it also waits until then. */
     int is_counting;        /* The last sample asked for another one soon. */
-    int script_losses;      /* the reaper's number at the last sample */
+    int script_losses;      /* the reaper's script_losses at the last sample */
     int is_in_touch;        /* No call has failed since its last sample. */
     int has_old_scripts;    /* Redis has the scripts of an older program. */
     char heard[48];         /* what wake last said of the group's activity */
     char sampled[48];       /* what it had said at the last sample */
     int has_settings;       /* It is an open part of a group in parts. */
-    char settings[112];     /* as wake last told them */
+    char settings[112];     /* as the verb wake last returned them */
     int64_t sweep;          /* the last sweep of a shard that has come here */
     /* Where that sweep goes on, or -1 if it is done here. */
     int64_t sweep_rank;
@@ -67,8 +67,9 @@ void reaper_memory_close(struct reaper *r);
 struct reaper_group *reaper_find(const struct reaper *r, const char *name);
 /* Returns the group, and looks after it from now on. */
 struct reaper_group *reaper_get(struct reaper *r, const char *name);
-/* Notes that workers have served up to n parts of the group. Some may have been
- * lost in parts that are gone, so the reaper looks after these, too. */
+/* Notes that workers have served up to n parts of the group. Workers may have
+ * been lost in parts that do not exist any more, so the reaper looks after
+ * those parts, too. */
 void reaper_had_parts(struct reaper *r, struct reaper_group *first, int64_t n);
 /* Returns 1 if its group does not have this part any more. */
 int reaper_is_former(const struct reaper *r, const struct reaper_group *g);

@@ -11,8 +11,9 @@
 #include "reaper_group.h"
 #include "redis/part.h"
 
-/* If one page has all groups, heartbeats bring them, too. */
-#define LIST_AGAIN 10 /* periods */
+/* If one page has all groups, the heartbeats bring them, too. So the list is
+ * then read only once in this many periods. */
+#define LIST_AGAIN 10
 
 struct reaper_group *reaper_find(const struct reaper *r, const char *name)
 {
@@ -83,8 +84,8 @@ const char *reaper_group_name(const struct reaper *r, int i)
 
 /* ---- All of the fleet ------------------------------------------------------ */
 
-/* Returns part 0 of its group, and which part it is; NULL: part 0 is
- * unknown. */
+/* Returns part 0 of g's group, or NULL if that is not known. Sets *part to the
+ * number of g. */
 static const struct reaper_group *
 group_first(const struct reaper *r, const struct reaper_group *g, long *part)
 {
@@ -104,7 +105,8 @@ int reaper_is_former(const struct reaper *r, const struct reaper_group *g)
     return part > 0 && (first == NULL || part >= first->parts);
 }
 
-/* Was it named since then, or the group that it belongs to? */
+/* Returns 1 if the reaper keeps g: it is busy, or it or its group was named
+ * since since_ms. */
 static int group_stays(const struct reaper *r, const struct reaper_group *g,
                        int64_t since_ms)
 {
@@ -115,12 +117,13 @@ static int group_stays(const struct reaper *r, const struct reaper_group *g,
             (part < first->parts || part < first->most_parts));
 }
 
-/* Drops groups that were not named since. */
+/* Drops the groups that were not named since since_ms. */
 static void reaper_sweep(struct reaper *r, int64_t since_ms)
 {
     struct name_map kept = {0};
     int n = 0;
-    for (int i = 0; i < r->n_groups; i++) /* parts ask for their first one */
+    /* Decide for all before freeing any, because a part looks up its part 0. */
+    for (int i = 0; i < r->n_groups; i++)
         r->groups[i]->stays = group_stays(r, r->groups[i], since_ms);
     for (int i = 0; i < r->n_groups; i++) {
         struct reaper_group *g = r->groups[i];
@@ -143,7 +146,7 @@ static void reaper_on_list(const struct redisReply *reply,
 {
     struct reaper *r = arg;
     size_t len, n = (size_t)reply_i64(reply, 3);
-    (void)err; /* asked again */
+    (void)err; /* After a failure, it asks again later. */
     r->listing = 0;
     r->list_mono_ms = r->clock() + r->period_ms;
     for (size_t i = 4; i < 4 + n && i < reply_n(reply); i++) {
@@ -151,7 +154,8 @@ static void reaper_on_list(const struct redisReply *reply,
         reaper_add_group(r, text, len);
     }
     if (reply != NULL) {
-        const char *at = reply_str(reply, 4 + n, &len); /* "": no more */
+        /* "" after the last page */
+        const char *at = reply_str(reply, 4 + n, &len);
         snprintf(r->list_at, sizeof(r->list_at), "%s", at);
         r->n_pages++;
         if (len > 0) {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Ended tasks give way to living ones. Once in each period, this file reads the
- * limits that an operator has set, finds the shards that have groups, and tells
- * the log and the fleet which of them are short of memory. shard.c does the
- * rest. */
+/* The reaper deletes ended tasks early when Redis is short of memory. Once in
+ * each period, this file reads the limits that an operator has set, finds the
+ * shards that have groups, and tells the log and the fleet which of them are
+ * short of memory. shard.c does the rest. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,8 +10,9 @@
 #include "err.h"
 #include "shard.h"
 
-#define SHARDS_MAX    256
-#define LASTS_PERIODS 10 /* a shortage that no reaper confirms is forgotten */
+#define SHARDS_MAX 256
+/* A shortage is forgotten if no reaper confirms it for this many periods. */
+#define LASTS_PERIODS 10
 #define WARN_AGAIN_MS 600000
 
 /* What the log was last told of a shard. */
@@ -20,17 +21,18 @@ enum told { TOLD_NOTHING, TOLD_SHORTENED, TOLD_STUCK };
 struct watched {
     struct shard shard;
     enum told told;
-    int64_t warn_mono_ms[TOLD_STUCK + 1]; /* no such warning before */
+    /* The log does not repeat each warning before this time. */
+    int64_t warn_mono_ms[TOLD_STUCK + 1];
 };
 
 struct reaper_memory {
-    struct shard_limits limits;         /* off until they are read */
+    struct shard_limits limits; /* The share is 0 until they are read. */
     struct watched *shards[SHARDS_MAX]; /* owned */
     int n_shards;
     int64_t n_sweeps;
-    int busy;             /* calls to the fleet that are outstanding */
+    int busy;             /* calls to the fleet that are under way */
     int64_t read_mono_ms; /* when the next period begins */
-    int has_shortages;    /* the fleet lists some */
+    int has_shortages;    /* The fleet lists some shortages. */
     int has_read;
 };
 
@@ -134,7 +136,8 @@ static void memory_on_told(const struct redisReply *reply,
                            const struct stint_err *err, void *arg)
 {
     struct reaper_memory *m = arg;
-    (void)reply, (void)err; /* told again in the next period */
+    /* After a failure, the next period reports it again. */
+    (void)reply, (void)err;
     m->busy--;
 }
 

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* While a shard uses more than its share, sweeps go through its ended tasks
- * (lua/features/trimming.lua). Each sweep measures what it leaves, and from that
- * follows what the next one deletes: the first quarter of the time that the
- * completed tasks span, or else that of the failed ones. So the first sweep
- * deletes nothing. A sweep stands still while the shard is below its share.
+ * (lua/features/trimming.lua). Each sweep measures the tasks that it leaves,
+ * and that decides what the next sweep deletes. It deletes the completed tasks
+ * that ended in the oldest quarter of their time span, or else such failed
+ * tasks. So the first sweep deletes nothing. A sweep stands still while the
+ * shard is below its share.
  *
- * The memory comes from INFO, because rented servers refuse CONFIG, and some
- * refuse INFO within a script. Replies only note what they say. All calls begin in
+ * The memory comes from INFO, because hosted servers refuse CONFIG, and some
+ * refuse INFO within a script. A reply only stores its news. All calls begin in
  * shard_tick, so they stop when the reaper loses its election. */
 #include "shard.h"
 
@@ -15,18 +16,20 @@
 
 #include "redis/info.h"
 
-/* Each kind may always keep so many percent of the limit. If it takes less, other
- * things have filled Redis, and deleting it would gain next to nothing. */
+/* Each kind of ended task may always keep this percentage of the limit. If it
+ * takes less, other things have filled Redis, and deleting it would gain next
+ * to nothing. */
 #define FLOOR_PERCENT 3
-#define SPAN_PARTS    4 /* a sweep deletes one of so many parts of the span */
-#define FLIGHT        8 /* groups that take a step at once */
+/* A sweep deletes one of this many parts of the time span. */
+#define SPAN_PARTS 4
+#define FLIGHT     8 /* groups that take a step at once */
 
-/* The reaper looks once in a period if so many bytes are free, and more often in
- * proportion if fewer are, up to LOOKS_MAX times. */
+/* The reaper looks at the memory once in a period if this many bytes are free.
+ * If fewer are, it looks proportionally more often, up to LOOKS_MAX times. */
 #define ROOM_BYTES (INT64_C(512) << 20)
 #define LOOKS_MAX  60
 
-#define REST_MS_PER_CALL 10      /* after a sweep that has gained nothing */
+#define REST_MS_PER_CALL 10 /* the pause after a sweep that gained nothing */
 #define LATELY_MS        3600000 /* how long an early deletion is reported */
 #define WARN_AGAIN_MS    600000
 
@@ -35,7 +38,8 @@ static int64_t shard_line(const struct shard *s)
     return s->limit_bytes / 100 * s->limits->share;
 }
 
-/* Returns how many bytes the shard uses above its share; 0 or less: none. */
+/* Returns how many bytes the shard uses above its share. The result is 0 or
+ * less if it is not above. */
 static int64_t shard_excess(const struct shard *s)
 {
     return shard_line(s) > 0 ? s->used_bytes - shard_line(s) : 0;
@@ -90,7 +94,8 @@ static void shard_read_info(struct shard *s, const char *info)
     s->is_fresh = 1;
     if (shard_excess(s) <= 0)
         s->is_stuck = 0;
-    /* Giving way holds a shard just below its share. Further below, it has room. */
+    /* Early deletion holds a shard just below its share. If it is further
+     * below, the shortage is over. */
     if (shard_line(s) == 0 || s->used_bytes < shard_line(s) / 10 * 9)
         s->deleted_mono_ms = 0;
 }
@@ -99,7 +104,7 @@ static void shard_on_info(const struct redisReply *reply,
                           const struct stint_err *err, void *arg)
 {
     struct shard *s = arg;
-    (void)err; /* asked again */
+    (void)err; /* After a failure, it asks again later. */
     s->limit_bytes = 0;
     if (reply != NULL && reply->type == REDIS_REPLY_STRING)
         shard_read_info(s, reply->str);
@@ -127,7 +132,7 @@ static void sweep_begin(struct shard *s, enum shard_kind kind,
         .number = ++*s->n_sweeps, .kind = kind, .spare_bytes = spare_bytes};
 }
 
-/* Begins the sweep that follows from what the last one has measured. */
+/* Begins the next sweep, based on what the last one has measured. */
 static void sweep_follow(struct shard *s, int64_t now_ms)
 {
     const struct shard_sweep last = s->sweep;
@@ -145,8 +150,9 @@ static void sweep_follow(struct shard *s, int64_t now_ms)
     }
     int64_t oldest_ms = last.oldest_ms[kind];
     int64_t by_ms = oldest_ms + (s->redis_ms - oldest_ms) / SPAN_PARTS;
-    /* Tasks before the former time that are still there were found to be needed.
-     * With an earlier time, they would be measured as if they could go. */
+    /* The time never moves back. Tasks that ended before it and are still there
+     * were found to be needed. With an earlier time, they would be measured as
+     * if they could be deleted. */
     if (by_ms > s->ended_by_ms[kind])
         s->ended_by_ms[kind] = by_ms;
     sweep_begin(s, kind, last.bytes[kind] - floor_bytes);
@@ -166,7 +172,8 @@ static void sweep_note(struct shard *s, const struct redisReply *reply)
         if (end_ms > 0 &&
             (sweep->oldest_ms[kind] == 0 || end_ms < sweep->oldest_ms[kind]))
             sweep->oldest_ms[kind] = end_ms;
-        if (s->ended_by_ms[kind] > s->redis_ms) /* its clock has gone back */
+        if (s->ended_by_ms[kind] > s->redis_ms)
+            /* Redis's clock has gone back. */
             s->ended_by_ms[kind] = 0;
     }
     int64_t n = reply_i64(reply, TRIM_REPLY_DELETED);
@@ -193,7 +200,8 @@ static void sweep_on_step(const struct redisReply *reply,
         sweep_note(s, reply);
         reply_str(reply, TRIM_REPLY_NEXT, &len);
         if (reply_i64(reply, TRIM_REPLY_ASKED) == 1)
-            g->look_mono_ms = s->step_mono_ms; /* it has messages */
+            /* The group has messages to deliver. */
+            g->look_mono_ms = s->step_mono_ms;
     } else if (err->code == STINT_AUTH) {
         shard_refused(s, err->text);
     }
@@ -204,7 +212,8 @@ static void sweep_on_step(const struct redisReply *reply,
 static void sweep_send(struct shard *s, struct reaper_group *g, int n_groups)
 {
     static const char *const kinds[] = {"completed", "failed", "none"};
-    /* One percent more than the excess, so that steps are few and large. */
+    /* Ask for one percent of the limit more than the excess, so that steps are
+     * few and large. */
     int64_t bytes = shard_excess(s) + s->limit_bytes / 100;
     if (bytes > s->sweep.spare_bytes)
         bytes = s->sweep.spare_bytes;

@@ -8,7 +8,7 @@
 
 #define SHARD_NAME_CAP 272 /* HOST:PORT */
 
-/* The kinds of ended tasks, in the order in which they give way. */
+/* The kinds of ended tasks, in the order in which they are deleted. */
 enum shard_kind { SHARD_COMPLETED, SHARD_FAILED, SHARD_NONE };
 
 /* What `stint memory` sets. */
@@ -26,8 +26,8 @@ struct shard_sweep {
     int64_t spare_bytes;  /* how much of that it may still delete */
     int turn;             /* The groups before this index are done. */
     int64_t n_calls, n_deleted;
-    /* The size of what it has left of each kind, and the earliest end among
-     * that, or 0. */
+    /* For each kind, the size of the tasks that the sweep has kept, and the
+     * earliest time at which one of them ended, or 0. */
     int64_t bytes[SHARD_NONE], oldest_ms[SHARD_NONE];
 };
 
@@ -40,7 +40,7 @@ struct shard {
     char group[STINT_NAME_LEN + 1];
     int busy;             /* how many calls wait for their replies */
     int64_t look_mono_ms; /* when to ask for its memory again */
-    int is_fresh;         /* Nothing was done since that answer. */
+    int is_fresh;         /* The reaper has done nothing since that answer. */
     int64_t used_bytes;
     /* This is maxmemory or the budget, or 0 if no limit is known. */
     int64_t limit_bytes;
@@ -54,7 +54,7 @@ struct shard {
     /* When that was deleted, or 0 if none was lately. */
     int64_t deleted_mono_ms;
     int is_stuck; /* Deleting ended tasks gains nothing. */
-    /* The log warns of a refused call no sooner than then. */
+    /* The log does not warn of a refused call again before this time. */
     int64_t refused_mono_ms;
 };
 

@@ -7,10 +7,12 @@
 #include "err.h"
 #include "stint_worker.h"
 
-#define DEFAULT_SLOTS_MAX 64 /* one a core, up to this */
+/* The default is one slot for each core, up to this. */
+#define DEFAULT_SLOTS_MAX 64
 
-/* Returns one run for each core, or as many as a pool asks for. Threads that
- * serve all functions replace the cores. */
+/* Returns the default concurrency: one run for each core, or as many as a pool
+ * asks for. If the pool of "*" has threads, their number replaces that of the
+ * cores. */
 static int concurrency_default(const struct config *c)
 {
     int cores = cores_count();
@@ -63,7 +65,7 @@ static int options_add(const stint_worker *sw, struct config *c,
     return 0;
 }
 
-/* Adds them in the order in which they were registered. */
+/* Adds the C functions in the order in which they were registered. */
 static int functions_add(const struct registered *r, struct config *c,
                          struct stint_err *err)
 {

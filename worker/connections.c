@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* A worker's connections to Redis: one for calls, others that block
+/* A worker has one connection to Redis for calls, and others that block
  * (w.wakeups). The worker counts as connected when Redis has our functions.
  *
- * The connections that block are open only while the one for calls is. Else
- * they could take the last places of a Redis with few (maxclients), and keep
- * the worker out for good. */
+ * The connections that block are open only while the one for calls is.
+ * Otherwise they could take the last connections that maxclients allows, and
+ * keep the worker out for good. */
 #include <event2/event.h>
 #include <hiredis/hiredis.h>
 #include <stdlib.h>
@@ -14,7 +14,7 @@
 #include "redis/info.h"
 #include "stint_worker.h"
 
-#define WAIT_MARGIN_MS 10000 /* for a reply, beyond the time that it blocks */
+#define WAIT_MARGIN_MS 10000 /* how long a reply may take beyond its blocking */
 #define LOAD_AGAIN_S   1
 
 /* ---- Before it starts ---------------------------------------------------- */
@@ -26,8 +26,8 @@ static void on_probe(const struct redisReply *reply,
         *(struct stint_err *)arg = *err;
 }
 
-/* Reports a wrong URL, a wrong password or a newer Stint at once: a worker
- * would try for ever. */
+/* Reports a wrong URL, a wrong password or a newer Stint at once. Otherwise the
+ * worker would keep trying for ever. */
 static int redis_probe(const struct conf *conf, struct stint_err *err)
 {
     struct stint_err why = {0};
@@ -87,7 +87,7 @@ static void on_info(const struct redisReply *reply, const struct stint_err *err,
     }
 }
 
-/* INFO, as more users of Redis may call it than CONFIG. */
+/* This reads INFO, which more users of Redis may call than CONFIG. */
 static void settings_check(stint_worker *sw)
 {
     struct args a;
@@ -134,8 +134,8 @@ static int wait_open(struct worker_wait *wait, void *arg, struct stint_err *err)
     return 0;
 }
 
-/* Has open ones look for their primary again. They hear nothing for long, and
- * so notice a failover late. */
+/* Has the open waits look for their primary again. They hear nothing for a long
+ * time, and so would notice a failover late. */
 static void waits_refresh(stint_worker *sw)
 {
     for (struct wait_connection *c = sw->waits; c != NULL; c = c->next)
@@ -166,8 +166,8 @@ static void waits_disconnect(stint_worker *sw)
 
 /* ---- The connection for calls -------------------------------------------- */
 
-/* Tries to load the functions again on this connection: a new one would be
- * refused the same. */
+/* Tries to load the functions again on this connection: a new connection would
+ * be refused in the same way. */
 static void load_later(stint_worker *sw, const struct stint_err *err)
 {
     const struct timeval tv = {LOAD_AGAIN_S, 0};
@@ -180,7 +180,8 @@ static void load_later(stint_worker *sw, const struct stint_err *err)
 static void on_load_ignored(const struct redisReply *reply,
                             const struct stint_err *err, void *arg)
 {
-    (void)reply, (void)err, (void)arg; /* calls load them if they are missing */
+    /* A later call loads the functions if they are missing. */
+    (void)reply, (void)err, (void)arg;
 }
 
 static void on_load(const struct redisReply *reply, const struct stint_err *err,
@@ -194,7 +195,7 @@ static void on_load(const struct redisReply *reply, const struct stint_err *err,
     if (reply == NULL && !is_away) {
         if (err->code != STINT_UNREACHABLE && err->code != STINT_UNKNOWN)
             load_later(sw, err);
-        return; /* else the connection is lost, and comes back by itself */
+        return; /* A lost connection comes back by itself. */
     }
     struct stint_err why = {0};
     if (waits_connect(sw, &why) < 0) {
@@ -263,7 +264,8 @@ int connections_open(stint_worker *sw, struct stint_err *err)
 
 void connections_close(stint_worker *sw)
 {
-    if (sw->store != NULL) /* first: its last replies may open others */
+    /* Close it first, because its last replies may open other connections. */
+    if (sw->store != NULL)
         sw->store->ops->close(sw->store);
     while (sw->waits != NULL) {
         struct wait_connection *c = sw->waits;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The entry "*": adds the functions that its children name to a configuration,
- * or shows why they do not start. */
+/* Handles the entry "*". It adds the functions that its child processes name to
+ * a configuration, or shows why these processes do not start. */
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,7 +8,8 @@
 #include "err.h"
 #include "stint_worker.h"
 
-/* A log line for each line: a traceback in one value cannot be read. */
+/* Logs each line by itself, because a traceback in one value is hard to
+ * read. */
 static void stderr_log(const stint_worker *sw, const char *text)
 {
     const struct log unlimited = {sw->log.fn, sw->log.arg, NULL};

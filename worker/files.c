@@ -7,7 +7,8 @@
 
 #include "stint_worker.h"
 
-#define FILES_UNKNOWN 32 /* open at the start, where there is no /proc */
+/* The files assumed to be open at the start if there is no /proc. */
+#define FILES_UNKNOWN 32
 
 static int64_t files_count(void)
 {
@@ -21,7 +22,7 @@ static int64_t files_count(void)
     return n;
 }
 
-/* Processes that stay: how many there may be. */
+/* Returns how many resident processes there may be. */
 static int64_t files_residents(const struct config *c)
 {
     int64_t n = 0;
@@ -56,7 +57,8 @@ void files_reserve(stint_worker *sw, struct config *c)
         *n_open = files_count();
     int64_t others = *n_open + FILES_KEPT;
     int64_t limit = files_limit(others + (n + CASTS_LEAST) * RUN_FILES);
-    /* One file of a run is open for a moment only: not counted here. */
+    /* One file of each run is open only for a moment, and is not counted
+     * here. */
     int64_t needed = *n_open + slots * (RUN_FILES - 1);
     if (slots > 0 && limit < needed)
         log_warn(&sw->log, log_event("open_files"),

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* A worker's life on an event base: one timer for worker_tick, the words that
- * tell it to stop or to reload, and its end. */
+/* Runs a worker on an event base. It has one timer for worker_tick, reads the
+ * WORD_ bytes that tell the worker to stop or to reload, and ends it. */
 #include <event2/event.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,14 +42,14 @@ static void keys_tick(stint_worker *sw, int64_t now_ms)
         w->keys = keys;
         log_info(&sw->log, log_event("keys"), log_n("keys", (int64_t)keys.n),
                  log_n("encrypts", keys.at[0].id));
-        wakeups_stop(w); /* it waits for other names now */
+        wakeups_stop(w); /* The waits must use the names with the new keys. */
         for (int i = 0; i < w->groups.n; i++)
             w->groups.at[i].is_hungry = 1;
     }
     keyring_close(&keys);
 }
 
-/* Sets the timer to the microsecond: rounded to milliseconds it would come a
+/* Sets the timer to the microsecond. Rounded to milliseconds, it would fire one
  * tick of the clock too late. */
 static void timer_set(stint_worker *sw, int64_t next_ms)
 {
@@ -63,8 +63,9 @@ static void timer_set(stint_worker *sw, int64_t next_ms)
     evtimer_add(sw->timer, &tv);
 }
 
-/* The worker has left Redis. Its children get the time to run their stop hooks,
- * unless it is in a hurry. Their ends ask for ticks. */
+/* Call it after the worker has left Redis. Its child processes get time to run
+ * their stop hooks, unless the worker must end at once. The end of each child
+ * asks for a tick. */
 static void end_tick(stint_worker *sw)
 {
     if (sw->w.stop.n_asked > 1 || sw->w.held.n > 0 || executors_dismiss(sw))
@@ -99,7 +100,8 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
 
 /* ---- For the worker: struct worker_driver -------------------------------- */
 
-/* Not as EV_TIMEOUT: timer_set would cancel a tick that a tick has asked for. */
+/* This does not use EV_TIMEOUT, because timer_set would then cancel a tick that
+ * the current tick has asked for. */
 static void loop_want_tick(void *arg)
 {
     stint_worker *sw = arg;
@@ -120,8 +122,8 @@ static double loop_load(void)
 
 /* ---- Words --------------------------------------------------------------- */
 
-/* A signal to all processes reaches a supervised worker twice: by itself, and
- * by the supervisor's word. It counts once. */
+/* A signal to all processes reaches a supervised worker twice: directly, and
+ * through the supervisor. It counts only once. */
 static void stop_count(stint_worker *sw, char word)
 {
     if (word == WORD_STOP)
@@ -130,7 +132,8 @@ static void stop_count(stint_worker *sw, char word)
         sw->stops_told = word - WORD_STOPS(0);
     int n = sw->stops_heard > sw->stops_told ? sw->stops_heard : sw->stops_told;
     if (n > sw->stops_counted && sw->w.stop.is_patient) {
-        sw->w.stop.is_patient = 0; /* the first one sets the limit */
+        /* The first request only starts the time limit. */
+        sw->w.stop.is_patient = 0;
         sw->w.stop.mono_ms = clock_mono_ms();
         sw->stops_counted++;
     }
@@ -198,7 +201,8 @@ static int loop_verdict(const stint_worker *sw, struct stint_err *err)
     return 0;
 }
 
-/* An event of its own: no callback of what is closed here may be running. */
+/* This runs as an event of its own, because no callback of what it closes may
+ * be running. */
 static void on_end(evutil_socket_t fd, short what, void *arg)
 {
     stint_worker *sw = arg;
@@ -209,7 +213,7 @@ static void on_end(evutil_socket_t fd, short what, void *arg)
     int rc = loop_verdict(sw, &err);
     loop_close(sw);
     if (fn != NULL)
-        fn(rc, &err, fn_arg); /* may free it */
+        fn(rc, &err, fn_arg); /* This may free the worker. */
 }
 
 /* ---- The start ----------------------------------------------------------- */
@@ -222,13 +226,14 @@ static int events_make(stint_worker *sw, struct stint_err *err)
         event_new(sw->base, sw->stop_fd[0], EV_READ | EV_PERSIST, on_word, sw);
     if (sw->timer == NULL || sw->end == NULL || sw->stop == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
-    if (event_add(sw->stop, NULL) < 0) /* it would not hear SIGTERM */
+    /* Without it, the worker would not hear SIGTERM. */
+    if (event_add(sw->stop, NULL) < 0)
         return err_errno(err, "cannot watch for the request to stop");
     return 0;
 }
 
-/* bed_fill in testing.c and worker_fill in the simulator do the same for
- * theirs. */
+/* bed_fill in testing.c and worker_fill in the simulator do the same for their
+ * workers. */
 static void worker_fill(stint_worker *sw)
 {
     struct worker *w = &sw->w;

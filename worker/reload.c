@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* Another configuration for a running worker. All that can fail is done first,
- * on the new configuration alone; then it replaces the old one in one step.
- * With an entry "*", that step waits until a child has named its functions.
+/* Gives a running worker another configuration. All that can fail is done
+ * first, on the new configuration alone. Then that replaces the old one in one
+ * step. With an entry "*", that step waits until a child has named its
+ * functions.
  *
- * The old one stays while tasks in hand and assigns under way use it
+ * The old configuration stays while held tasks and assigns under way use it
  * (config.n_uses). All configurations share the executors of programs and
  * threads. Resident processes belong to one configuration, and exit when they
  * have no run left. C functions in processes are forks of the worker as it was
@@ -30,7 +31,8 @@ int directory_enter(const stint_worker *sw, struct stint_err *err)
                    strerror(errno));
 }
 
-/* After a refused reload, new processes must load the code of the others. */
+/* After a refused reload, this goes back to the old directory. New processes
+ * must load the same code as the running ones. */
 static void directory_settle(stint_worker *sw, int goes_back)
 {
     if (sw->old_directory_fd < 0)
@@ -51,7 +53,8 @@ static const struct task_type *type_find(const struct config *c,
     return config_find(c, name, strlen(name));
 }
 
-/* Functions in processes must be those of the start. */
+/* C functions that run in processes must be the same as at the worker's
+ * start. */
 static int forks_adopt(const stint_worker *sw, struct config *c,
                        struct stint_err *err)
 {
@@ -94,8 +97,8 @@ static int executors_make(stint_worker *sw, struct config *c,
                                       c->concurrency, err);
 }
 
-/* A new executor of programs or threads goes to the old configuration, which
- * had none. */
+/* Closes the executors of a refused configuration. A new executor of programs
+ * or threads goes to the old configuration, which had none. */
 static void executors_undo(stint_worker *sw, struct config *c)
 {
     struct executor *e = c->executors[EXECUTOR_CHILDREN];
@@ -178,7 +181,7 @@ static void config_follow(stint_worker *sw)
         w->stop.n_asked = 1;
     }
     hello_groups(sw, n_groups);
-    w->fleet.due_mono_ms = 0; /* let people see it */
+    w->fleet.due_mono_ms = 0; /* Publish the change at once. */
     w->namesakes.due_mono_ms = 0;
     if (w->redis.is_connected)
         announce_ready(sw);
@@ -245,9 +248,10 @@ void reload_now(stint_worker *sw)
         reload_end(sw, NULL);
 }
 
-/* New processes repeat what the application declares at its start, such as its
- * schedules. An attached one is asked to. This follows a loss of Redis's data,
- * and the end of the last worker that has declared newer schedules. */
+/* Has the application repeat what it declares at its start, such as its
+ * schedules. The worker starts new processes for that, or asks an attached one.
+ * This is needed after Redis has lost its data, and after the last worker that
+ * declared newer schedules has ended. */
 static void declarations_repeat(stint_worker *sw)
 {
     struct executor *children = sw->config->executors[EXECUTOR_CHILDREN];

@@ -99,7 +99,7 @@ struct stint_worker {
     int stop_fd[2];
     int stops_heard;   /* how many WORD_STOP have come */
     int stops_told;    /* the last n of WORD_STOPS(n) */
-    int stops_counted; /* how many of these w.stop.n_asked includes */
+    int stops_counted; /* how many of these requests w.stop.n_asked includes */
     /* The supervisor reads the names of groups from here. It is -1 without
      * one. */
     int hello_fd;

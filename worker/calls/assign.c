@@ -45,10 +45,12 @@ int assigned_take(struct worker_group *g, struct config *config,
         g->must_list = 1; /* Redis takes back what the list lacks */
         return 0;
     }
-    int is_cast = h->is_cast; /* it may have ended when held_begin returns */
+    /* Read it now: the task may be freed when held_begin returns. */
+    int is_cast = h->is_cast;
     h->lacks_zone = zones_lack(w, h);
     if (h->lacks_zone || (h->state == HELD_ASSIGNED && w->is_disabled))
-        held_move(&w->held, h, HELD_DONE); /* without a status: released */
+        /* It has no status, so it is released. */
+        held_move(&w->held, h, HELD_DONE);
     else if (h->state == HELD_STARTING)
         held_begin(w, h);
     return is_cast;
@@ -63,21 +65,22 @@ static void on_assign(const struct redisReply *reply,
     struct gathering *gathering = g->asks[0].gathering;
     int casts = g->asks[0].casts, n_casts = 0;
     g->assigning--;
-    config->n_uses--; /* unused configurations are freed by the loop only */
+    config->n_uses--; /* Only the loop frees unused configurations. */
     w->held.casts -= casts;
     memmove(g->asks, g->asks + 1, sizeof(g->asks) - sizeof(g->asks[0]));
     if (reply == NULL) {
         g->is_hungry = 1;
         g->has_more = 0;
         if (err->code == STINT_LEASE)
-            g->has_lease = 0; /* a heartbeat first */
+            g->has_lease = 0; /* A heartbeat must come first. */
         call_failed(w, g, err, "assign");
         if (gathering != NULL)
             gathering_on_reply(w, gathering, 0);
         return;
     }
     call_heard(w, g, reply);
-    if (gathering == NULL) { /* else it has not looked at all functions */
+    /* An assign for a gathering has not looked at all functions. */
+    if (gathering == NULL) {
         due_set(g, reply_i64(reply, 1));
         g->has_more = reply_i64(reply, 2) == 1 && reply_n(reply) > 3;
     }
@@ -92,8 +95,8 @@ static void on_assign(const struct redisReply *reply,
 
 /* ---- The call ------------------------------------------------------------ */
 
-/* A random part of the tickets: after a failover Redis may give a fence
- * twice. */
+/* Writes the random part of the tickets. It is needed because Redis may give
+ * out a fence twice after a failover. */
 static void token_write(const struct worker *w, char *text, size_t cap)
 {
     uint64_t token;
@@ -121,7 +124,7 @@ static void assign_send(struct worker_group *g, const char *slots,
         if (types[i].room >= least)
             args_add_str(&a, types[i].name);
     char *sealed = sealed_names(w, types, n_types);
-    int at = 0; /* the names go through all functions for each key */
+    int at = 0; /* For each key, the names go through all functions in order. */
     for (char *name = sealed; name && *name; name += strlen(name) + 1)
         if (types[at++ % n_types].room >= least)
             args_add_str(&a, name);
@@ -136,13 +139,14 @@ void call_assign(struct worker *w, struct worker_group *g, int n_run,
                  int n_prefetch)
 {
     char slots[32];
-    int rests = worker_rests(w); /* it only passes its marker on */
+    int rests = worker_rests(w); /* Then it only passes its marker on. */
     int least = w->rooms.is_tight && !rests ? w->rooms.least : ROOM_DOWN;
     /* Redis skips a broadcast whose function is left out. That is right only
      * for a function that is down. */
     int may_cast = least == 0 || (least == ROOM_DOWN && w->rooms.n_down == 0);
     int casts = rests || !g->has_casts || !may_cast ? 0 : worker_free_casts(w);
-    /* One suspect at a time: if it ends the worker, others are not blamed. */
+    /* Take one suspect at a time, so that no other is blamed if it ends the
+     * worker. */
     int may_be_suspect = w->held.suspects == 0 &&
                          !(g->assigning > 0 && g->asks[0].may_be_suspect);
     snprintf(slots, sizeof(slots), "%d %s%s %d", n_run,
@@ -163,7 +167,8 @@ void call_assign(struct worker *w, struct worker_group *g, int n_run,
                 least);
 }
 
-/* It takes no slot, no suspect and no broadcast, and we keep our marker. */
+/* This assign takes no slot, no suspect and no broadcast, and we keep our
+ * marker. */
 void call_assign_more(struct worker_group *g, struct gathering *gathering)
 {
     char slots[32];

@@ -9,8 +9,9 @@
 #include "held/held.h"
 #include "state/worker.h"
 
-#define BACK_OFF_MS 250  /* after a call that failed */
-#define REFUSED_MS  1000 /* after a call that our user may not make */
+#define BACK_OFF_MS 250 /* the pause after a call that failed */
+/* The pause after a call that our user may not make. */
+#define REFUSED_MS 1000
 
 /* ---- call.c -------------------------------------------------------------- */
 
@@ -76,7 +77,7 @@ char *step_answer_write(const struct worker *w, struct held *h, enum step_op op,
 
 /* ---- offer.c ------------------------------------------------------------- */
 
-/* How long an offer waits for a report, with which it would cost no call. */
+/* How long an offer waits for a report to go along with, which saves a call. */
 #define OFFER_PAUSE_MS 10
 
 void call_offer(struct worker *w, struct worker_group *g);
@@ -173,7 +174,7 @@ int wait_is_deaf(const struct worker_wait *wait);
 /* Notes that its blocking call has failed. */
 void unwoken_note_failure(struct worker_wait *wait,
                           const struct stint_err *why);
-/* Reads what a heartbeat says of the keys that we wait on. */
+/* Reads what the reply to a heartbeat says about the keys that we wait on. */
 void unwoken_hear(struct worker_group *g, const char *words);
 /* Sets or clears the trouble, and polls. Returns the next deadline. */
 int64_t unwoken_tick(struct worker *w, int64_t now_ms);

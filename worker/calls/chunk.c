@@ -11,9 +11,11 @@
 
 #include "err.h"
 
-#define CONTINUED_MAX 100 /* runs in a report: each takes Redis 22 us */
-#define MEMBERS_MAX   150 /* of batches in a report: each may end its own */
-#define ZONE_LABEL    " !zone"
+/* The most CONTINUED runs in a report. Each takes Redis 22 us. */
+#define CONTINUED_MAX 100
+/* The most members of batches in a report. Each may end its batch. */
+#define MEMBERS_MAX 150
+#define ZONE_LABEL  " !zone"
 
 struct chunk {
     struct worker *worker;
@@ -69,7 +71,8 @@ static void on_chunk(const struct redisReply *reply,
             held_free(w, h);
     }
     if (reply_n(reply) > (size_t)b->n + 1)
-        reaper_look(&w->reaper, b->group->name); /* messages, children */
+        /* There are messages to deliver, or children to settle. */
+        reaper_look(&w->reaper, b->group->name);
     if (reply == NULL)
         call_failed(w, b->group, err, is_start ? "start" : "report");
     free(b);
@@ -78,13 +81,14 @@ static void on_chunk(const struct redisReply *reply,
 
 /* ---- The call ------------------------------------------------------------ */
 
-/* Texts of the form "WORD @FUNCTION", which tell Redis whose run it counts.
- * Most tasks of a chunk have the same text as the one before, and share it. */
+/* Texts of the form "WORD @FUNCTION", which tell Redis for which function to
+ * count a run. Most tasks of a chunk have the same text as the one before, and
+ * share it. */
 struct labels {
     char *room, *at; /* the texts, one behind the other */
     const char *last;
-    const struct task_type *type; /* of the last */
-    size_t word_len;              /* in the last */
+    const struct task_type *type; /* the function of the last text */
+    size_t word_len;              /* the length of WORD in the last text */
 };
 
 /* Returns what a task's label says: its status in a report, and otherwise its
@@ -122,7 +126,8 @@ static const char *labels_add(struct labels *l, const char *word,
     return l->last;
 }
 
-/* Tells release why: "TICKET !zone". */
+/* Adds the label "TICKET !zone", which tells the verb release that the worker
+ * lacks the task's time zone. */
 static const char *labels_add_zone(struct labels *l, const struct held *h)
 {
     const char *text = l->at;
@@ -171,7 +176,7 @@ static void chunk_call(struct chunk *b)
     free(l.room);
 }
 
-/* Calls, unless the chunk is empty. */
+/* Sends the chunk, or frees it if it is empty. */
 static void chunk_send(struct chunk *b)
 {
     if (b->n > 0)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The heartbeat of the fleet: tells it about this worker, and brings the groups
- * there are, who leads, and commands from people. */
+/* The heartbeat to the fleet publishes this worker's record. Its reply names
+ * the groups, says whether we lead, and brings the commands of users. */
 #include "calls/calls.h"
 
 #include <hiredis/hiredis.h>
@@ -20,8 +20,8 @@ static void worker_disable(struct worker *w, int is_disabled)
         struct worker_group *g = &w->groups.at[i];
         g->is_nudged = 1;
         g->is_hungry = 1;
-        g->has_marker |= is_disabled; /* perhaps only we know when the next
-                                          task is due: tell others */
+        /* Perhaps only we know when the next task is due, so pass that on. */
+        g->has_marker |= is_disabled;
     }
     if (is_disabled) {
         held_release_assigned(&w->held, NULL);
@@ -45,8 +45,8 @@ static void worker_command(struct worker *w, const char *verb)
     worker_wake(w);
 }
 
-/* Obeys the commands that are new: "NUMBER VERB". The next heartbeat tells the
- * fleet so. */
+/* Obeys the commands that are new. Each has the form "NUMBER VERB". The next
+ * heartbeat tells the fleet that we have obeyed. */
 static void commands_obey(struct worker *w, const struct redisReply *commands)
 {
     for (size_t i = 0; i < reply_n(commands); i++) {
@@ -71,8 +71,8 @@ static int is_forgotten(const struct redisReply *commands)
 /* ---- The heartbeat ------------------------------------------------------- */
 
 /* In a cluster the fleet's keys live at one primary. While that is away nobody
- * can be elected, so each worker leads for its own groups: more work, but safe,
- * and groups at other primaries go on. */
+ * can be elected, so each worker leads for its own groups. That is more work,
+ * but it is safe, and groups at other primaries go on. */
 static void lead_alone(struct worker *w)
 {
     w->fleet.is_leader = w->redis.is_cluster;
@@ -122,7 +122,8 @@ void call_fleet_heartbeat(struct worker *w, int leave)
     args_add_str(&a, lease);
     for (int i = 0; i < w->groups.n; i++) {
         const struct worker_group *g = &w->groups.at[i];
-        if (g->stay == GROUP_SERVED && g->head == g) /* once for all parts */
+        /* Name each group once, not each part. */
+        if (g->stay == GROUP_SERVED && g->head == g)
             args_add_str(&a, g->name);
     }
     w->fleet.is_beating = 1;

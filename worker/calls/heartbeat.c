@@ -15,10 +15,10 @@
 /* ---- The reply ----------------------------------------------------------- */
 
 /* Both sides count what we hold. When the reply comes, all calls before this
- * heartbeat were answered, and none after it was made. If the numbers differ,
- * an assign got lost with its connection, say: the next heartbeat lists what we
- * hold, or that task would stay ours for ever. After LISTS_MAX lists in a row,
- * lists go out at the usual pace. */
+ * heartbeat were answered, and none after it was made. The numbers differ if,
+ * for example, an assign was lost with its connection. The next heartbeat then
+ * lists what we hold, because otherwise that task would stay ours for ever.
+ * After LISTS_MAX lists in a row, lists go out at the usual pace. */
 static void counts_compare(const struct worker *w, struct worker_group *g,
                            int64_t n_redis)
 {
@@ -42,8 +42,9 @@ static void lease_renew(struct worker_group *g, int is_new, int was_listed)
         g->has_lease = 1;
 }
 
-/* Drops the tasks that are not ours any more: id and ticket, from i to end. A run
- * goes on if no other run can take its place. */
+/* Drops the tasks that are not ours any more. The reply has the id and the
+ * ticket of each, from element i to `end`. A run goes on if no other run can
+ * take its place. */
 static void stale_drop(struct worker_group *g, const struct redisReply *reply,
                        size_t i, size_t end)
 {
@@ -87,7 +88,9 @@ static void on_heartbeat(const struct redisReply *reply,
     call_heard(w, g, reply);
     lease_renew(g, strcmp(reply_str(reply, 1, &len), "NEW") == 0, was_listed);
     if (reply_i64(reply, 2) == 1)
-        reaper_look(&w->reaper, g->name); /* whoever leads may be the dead */
+        /* A lease has ended. Look ourselves, because the dead worker may be the
+         * leader. */
+        reaper_look(&w->reaper, g->name);
     unwoken_hear(g, reply_str(reply, 2, &len));
     if (reply_i64(reply, 3) == 1 && !worker_rests(w))
         g->has_casts = g->is_hungry = 1;
@@ -136,7 +139,7 @@ void call_heartbeat(struct worker *w, struct worker_group *g, int64_t now_ms,
     else
         args_add_str(&a, "waits");
     if (g->must_list || leave)
-        offer_forget(g); /* as Redis does */
+        offer_forget(g); /* Redis drops the offer, too. */
     g->is_listing = g->must_list;
     g->must_list = 0;
     g->is_nudged = 0;

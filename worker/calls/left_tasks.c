@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* What is left to do in the worker's groups, for decide/drain.c: how many tasks
- * there are, and for which tasks of other groups the waiting ones wait. */
+/* Finds out what is left to do in the worker's groups, for decide/drain.c. It
+ * counts their tasks, and finds the tasks of other groups that these wait
+ * for. */
 #include "calls/calls.h"
 
 #include <hiredis/hiredis.h>
@@ -10,8 +11,8 @@
 
 #include "err.h"
 
-/* Tasks that a look asks for. If there are more, it goes on as if one of them
- * might end. */
+/* The most tasks that a look asks about. If there are more, it assumes that one
+ * of them may end. */
 #define REFS_MAX 100000
 
 /* ---- How many ------------------------------------------------------------ */
@@ -80,8 +81,9 @@ static int group_is_served(const struct worker *w, const char *name, size_t len)
     return 0;
 }
 
-/* Asks for GROUP/ID later, unless that was done, or the group is ours: ours
- * have nothing to do. A batch, @NAME, may have members in other groups. */
+/* Notes GROUP/ID to ask about later. It skips tasks that were noted before, and
+ * those of our own groups, which have nothing to do. It does not skip a batch,
+ * @NAME, which may have members in other groups. */
 static void ref_add(struct worker *w, const char *ref)
 {
     struct drain *d = &w->drain;
@@ -110,7 +112,8 @@ static void on_awaited(const struct redisReply *reply,
                log_event("call"), log_text("verb", "awaited"),
                log_text("error", err->text));
         d->is_denied = err->code == STINT_AUTH;
-        d->has_moving = !d->is_denied; /* as far as we know */
+        /* Without an answer, assume that one may end. */
+        d->has_moving = !d->is_denied;
         return;
     }
     d->has_moving |= strcmp(reply_str(reply, 1, &len), "MOVES") == 0;
@@ -129,7 +132,8 @@ static void awaited_call(struct worker *w, const char *group,
     script_call(w->redis.caller, SCRIPT_AWAITED, group, a, on_awaited, w);
 }
 
-/* Asks for whom tasks wait in our next group. 0: that was the last group. */
+/* Asks which tasks the waiting ones of our next group wait for. Returns 0 if no
+ * group is left. */
 static int group_ask(struct worker *w)
 {
     struct drain *d = &w->drain;
@@ -147,7 +151,8 @@ static int group_ask(struct worker *w)
     return 1;
 }
 
-/* Asks for the next tasks of another group. 0: that was all. */
+/* Asks about the next awaited tasks of another group. Returns 0 if none is
+ * left. */
 static int refs_ask(struct worker *w)
 {
     struct drain *d = &w->drain;

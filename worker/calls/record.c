@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What a worker tells the fleet about itself with each heartbeat: its record in
- * {stint}:workers, see docs/keys.md. */
+/* Writes the record that a worker sends to the fleet with each heartbeat. It is
+ * stored in {stint}:workers: see docs/keys.md. */
 #include "calls/calls.h"
 
 #include <errno.h>
@@ -29,7 +29,7 @@ static json_t *record_run(const struct held *h)
                      h->run.function, "since", since);
 }
 
-/* The oldest runs, as many as fit. */
+/* Returns the oldest runs, as many as fit. */
 static json_t *record_runs(const struct worker *w, size_t room)
 {
     json_t *runs = json_array();
@@ -47,7 +47,7 @@ static json_t *record_runs(const struct worker *w, size_t room)
     return runs;
 }
 
-/* NULL: no function has one. */
+/* Returns the module of each function, or NULL if no function has one. */
 static json_t *record_modules(const struct config *c)
 {
     json_t *modules = NULL;
@@ -89,7 +89,8 @@ static void record_add(json_t *o, const char *key, int64_t n)
     json_object_set_new(o, key, json_integer(n));
 }
 
-/* Sums since the start; outbox and memory are current values. */
+/* Adds the counts since the worker's start. The outbox and the memory are
+ * current values. */
 static void record_counts(const struct worker *w, json_t *o)
 {
     record_add(o, "reconnects", w->record.reconnects);
@@ -139,12 +140,14 @@ char *record_write(const struct worker *w)
     size_t len = json_dumpb(o, NULL, 0, JSON_COMPACT) + sizeof(",'runs':[]");
     size_t names =
         json_dumpb(json_object_get(o, "functions"), NULL, 0, JSON_COMPACT);
-    if (names > RECORD_BYTES_MAX / 2) /* else no run would ever be shown */
+    /* Long lists of names count only in part, or no run would ever be shown. */
+    if (names > RECORD_BYTES_MAX / 2)
         len -= names - RECORD_BYTES_MAX / 2;
     json_object_set_new(
         o, "runs",
         record_runs(w, len < RECORD_BYTES_MAX ? RECORD_BYTES_MAX - len : 0));
-    json_t *modules = record_modules(w->config); /* they push out no runs */
+    /* They are added last, so that they take no room from the runs. */
+    json_t *modules = record_modules(w->config);
     if (modules != NULL) {
         json_object_set_new(o, "modules", modules);
         json_object_set_new(o, "sources", record_sources(w->config));

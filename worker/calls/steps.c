@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Sends the calls of workflows' runs, and repeats those that failed. All that
- * one tick sends travels in one write. Only so much waits for a reply as Redis
- * does in a few milliseconds, so that heartbeats never queue behind steps. */
+ * one tick sends travels in one write. The calls under way are limited to what
+ * Redis can do in a few milliseconds, so that heartbeats never queue behind
+ * steps. */
 #include "calls/calls.h"
 
 #include <stdio.h>
@@ -12,8 +13,10 @@
 #include "redis/part.h"
 #include "task/journal.h"
 
-#define CALL_BYTES (CHUNK_BYTES_MAX / 250) /* what any call counts as */
-#define LOAD_BYTES (CHUNK_BYTES_MAX / 32)  /* its reply may be large */
+/* Each call counts as this many bytes more. */
+#define CALL_BYTES (CHUNK_BYTES_MAX / 250)
+/* A load counts as this, because its reply may be large. */
+#define LOAD_BYTES (CHUNK_BYTES_MAX / 32)
 
 static const enum script_id scripts[STEP_OP_N] = {
     [STEP_OP_COMPLETE] = SCRIPT_COMPLETE_STEP,
@@ -38,7 +41,7 @@ int steps_have_room(const struct worker *w)
 
 /* ---- The reply ----------------------------------------------------------- */
 
-/* Would Redis refuse the same call again? */
+/* Returns 1 if Redis would refuse the same call again. */
 static int is_refusal(enum stint_code code)
 {
     return code == STINT_INVALID || code == STINT_TOO_BIG ||
@@ -66,7 +69,7 @@ static void step_failed(struct worker *w, struct step_call *call,
     step_list_add(&steps->failed, call);
 }
 
-/* Is the step COMPLETED with the value that the call has sent? */
+/* Returns 1 if the step is COMPLETED with the value that the call has sent. */
 static int is_stored(const struct redisReply *reply)
 {
     struct journal_head head;
@@ -111,9 +114,9 @@ static void on_step(const struct redisReply *reply, const struct stint_err *err,
 
 /* ---- The call ------------------------------------------------------------ */
 
-/* Turns each GROUP/ID into PART/ID, so that a child needs to know no parts. If
- * our number of parts is old, the workflow finds nothing to wait for, and asks
- * again at once. So we have that number read again soon. */
+/* Turns each GROUP/ID into PART/ID, so that a child process need not know the
+ * parts. If our number of parts is old, the workflow finds nothing to wait for,
+ * and asks again at once. So we have that number read again soon. */
 static char *children_place(struct worker *w, const char *at)
 {
     struct buf all;
@@ -149,8 +152,8 @@ static void args_add_step(struct args *a, const struct step_call *call,
 void call_step(struct worker *w, struct step_call *call)
 {
     const struct held *h = call->caller->held;
-    /* The name of a part 0 is that of its group, so only the detail tells that
-     * the child has named parts. */
+    /* Part 0 has the same name as its group, so only the detail tells whether
+     * the child process has named parts or groups. */
     char *placed = call->ask.op == STEP_OP_JOIN && call->ask.children != NULL &&
                            strncmp(call->ask.detail, "parts", 5) != 0
                        ? children_place(w, call->ask.children)

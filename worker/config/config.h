@@ -30,7 +30,8 @@ struct task_type {
     enum echo_mode log_output;
     /* The module that defines it, or "" if that is not known. */
     char module[MODULE_BYTES_MAX + 1];
-    /* No later run repeats the work of a run that has begun. */
+    /* No later run would repeat the work of a run that has begun. So that run
+     * goes on even if Redis has taken the task from us. */
     int is_irreplaceable;
     /* A checksum of that module's file, or 0 if that is not known. */
     int64_t source;
@@ -58,7 +59,8 @@ struct config {
     /* The rest says what uses the configuration. */
     /* These are borrowed. One that is not needed is NULL. */
     struct executor *executors[EXECUTOR_N];
-    /* How many held tasks and assigns use it. At 0, it may be freed. */
+    /* How many held tasks and assigns use the configuration. At 0, it may be
+     * freed. */
     int n_uses;
     struct config *older; /* the next in the worker's list of old ones */
 };

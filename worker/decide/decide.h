@@ -27,7 +27,8 @@ int rooms_for_any(const struct worker *w);
 int rooms_are_asked_for(const struct worker *w);
 /* Returns how many more tasks to prefetch. */
 int rooms_prefetch(const struct worker *w);
-/* Returns how many of these free slots the next assigns ask for together. */
+/* Returns how many of these free slots the next assigns should ask for in
+ * total. */
 int rooms_choose(struct worker *w, int slots);
 /* Calls assign for the functions that have room for `least` tasks. If it first
  * has to pass a marker on or to ask for broadcasts, the group stays hungry. */

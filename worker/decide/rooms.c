@@ -13,14 +13,14 @@
 #include "decide/decide.h"
 #include "held/gathering.h"
 
-/* After a marker that may be for a function without room: the worker would take
- * it again at once. */
+/* The pause after a marker that may be for a function without room. Without it,
+ * the worker would take that marker again at once. */
 #define REST_MS  50
 #define WIDE_MAX 8 /* wide assigns in a row */
 
 /* ---- Looking ------------------------------------------------------------- */
 
-/* Tasks in hand that will need one of the pool's processes. */
+/* Returns how many held tasks will still need one of the pool's processes. */
 static int pool_claims(const struct worker *w, const struct child_pool *pool)
 {
     int n = 0;
@@ -61,7 +61,8 @@ static void room_note(struct worker *w, struct task_type *t)
         w->groups.at[i].is_hungry = 1;
 }
 
-/* Prefetched tasks would wait here until their function is back. */
+/* Releases the prefetched tasks of functions that are down. They would wait
+ * here until their function is back. */
 static void prefetched_release(struct worker *w)
 {
     for (struct held *h = w->held.in[HELD_ASSIGNED].first, *next; h; h = next) {
@@ -71,7 +72,7 @@ static void prefetched_release(struct worker *w)
     }
 }
 
-/* Returns whether the answer names a trouble; then the worker has it. */
+/* Sets the worker's trouble if the answer names one, and returns 1 then. */
 static int trouble_note(struct worker *w, const struct room_query *q)
 {
     if (q->fault != NULL)
@@ -89,7 +90,8 @@ static int trouble_note(struct worker *w, const struct room_query *q)
     return 1;
 }
 
-/* 0: its executor has no bound but the slots. */
+/* Asks the function's executor. Returns 0 if that has no bound but the
+ * slots. */
 static int room_ask(const struct worker *w, const struct task_type *t,
                     struct room_query *q)
 {
@@ -158,7 +160,8 @@ int rooms_prefetch(const struct worker *w)
     return w->slots.prefetch - w->held.in[HELD_ASSIGNED].n;
 }
 
-/* A function's marker may be for one that a wide assign leaves out. */
+/* Returns 1 if the next assign may be wide. It may not while we have a
+ * function's marker, because a wide assign might leave that function out. */
 static int may_go_wide(const struct worker *w)
 {
     int has_more = 0;
@@ -192,7 +195,8 @@ void rooms_assign(struct worker *w, struct worker_group *g, int least, int n,
     if (n == 0)
         least = 0;
     if (g->has_function_marker && r->n_down + (least > 0 ? r->n_full : 0) > 0) {
-        /* Only an assign that names its function passes a marker on. */
+        /* Only an assign that names the marker's function passes the marker
+         * on. */
         least = ROOM_DOWN;
         n = n_prefetch = 0;
         r->rest_mono_ms = w->clock.mono_ms() + REST_MS;

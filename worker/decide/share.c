@@ -16,9 +16,9 @@ static int is_ready(const struct worker_group *g)
            !g->is_listing && !g->assigning;
 }
 
-/* A second assign may follow one that is under way, so that Redis is never
- * idle: if there is more than the first one takes, and room for a chunk worth a
- * call. */
+/* Returns 1 if a second assign may follow the one under way, so that Redis is
+ * never idle. That needs more due tasks than the first one takes, and enough
+ * free slots to be worth a call. */
 static int may_follow(const struct worker_group *g, int slots)
 {
     return g->has_more && g->assigning == 1 &&
@@ -50,7 +50,8 @@ static void parts_count(struct worker *w, int slots)
     }
 }
 
-/* The group that gets the next n slots, by its part 0. NULL: none wants any. */
+/* Returns part 0 of the group that gets the next n slots, or NULL if no group
+ * wants any. */
 static struct worker_group *group_next(struct worker *w, int n)
 {
     struct worker_group *best = NULL;
@@ -69,8 +70,8 @@ static struct worker_group *group_next(struct worker *w, int n)
     return best;
 }
 
-/* The part whose turn it is: the first one from share.turn on that wants
- * some. */
+/* Returns the part whose turn it is: the first one from share.turn on that
+ * wants slots. */
 static struct worker_group *part_next(struct worker *w,
                                       struct worker_group *head, int slots)
 {
@@ -102,7 +103,8 @@ void share_slots(struct worker *w, int slots)
         if (g->share.slots == CHUNK_TASKS_MAX)
             head->share.n_parts--;
     }
-    for (int i = 0; i < w->groups.n; i++) /* next time another part begins */
+    /* The next round begins with another part. */
+    for (int i = 0; i < w->groups.n; i++)
         if (w->groups.at[i].share.slots > 0)
             w->groups.at[i].head->share.turn = i + 1;
 }

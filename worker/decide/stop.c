@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /* How a worker ends. Asked once, it takes nothing new, and has shutdown_ms to
- * finish its runs, or any time after the command "terminate". Then it cancels
- * them, kills them after their grace period, and releases their tasks. Asked
- * twice, it kills them at once. It leaves when all is reported. */
+ * finish its runs. After the command "terminate", that time has no limit. Then
+ * it cancels them, kills them after their grace period, and releases their
+ * tasks. Asked twice, it kills them at once. It leaves when all is reported. */
 #include "decide/decide.h"
 
-/* At the end, for C functions, which cannot be killed. */
+/* How much longer the worker waits at its end for C functions, which cannot be
+ * killed. */
 #define THREADS_WAIT_MS 5000
-#define NEVER_MS        (INT64_MAX / 2) /* times can be added to it */
-#define AGAIN_MS        50              /* while replies are awaited */
+/* Times can be added to it without overflow. */
+#define NEVER_MS (INT64_MAX / 2)
+#define AGAIN_MS 50 /* between two ticks while replies are awaited */
 
 /* ---- Reasons to end ------------------------------------------------------ */
 
@@ -32,7 +34,8 @@ int64_t empty_tick(struct worker *w, int64_t now_ms)
     return w->stop.n_asked > 0 ? now_ms : e->mono_ms;
 }
 
-/* If no function returns, only a new process is of use. */
+/* Ends the worker if all its slots are lost to functions that do not return.
+ * Only a new process can help then. */
 void spent_tick(struct worker *w)
 {
     if (w->stop.is_spent || w->stop.n_asked > 0 ||
@@ -54,14 +57,15 @@ static void stop_begin(struct worker *w, int64_t now_ms)
              log_n("running", w->held.in[HELD_RUNNING].n));
     w->stop.phase = WORKER_TERMINATING;
     w->stop.mono_ms = now_ms;
-    w->fleet.due_mono_ms = 0; /* people see it at once */
+    w->fleet.due_mono_ms = 0; /* Show the new status at once. */
     for (int i = 0; i < w->groups.n; i++)
-        w->groups.at[i].is_nudged = 1; /* broadcasts leave us out */
+        /* Tell Redis, so that broadcasts leave us out. */
+        w->groups.at[i].is_nudged = 1;
     wakeups_stop(w);
     held_leave_steps(w);
 }
 
-/* What has not begun goes back. */
+/* Releases the tasks that have not begun. */
 static void waiting_release(struct held_tasks *tasks)
 {
     for (struct held *h = tasks->in[HELD_STARTING].first, *next; h; h = next) {
@@ -72,9 +76,10 @@ static void waiting_release(struct held_tasks *tasks)
     held_release_assigned(tasks, NULL);
 }
 
-/* Passes our markers on as soon as Redis knows that we wait for none: runs may
- * go on for long, and until then nobody else would hear of the next tasks.
- * Returns when to come again; INT64_MAX: it is done, or Redis is away. */
+/* Passes our markers on as soon as Redis knows that we do not wait for any. Our
+ * runs may go on for long, and until they end no other worker would hear of the
+ * next tasks. Returns the next deadline, or INT64_MAX if this is done or Redis
+ * is away. */
 static int64_t markers_pass_on(struct worker *w, int64_t now_ms)
 {
     if (w->stop.has_passed_on || !w->redis.is_connected ||
@@ -84,7 +89,8 @@ static int64_t markers_pass_on(struct worker *w, int64_t now_ms)
         return w->stop.mono_ms + UNBLOCK_MS;
     for (int i = 0; i < w->groups.n; i++)
         if (w->groups.at[i].assigning)
-            return now_ms + AGAIN_MS; /* its reply may bring another time */
+            /* Its reply may bring another due time. */
+            return now_ms + AGAIN_MS;
     w->stop.has_passed_on = 1;
     for (int i = 0; i < w->groups.n; i++)
         if (w->groups.at[i].has_lease)
@@ -113,7 +119,7 @@ static void worker_gone(struct worker *w)
     log_settle(w->log, 1);
 }
 
-/* Must the worker stay for its tasks, or for replies? */
+/* Returns 1 if the worker must stay for its tasks, or for replies. */
 static int is_busy(const struct worker *w, int64_t now_ms, int64_t limit_ms,
                    int at_once)
 {
@@ -139,7 +145,7 @@ static int is_beating(const struct worker *w)
     return beating;
 }
 
-/* Its time for runs is over. */
+/* Ends the runs, because the time for the shutdown is over. */
 static void runs_end(struct worker *w, int64_t now_ms, int64_t limit_ms)
 {
     if (w->stop.n_asked == 1) {
@@ -177,8 +183,8 @@ int64_t stop_tick(struct worker *w, int64_t now_ms)
     } else if (w->stop.phase == WORKER_TERMINATING) {
         if (!w->stop.has_passed_on)
             return pass_ms;
-        if (at_once ||
-            !is_beating(w)) /* a heartbeat could come after the last */
+        /* An earlier heartbeat must not arrive after the last one. */
+        if (at_once || !is_beating(w))
             worker_leave(w, now_ms);
     } else if (!is_beating(w)) {
         worker_gone(w);

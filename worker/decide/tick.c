@@ -9,24 +9,26 @@
 #define RATE_WINDOW_MS 20
 
 /* C functions may take microseconds, less than a call to Redis. So a worker
- * without programs takes work for AHEAD_MS beyond its slots, at its present
- * rate. These tasks are RUNNING at once. To prefetch them instead would save
- * no time, as each then needs `start`, a call like `assign`. */
+ * without programs takes more tasks than it has slots: as many as it runs in
+ * AHEAD_MS at its present rate. These tasks are RUNNING at once. To prefetch
+ * them instead would save no time, as each then needs `start`, a call like
+ * `assign`. */
 #define AHEAD_MS  5
 #define AHEAD_MAX 2000
 #define LULL_MS   2 /* see lull_end_ms */
-#define LULL_MIN  8 /* tasks ahead */
+#define LULL_MIN  8 /* the fewest tasks ahead for a lull */
 
 /* ---- Heartbeats ---------------------------------------------------------- */
 
-/* We slept past our lease: what we hold may have been given to others. */
+/* Call it when our lease has run out. What we hold may have been given to other
+ * workers. */
 static void lease_lose(struct worker_group *g)
 {
     struct worker *w = g->worker;
     log_warn(w->log, log_event("lease"), log_text("group", g->name),
              log_text("text", "it has ended"));
     w->record.leases_lost += g->had_lease;
-    g->had_lease = 0; /* counted */
+    g->had_lease = 0; /* Do not count this loss twice. */
     g->has_lease = 0;
     g->must_list |= w->held.n > 0;
     offer_forget(g);
@@ -44,7 +46,8 @@ static int64_t group_tick_heartbeat(struct worker_group *g, int64_t now_ms)
     int64_t due_ms = g->leased_mono_ms + times->heartbeat_ms;
     if (g->has_lease && !g->must_list && !g->is_nudged && now_ms < due_ms)
         return due_ms;
-    /* A list must not cross with calls that change what we hold. */
+    /* A heartbeat that lists what we hold must not overlap with calls that
+     * change it. */
     if (!g->must_list || (!g->assigning && !g->sending))
         call_heartbeat(g->worker, g, now_ms, 0);
     return INT64_MAX; /* a reply will ask for a tick */
@@ -73,7 +76,8 @@ static int may_send(const struct worker *w)
     return w->held.in[HELD_DONE].n > 0 && w->redis.sending < SENDING_MAX;
 }
 
-/* Groups take turns: of many parts, the first would always be busy. */
+/* The groups take turns. With many parts, the first ones would otherwise use up
+ * all reports. */
 static void tick_reports(struct worker *w)
 {
     int first = w->groups.report_turn;
@@ -139,7 +143,7 @@ static void tick_starts(struct worker *w)
         rooms_look(w);
 }
 
-/* Tasks start with their state, and with the results of their parents. */
+/* Loads the states and the parents' results that STARTING tasks wait for. */
 static int64_t tick_parents(struct worker *w, int64_t now_ms)
 {
     struct held *next;
@@ -159,8 +163,8 @@ static int64_t tick_parents(struct worker *w, int64_t now_ms)
 
 /* ---- Taking tasks -------------------------------------------------------- */
 
-/* How much to take beyond the slots, by how fast runs end. Programs take too
- * long for that. */
+/* Decides how many tasks to take beyond the slots, from how fast runs end. A
+ * worker with programs takes none, because programs take too long. */
 static void tick_rate(struct worker *w, int64_t now_ms)
 {
     struct worker_slots *s = &w->slots;
@@ -209,7 +213,7 @@ static void tick_assigns(struct worker *w)
         return;
     if ((free_slots == 0 && worker_offered_slots(w) > 0) ||
         rooms_are_asked_for(w))
-        return; /* the offers are being closed, or a reply will come */
+        return; /* The offers are being closed, or a reply will come. */
     free_slots = rooms_choose(w, free_slots);
     const int all = free_slots, first = w->groups.cast_turn;
     const int least = all + worker_asked_slots(w);
@@ -221,7 +225,8 @@ static void tick_assigns(struct worker *w)
             continue;
         int casts = g->has_casts && !w->is_disabled && worker_free_casts(w) > 0;
         if (casts)
-            w->groups.cast_turn = at + 1; /* all groups share that room */
+            /* All groups share the room for broadcasts. */
+            w->groups.cast_turn = at + 1;
         int n = g->share.slots;
         int p = prefetch > 0 && n == free_slots ? prefetch : 0;
         if (p > CHUNK_TASKS_MAX - n)
@@ -261,11 +266,13 @@ static int64_t tick_executors(struct worker *w, int64_t now_ms)
     return next;
 }
 
-/* Processes end their runs one by one, and a call for each would cost Redis and
- * the worker more than the run. So while half of the tasks taken ahead are left,
- * reports and assigns gather. Workflows wait for each of their steps, which
- * would queue behind those calls. So while steps are sent, the calls gather
- * until a slot is free. Returns until when; 0: they go now. */
+/* Returns until when reports and assigns are held back, or 0 if they go now.
+ *
+ * Processes end their runs one by one, and a call for each would cost Redis and
+ * the worker more than the run. So these calls gather while half of the tasks
+ * taken ahead are left. Workflows wait for each of their steps, which would
+ * queue behind those calls. So while steps are being sent, the calls gather
+ * until a slot is free. */
 static int64_t lull_end_ms(struct worker *w, int64_t now_ms)
 {
     struct worker_slots *s = &w->slots;
@@ -282,10 +289,11 @@ static int64_t lull_end_ms(struct worker *w, int64_t now_ms)
     return 0;
 }
 
-/* What needs Redis. */
+/* Does the part of a tick that needs Redis. */
 static int64_t tick_connected(struct worker *w, int64_t now_ms)
 {
-    int64_t next = tick_saves(w, now_ms); /* runs wait for them: no lull */
+    /* Runs wait for saves and steps, so these go out even in a lull. */
+    int64_t next = tick_saves(w, now_ms);
     next = sooner(next, steps_tick(w, now_ms));
     int64_t lull_ms = lull_end_ms(w, now_ms);
     if (lull_ms > 0)
@@ -293,7 +301,8 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
     next = sooner(next, groups_look(w, now_ms));
     next = sooner(next, unwoken_tick(w, now_ms));
     rooms_look(w);
-    offers_tick_close(w, now_ms); /* before a heartbeat lists what we hold */
+    /* This comes before a heartbeat lists what we hold. */
+    offers_tick_close(w, now_ms);
     next = sooner(next, tick_heartbeats(w, now_ms));
     tick_reports(w);
     next = sooner(next, tick_parents(w, now_ms));

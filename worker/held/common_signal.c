@@ -20,24 +20,28 @@
 #include "err.h"
 #include "held/held.h"
 
-/* Between the first process that gets it and the last. */
+/* The longest time between the first and the last process getting the
+ * signal. */
 #define TOGETHER_MS 500
 #define STATUS_BASE 128 /* a shell adds the number of the signal */
 
 struct doubt {
     int64_t until_ms;
-    struct run_result end; /* how it ended; of its texts only the next */
+    /* How the run ended. Of its texts, only `error` is kept. */
+    struct run_result end;
     char error[LOG_VALUE_MAX + 8];
 };
 
-/* The signal that a run died by, as far as it says so; 0: none. */
+/* Returns the signal that has ended a run, as far as its result shows that, or
+ * 0. */
 static int signal_of(const struct run_result *r)
 {
     int number = r->has_exit == 1 ? r->exit_status - STATUS_BASE : r->signal;
     return number > 0 && number < NSIG ? number : 0;
 }
 
-/* Did the worker get it, too? For a reload only SIGHUP is sent. */
+/* Returns 1 if the worker has got the signal, too. After a reload, only SIGHUP
+ * counts. */
 static int worker_got(const struct worker *w, int number)
 {
     return w->stop.n_asked > 0 ||
@@ -101,7 +105,7 @@ int common_signal_judge(struct worker *w, struct held *h,
     return 0;
 }
 
-/* Forgets what was to be reported. */
+/* Drops the task's report, so that the task is released instead. */
 static void held_release(struct worker *w, struct held *h)
 {
     w->held.n_undated -= h->is_undated;

@@ -38,7 +38,8 @@ static char *held_parse(struct held *h)
     return json;
 }
 
-/* Processes get the whole task; a C function asks for what it needs. */
+/* Writes the task as JSON for the run. Processes get the whole task, and a C
+ * function asks for what it needs. */
 static int held_describe(struct held *h)
 {
     if (h->type->runs_on != EXECUTOR_PROGRAM && h->run.parents == NULL &&
@@ -227,7 +228,7 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
         gathering_on_done(w, run->collection, result);
         return;
     }
-    struct held *h = (struct held *)run; /* its first member */
+    struct held *h = (struct held *)run; /* The run is the first member. */
     static const struct run_result unheard = {
         .outcome = RUN_FAILED, .error = "a broadcast takes no signals"};
     if (h->is_cast && result->outcome == RUN_CONTINUED &&

@@ -9,7 +9,8 @@
 #include "held/held.h"
 #include "run/collection.h"
 
-#define STOP_TIME_MS 1000 /* a wait ends so long before a task's stop_time */
+/* A gathering stops waiting this long before a task's stop_time. */
+#define STOP_TIME_MS 1000
 
 static struct executor *gathering_executor(const struct gathering *g)
 {
@@ -18,7 +19,7 @@ static struct executor *gathering_executor(const struct gathering *g)
 
 static struct held *gathering_at(const struct gathering *g, int i)
 {
-    return (struct held *)g->runs[i]; /* its first member */
+    return (struct held *)g->runs[i]; /* The run is the first member. */
 }
 
 /* ---- Until the call ------------------------------------------------------ */
@@ -49,14 +50,16 @@ void gathering_free(struct held_tasks *tasks, struct gathering *g)
     tasks->n_gatherings--;
     tasks->n_uncalled -= g->call == NULL;
     tasks->n_gathered -= g->n;
-    if (g->call != NULL && g->call->owner == g) /* else it overstays */
+    /* A call with another owner overstays, and is freed later. */
+    if (g->call != NULL && g->call->owner == g)
         collection_free(g->call);
     buf_close(&g->output);
     free(g->runs);
     free(g);
 }
 
-/* Closes a gathering that has no room for the task's bytes. */
+/* Returns 1 if the task may join the gathering. It closes a gathering that has
+ * no room for the task's bytes. */
 static int gathering_admits(struct gathering *g, const struct held *h)
 {
     if (g->type != h->type || g->head != h->group->head)
@@ -75,8 +78,9 @@ static void gathering_mind_stop_time(struct gathering *g, const struct held *h)
         g->due_mono_ms = last_ms;
 }
 
-/* A suspect must not take others with it again, nor may a task whose call has
- * failed as a whole. A broadcast runs beyond the slots. So each of these gets a call of its own. */
+/* A suspect must not make other tasks fail with it again, nor may a task whose
+ * call has failed as a whole. A broadcast runs beyond the slots. So each of
+ * these gets a call of its own. */
 void gathering_join(struct worker *w, struct held *h)
 {
     int is_alone = h->record.lost > 0 || h->record.apart || h->is_cast;
@@ -144,10 +148,11 @@ void gathering_start(struct worker *w, struct gathering *g, int64_t now_ms)
     g->call->owner = g;
     w->held.n_uncalled--;
     e->ops->start(e, &g->call->run);
-    worker_wake(w); /* for the executor's deadline */
+    worker_wake(w); /* The tick must learn the executor's deadline. */
 }
 
-/* The call goes on while one of its tasks waits for an answer. */
+/* Cancels one task. The call goes on while another of its tasks waits for an
+ * answer. */
 static void gathering_cancel(struct gathering *g, int i, enum run_outcome why,
                              int at_once)
 {
@@ -155,7 +160,8 @@ static void gathering_cancel(struct gathering *g, int i, enum run_outcome why,
     int was_open = member_cancel(&g->call->members[i], why);
     if ((was_open || at_once) && collection_is_settled(g->call)) {
         e->ops->stop(e, &g->call->run, at_once);
-        worker_wake(g->head->worker); /* for the grace period */
+        /* The tick must learn of the grace period. */
+        worker_wake(g->head->worker);
     }
 }
 
@@ -170,7 +176,8 @@ void gathering_stop(struct worker *w, struct held *h, int at_once)
     held_on_done(&h->run, &end, w);
 }
 
-/* The executor watches the longest timeout. */
+/* Cancels the tasks whose own timeout has passed. The executor watches only the
+ * longest timeout. */
 int64_t gathering_tick_timeouts(struct gathering *g, int64_t now_ms)
 {
     const struct collection *c = g->call;
@@ -191,7 +198,8 @@ int64_t gathering_tick_timeouts(struct gathering *g, int64_t now_ms)
     return g->timeout_mono_ms;
 }
 
-/* The executor tells news once, so they are kept for the other tasks. */
+/* The executor gives each piece of news only once, so keep it for the other
+ * tasks. */
 static void gathering_keep_news(struct gathering *g)
 {
     struct executor *e = gathering_executor(g);
@@ -251,7 +259,8 @@ static void member_deliver(struct worker *w, struct member *m,
     struct run_result result;
     struct buf output;
     if (member_judge(m, call, &result))
-        h->is_released = 0; /* done, though the worker killed the call */
+        /* It is done, although the worker has killed the call. */
+        h->is_released = 0;
     member_part(w, m, &result);
     buf_init(&output, OUTPUT_BYTES_MAX);
     (void)member_output(m, call->output, call->output_len, &output); /* all */
@@ -264,7 +273,7 @@ static void member_deliver(struct worker *w, struct member *m,
     buf_close(&output);
 }
 
-/* If the function goes on, its first task keeps the slot and the call. */
+/* If the function overstays, the first task keeps the slot and the call. */
 void gathering_on_done(struct worker *w, struct collection *call,
                        const struct run_result *result)
 {
@@ -274,7 +283,8 @@ void gathering_on_done(struct worker *w, struct collection *call,
     for (int i = 0; i < g->n; i++)
         member_deliver(w, &call->members[i], result,
                        result->overstays && i == 0);
-    w->slots.n_ended -= g->n - 1; /* it counts slots that became free */
+    /* The count is of slots that became free, and the call had one. */
+    w->slots.n_ended -= g->n - 1;
     gathering_free(&w->held, g);
 }
 

@@ -25,8 +25,8 @@ void held_free(struct worker *w, struct held *h);
  * released. If g is NULL, it moves those of all groups. */
 void held_release_assigned(struct held_tasks *tasks,
                            const struct worker_group *g);
-/* Moves a RUNNING task to OVERSTAYED. Returns a RUNNING stand-in, which takes
- * the result. */
+/* Moves a RUNNING task to OVERSTAYED. Returns a RUNNING copy, which gets the
+ * result and is reported in its place. */
 struct held *held_overstay(struct held_tasks *tasks, struct held *h);
 /* Returns the task, or NULL. If `ticket` is NULL, any ticket fits. */
 struct held *held_find(struct held_tasks *tasks, const char *id,
@@ -93,8 +93,9 @@ int held_lacks_key(const struct worker *w, struct held *h, const char *text);
  * for a worker that has the key. */
 void held_await_key(const struct worker *w, struct held *h,
                     const struct run_result *r);
-/* Takes the JSON of an object, and returns it as Redis may keep it: encrypted,
- * if the worker has keys. The caller frees it. For NULL it returns NULL. */
+/* Takes the JSON of an object, and returns it in the form for Redis, which is
+ * encrypted if the worker has keys. The caller frees the result. For NULL it
+ * returns NULL. */
 char *held_seal(const struct worker *w, const struct held *h, char *json);
 
 /* ---- step.c: the state of a task ----------------------------------------- */

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* What report says of a run: its status, and a payload with result, output and
- * error. The status is "WORD[ NEXT_MS][ !ADVICE][ ~LATE_MS][ #DIGEST]": how
- * the run ended, when a cronline has the task run next, what the run says about
- * its retry, how long it had waited for its process, and which error it had. */
+/* Writes what the verb report says of a run: its status, and a payload with the
+ * result, output and error. The status is "WORD[ NEXT_MS][ !ADVICE][ ~LATE_MS][
+ * #DIGEST]": how the run ended, when a cronline has the task run next, what the
+ * run says about its retry, how long it had waited for its process, and which
+ * error it had. */
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -16,9 +17,10 @@
 #include "text/json_plain.h"
 #include "text/json_text.h"
 
-#define DATE_AGAIN_MS 1000 /* after a date that could not be told */
-/* Shorter waits are not reported: then the statuses of a chunk are equal,
- * and are sent once. */
+/* The pause after the time of a next run could not be computed. */
+#define DATE_AGAIN_MS 1000
+/* A shorter wait for a process is not reported. So the statuses of a chunk are
+ * mostly equal, and are sent once. */
 #define LATE_MS 20
 
 static const char *outcome_word(enum run_outcome outcome)
@@ -33,10 +35,10 @@ static const char *outcome_word(enum run_outcome outcome)
 
 /* ---- The date of the next run -------------------------------------------- */
 
-/* The next match of a cronline: after now (unless all missed runs are made up
- * for), after the match that this run was for,
- * and not before start_time. *next_ms -1: there is none. Errors: those of
- * task_cron_next_ms. */
+/* Sets *next_ms to the next match of the task's cronline, or to -1 if there is
+ * none. The match is after the one that this run was for, and not before
+ * start_time. It is also after now, unless all missed runs are made up for.
+ * Errors: those of task_cron_next_ms. */
 static int next_find(struct worker *w, const struct held *h, int64_t *next_ms,
                      struct stint_err *err)
 {
@@ -56,9 +58,10 @@ static int next_find(struct worker *w, const struct held *h, int64_t *next_ms,
                              err);
 }
 
-/* Puts the date into the status, behind the word. If it cannot be told now (no
- * memory, no time zone), the task is undated and its report waits: without the
- * date it would run at a time that nobody asked for. */
+/* Puts the time of the next run into the status, behind the word. If that time
+ * cannot be computed now, for lack of memory or of the time zone, the task is
+ * undated and its report waits. Without the time, the task would run when
+ * nobody has asked for it. */
 static void status_add_date(struct worker *w, struct held *h,
                             struct stint_err *err)
 {
@@ -131,7 +134,8 @@ static void status_write(struct held *h, const struct run_result *r)
         snprintf(h->status + len, cap - len, " ~%" PRId64, h->run.late_ms);
 }
 
-/* With keys the digest is keyed: else readers of Redis could guess the error. */
+/* With encryption, the digest is keyed. Otherwise readers of Redis could guess
+ * the error. */
 static void status_add_digest(const struct worker *w, struct held *h,
                               const struct run_result *r)
 {
@@ -171,8 +175,8 @@ static void payload_add_exit(json_t *o, const struct run_result *r)
         json_object_set_new(o, "stderr", json_string(r->stderr_tail));
 }
 
-/* The error of the run. If results of its parents were missing, that may be why
- * it failed: their error goes first. */
+/* Returns the error of the run. If results of its parents were missing, that
+ * may be why it failed, so that error comes first. */
 static json_t *payload_error(const struct held *h, const struct run_result *r)
 {
     const char *missing = json_string_value(h->run.parents);
@@ -182,7 +186,8 @@ static json_t *payload_error(const struct held *h, const struct run_result *r)
     return json_sprintf("%s: %s", missing, r->error);
 }
 
-/* NULL: the run has more than a plain result. */
+/* Returns the payload of a run that has only a plain result, and otherwise
+ * NULL. */
 static char *payload_copy(const struct run_result *r)
 {
     static const char head[] = "{\"result\":";

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* The state that a run leaves. Of those that it saves, the last one waits here
- * until Redis has it. The one that it ends with goes with its report: a task
- * must not have the state of a wait that it never began. */
+/* Handles the state that a run leaves. Of the states that it saves, the last
+ * one waits here until Redis has it. The state with which it ends goes with its
+ * report, because a task must not have the state of a wait that it never
+ * began. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: MIT */
-/* The timeout of a workflow's run. Each step has the timeout for itself, and so
- * has each stretch of code between steps. Waiting for Redis does not count.
+/* The timeout of a workflow's run. Each step gets the whole timeout, and so
+ * does each stretch of code between steps. Waiting for Redis does not count.
  *
  * Once the time is up, the clock does not change any more. So it still tells which
- * step was late when the run has ended, and held/step_end.c can fail that step. */
+ * step was late when the run has ended, and held/step_end.c can fail that
+ * step. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "err.h"
 #include "held/held.h"
 
-/* A call queues and reads its children with a client of its own, which gives up
- * sooner than this when Redis is away. */
+/* The timeout of a step that is a call. A call queues and reads its children
+ * with a client of its own, which gives up sooner than this when Redis is
+ * away. */
 #define CALL_MS 300000
 
 static int is_up(const struct step_clock *clock, int64_t now_ms)

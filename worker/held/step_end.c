@@ -13,7 +13,8 @@
 #include "task/seal.h"
 #include "text/json_text.h"
 
-/* Steps that have begun together time out together, and not run after run. */
+/* Steps that have begun within this time of each other time out together.
+ * Otherwise each would time out in a run of its own. */
 #define TOGETHER_MS 100
 
 static void timeout_describe(char text[static STEP_END_ERROR_CAP], int64_t ms)
@@ -24,8 +25,8 @@ static void timeout_describe(char text[static STEP_END_ERROR_CAP], int64_t ms)
 
 /* ---- Starting over ------------------------------------------------------- */
 
-/* Returns the members of a payload that are encrypted. Takes the old ones out of
- * `task`. */
+/* Returns the members of a payload that encryption covers, and removes the old
+ * ones from `task`. */
 static json_t *arguments_make(json_t *task, const json_t *given)
 {
     static const char *const keys[] = {"args", "vars", "context"};
@@ -40,13 +41,13 @@ static json_t *arguments_make(json_t *task, const json_t *given)
     return all;
 }
 
-/* Returns the JSON of the task with other arguments; free it. */
+/* Returns the JSON of the task with other arguments. The caller frees it. */
 static char *payload_make(const struct worker *w, const struct held *h,
                           const json_t *given)
 {
     const char *old = strchr(h->queued, ' ') + 1;
     json_t *task = json_read(old, strlen(old), 0, NULL);
-    check(task != NULL); /* it was read for the run */
+    check(task != NULL); /* It was parsed before, for the run. */
     json_t *made = arguments_make(task, given);
     char *plain = json_write(made, JSON_COMPACT);
     check(plain != NULL);

@@ -13,12 +13,13 @@
  * TOO_BIG, NOMEM. */
 int again_fill(struct run_again *again, double after_s, const char *state,
                size_t len, struct stint_err *err);
-/* Fills it from the frame {"after": S, "signal": BOOL, "state": V} and its
- * text. All keys are optional. With {"workflow": true} these three are ignored,
- * and it is a pause unless it has "start_over" or "left". */
+/* Fills *again from the frame {"after": S, "signal": BOOL, "state": V} and its
+ * text. All keys are optional. A frame with {"workflow": true} ignores these
+ * three keys. It means a pause, unless it has "start_over" or "left". */
 int again_of_frame(struct run_again *again, const struct json_t *frame,
                    const char *json, struct stint_err *err);
-/* Fills it from a text that may be no JSON. It refuses other keys. */
+/* Fills *again from a text, which may turn out to be no JSON. It refuses
+ * unknown keys. */
 int again_of_text(struct run_again *again, const char *json, size_t len,
                   struct stint_err *err);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* Pieces end anywhere, even within "!clear!" or within a character, so each
- * stream keeps what it ended with. Output is made valid UTF-8 as it comes in:
- * then reading it during the run costs only a copy, and gives the final text so
- * far. */
+/* Output comes in pieces that may end anywhere, even within "!clear!" or within
+ * a character. So each stream keeps the unfinished end of its last piece.
+ * Output is made valid UTF-8 as it comes in. Reading it during the run then
+ * costs only a copy, and gives text that will not change. */
 #define _GNU_SOURCE /* sigabbrev_np */
 #include "capture.h"
 
@@ -18,10 +18,11 @@
 #include "result.h"
 #include "text/utf8.h"
 
-#define HALF         (OUTPUT_BYTES_MAX / 2)
-#define MARK_ROOM    64 /* for "\n[... N bytes cut ...]\n" */
-#define HALF_SHOWN   ((OUTPUT_BYTES_MAX - MARK_ROOM) / 2)
-#define SLICE        8192 /* cleaned at once; can grow to 3 times that */
+#define HALF       (OUTPUT_BYTES_MAX / 2)
+#define MARK_ROOM  64 /* for "\n[... N bytes cut ...]\n" */
+#define HALF_SHOWN ((OUTPUT_BYTES_MAX - MARK_ROOM) / 2)
+/* So many bytes are cleaned at once. They may grow to three times as many. */
+#define SLICE        8192
 #define STDERR_BYTES 4096
 #define OUT_OF_HEAP  "JavaScript heap out of memory"
 #define STDERR_SHOWN 2000 /* reported with a failed run */
@@ -95,8 +96,8 @@ void capture_close(struct capture *c)
     capture_init(c);
 }
 
-/* Returns the end of the last marker in data; 0: none. Keeps one that has
- * begun. */
+/* Returns the end of the last marker in data, or 0 if there is none. It
+ * remembers a marker that has only begun. */
 static size_t marker_find(struct stream *s, const char *data, size_t len)
 {
     const char *marker = MARKER;
@@ -149,7 +150,8 @@ static void output_add(struct capture *c, struct buf *clean, const char *data,
 }
 
 /* Adds a byte to the character that the last piece began. Adds the character to
- * the output if it is complete or wrong; the byte may begin the next one. */
+ * the output once it is complete or invalid. In the second case, the byte may
+ * begin the next character. */
 static void held_add(struct capture *c, struct stream *s, struct buf *clean,
                      char byte)
 {
@@ -231,7 +233,8 @@ void capture_end(struct capture *c)
 
 /* ---- Reading ------------------------------------------------------------- */
 
-/* Where the first half ends: after a line, if one ends in its last 50 %. */
+/* Returns where the first half of a cut output ends. That is after a line, if
+ * one ends in the later 50 % of that half. */
 static size_t head_end(const struct buf *head)
 {
     size_t end = utf8_cut(head->data, head->len, HALF_SHOWN);
@@ -242,7 +245,8 @@ static size_t head_end(const struct buf *head)
     return end;
 }
 
-/* Where the last half begins: at a line, if one begins in its first 50 %. */
+/* Returns where the second half of a cut output begins. That is at a line, if
+ * one begins in the first 50 % of that half. */
 static size_t tail_begin(const struct buf *tail)
 {
     size_t begin = tail->len - HALF_SHOWN;
@@ -255,7 +259,8 @@ static size_t tail_begin(const struct buf *tail)
     return begin;
 }
 
-/* Both halves are full, and so longer than HALF_SHOWN. */
+/* Writes the output without its middle. Both halves are full here, and so are
+ * longer than HALF_SHOWN. */
 static void output_cut(const struct capture *c, struct buf *text)
 {
     size_t end = head_end(&c->head), begin;
@@ -342,7 +347,8 @@ static const char *result_find(const struct capture *c, struct run_result *r)
     return NULL;
 }
 
-/* Node.js says so before a native stack, which fills the last lines. */
+/* Returns 1 if Node.js has run out of heap. It says so before a native stack
+ * trace, which fills the last lines. */
 static int is_out_of_heap(const struct capture *c)
 {
     struct buf text;
@@ -383,7 +389,8 @@ void capture_judge(const struct capture *c, int status, struct run_result *r,
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
         if (why) {
             snprintf(error, ERROR_BYTES_MAX + 1, "the result %s", why);
-            r->retry = RETRY_NEVER; /* its work is done */
+            /* Its work is done, and must not be repeated. */
+            r->retry = RETRY_NEVER;
         } else {
             r->outcome = RUN_COMPLETED;
         }

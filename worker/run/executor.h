@@ -117,8 +117,8 @@ struct run_news {
     const char *waits;
 };
 
-/* What the settings of its function say about a run. 0 means that they are
- * silent. */
+/* What the settings of its function say about a run. 0 means that a setting is
+ * not given. */
 struct run_settings {
     int64_t grace_ms;
     int64_t max_tasks; /* how many runs of the function one process may do */
@@ -156,9 +156,11 @@ struct run {
     /* If this is one call for many tasks, these tasks. Otherwise it is NULL. */
     struct collection *collection;
     struct run_settings settings;
-    int is_alone;  /* It must have its process to itself, and its end counts. */
+    /* It must have its process to itself, and its outcome counts for the
+     * task. */
+    int is_alone;
     int is_secret; /* Its task is encrypted. */
-    int is_echoed; /* Its output also goes to the worker's. */
+    int is_echoed; /* Its output is also copied to the worker's output. */
     /* The pool may give it back as "unrun" if it waits long for a process. */
     int may_go_back;
     int is_recalled; /* It is cancelled because the worker shuts down. */
@@ -187,7 +189,8 @@ struct room_query {
     int is_loading; /* No process is ready, and their start takes long. */
     int is_stalled; /* Retired processes have long kept it from taking runs. */
     int is_brisk;   /* Its processes have just ended runs. */
-    /* How many more runs may wait while it is brisk, because they are quick. */
+    /* How many more runs may wait while is_brisk is set, because the runs are
+     * quick. */
     int n_ahead;
     /* Why its processes do not start. It is borrowed, or NULL. */
     const char *fault;
@@ -256,7 +259,8 @@ struct executor_options {
     int n_threads;
     const struct log *log; /* may be NULL */
     struct echo *echo;     /* may be NULL */
-    /* These two hold for pools that set none. A timeout of 0 means no limit. */
+    /* These two apply to pools that do not set their own. A timeout of 0 means
+     * no limit. */
     enum echo_mode log_output;
     int64_t start_timeout_ms;
     /* The settings of the pools, which must outlive the executor. `find`
@@ -347,8 +351,8 @@ struct executor *children_executor_new(const struct executor_options *o,
 /* Has each process exit as soon as it has no run. Call it when the executor's
  * configuration was replaced. */
 void children_executor_retire(struct executor *e);
-/* How a process has started, in the pool with `reports`. This is borrowed until
- * the event loop goes on. */
+/* News of how a process has started, in the pool that has `reports` set. The
+ * members are borrowed until the event loop goes on. */
 struct child_news {
     /* An object whose keys name the functions of its hello. */
     struct json_t *functions;

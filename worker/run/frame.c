@@ -9,7 +9,8 @@
 #include "err.h"
 #include "text/json_text.h"
 
-#define KEEP_BYTES (2 * FRAME_READ) /* of memory kept for the next frames */
+/* memory that is kept for the next frames */
+#define KEEP_BYTES (2 * FRAME_READ)
 
 /* ---- Reading ------------------------------------------------------------- */
 

@@ -25,7 +25,8 @@ const char *result_fault(const char *s, size_t len)
         return "is larger than 262144 bytes";
     if (json_is_plain(s, len))
         return NULL;
-    if (memchr(s, '\0', len) != NULL) /* jansson skips one after a number */
+    /* jansson would skip a NUL after a number. */
+    if (memchr(s, '\0', len) != NULL)
         return "is not JSON";
     value = json_loadb(s, len, JSON_DECODE_ANY | JSON_REJECT_DUPLICATES, &why);
     if (!value)

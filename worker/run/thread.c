@@ -42,51 +42,59 @@ struct notes {
 };
 
 struct slot {
-    struct stint_run pub;   /* what the handler sees; first */
-    struct slot *next;      /* in waiting, back or free */
-    struct slot *up, *down; /* in all */
+    /* The handler sees this. It must be the first member. */
+    struct stint_run pub;
+    struct slot *next;      /* in the list `waiting`, `back` or `free` */
+    struct slot *up, *down; /* in the list `all` */
     struct thread_pool *pool;
     struct run *run;
-    int64_t due_ms;     /* its timeout; INT64_MAX: it was cancelled */
-    int64_t give_up_ms; /* the end of its grace period; INT64_MAX: none */
+    int64_t due_ms; /* Its timeout, or INT64_MAX if it was cancelled. */
+    /* The end of its grace period, or INT64_MAX if it has none. */
+    int64_t give_up_ms;
     int given_up;
-    enum run_outcome ending; /* RUN_COMPLETED: nobody ended it */
+    enum run_outcome ending; /* RUN_COMPLETED unless it was cancelled */
     atomic_int cancelled;
     atomic_int returned; /* the function has returned */
     atomic_int spoke;    /* there is progress that the loop has not seen */
     int status;          /* what it returned */
     struct notes notes;  /* under notes_lock */
-    char *state;         /* the same: for the loop to save; owned, or NULL */
-    int64_t n_saved;     /* the same: states that Redis has */
+    /* A state for the loop to save, under notes_lock. It is owned, or NULL. */
+    char *state;
+    int64_t n_saved; /* How many states Redis has, under notes_lock. */
 };
 
-/* An idle thread; on its own stack. */
+/* An idle thread. The struct is on that thread's stack. */
 struct sleeper {
     sem_t bell;
     struct sleeper *next;
 };
 
 struct thread_pool {
-    struct executor executor; /* first */
+    struct executor executor; /* It must be the first member. */
     struct executor_options o;
     struct event *event;
     int fd;
     struct slot *all, *free;
     int64_t next_ms;
     struct conf conf; /* a copy of o.conf, as a thread may outlive that */
-    int n_started;    /* runs, since `event` last came */
+    int n_started;    /* runs started since `event` last fired */
     int n_threads;
     pthread_t *threads;
-    pthread_mutex_t notes_lock; /* for the notes of all runs, which are rare */
-    atomic_int spoken;          /* some run has spoken */
-    atomic_int saving;          /* some run has a state */
-    pthread_cond_t saved; /* with notes_lock: n_saved or cancelled is new */
+    /* One lock serves the notes of all runs, because notes are rare. */
+    pthread_mutex_t notes_lock;
+    atomic_int spoken; /* some run has new progress */
+    atomic_int saving; /* some run has a state */
+    /* This is signalled, with notes_lock, when n_saved or `cancelled`
+     * changes. */
+    pthread_cond_t saved;
 
     pthread_mutex_t lock; /* for all below */
     struct slot *waiting, **waiting_end;
     struct slot *back, **back_end;
-    struct sleeper *idle; /* the latest first: its caches are warm */
-    int waking;           /* a thread was woken, and has not come yet */
+    /* The thread that became idle last is first, because its caches are
+     * warm. */
+    struct sleeper *idle;
+    int waking; /* a thread was woken, and has not come yet */
     int closing;
 };
 
@@ -105,7 +113,7 @@ static int run_is_cancelled(struct stint_run *pub)
     return atomic_load_explicit(&r->cancelled, memory_order_relaxed);
 }
 
-/* With notes_lock held. */
+/* Call it with notes_lock held. */
 static struct notes *notes_open(struct slot *r)
 {
     if (!r->notes.is_used)
@@ -161,7 +169,7 @@ static const struct stint_run_ops run_ops = {run_is_cancelled, run_progress,
 
 /* ---- The threads --------------------------------------------------------- */
 
-/* With the lock held. Returns whether the loop is to be woken. */
+/* Call it with the lock held. Returns 1 if the loop must be woken. */
 static int back_add(struct thread_pool *p, struct slot *r)
 {
     int was_empty = p->back == NULL;
@@ -172,9 +180,9 @@ static int back_add(struct thread_pool *p, struct slot *r)
     return was_empty;
 }
 
-/* The thread to wake, or NULL. Only one at a time: it wakes the next if there is
- * more than it takes. So a burst of short runs costs few wake-ups, and long
- * runs still get all threads. */
+/* Returns the thread to wake, or NULL. Only one is woken at a time, and it
+ * wakes the next if more runs wait. So a burst of short runs costs few
+ * wake-ups, and long runs still get all threads. */
 static struct sleeper *pool_wants_thread(struct thread_pool *p)
 {
     struct sleeper *s = p->idle;
@@ -186,7 +194,7 @@ static struct sleeper *pool_wants_thread(struct thread_pool *p)
     return s;
 }
 
-/* With the lock held. */
+/* Call it with the lock held. */
 static void thread_sleep(struct thread_pool *p, struct sleeper *self)
 {
     self->next = p->idle;
@@ -198,7 +206,7 @@ static void thread_sleep(struct thread_pool *p, struct sleeper *self)
     p->waking = 0;
 }
 
-/* Threads end when they have nothing to do. */
+/* Has each thread end when it has nothing to do. */
 static void threads_dismiss(struct thread_pool *p)
 {
     pthread_mutex_lock(&p->lock);
@@ -238,7 +246,8 @@ static void *thread_main(void *arg)
         r->status = stint_run_call(&r->pub, f);
         atomic_store(&r->returned, 1);
         pthread_mutex_lock(&p->lock);
-        if (back_add(p, r)) { /* the loop would wake up to wait for the lock */
+        if (back_add(p, r)) {
+            /* Unlock first, or the loop would wake up only to wait for the lock. */
             pthread_mutex_unlock(&p->lock);
             pool_wake(p);
             pthread_mutex_lock(&p->lock);
@@ -291,8 +300,9 @@ static void pool_start(struct executor *e, struct run *run)
     *p->waiting_end = r;
     p->waiting_end = &r->next;
     pthread_mutex_unlock(&p->lock);
-    /* The first run of a burst wakes a thread at once, the others together when
-     * the loop goes on: a thread would take the CPU for each by itself. */
+    /* The first run of a burst wakes a thread at once. The other runs wake one
+     * together when the loop goes on. Otherwise a thread would take the CPU
+     * from the loop for each single run. */
     if (p->n_started == 0)
         thread_wake(p);
     else if (p->n_started == 1)
@@ -310,7 +320,8 @@ static void waiting_end_early(struct thread_pool *p, struct slot *r)
         *at = r->next;
         if (!*at)
             p->waiting_end = at;
-        atomic_store(&r->returned, 1); /* it never runs: do not give it up */
+        /* It will never run, so it must not be given up. */
+        atomic_store(&r->returned, 1);
         if (back_add(p, r))
             pool_wake(p);
         break;
@@ -343,7 +354,8 @@ static void pool_stop(struct executor *e, struct run *run, int at_once)
                    clock_mono_ms());
 }
 
-/* Describes a run that was ended early. error: ERROR_BYTES_MAX + 1 bytes. */
+/* Describes a run that was ended early. `error` has room for ERROR_BYTES_MAX +
+ * 1 bytes. */
 static void slot_describe(const struct slot *r, struct run_result *result,
                           char *error)
 {
@@ -358,7 +370,8 @@ static void slot_describe(const struct slot *r, struct run_result *result,
                  "; the function goes on");
 }
 
-/* Only the loop's thread may write lines, so they come at the run's end. */
+/* Only the loop's thread may write lines, so a run's output is echoed at its
+ * end. */
 static void output_echo(struct thread_pool *p, const struct run *run,
                         const struct run_result *result)
 {
@@ -377,7 +390,7 @@ static void output_echo(struct thread_pool *p, const struct run *run,
     echo_end(p->o.echo, &line);
 }
 
-/* Adds the output to the result; output holds it. */
+/* Adds the output to the result. The buffer `output` holds the text. */
 static void notes_output(struct slot *r, struct run_result *result,
                          struct buf *output)
 {
@@ -546,7 +559,7 @@ static void back_deliver(struct thread_pool *p)
     p->back = NULL;
     p->back_end = &p->back;
     pthread_mutex_unlock(&p->lock);
-    states_deliver(p); /* now it finds the last ones of these runs */
+    states_deliver(p); /* This also finds the last states of these runs. */
     for (; r; r = next) {
         next = r->next;
         run_deliver(p, r);

@@ -28,9 +28,10 @@
 #include "trouble.h"
 
 #define WORKER_NAME_LEN STINT_NAME_LEN
-#define UNBLOCK_MS      20  /* until Redis knows that a wait has ended */
-#define ASSIGNING_MAX   2   /* the most assigns of a group at once */
-#define FOLLOW_MIN      100 /* free slots that justify a second assign */
+/* How long Redis may need to notice that a wait has ended. */
+#define UNBLOCK_MS    20
+#define ASSIGNING_MAX 2   /* the most assigns of a group at once */
+#define FOLLOW_MIN    100 /* free slots that justify a second assign */
 
 struct gathering;
 struct worker;
@@ -47,8 +48,8 @@ enum held_state {
     HELD_DONE,    /* It is in the outbox, to be reported or released. */
     HELD_SENT,    /* Its report or release is under way. */
     HELD_N,
-    /* It was reported, but its function does not return. It keeps its slot, and
-     * is not counted in held_tasks.n. */
+    /* It was reported, but its function has not returned. It keeps its slot,
+     * and is not counted in held_tasks.n. */
     HELD_OVERSTAYED = HELD_N,
     HELD_LISTS
 };
@@ -238,7 +239,8 @@ struct worker_group {
 
     /* The lease, which heartbeats renew. */
     int has_lease;
-    int had_lease;  /* If Redis has no lease now, we have lost it. */
+    /* We have had a lease, so if Redis has none now, we have lost it. */
+    int had_lease;
     int is_beating; /* A heartbeat is under way. */
     int is_nudged;  /* Redis has news for us, so a heartbeat is due at once. */
     int is_parting; /* The heartbeat under way is the last. */
@@ -309,8 +311,8 @@ struct worker_wait {
     /* The rest is for calls/unwoken.c. */
     int n_failed;         /* how many calls in a row have failed */
     struct stint_err why; /* the error of those calls */
-    /* When a heartbeat found something that should have woken the call under
-     * way, or 0. */
+    /* When a heartbeat found news that should have woken the call under way, or
+     * 0. */
     int64_t missed_mono_ms;
 };
 
@@ -329,7 +331,8 @@ struct worker_fleet {
     int64_t due_mono_ms;    /* when the next heartbeat is due */
     int64_t last_command;   /* the number of the last one that we obeyed */
     int64_t heard_redis_ms; /* Redis's clock in its last answer */
-    int64_t data_lost_ms;   /* Redis's clock when it had forgotten us, or 0. */
+    /* Redis's time when we noticed that it had lost our record, or 0. */
+    int64_t data_lost_ms;
     int must_declare; /* Our processes have to declare their schedules again. */
 };
 
@@ -381,7 +384,7 @@ struct drain {
     json_t *refs;   /* The awaited tasks, as an owned list of GROUP/ID. */
     json_t *seen;   /* an object that has the same texts as keys */
     size_t n_asked; /* how many of `refs` we have asked about */
-    int has_moving; /* One of them may end. */
+    int has_moving; /* One of the awaited tasks may still end. */
 };
 
 /* How many tasks to take. */
@@ -394,7 +397,7 @@ struct worker_slots {
     /* How many tasks to take beyond the slots, while C functions take only
      * microseconds. */
     int ahead;
-    int64_t rate_mono_ms; /* since when n_ended counts */
+    int64_t rate_mono_ms; /* when n_ended began to count */
     int n_ended;
 };
 

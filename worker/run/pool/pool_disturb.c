@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* A run answers only for itself. A process is disturbed when it dies, when its
- * event loop stalls, when it has an error that no run explains, or when
- * something in it is ended. The runs that share it are marked then. A marked run
- * that fails or times out is released, and Redis remembers that its task must run
- * alone. Such a run is never marked, so its end counts.
+/* A run must not fail because of another one. A process is disturbed when it
+ * dies, when its event loop stalls, when it has an error that no run explains,
+ * or when something in it is ended. The runs that share it are marked then. A
+ * marked run that fails or times out is released, and Redis remembers that its
+ * task must run alone. A run that is alone for this reason is never marked, so
+ * its outcome counts.
  *
- * The worker sees a stall by pings, which it sends while runs share a process. */
+ * The worker sees a stall by pings, which it sends while runs share a
+ * process. */
 #include <stdio.h>
 #include <string.h>
 
@@ -33,8 +35,8 @@ void place_disturb(struct place *p, const char *why, const struct pool_run *by)
             run_mark(e, why);
 }
 
-/* What has broken may be older than these runs, so a run without company is
- * marked too. The child may say it in answer to a cancel. */
+/* The damage may be older than these runs, so even a run without company is
+ * marked. The child may report the damage in answer to a cancel. */
 void place_spoil(struct place *p, const char *why, const struct pool_run *by)
 {
     for (struct pool_run *e = p->run; e != NULL; e = e->next)

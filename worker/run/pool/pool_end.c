@@ -21,7 +21,7 @@
 #include "text/log.h"
 #include "time/clock.h"
 
-#define LOOK_MS        2 /* SIGKILL takes a moment */
+#define LOOK_MS        2 /* between two looks, because SIGKILL takes a moment */
 #define LOOKS_MAX      500
 #define PROGRAMS_ENDED "programs of a run had to be ended"
 
@@ -39,7 +39,8 @@ void pool_run_set_due(struct pool_run *e, int64_t due_ms)
 
 /* ---- Its programs -------------------------------------------------------- */
 
-/* Orphans of an attached process go to a parent that we do not know. */
+/* Signals the programs that a run has started. Orphans of an attached process
+ * go to a parent that we do not know. */
 static struct offspring programs_signal(struct pool_run *e, int signal_number)
 {
     struct resident *r = &e->place->resident;
@@ -207,8 +208,9 @@ static int64_t stall_patience_ms(const struct pool_run *e)
     return MAX(run_grace_ms(e->run, &e->pool->pools->o), 2 * STALL_MS);
 }
 
-/* Its grace period is over. Its neighbours may finish, unless the event loop
- * stands still. That can begin at any time, so this is called again. */
+/* Call it when a run's grace period is over. The other runs in its process may
+ * finish, unless the event loop stands still. A stall can begin at any time, so
+ * this is called repeatedly. */
 static void run_overdue(struct pool_run *e, int64_t now_ms)
 {
     struct place *p = e->place;
@@ -229,8 +231,9 @@ static void run_overdue(struct pool_run *e, int64_t now_ms)
     }
 }
 
-/* Its time is up. If it shares an event loop, its result may only be held up by
- * another run. So it is cancelled when that loop has answered a ping. */
+/* Call it when a run's time is up. If it shares an event loop, its result may
+ * only be held up by another run. So it is cancelled when that loop has
+ * answered a ping. */
 static void run_time_out(struct pool_run *e, int64_t now_ms)
 {
     if (!e->had_company) {
@@ -252,7 +255,8 @@ void place_cancel_late(struct place *p, int64_t now_ms)
             place_cancel(e, RUN_TIMEOUT, now_ms);
 }
 
-/* Runs that join meanwhile go to the front of the list. */
+/* Runs that join during this loop go to the front of the list, so it skips
+ * them. */
 void place_runs_due(struct place *p, int64_t now_ms)
 {
     struct pool_run *e, *next;

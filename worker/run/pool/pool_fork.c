@@ -9,7 +9,7 @@
 #include "text/log.h"
 #include "time/clock.h"
 
-#define FORK_MS 30000 /* for its answer */
+#define FORK_MS 30000 /* how long the template may take to answer */
 
 static void template_ask(struct pool *pool, struct place *p)
 {

@@ -20,17 +20,18 @@
 #include "text/log.h"
 #include "time/clock.h"
 
-#define PING_MS     10000 /* between two pings of an idle process */
-#define PONG_MS     10000
-#define UNUSED_MS   60000 /* without work, then a further process ends */
+#define PING_MS 10000 /* between two pings of an idle process */
+#define PONG_MS 10000
+/* A process beyond n_kept ends after this time without work. */
+#define UNUSED_MS   60000
 #define STREAM_RUNS 80
 
 /* ---- The timer ----------------------------------------------------------- */
 
 void pools_set_timer(struct pools *ps, int64_t now_ms)
 {
-    /* Setting a timer that has just expired takes back its activation, also that
-     * by pool_run_is_over. */
+    /* Setting a timer that has just expired cancels its activation, even one
+     * for the runs in `over`. */
     int64_t wait_ms = ps->over != NULL ? 0 : ps->next_ms - now_ms;
     if (ps->over == NULL && ps->next_ms == INT64_MAX)
         return;
@@ -242,7 +243,8 @@ void place_retire(struct place *p, const char *why)
         place_dismiss(p);
 }
 
-/* max_rss_bytes is the limit of the function that it has just run, or 0. */
+/* Retires a process that has reached one of its limits. max_rss_bytes is the
+ * limit of the function that it has just run, or 0. */
 static void place_retire_if_spent(struct place *p, int64_t max_rss_bytes)
 {
     const struct child_pool *how = p->pool->how;
@@ -262,7 +264,7 @@ static void place_retire_if_spent(struct place *p, int64_t max_rss_bytes)
     }
 }
 
-/* One of its runs was answered. */
+/* Call it when the process has answered one of its runs. */
 static void place_take_back(struct place *p, int64_t max_rss_bytes)
 {
     p->n_runs++;
@@ -276,7 +278,8 @@ static void place_take_back(struct place *p, int64_t max_rss_bytes)
         return;
     }
     resident_ignore(&p->resident);
-    if (resident_has_ended(&p->resident)) /* the answer was read after that */
+    if (resident_has_ended(&p->resident))
+        /* The answer was read after the process had ended. */
         p->state = PLACE_LEAVING;
     else if (p->is_retired)
         place_dismiss(p);
@@ -434,8 +437,8 @@ static const struct heard *heard_find(const char *type)
     return NULL;
 }
 
-/* While answers stream in and the process has work for long, we read
- * several at a time. */
+/* While answers stream in and the process has much work left, we pause so as to
+ * read several at a time. */
 static void place_note_answer(struct place *p, int64_t now_ms)
 {
     if (now_ms - p->answered_ms > 1)
@@ -476,7 +479,9 @@ void place_hear_kept(struct pool_run *e)
     free(json);
 }
 
-/* The next process may do better, but the next run must not come at once. */
+/* Handles a run that did not reach its function. The process is retired,
+ * because the next one may do better. The function pauses, so that its next run
+ * does not come at once. */
 static void place_hear_unrun(struct place *p, const struct pool_run *e,
                              const json_t *frame)
 {
@@ -491,15 +496,15 @@ static void place_hear_unrun(struct place *p, const struct pool_run *e,
     place_retire(p, NULL);
 }
 
-/* Names begin alike, so this looks at the end of the fence first. */
+/* The names of runs begin alike, so this compares the last character first. */
 static int is_named(const struct pool_run *e, const char *name, size_t len)
 {
     return e->name[len - 1] == name[len - 1] && e->name[len] == 0 &&
            memcmp(e->name, name, len) == 0;
 }
 
-/* Runs mostly speak in the order in which they came. So this goes round once,
- * from the run that has spoken last. */
+/* Runs mostly send frames in the order in which they came. So this goes round
+ * the list once, from the run that has sent the last frame. */
 static struct pool_run *place_find(struct place *p, const char *name,
                                    size_t len)
 {
@@ -610,7 +615,8 @@ static void place_hear(struct place *p, const struct heard *h,
         place_hear_answer(e, h, frame, json);
 }
 
-/* A process with such a run may quote what is encrypted. */
+/* Returns 1 if the process has a run of an encrypted task. Its messages may
+ * then quote what is encrypted. */
 static int place_has_secret(const struct place *p)
 {
     const struct pool_run *e = p->run;

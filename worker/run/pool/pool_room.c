@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* How many more runs a pool can start, so that the worker takes no task which
- * would only wait here while another worker is idle.
+/* Computes how many more runs a pool can start, so that the worker takes no
+ * task which would only wait here while another worker is idle.
  *
- * A process that starts has no room until its hello: that may take minutes. But
- * an unused place has, as only runs that wait make the pool grow.
+ * A process that is starting has no room until its hello, which may take
+ * minutes. But an unused place has room, because only waiting runs make the
+ * pool grow.
  *
  * Quick runs end sooner than Redis answers, so a pool takes those ahead: one
  * more for each quick run, and half as many after a slow one. If they turn out
@@ -14,16 +15,20 @@
 #include "pools.h"
 #include "time/clock.h"
 
-#define BRISK_MS   20  /* since the last answer, while all processes are busy */
-#define RESTED_MS  200 /* the same while one is idle: it may wait for Redis */
+/* While all its processes are busy, a pool is brisk for this long after an
+ * answer. */
+#define BRISK_MS 20
+/* The same while a process is idle, which may be waiting for Redis. */
+#define RESTED_MS  200
 #define QUICK_MS   10
 #define AHEAD_MAX  64
 #define RETIRED_MS 1000 /* until retired processes count as a trouble */
 
 /* ---- Room ---------------------------------------------------------------- */
 
-/* Overlapping runs could keep all processes busy for ever. So one run that needs
- * a process to itself may wait for them: the queue lets none pass it. */
+/* Overlapping runs could keep all processes busy for ever. So one run that
+ * needs a process to itself may wait for them, and the queue lets no other run
+ * pass it. */
 static void room_count(struct pool *pool)
 {
     const struct census c = sharing_census(pool);
@@ -98,7 +103,8 @@ void pool_note_answer(struct pool *pool, const struct pool_run *e,
         pool->n_ahead++;
 }
 
-/* It keeps the runs that new processes will take, and the one that may wait. */
+/* Gives back waiting runs. It keeps those that new processes will take, and the
+ * one that may wait. */
 static void surplus_give_back(struct pool *pool)
 {
     const struct census c = sharing_census(pool);

@@ -33,7 +33,8 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
     else
         e = malloc(sizeof(*e));
     check(e != NULL); /* two kilobytes, once for each slot */
-    memset(e, 0, offsetof(struct pool_run, output)); /* the rest is large */
+    /* Zero only the head, because the rest is large. */
+    memset(e, 0, offsetof(struct pool_run, output));
     e->pool = pool;
     e->run = run;
     e->came_ms = now_ms;
@@ -100,8 +101,8 @@ static int head_write(struct buf *frame, const char *name,
                       run->deadline_wall_ms + later_ms);
 }
 
-/* Writes the task of a call, and its "runs". It leaves out those that were
- * stopped while the call waited for its process. */
+/* Writes the task of a collection, and its "runs". It leaves out the runs that
+ * were stopped while the collection waited for its process. */
 static int members_write(struct buf *frame, const struct collection *c)
 {
     const char *comma = "";

@@ -14,12 +14,14 @@
 #include "pools.h"
 #include "time/clock.h"
 
-#define TURN_MS 5000 /* that a run which must be alone waits for a process */
+/* How long a run that must be alone waits for a process. */
+#define TURN_MS 5000
 
 static int can_share(const struct pool_run *e, const json_t *concurrent)
 {
     const struct child_pool *how = e->pool->how;
-    /* The concurrency of "*" follows the cores, and its frames must not. */
+    /* The concurrency of "*" depends on the number of cores, but its frames
+     * must be the same on every host. */
     return (how->concurrency > 1 || how->reports) &&
            e->run->collection == NULL &&
            (json_is_true(concurrent) ||
@@ -83,8 +85,8 @@ struct census sharing_census(const struct pool *pool)
     return c;
 }
 
-/* An attached process has no successor, so there a run joins the others if its
- * turn does not come. */
+/* An attached process has no successor. So in such a pool, a run joins the
+ * others if it has not had its turn within TURN_MS. */
 static int must_be_alone(const struct pool_run *e)
 {
     return e->run->is_alone && (e->pool->how->attach_fd == 0 ||
@@ -138,8 +140,8 @@ static void pool_grow(struct pool *pool, const struct pool_run *e)
         place_add(pool);
 }
 
-/* The queue keeps its order. But runs may pass one that must be alone while a
- * process does such runs in turn. */
+/* The queue keeps its order. But while one process works off the runs that must
+ * be alone, other runs may pass these. */
 void pool_feed(struct pool *pool)
 {
     for (struct pool_run *e = pool->first, *next; e != NULL; e = next) {

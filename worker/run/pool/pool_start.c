@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* From the start of a process to its hello. A start that fails is no task's
- * fault: the runs that wait go back, the pool counts on no new process until one
- * has said hello, and the place tries again after a pause that grows. */
+/* Handles a process from its start to its hello. A start that fails is no
+ * task's fault, so the waiting runs go back. The pool then counts on no new
+ * process until one has said hello, and the place tries again after a pause
+ * that grows. */
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -42,8 +43,8 @@ void place_start(struct place *p)
     }
 }
 
-/* Its stderr is held back at first: if the start fails, the log has the
- * traceback, once for all processes. */
+/* Its stderr is held back at first. If the start fails, the log shows the
+ * traceback once, and not for each process. */
 void place_await_hello(struct place *p)
 {
     log_debug(p->pool->pools->o.log, log_event("child"),
@@ -147,7 +148,8 @@ static const char *hello_fault(const struct place *p, const json_t *frame)
     return NULL;
 }
 
-/* Reads them from the text, because all numbers of a parsed frame are reals. */
+/* Reads the settings from the text of the hello, because all numbers of a
+ * parsed frame are reals. */
 static json_t *settings_read(const char *json)
 {
     size_t len;
@@ -195,7 +197,8 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
 
 /* ---- Ends, and starts that fail ------------------------------------------ */
 
-/* A further place need not try again while another one does. */
+/* Returns 1 if a place beyond n_kept need not try again, because another place
+ * does. */
 static int place_may_give_up(const struct place *p)
 {
     const struct pool *pool = p->pool;
@@ -240,8 +243,8 @@ static void place_describe_end(const struct place *p, char *text, size_t cap)
                  WTERMSIG(r->status));
 }
 
-/* Python names the error in its last line. Node names it before the stack, and
- * ends with its version. */
+/* Returns the line of stderr that names the error. For Python that is the last
+ * line. Node names the error before the stack, and ends with its version. */
 static const char *cause_find(const char *tail)
 {
     const char *last = tail, *named = NULL;
@@ -298,8 +301,9 @@ void place_fail_start(struct place *p)
     pools_wake(pool->pools);
 }
 
-/* If the pool lacks a process now, it gets one at once. But if this one has
- * failed before its first run, the next follows after a pause. */
+/* Call it when a process is gone. If the pool now lacks a process, it gets one
+ * at once. But if the old process has failed before its first run, the next one
+ * follows after a pause. */
 void place_on_gone(struct resident *r)
 {
     struct place *p = (struct place *)r;

@@ -23,10 +23,12 @@
 #include "run/executor.h"
 #include "run/run_progress.h"
 
-#define NEWS_BYTES 4000 /* of the stderr of a child that did not start */
+/* How much is kept of the stderr of a child that did not start. */
+#define NEWS_BYTES 4000
 #define EXIT_MS    5000 /* from "exit", or the end of its socket, to SIGKILL */
 #define WAIT_MS    500 /* between two looks at the runs that wait for a process */
-#define STALL_MS   500 /* from a ping without a pong to a stall */
+/* A process is stalled if a ping has no pong after this time. */
+#define STALL_MS 500
 
 struct member;
 struct place;
@@ -57,7 +59,8 @@ struct pool_run {
     int64_t disturbed_ms; /* when that last happened */
     /* The word that tells Redis what it waits for, or NULL. */
     const char *waits;
-    /* Its last frame, if that has to wait for what the run has left. Owned. */
+    /* Its last frame, if that must wait until the work that the run has left
+     * behind is over. It is owned. */
     char *answer;
     /* The answer that counts if its process ends without another. Owned. */
     char *draft;
@@ -65,7 +68,8 @@ struct pool_run {
     struct echo_line line; /* the unfinished line of its frames "output" */
     struct run_progress progress;
     struct run_progress own_progress; /* while `progress` describes a wait */
-    char name[STINT_ID_LEN + 24];     /* in frames: ID@FENCE; a call adds + */
+    /* Its name in frames: ID@FENCE, with a + for a collection. */
+    char name[STINT_ID_LEN + 24];
     char error[ERROR_BYTES_MAX + 1];
 };
 
@@ -82,9 +86,11 @@ enum place_state {
 
 /* What a hello has said. The keys of the objects name functions. */
 struct abilities {
-    struct json_t *functions;  /* NULL means that it knows any. */
-    struct json_t *concurrent; /* These can share. It may be true, or NULL. */
-    int cannot_collect;        /* It does not take many tasks in one call. */
+    struct json_t *functions; /* NULL means that it knows any. */
+    /* The functions whose runs can share a process. It may also be true for
+     * all, or NULL. */
+    struct json_t *concurrent;
+    int cannot_collect; /* It does not take many tasks in one call. */
 };
 
 struct place {
@@ -138,14 +144,14 @@ struct pool {
 
     int64_t answered_ms; /* when a run last ended */
     int n_ahead;         /* how many quick runs may wait: see pool_room.c */
-    struct pause pause;  /* of functions whose runs were "unrun" */
+    struct pause pause;  /* the pause for functions whose runs were "unrun" */
 
     int64_t start_timeout_ms; /* how long a process may take to say hello */
     int64_t noted_ms; /* when the log last said that a start takes long */
     int n_warned;     /* the most failures in a row that the log has shown */
     char fault[TROUBLE_CAP]; /* why the last start has failed, or "" */
 
-    struct abilities hello; /* of the process that has started last */
+    struct abilities hello; /* the hello of the process that has started last */
     struct {                /* the answers to the room_query with this `look` */
         int64_t look;
         int alone, shared, n_live, is_brisk, is_stalled;
@@ -255,13 +261,14 @@ void place_on_gone(struct resident *r);
 
 /* ---- pool_fork.c --------------------------------------------------------- */
 
-/* Has the template fork for the next place that waits. Starts the template, or
- * ends it if the pool is not needed. */
+/* Has the template fork a process for the next place that waits. It starts the
+ * template if need be, and ends it if the pool is not needed. */
 void template_feed(struct pool *pool);
 /* Begins to fork, unless the hello names connections that forks would share. */
 void template_on_hello(struct pool *pool, const struct json_t *frame);
 void template_on_forked(struct pool *pool, const struct json_t *frame);
-/* Gives up the fork that the template was asked for. Its place waits on. */
+/* Gives up the fork that the template was asked for. The place for that fork
+ * keeps waiting. */
 void template_forget_ask(struct pool *pool);
 
 /* ---- pool_end.c ---------------------------------------------------------- */
@@ -270,12 +277,13 @@ void template_forget_ask(struct pool *pool);
 void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms);
 /* Ends it without a grace period. */
 void place_cut(struct pool_run *e, int64_t now_ms);
-/* Returns 1 if the answer has to wait for what the run has left; it is kept
- * then. */
+/* Returns 1 if the answer must wait until the work that the run has left behind
+ * is over. It keeps the answer then. */
 int place_keeps_answer(struct pool_run *e, const struct json_t *frame,
                        const char *json);
-/* What a lingering run had left in its process has ended. Reports the run,
- * unless programs of it go on. Other runs, and NULL, are ignored. */
+/* Call it when the work that a lingering run had left in its process has ended.
+ * It reports the run, unless programs that the run has started are still
+ * running. It ignores NULL, and runs that do not linger. */
 void place_settle(struct pool_run *e);
 /* Ends the process if all its runs linger. */
 void place_review(struct place *p);
@@ -303,7 +311,8 @@ int64_t pool_tick(struct pool *pool, int64_t now_ms);
 struct census sharing_census(const struct pool *pool);
 /* Gives waiting runs to processes, and starts processes for the rest. */
 void pool_feed(struct pool *pool);
-/* Makes way for the waiting runs that must be alone. There must be one. */
+/* Frees processes for the waiting runs that must be alone. At least one such
+ * run must wait. */
 void sharing_make_way(struct pool *pool, int64_t now_ms);
 
 /* ---- pool_disturb.c ------------------------------------------------------ */
@@ -325,7 +334,7 @@ void stall_on_pong(struct place *p, int64_t now_ms);
 void queue_insert(struct pool_run *e, struct pool_run *prev);
 void queue_remove(struct pool_run *e);
 
-/* Functions that call on_done free the run. */
+/* Makes a run for the pool. The functions that call on_done free it. */
 
 struct pool_run *pool_run_new(struct pool *pool, struct run *run,
                               int64_t now_ms);

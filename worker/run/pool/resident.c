@@ -18,10 +18,10 @@
 #include "text/log.h"
 #include "text/utf8.h"
 
-#define DRAIN_READS 32    /* of what is left at the end */
-#define WRITE_BYTES 32768 /* of frames in one write */
+#define DRAIN_READS 32    /* the most reads of what is left at the end */
+#define WRITE_BYTES 32768 /* the bytes of frames in one write */
 #define NAP_US      400
-#define SHOWN_BYTES 400 /* logged of output between runs */
+#define SHOWN_BYTES 400 /* how much output between runs is logged */
 
 /* ---- Output -------------------------------------------------------------- */
 
@@ -68,7 +68,7 @@ static void output_log(struct resident *r, const char *data, size_t len)
     buf_close(&text);
 }
 
-/* Reads once. 0: there is nothing more for now, or it is the end. */
+/* Reads once. Returns 0 if there is nothing more for now, or at the end. */
 static int output_read(struct resident *r, int which)
 {
     char *data = r->home->scratch;
@@ -143,7 +143,7 @@ static void socket_end(struct resident *r)
     r->home->on_silent(r);
 }
 
-/* Reads once. 0: there is nothing more for now, or it is the end. */
+/* Reads once. Returns 0 if there is nothing more for now, or at the end. */
 static int socket_read(struct resident *r)
 {
     if (r->at_eof || r->fault[0] != '\0')
@@ -185,8 +185,8 @@ static void resident_on_nap_end(evutil_socket_t fd, short what, void *arg)
 
 /* ---- Frames to it -------------------------------------------------------- */
 
-/* Returns how many bytes went. On an error it returns len: the end of the
- * socket will tell. */
+/* Returns how many bytes were sent. After an error it returns len, because the
+ * reader will notice that the socket has ended. */
 static size_t socket_write(struct resident *r, const char *data, size_t len)
 {
     ssize_t n = send(r->fd, data, len, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -198,7 +198,7 @@ static size_t socket_write(struct resident *r, const char *data, size_t len)
     return len;
 }
 
-/* Returns whether all has gone. */
+/* Returns 1 if everything has been sent. */
 static int unsent_write(struct resident *r)
 {
     if (r->unsent.len == 0)
@@ -208,7 +208,8 @@ static int unsent_write(struct resident *r)
     memmove(r->unsent.data, r->unsent.data + n, r->unsent.len);
     if (r->unsent.len == 0 && r->unsent.cap > 2 * WRITE_BYTES)
         buf_close(&r->unsent);
-    /* Each time: libevent does not add an event while it is active. */
+    /* Add it each time, because libevent does not add an event while it is
+     * active. */
     if (r->unsent.len > 0)
         watch_add(&r->on_room);
     r->is_behind |= r->unsent.len > 0;
@@ -231,7 +232,8 @@ int resident_is_behind(const struct resident *r)
     return r->is_behind;
 }
 
-/* Writes at once when so many bytes wait. */
+/* Adds a frame to `unsent`, and writes at once if at least `most` bytes
+ * wait. */
 static void unsent_add(struct resident *r, const struct buf *frame, size_t most)
 {
     if (r->fd < 0)
@@ -285,7 +287,7 @@ static void resident_on_exit(struct kid *kid)
 {
     struct resident *r = (struct resident *)kid;
     r->status = reap(kid->pid, kid->pid_fd, &r->usage);
-    kid->pid = 0; /* another process may get it from now on */
+    kid->pid = 0; /* Another process may get this pid from now on. */
     for (int n = 0; n < DRAIN_READS && socket_read(r); n++)
         continue;
     resident_drain(r);
@@ -314,7 +316,8 @@ void resident_release(struct resident *r)
     for (int i = 0; i <= PIPE_ERR; i++)
         fd_close(&r->out_fd[i]);
     for (int i = 0; i <= PIPE_ERR; i++)
-        if (!r->lines[i].is_held) /* else its owner decides */
+        /* For a held line, the resident's owner decides. */
+        if (!r->lines[i].is_held)
             echo_end(r->home->echo, &r->lines[i]);
     frames_close(&r->frames);
     buf_close(&r->unsent);

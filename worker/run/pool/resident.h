@@ -74,7 +74,7 @@ struct resident {
     struct capture capture;
     size_t frame_len;     /* the length of the text that on_frame gets */
     struct capture *also; /* A second capture that gets its output, or NULL. */
-    int is_echoed;        /* Its output goes to the worker's. */
+    int is_echoed;        /* Its output is copied to the worker's output. */
     /* How many of its runs must not be echoed. While it has any, nothing is. */
     int n_unechoed;
     /* Such a run has ended, and nothing is echoed until another run begins. */

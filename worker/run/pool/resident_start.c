@@ -144,7 +144,8 @@ static void resident_init(struct resident *r)
              (uintmax_t)++home->n_started);
 }
 
-/* Gives it a mark and a cgroup. -1: fault says why not. */
+/* Gives the process a mark and a cgroup. After -1, `fault` says why it
+ * cannot. */
 static int resident_prepare(struct resident *r)
 {
     struct stint_err err = {STINT_OK, ""};
@@ -155,7 +156,7 @@ static int resident_prepare(struct resident *r)
     return -1;
 }
 
-/* There is no process. Returns -1. */
+/* Cleans up after no process could be started. Returns -1. */
 static int resident_forgo(struct resident *r, const char *step, const char *why)
 {
     if (r->fault[0] == '\0')
@@ -248,7 +249,7 @@ int resident_adopt(struct resident *r, const struct resident *template,
     if (!is_fork_of(template, pid))
         return resident_forgo(r, "fork", why);
     r->kid.pid = pid;
-    setpgid(pid, pid); /* it may not have come to that yet */
+    setpgid(pid, pid); /* The fork may not have done this itself yet. */
     orphan_mark_give(pid, r->kid.mark);
     resident_open(r);
     if (r->kid.cgroup.procs_fd >= 0 &&

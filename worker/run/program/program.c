@@ -49,32 +49,36 @@
 #include "text/buf.h"
 #include "time/clock.h"
 
-#define READ_BYTES  65536 /* at once; as much as a pipe holds */
-#define DRAIN_READS 32    /* of what is left at the end */
-#define STDIN_FIRST 4096  /* an empty pipe always takes a page */
+/* The bytes of one read, which is as much as a pipe holds. */
+#define READ_BYTES  65536
+#define DRAIN_READS 32   /* the most reads of what is left at the end */
+#define STDIN_FIRST 4096 /* an empty pipe always takes a page */
 
 struct slot;
 
 struct pipe {
     struct slot *slot;
     struct event event;
-    int fd; /* our end, -1: closed */
+    int fd; /* our end, or -1 if it is closed */
 };
 
 struct slot {
-    struct kid kid;           /* first */
-    struct slot *next, *prev; /* running */
+    struct kid kid;           /* It must be the first member. */
+    struct slot *next, *prev; /* in the list of running slots */
     struct programs *programs;
     struct run *run;
-    int status; /* since on_exit, as usage; -1: unknown */
+    /* This and `usage` are set at on_exit. -1 means that it is not known. */
+    int status;
     struct rusage usage;
-    int64_t timeout_ms, kill_ms; /* when; INT64_MAX: never */
-    enum run_outcome ending;     /* RUN_COMPLETED: nobody ended it */
+    /* These are deadlines. INT64_MAX means never. */
+    int64_t timeout_ms, kill_ms;
+    enum run_outcome ending; /* RUN_COMPLETED unless it was cancelled */
     struct pipe pipes[N_PIPES];
-    size_t written; /* of stdin */
-    int stdin_fd;   /* the child's end of stdin, to see whether it was read;
-                       -1: that does not matter */
-    int has_read;   /* it was */
+    size_t written; /* bytes written to stdin */
+    /* The child's end of stdin, kept to see whether the child has read it. It
+     * is -1 if that does not matter. */
+    int stdin_fd;
+    int has_read; /* The child has read its stdin. */
     struct capture capture;
     struct echo_line lines[PIPE_ERR + 1];
     int is_unrun; /* see run_result */
@@ -85,7 +89,7 @@ struct slot {
 };
 
 struct programs {
-    struct executor executor; /* first */
+    struct executor executor; /* It must be the first member. */
     struct executor_options o;
     char *worker;
     char **env; /* for the children */
@@ -143,9 +147,9 @@ static int stdin_begin(struct slot *s)
     return p->fd < 0 ? 0 : fd_unblock(p->fd);
 }
 
-/* If results of its parents are missing, stdin says so: then it matters
- * whether the child reads it. One that does not only wanted to run after its
- * parents. */
+/* If results of the task's parents are missing, stdin says so, and then it
+ * matters whether the child reads it. A child that does not read it only wanted
+ * to run after its parents. */
 static void stdin_watch(struct slot *s, const struct child *c)
 {
     if (json_is_string(s->run->parents))
@@ -178,7 +182,8 @@ static void answers_read(struct slot *s, const char *data, size_t len)
         collection_read(s->run->collection, data, len);
 }
 
-/* One bounded read. 0: nothing more for now, or the end. */
+/* Does one bounded read. Returns 0 if there is nothing more for now, or at the
+ * end. */
 static int pipe_read(struct slot *s, int which)
 {
     struct pipe *p = &s->pipes[which];
@@ -265,7 +270,8 @@ static void oom_tell(struct slot *s)
              "killed by the memory limit of its cgroup", old);
 }
 
-/* It read that results of its parents are missing, and still exited with 0. */
+/* Fails a run that has read that results of its parents are missing, and has
+ * still exited with 0. */
 static void blind_tell(struct slot *s, struct run_result *r)
 {
     *r = (struct run_result){.outcome = RUN_FAILED};
@@ -349,7 +355,8 @@ static void slot_on_exit(struct kid *kid)
     pipe_close(&s->pipes[PIPE_IN]);
     stdin_judge(s);
     if (s->run->collection)
-        answers_read(s, "\n", 1); /* the last line needs none */
+        /* The last line need not end with a line feed. */
+        answers_read(s, "\n", 1);
     if (s->steps.rest.len > 0)
         capture_add(&s->capture, PIPE_RESULT, s->steps.rest.data,
                     s->steps.rest.len);
@@ -401,7 +408,8 @@ static void events_add(struct slot *s)
     }
 }
 
-/* Has the task caused this error of execve, or of the search for its program? */
+/* Returns 1 if the task has caused this error of execve, or of the search for
+ * its program. */
 static int is_fault_of_task(const struct slot *s, int error)
 {
     int is_shortage = error == ENOMEM || error == EAGAIN || error == EMFILE ||
@@ -420,8 +428,9 @@ static const char *start_fault(int error)
                           : strerror(error);
 }
 
-/* Notes errno as why the program did not start. step: as of child_start. The
- * error of an unrun task goes to others, so it has none of the task's values. */
+/* Notes errno as the reason why the program did not start. `step` comes from
+ * child_start. The error of an unrun task is shown to others, so it has none of
+ * the task's values. */
 static int start_fail(struct slot *s, const char *name, const char *step)
 {
     const struct program *program = s->run->how;
@@ -434,7 +443,8 @@ static int start_fail(struct slot *s, const char *name, const char *step)
     return -1;
 }
 
-/* Makes argv, environment and path of the program. -1: slot->error is set. */
+/* Makes the argv, environment and path of the program. After -1, s->error says
+ * why it cannot. */
 static int child_fill(struct slot *s, char ***argv, char ***env, char **path)
 {
     const struct program *program = s->run->how;
@@ -453,7 +463,7 @@ static int child_fill(struct slot *s, char ***argv, char ***env, char **path)
     return *env ? 0 : start_fail(s, (*argv)[0], NULL);
 }
 
-/* -1: there is no child, and slot->error is set. */
+/* Starts the child. After -1 there is no child, and s->error says why. */
 static int slot_start(struct slot *s, struct child *c)
 {
     const char *step = NULL;
@@ -533,7 +543,8 @@ static int is_running(const struct slot *s)
     return children_has(s->programs->o.children, &s->kid);
 }
 
-/* SIGTERM now and SIGKILL after the grace, or SIGKILL now. */
+/* Sends SIGTERM now and SIGKILL after the grace period, or with at_once SIGKILL
+ * now. */
 static void slot_end(struct slot *s, enum run_outcome why, int64_t now_ms,
                      int at_once)
 {
