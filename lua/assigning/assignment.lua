@@ -131,47 +131,50 @@ end
 function assignment.take_simple(a, due, from)
     local w, ids, texts, scores, tasks = a.w, due.ids, due.states, due.scores, due.tasks
     local states, reply, expired = a.states, a.reply, a.expired
-    local status, held, start = 'ASSIGNED', a.assigned, '0'
-    if a.taken < a.n_run then
+    local starts, status, held, start = a.taken < a.n_run, 'ASSIGNED', a.assigned, '0'
+    if starts then
         status, held, start = 'RUNNING', a.running, a.now_text
     end
-    local last = math.min(#ids, from - 1 - a.taken + (held == a.running and a.n_run or a.n_wanted))
+    local last = math.min(#ids, from - 1 - a.taken + (starts and a.n_run or a.n_wanted))
     local i, n_held, n_states, n_reply = from, #held, #states, #reply
     local text, score, batch, rules, due_at, tail, stop_time, line, record
-    local tally, event, expiry
+    local tally, prefix, tally_rules, event, expiry
     -- Neighbours often have the same record or the same function, and then share the work on it.
-    local first = from -- the first of the tasks that share both
+    -- From the index `first` on, the tasks have the same tally and due time.
+    local first, first_tally, first_due = from, nil, nil
     while i <= last do
-        local id, task = ids[i], tasks[i]
+        local id, task, its_text = ids[i], tasks[i], texts[i]
         if not task or expired[id] then
             break
         end
         -- A member of a batch may have no record. Its payload then ends with "batch":"NAME"}.
-        local its_batch = not texts[i] and byte(task, -2) == QUOTE and payloads.batch_of(task)
-        local is_new = texts[i] ~= text or not text and (scores[i] ~= score or its_batch ~= batch)
-        if is_new or find(task, tally.prefix, 1, true) ~= 1 then
-            if i > first and held == a.running then
-                measures.tally(tally, due_at, a.now, i - first)
+        local its_batch = not its_text and byte(task, -2) == QUOTE and payloads.batch_of(task)
+        if its_text ~= text or not text and (scores[i] ~= score or its_batch ~= batch) then
+            text, score, batch = its_text, scores[i], its_batch
+            local under, running
+            rules, due_at, tail, stop_time, line, under, running =
+                simple.read_queued(text, score, batch)
+            if not rules or stop_time and stop_time + 0 < a.now
+                or line and under ~= limits.settings_of(w, line) then
+                break
             end
-            first = i
-            if is_new then
-                text, score, batch = texts[i], scores[i], its_batch
-                local under, running
-                rules, due_at, tail, stop_time, line, under, running =
-                    simple.read_queued(text, score, batch)
-                if not rules or stop_time and stop_time + 0 < a.now
-                    or line and under ~= limits.settings_of(w, line) then
-                    break
-                end
-                tail = running and held == a.running and running or tail
-                record = status .. a.holder .. due_at .. ' ' .. start .. ' 0' .. tail
-                expiry = stop_time and held == a.running and list(w, 'ZREM', a.base .. keys.EXPIRY)
-            end
+            tail = starts and running or tail
+            record = status .. a.holder .. due_at .. ' ' .. start .. ' 0' .. tail
+            expiry = stop_time and starts and list(w, 'ZREM', a.base .. keys.EXPIRY)
+        end
+        if rules ~= tally_rules or find(task, prefix, 1, true) ~= 1 then
             tally = task ~= damage.LOST and assignment.tally_for(a, task, rules)
             if not tally or a.breakers and a.breakers[tally.fn] then
                 break
             end
+            prefix, tally_rules = tally.prefix, rules
             event = w.events ~= false and events.id_list(w, status, a.worker, a.fence, tally.fn)
+        end
+        if tally ~= first_tally or due_at ~= first_due then
+            if i > first and starts then
+                measures.tally(first_tally, first_due, a.now, i - first)
+            end
+            first, first_tally, first_due = i, tally, due_at
         end
         held[n_held + 1] = id
         states[n_states + 1], states[n_states + 2] = id, record
@@ -183,7 +186,7 @@ function assignment.take_simple(a, due, from)
         if line then
             limits.charge(w, line)
             last = w.is_spent and 0 or last
-            if held == a.running then
+            if starts then
                 limits.count_start(w, id, line, a.fence, a.now)
             end
         end
@@ -191,8 +194,8 @@ function assignment.take_simple(a, due, from)
             event[#event + 1] = id
         end
     end
-    if i > first and held == a.running then
-        measures.tally(tally, due_at, a.now, i - first)
+    if i > first and starts then
+        measures.tally(first_tally, first_due, a.now, i - first)
     end
     a.taken = a.taken + i - from
     return i

@@ -34,12 +34,12 @@ local function around_key(text)
     return sub(text, 1, at - 1), match(text, '^%S*(.*)$', at)
 end
 
--- If `text` consists of `before`, a unique key and `after`, this returns the key. Otherwise it
--- returns a false value.
+-- If `text` consists of `before`, a unique key that needs no encoding, and `after`, this returns
+-- the key. Otherwise it returns a false value.
 local function key_between(text, before, after)
-    local key = text and find(text, before, 1, true) == 1
+    local key = find(text, before, 1, true) == 1
         and (after == '' or sub(text, -#after) == after) and sub(text, #before + 1, -#after - 1)
-    return key ~= '' and key and not find(key, ' ', 1, true) and key
+    return key and is_plain_unique(key) and key
 end
 
 -- queueing/validate.lua calls this when it has found the task with the index `from` valid, and
@@ -73,7 +73,7 @@ function alike.validate(q, from)
             break
         elseif before then
             local key = key_between(argv[at + 4], before, after)
-            if not key or not is_plain_unique(key) then
+            if not key then
                 break
             end
             q.unique_keys[last + 1] = key
@@ -114,13 +114,15 @@ function alike.store(q, out, from, row, set, record, event)
     if q.unique_keys[from] then
         before, after = around_key(record)
     end
-    for i = from + 1, out.alike_until do
+    local last, last_id = out.alike_until, row.id
+    for i = from + 1, last do
         local id = ids[i]
-        if existing[i] or has_children[i] or not IN_BYTES or id < row.id
+        if existing[i] or has_children[i] or not IN_BYTES or id < last_id
             or fn and q.argv[6 * i + request.FUNCTION] ~= fn then
-            return i - 1
+            last = i - 1
+            break
         end
-        row.id = id
+        last_id = id
         tasks[n_tasks + 1], tasks[n_tasks + 2] = id, new_tasks[i]
         set[n_set + 1], set[n_set + 2] = score, id
         n_tasks, n_set = n_tasks + 2, n_set + 2
@@ -134,7 +136,8 @@ function alike.store(q, out, from, row, set, record, event)
             event[#event + 1] = id
         end
     end
-    return out.alike_until
+    row.id = last_id
+    return last
 end
 
 return alike

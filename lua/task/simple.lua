@@ -14,7 +14,7 @@ local records = require 'base.records'
 local parse_rules = require('task.rules').parse
 local PERIOD = require('task.series').PERIOD
 
-local find, match, sub = string.find, string.match, string.sub
+local find, match, min, sub = string.find, string.match, math.min, string.sub
 
 -- The count that the record gets when its run ends, for each status.
 local COUNTED = {COMPLETED = ' run=1', FAILED = ' failed=1', TIMEOUT = ' failed=1', STOPPED = ''}
@@ -77,9 +77,10 @@ local function read_pairs(text, from)
     if not key_at then
         return rules_of(sub(text, at)), at, has_start_time, stop_time
     end
-    local after = find(text, ' ', last, true) or #text + 1
-    return rules_of(sub(text, at, key_at - 1) .. sub(text, after)), at, has_start_time, stop_time,
-        sub(text, last + 1, after - 1)
+    local after = find(text, ' ', last, true)
+    local shared = key_at > at and sub(text, at, key_at - 1) or ''
+    return rules_of(after and shared .. sub(text, after) or shared), at, has_start_time, stop_time,
+        sub(text, last + 1, after and after - 1)
 end
 
 -- Reads " limits=LINE slot=TIME" at text[at]. Returns LINE, the position of the slot, and that of
@@ -156,7 +157,7 @@ function simple.ended(text, from, status, now, stop)
     end
     local head = sub(text, #'RUNNING ', has_start_time and from - 1 or after_due - 1)
     -- With a start_time, the record says when a next run would be due: see judge_success.
-    local due = has_start_time and num(math.min(start + 0, now) + PERIOD) or ''
+    local due = has_start_time and num(min(start + 0, now) + PERIOD) or ''
     at = at + rules.n_before_count
     return status .. head .. due .. ' ' .. start .. ' ' .. stop .. sub(text, after_head, at - 1)
         .. COUNTED[status] .. sub(text, at, cut and cut - 1 or -1), rules, start, unique_key, line

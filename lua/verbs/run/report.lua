@@ -205,7 +205,8 @@ local function end_simple(c, from)
     local w, argv, texts, seen, reply = c.w, c.argv, c.records, c.seen, c.reply
     local states, running, finished, ticket = c.states, c.running, c.finished, c.ticket
     local i, n_states, n_running, n_finished = from, #states, #running, #finished
-    local text, word, result, status, record, rules, start, unique_key, line, kept_until, event
+    local text, word, result, status, record, rules, start, unique_key, line, event
+    local kept_until, has_children, drops_key
     -- Neighbours often have the same record or the same result, and then share the work on it.
     -- From the index `first` on, the tasks have the same result, rules and start.
     local first, first_result, first_rules, first_start = from, nil, nil, nil
@@ -239,6 +240,7 @@ local function end_simple(c, from)
                 end
                 first, first_result, first_rules, first_start = i, result, rules, start
                 kept_until = num(c.now + (rules.result_ttl or DAY))
+                has_children, drops_key = rules.has_children, not rules.unique_for
             end
             event = w.events ~= false and events.id_list(w, status, c.worker, match(ticket, '^%d+'),
                                                          result.fn ~= measures.OTHER and result.fn)
@@ -255,15 +257,15 @@ local function end_simple(c, from)
         if event then
             event[#event + 1] = id
         end
-        if unique_key and not rules.unique_for then
-            c.unique = c.unique or {keys = {}, ids = {}}
-            local n = #c.unique.ids + 1
-            c.unique.keys[n], c.unique.ids[n] = unique_key, id
+        if unique_key and drops_key then
+            local dropped = c.unique or {keys = {}, ids = {}, n = 0}
+            local n = dropped.n + 1
+            c.unique, dropped.n, dropped.keys[n], dropped.ids[n] = dropped, n, unique_key, id
         end
         if line then
             limits.give_back(w, id, line)
         end
-        if rules.has_children then -- The flush tells them.
+        if has_children then -- The flush tells them.
             w.ended[#w.ended + 1], w.must_settle = {id, status}, true
         end
     end
