@@ -53,7 +53,7 @@ static void words_offer(struct word_nearest *near, const char *words)
 /* The names that one place of a request takes, with blanks between them. */
 struct place {
     const char *names;
-    const char *unknown, *belongs; /* what is said of a name */
+    const char *unknown, *belongs; /* what the error says of a wrong name */
 };
 
 static void name_look(json_t *errors, const char *name, struct place own,

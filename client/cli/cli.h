@@ -24,7 +24,7 @@ enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2, EXIT_REDIS = 3 };
 
 struct option_row;
 
-/* Receives the options of a command; for completions. */
+/* Receives each option of a command, to make completions for shells. */
 struct option_visit {
     void (*option)(const struct option_row *row, void *arg);
     void *arg;
@@ -36,8 +36,9 @@ struct command {
     const char *help; /* one line */
     /* The text of --help, without the common options. Completions are made from
      * it, too. If the first word after the command's name is like a|b, they
-     * offer a and b. "  --name VALUE" begins an option, for which they offer
-     * files if VALUE is FILE, and the choices if it is like a|b. */
+     * offer a and b. A line that begins with "--name VALUE" describes an
+     * option. For its value, completions offer files if VALUE is FILE, and the
+     * choices if it is like a|b. */
     const char *usage;
     /* NULL for a normal run. Otherwise options_parse calls it for each option,
      * and the command ends with EXIT_DONE. */
@@ -107,9 +108,9 @@ void words_free(struct words *w);
 /* Adds copies of "a", "b" and "c" for the words "a,b" and "c". */
 void words_split(const struct words *given, struct words *copies);
 void words_free_copies(struct words *copies);
-/* Returns the length of the first item of a list, whose items have characters
- * of `between` between them. The key of a limit may have these, too, so it ends
- * only where the name of another limit follows. */
+/* Returns the length of the first item of a list. Any character of `between`
+ * separates two items. The key of a limit may contain these characters, so with
+ * is_limit an item ends only where the name of another limit follows. */
 size_t item_len(const char *list, const char *between, bool is_limit);
 
 enum option_kind {
@@ -118,7 +119,7 @@ enum option_kind {
     OPTION_FILTER, /* const char *; a second value is refused */
     OPTION_NUMBER, /* double, finite */
     OPTION_COUNT,  /* int64_t */
-    OPTION_TIME,   /* const char *; gives the command --timezone */
+    OPTION_TIME,   /* const char *; the command then also takes --timezone */
     OPTION_WORDS,  /* struct words: may be given again */
     /* const char * with all values between commas; a command may have two such
      * options */
@@ -151,8 +152,9 @@ struct common {
     struct words words; /* the arguments that are no options */
 };
 
-/* Parses the arguments. Returns -1 to go on, and otherwise the exit status: 0
- * after --help or c->visit, and 2 after a message about a wrong option. */
+/* Parses the arguments. Returns -1 if the command is to go on. Otherwise it
+ * returns the exit status: 0 after --help or c->visit, and 2 after a message
+ * about a wrong option. */
 int options_parse(const struct command *c, const struct option_row *rows,
                   size_t n_rows, struct common *common, int argc, char **argv);
 /* These read a decimal number. The whole text must be one, without blanks. */
@@ -182,7 +184,7 @@ int error_print(const struct stint_err *err);
 void usage_print(const struct command *c, FILE *to);
 /* The part of --help that is the same for every command. */
 extern const char common_usage[];
-/* calloc that ends the program when there is no memory. */
+/* These allocate memory, and end the program if there is none. */
 void *memory_new(size_t n, size_t size);
 void *memory_grow(void *old, size_t n, size_t size);
 char *text_copy(const char *text, size_t len);
@@ -190,8 +192,8 @@ char *text_copy(const char *text, size_t len);
 /* Writes a duration such as "250 ms", "12.3 s", "3 min 5 s" or "13 d 4 h". */
 const char *age_text(int64_t ms, char text[TIME_TEXT_LEN]);
 
-/* The next character of a text as a terminal gets it. What is not UTF-8 or
- * could control the terminal is escaped. */
+/* The next character of a text, as it is sent to a terminal. Bytes that are not
+ * UTF-8 or could control the terminal are escaped. */
 struct text_piece {
     char text[12];
     size_t columns;

@@ -132,7 +132,7 @@ static int help_run(int argc, char **argv)
     return EXIT_DONE;
 }
 
-/* Returns how many words a common option takes; 0: it is another option. */
+/* Returns how many words a common option takes, or 0 for any other option. */
 static int common_width(const char *word)
 {
     static const char *const valued[] = {"--url", "--namespace", "--color"};
@@ -146,8 +146,8 @@ static int common_width(const char *word)
     return 0;
 }
 
-/* Turns `stint --url URL list` into `stint list --url URL`. False: there is no
- * command. */
+/* Turns `stint --url URL list` into `stint list --url URL`. Returns false if
+ * there is no command. */
 static bool command_to_front(int argc, char **argv)
 {
     int at = 1, width;
@@ -204,8 +204,8 @@ int main(int argc, char **argv)
 {
     struct sigaction ignore = {.sa_handler = SIG_IGN};
     sigaction(SIGPIPE, &ignore, NULL);
-    setlocale(LC_CTYPE,
-              "C.UTF-8"); /* for safe_text.c; where there is none, "C" */
+    /* safe_text.c needs this. Without that locale, "C" stays. */
+    setlocale(LC_CTYPE, "C.UTF-8");
     setvbuf(stderr, NULL, _IOLBF, 0);
     launcher_watch();
     int status = command_run(argc, argv);

@@ -33,7 +33,8 @@ static int text_is_label(const char *s, size_t len)
     return len >= 1 && len <= STINT_NAME_LEN;
 }
 
-/* W3C Trace Context, version 00: lower case, and no id is all zeros. */
+/* Returns 1 for a W3C Trace Context of version 00. It must be in lower case,
+ * and neither of its ids may be all zeros. */
 static int text_is_trace(const char *s, size_t len)
 {
     static const char shape[] =
@@ -47,7 +48,7 @@ static int text_is_trace(const char *s, size_t len)
     return strspn(s + 3, "0") < 32 && strspn(s + 36, "0") < 16;
 }
 
-/* PART/ID@LIFE[.CALL]. A part is a group, or GROUP~NUMBER. */
+/* Returns 1 for PART/ID@LIFE[.CALL]. A part is a group, or GROUP~NUMBER. */
 static int text_is_caller(const char *s, size_t len)
 {
     static const char digits[] = "0123456789";
@@ -147,7 +148,8 @@ static int time_parse(const json_t *v, struct task_time *t)
     return time_text_read(json_string_value(v), &t->ms, &t->relative);
 }
 
-/* A number such as 20261225 is not meant as a day in 1970. Others may be:
+/* Reads a time. It refuses a number that spells a date, such as 20261225, which
+ * is hardly meant as a day in 1970. Other small numbers are accepted, because
  * programs pass 0 or 1 for "at once". */
 static int time_read(const json_t *v, struct task_time *t)
 {
@@ -271,7 +273,7 @@ static int durability_read(const json_t *v, struct durability *d)
                             json_is_string(v) ? json_string_value(v) : level);
 }
 
-/* why: what a parser has to say, perhaps. */
+/* Reads one option. A parser may put its own error into `why`. */
 static int field_read(struct task_fields *f, const struct field *d, json_t *v,
                       struct stint_err *why)
 {
@@ -322,7 +324,8 @@ static int field_is_over(const struct field *d, const json_t *v)
     }
 }
 
-/* The limit, the sentence of the table, or what the parser has to say. */
+/* Adds the error for an option. It names the bound, or is the sentence of the
+ * table or the parser's error. */
 static void field_refuse(const struct field *d, const json_t *v,
                          const struct stint_err *why,
                          struct stint_errors *errors)
@@ -467,8 +470,9 @@ int task_fields_read(struct task_fields *f, json_t *object,
 
 /* ---- From options ------------------------------------------------------- */
 
-/* What JSON cannot hold (NaN, bytes that are not UTF-8) goes in as null, and
- * is refused with the others; only errno tells it from a lack of memory. */
+/* A value that JSON cannot hold (NaN, or bytes that are not UTF-8) becomes
+ * null, and is refused with the other faults. Only errno tells that case from a
+ * lack of memory. */
 static int put(json_t *object, const char *name, json_t *v)
 {
     if (v == NULL && errno == ENOMEM)
@@ -529,7 +533,8 @@ static int put_timeout(json_t *object, const char *name, double d, double usual)
                : put_number(object, name, d, usual);
 }
 
-/* A member that is as STINT_TASK_OPTIONS_INIT has it is not given. */
+/* A member that still has its value from STINT_TASK_OPTIONS_INIT counts as not
+ * given. */
 static int put_member(json_t *object, const struct field *d,
                       const struct stint_task_options *o,
                       struct stint_errors *errors)
@@ -563,7 +568,7 @@ static int put_member(json_t *object, const struct field *d,
 json_t *task_fields_from_options(const struct stint_task_options *o,
                                  struct stint_errors *errors)
 {
-    errno = 0; /* for put */
+    errno = 0; /* put reads it. */
     json_t *object = json_object();
     for (size_t i = 0; object != NULL && i < FIELDS_N; i++)
         if (put_member(object, &option_table[i], o, errors)) {

@@ -15,7 +15,7 @@ size_t word_distance(const char *a, const char *b);
  * would mislead. */
 struct word_nearest {
     const char *word; /* borrowed */
-    char best[64];    /* "": none is near */
+    char best[64];    /* "" if no name is near */
     size_t distance;
 };
 /* `known` has `len` bytes, or ends earlier with a NUL. */

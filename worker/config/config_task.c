@@ -29,7 +29,7 @@ struct entry {
     struct config *config;
     struct task_type *type;
     char **argv;            /* owned until it is taken */
-    struct child_pool pool; /* its numbers */
+    struct child_pool pool; /* the numbers that the entry sets for its pool */
     int isolated;           /* isolation "process" */
     struct confine confine; /* owned until it is taken */
     int is_confined;
@@ -47,7 +47,7 @@ enum {
 
 struct entry_key {
     const char *name;
-    unsigned kinds; /* that may have it */
+    unsigned kinds; /* the kinds of entry that may have it */
     unsigned makes; /* the kind that it decides, or 0 */
     int (*read)(struct entry *e, const json_t *v, struct stint_err *err);
 };
@@ -81,7 +81,8 @@ static int read_module(struct entry *e, const json_t *v, struct stint_err *err)
     const char *path = json_string_value(v);
     if (path == NULL)
         return err_set(err, STINT_INVALID, "must be a path");
-    if (strchr(path, '/') != NULL) { /* else the system's libraries have it */
+    /* Without a slash, dlopen searches the system's libraries. */
+    if (strchr(path, '/') != NULL) {
         int fd = trusted_open(path, err);
         if (fd < 0)
             return -1;
@@ -326,7 +327,7 @@ static int argv_has_placeholder(char *const *argv)
     return 0;
 }
 
-/* Do the keys go together? */
+/* Checks that the keys of the entry go together. */
 static int entry_judge(const struct entry *e, const json_t *spec,
                        struct stint_err *err)
 {
@@ -366,7 +367,8 @@ static int entry_judge(const struct entry *e, const json_t *spec,
         return err_set(err, STINT_INVALID,
                        "keep_background does not go with "
                        "cgroup, which ends with its run");
-    /* Without CAP_SYS_RESOURCE orphans_keep cannot reach another user's. */
+    /* Without CAP_SYS_RESOURCE, orphans_keep cannot reach the processes of
+     * another user. */
     if (e->type->program.keeps_background && e->confine.user.text != NULL)
         return err_set(err, STINT_INVALID,
                        "keep_background does not go with "

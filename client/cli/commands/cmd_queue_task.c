@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* stint queue-task: one task from options. queue_file.c does the files. */
+/* stint queue-task: queues one task from the options. queue_file.c queues the
+ * tasks of a file. */
 #include "follow.h"
 #include "queue_file.h"
 #include "schedules.h"
@@ -50,11 +51,11 @@ const char cmd_queue_task_usage[] =
 
 /* ---- One task ---------------------------------------------------------- */
 
-/* Numbers stay text until all options are there: a wrong one must not end the
- * command before the library has looked for other faults. */
+/* Numbers stay text until all options are parsed. A wrong number must not end
+ * the command before the library has looked for other faults. */
 struct queue_options {
     struct stint_task_options task;
-    const char *numbers[FIELDS_N]; /* by the rows of option_table */
+    const char *numbers[FIELDS_N]; /* indexed like option_table */
     struct words lists[FIELDS_N];
     const char *file;
     int waits, replaces, dry_run;
@@ -83,22 +84,24 @@ static void *member_of(struct queue_options *q, const struct field *d)
     return (char *)&q->task + d->public_at;
 }
 
-/* Returns NAN for what is no number, which the library refuses by the option's
- * name. So it does for a number that is too small: the library might take that
- * for "not given". */
+/* Returns the number, or NAN if the text is no number. The library refuses NAN,
+ * and names the option. A number that is too small also becomes NAN, because
+ * the library might take it for "not given". */
 static double number_of(const struct field *d, const char *text)
 {
     double number;
     if (!number_parse(text, &number) || !(number >= d->min))
         return NAN;
-    /* The library takes the usual timeout for "not given", too. */
+    /* The library takes the default timeout for "not given", so change it a
+     * little. */
     double usual = no_options.task.timeout_s;
     return d->kind == FIELD_TIMEOUT && number >= usual && number <= usual
                ? usual + 0.0001
                : number;
 }
 
-/* The same with INT64_MIN. Above INT64_MAX is INT64_MAX: too much as well. */
+/* Does the same for a count, with INT64_MIN in place of NAN. A huge count
+ * becomes INT64_MAX, which the library refuses too. */
 static int64_t count_of(const struct field *d, const char *text)
 {
     double number = number_of(d, text);
@@ -118,7 +121,8 @@ static void number_set(void *to, const struct field *d, const char *text)
         *(int64_t *)to = n;
 }
 
-/* Takes out a text whose fault the library could not name as what it is. */
+/* Reports and unsets a text that is not UTF-8, or a mistyped time. The library
+ * could not name these faults well. */
 static void text_check(const char **text, const struct field *d,
                        struct stint_errors *errors)
 {
@@ -164,8 +168,9 @@ static char *list_write(const char *name, const struct words *words,
     return text;
 }
 
-/* Reads the times of spreadsheets. A --timezone that has served for them is not
- * passed on without a cronline, because the library would refuse it. */
+/* Converts times that are written as spreadsheets write them. If --timezone was
+ * needed for that and there is no cronline, it is unset, because the library
+ * would refuse it. */
 static void times_rewrite(struct queue_options *q, struct stint_errors *errors)
 {
     static const char *const names[] = {"start_time", "stop_time"};
@@ -297,7 +302,7 @@ static json_t *options_members(struct queue_options *q,
     return members;
 }
 
-/* --dry-run of one task, whose options are checked. */
+/* Prints one task for --dry-run. Its options have been checked. */
 static int task_show(struct queue_options *q)
 {
     struct stint_errors errors = {0};
@@ -320,13 +325,15 @@ static void answer_json(const stint_task *task, const char *durability,
     json_put(o, "id", json_of_text(stint_task_id(task)));
     json_put(o, "errors", errors_json(errors));
     queued_put(o, task, spooled);
-    if (durability && !spooled) /* that was asked for, and is reached */
+    /* The task has the durability that was asked for. */
+    if (durability && !spooled)
         json_put(o, "durability", json_of_text(durability));
     json_print(o);
 }
 
-/* The field that Redis refused, if err tells: an id that is there, or what a
- * task depends on ("depends_on: …", also behind the task's id). */
+/* Adds the field that Redis has refused to *errors, if err names one. That is
+ * an id that is taken, the durability, or a parent. The text "depends_on: …"
+ * may stand behind the task's id. */
 static void error_field(struct stint_errors *errors,
                         const struct stint_err *err)
 {
@@ -340,7 +347,7 @@ static void error_field(struct stint_errors *errors,
         field_fail(errors, "durability", err->text + 12);
 }
 
-/* Refused, or not possible at all. */
+/* Prints why the task was not queued, and returns the exit status. */
 static int task_refused(const struct common *common,
                         const struct stint_errors *errors,
                         const struct stint_err *err)
@@ -373,7 +380,8 @@ static int task_queue(const struct common *common, const stint_task *task,
                     stint_task_id(task), stint_task_duplicate(task));
         if (stint_task_declared(task))
             namesakes_warn(s, one, 1);
-        if (!rc && isatty(STDERR_FILENO)) /* scripts are spared the call */
+        /* Only a person gets this warning, so scripts save the call. */
+        if (!rc && isatty(STDERR_FILENO))
             unused_group_warn(s, stint_task_group(task), 1);
         if (waits_in)
             status = follow_result(s, common, waits_in, stint_task_id(task));
@@ -394,8 +402,8 @@ static int task_queue(const struct common *common, const stint_task *task,
     return status;
 }
 
-/* The caller's trace, if it is one: what is in the environment by chance must
- * not get a task refused. */
+/* Returns TRACEPARENT if it is a valid trace context, or else NULL. A stray
+ * value in the environment must not get the task refused. */
 static const char *trace_default(void)
 {
     const char *text = getenv("TRACEPARENT");
@@ -410,7 +418,7 @@ static const char *trace_default(void)
                : NULL;
 }
 
-/* "FIELD: why it cannot be declared". */
+/* Adds an error of the form "FIELD: why it cannot be declared" to *errors. */
 static void obstacle_field(struct stint_errors *errors,
                            const struct stint_err *err)
 {
@@ -423,7 +431,8 @@ static int task_run(const struct common *common, struct queue_options *q)
 {
     struct stint_err err = {0};
     struct stint_errors errors = {0};
-    if (!q->task.traceparent && !q->replaces) /* it would differ each time */
+    /* A trace would make each declaration differ. */
+    if (!q->task.traceparent && !q->replaces)
         q->task.traceparent = trace_default();
     const char *durability = q->task.durability;
     stint_task *task = options_task(q, &errors, &err);

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* stint queue-task --file: a file is read twice. First every task is checked,
- * and ids that are given are looked for in the file and in Redis; then, if all
- * is well, the tasks are queued: a chunk at a time, so that neither many tasks
- * nor large ones take much memory. Tasks that depend on others are queued in
- * one go, for the others may stand on any line: so these have a limit. */
+/* stint queue-task --file reads the file twice. The first pass checks every
+ * task, and looks for its id in the file and in Redis. If all is well, the
+ * second pass queues the tasks. It queues a chunk at a time, so that neither
+ * many tasks nor large ones take much memory.
+ *
+ * If some tasks depend on others, all are queued in one call, because a parent
+ * may stand on any line. The size of such a file is limited. */
 #include "queue_file.h"
 
 #include <errno.h>
@@ -22,15 +24,15 @@
 
 enum {
     CHUNK_TASKS = 10000,
-    CHUNK_MIB = 8, /* of lines; one more may be longer */
+    CHUNK_MIB = 8, /* A chunk ends with the line that reaches this size. */
     ASKED_AT_ONCE = 500,
     BAD_SHOWN = 20
 };
 
-/* An explicit id met before, by two hashes. */
+/* An id that the file has given, stored as two hashes. */
 struct seen {
     uint64_t a, b;
-    size_t line; /* 0: free */
+    size_t line; /* 0 if the entry is free */
 };
 
 /* An explicit id that Redis has to be asked about. */
@@ -42,18 +44,18 @@ struct asked {
 
 struct bulk {
     const struct common *common;
-    const char *name;  /* of the file, for messages */
+    const char *name;  /* the name of the file, for messages */
     const char *batch; /* of --batch, or NULL */
     bool replaces;     /* --replace */
     struct entries in;
     stint *s;     /* opened when first needed */
-    size_t lines; /* that hold a task */
-    size_t bytes; /* of these */
-    bool family;  /* some depend on others */
-    bool is_away; /* Redis: no more questions */
+    size_t lines; /* how many lines hold a task */
+    size_t bytes; /* the size of these lines */
+    bool family;  /* Some tasks depend on others. */
+    bool is_away; /* Redis is away, so it is not asked about ids. */
     bool has_warned_of_time;
     size_t bad, last_bad;
-    size_t spooled;    /* tasks */
+    size_t spooled;    /* tasks that are in the spool */
     size_t duplicates; /* tasks whose unique key was taken */
     struct seen *seen;
     size_t n_seen, seen_room; /* a power of two */
@@ -107,7 +109,8 @@ static uint64_t text_hash(uint64_t h, const char *text, uint64_t factor)
     return h;
 }
 
-/* The line where this id of this group was met before; 0: it is new. */
+/* Notes an id of a group. Returns the line on which it was met before, or 0 if
+ * it is new. */
 static size_t seen_add(struct bulk *b, const char *group, const char *id)
 {
     if (4 * (b->n_seen + 1) > 3 * b->seen_room)
@@ -135,7 +138,8 @@ static int bulk_open(struct bulk *b)
     return status;
 }
 
-/* Asks for all waiting ids of the group of the `first`. */
+/* Asks Redis about all waiting ids that have the same group as the one at index
+ * `first`. */
 static int group_ask(struct bulk *b, size_t first)
 {
     struct asked *rows = b->asked;
@@ -152,7 +156,8 @@ static int group_ask(struct bulk *b, size_t first)
     if (stint_ids_exist(b->s, rows[first].group, ids, n, exists, &err)) {
         if (!b->common->spool || error_status(err.code) != EXIT_REDIS)
             return error_print(&err);
-        memset(exists, 0, sizeof exists); /* the replay will find them */
+        /* The replay of the spool will find taken ids. */
+        memset(exists, 0, sizeof exists);
         b->is_away = true;
     }
     for (size_t i = 0; i < n; i++) {
@@ -174,8 +179,8 @@ static int ids_ask(struct bulk *b)
     return status;
 }
 
-/* Reports a wrong option. For a time that was typed, with quotes or without,
- * stint_time_check may know how to write it. */
+/* Reports a wrong option. For a time, whether text or number, stint_time_check
+ * may give a better hint. */
 static void line_bad_option(struct bulk *b, size_t len, const char *key,
                             const char *why)
 {
@@ -196,7 +201,8 @@ static void line_bad_option(struct bulk *b, size_t len, const char *key,
     json_decref(o);
 }
 
-/* A row of an export that begins with such a word is hardly meant as a task. */
+/* Warns of a row of an export that looks like a total, because that is hardly
+ * meant as a task. */
 static void total_warn(const struct bulk *b)
 {
     static const char *const words[] = {
@@ -265,8 +271,8 @@ static int id_check(struct bulk *b, const stint_task *task)
     return b->n_asked == ASKED_AT_ONCE ? ids_ask(b) : EXIT_DONE;
 }
 
-/* A task may stand on several lines: the place of a mistake is told as that in
- * the file. False: it is JSON. */
+/* Reports a syntax error with its line and column in the file, because a task
+ * may span several lines. Returns false if the entry is valid JSON. */
 static bool syntax_bad(struct bulk *b, size_t len, const char *text)
 {
     char told[200];
@@ -286,8 +292,10 @@ static bool syntax_bad(struct bulk *b, size_t len, const char *text)
     return true;
 }
 
-/* --batch goes into the text, so that numbers stay as they were written. If that
- * makes no task, the entry names a batch itself, is its callback, or is wrong. */
+/* Makes the entry's task. --batch is inserted into the text, so that numbers
+ * stay as they were written. If that gives no valid task, the entry is tried
+ * without it: it may name a batch itself, be the batch's callback, or be
+ * wrong. */
 static stint_task *entry_task(const struct bulk *b, size_t len,
                               struct stint_errors *errors,
                               struct stint_err *err)
@@ -303,7 +311,9 @@ static stint_task *entry_task(const struct bulk *b, size_t len,
             stint_task_from_json(with, n + len - at, errors, err);
         free(with);
         if (task || !errors->n || !strcmp(errors->at[0].field, "args"))
-            return task; /* args: it may be too big only with the batch */
+            /* An error in args may mean that the task is too big only with the
+             * batch. */
+            return task;
         *err = (struct stint_err){0};
     }
     return stint_task_from_json(text, len, errors, err);
@@ -311,7 +321,7 @@ static stint_task *entry_task(const struct bulk *b, size_t len,
 
 static stint_task *line_task(struct bulk *b, size_t len)
 {
-    struct stint_errors errors = b->in.errors; /* of a row of CSV */
+    struct stint_errors errors = b->in.errors; /* those of a row of CSV */
     struct stint_err err = {0};
     stint_task *task = errors.n ? NULL : entry_task(b, len, &errors, &err);
     if (task && b->replaces && stint_task_declare(task, &err)) {
@@ -329,7 +339,8 @@ static stint_task *line_task(struct bulk *b, size_t len)
     return NULL;
 }
 
-/* Tasks of which some depend on others are held all at once. */
+/* Refuses a file that has dependencies and is too large, because all its tasks
+ * would be in memory at once. */
 static int family_check(const struct bulk *b)
 {
     if (!b->family ||
@@ -342,7 +353,8 @@ static int family_check(const struct bulk *b)
     return EXIT_USAGE;
 }
 
-/* Is there a next line, or has the file ended as it should? */
+/* Reads the next entry, and sets *len to -1 at the end of the file. Returns the
+ * exit status, which is EXIT_USAGE if the file is broken. */
 static int line_next(struct bulk *b, ssize_t *len)
 {
     *len = entries_next(&b->in);
@@ -352,7 +364,7 @@ static int line_next(struct bulk *b, ssize_t *len)
     return EXIT_USAGE;
 }
 
-/* Pass 1: every line, nothing queued. */
+/* Pass 1 checks every line, and queues nothing. */
 static int file_check(struct bulk *b)
 {
     ssize_t len;
@@ -421,7 +433,8 @@ static void id_print(const struct bulk *b, const stint_task *task, int spooled)
 const char *depends_on_find(const struct stint_err *err)
 {
     static const char field[] = "depends_on";
-    const char *at = strstr(err->text, ": depends_on"); /* behind an id */
+    /* The field may stand behind an id. */
+    const char *at = strstr(err->text, ": depends_on");
     at = at ? at + 2 : err->text;
     if (strncmp(at, field, sizeof field - 1) ||
         (err->code != STINT_NOT_FOUND && err->code != STINT_INVALID))
@@ -430,7 +443,8 @@ const char *depends_on_find(const struct stint_err *err)
     return at + strspn(at, ": ");
 }
 
-/* What became of a chunk that was not queued as a whole. */
+/* Reports a chunk that was not queued completely, and returns the exit
+ * status. */
 static int chunk_failed(struct bulk *b, const struct stint_err *err,
                         size_t line)
 {
@@ -468,7 +482,8 @@ static int chunk_queue(struct bulk *b, stint_task *const *tasks,
         done = n;
     if (rc > 0)
         b->spooled += n;
-    /* Of a family the first ones queued are not the first ones here. */
+    /* With dependencies, parents are queued first. After a failure, `done` then
+     * does not tell which tasks are queued. */
     for (size_t i = 0; i < done && i < n && (rc >= 0 || !b->family); i++) {
         id_print(b, tasks[i], rc);
         b->duplicates += stint_task_duplicate(tasks[i]) != NULL;
@@ -489,7 +504,7 @@ struct chunk {
     stint_task **tasks;
     size_t *lines;
     size_t n, room;
-    size_t bytes, bytes_max; /* of lines */
+    size_t bytes, bytes_max; /* the size of its lines */
 };
 
 /* Reads lines until the chunk is full or the file has ended. */
@@ -517,7 +532,7 @@ static void chunk_empty(struct chunk *c)
     c->bytes = 0;
 }
 
-/* Pass 2: the same lines again. */
+/* Pass 2 reads the same lines again, and queues their tasks. */
 static int file_queue(struct bulk *b)
 {
     struct chunk c = {.room = b->family ? b->lines : CHUNK_TASKS,

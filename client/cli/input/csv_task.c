@@ -21,8 +21,8 @@ struct csv_column {
     char *name; /* The name as the file has it, or "". It is owned. */
     enum field_form form;
     enum { TO_TASK, TO_ARGS, TO_VARS } to;
-    size_t place;    /* in args */
-    const char *key; /* in the task or in vars; part of `own` */
+    size_t place;    /* the index in args */
+    const char *key; /* The key in the task or in vars. It points into `own`. */
     char *own;
     /* It is in an export, and other columns have the same name. */
     bool is_list;
@@ -329,7 +329,7 @@ static json_t *cell_value(const struct csv_column *col, const char *cell,
     case FORM_LIST:
         value = list_value(text, !strcmp(col->key, "limits"), doubt);
         break;
-    case FORM_KEY: /* 1 and 0 are keys */
+    case FORM_KEY: /* 1 and 0 are keys, not flags. */
         value = text[0] >= '0' && text[0] <= '9' ? json_string(text)
                                                  : flag_value(text);
         break;
@@ -398,7 +398,7 @@ static bool has_split_number(const struct csv *row)
     return false;
 }
 
-/* Says why a row may have a cell under no name. */
+/* Returns the likely reason why a row has a cell in a column without a name. */
 static const char *nameless_cause(const struct csv_head *h,
                                   const struct csv *row)
 {

@@ -67,17 +67,17 @@ static bool is_blank(int c)
 
 /* ---- JSON ---------------------------------------------------------------------- */
 
-/* Where in a value we are. */
+/* The position within a JSON value. */
 struct nesting {
     int depth;
     bool in_text, is_escaped;
-    bool is_new_line;    /* only blanks stood on it so far */
-    char last;           /* byte that is no blank */
-    char within[LEVELS]; /* { or [ */
+    bool is_new_line;    /* The line has had only blanks so far. */
+    char last;           /* the last byte that was no blank */
+    char within[LEVELS]; /* { or [ for each open level */
 };
 
-/* Does a line begin with an object that cannot be part of this one? Then the
- * closing brace of this one is missing. */
+/* Returns true if a line begins with an object that cannot be part of the
+ * present one. The present object then lacks its closing brace. */
 static bool is_next(const struct nesting *n, int c)
 {
     if (c != '{' || !n->is_new_line || !n->depth || n->in_text)
@@ -86,7 +86,7 @@ static bool is_next(const struct nesting *n, int c)
     return within == '{' ? n->last != ':' : n->last != '[' && n->last != ',';
 }
 
-/* False: no JSON goes on after this. */
+/* Takes one byte. Returns false if the text cannot go on as JSON. */
 static bool nesting_step(struct nesting *n, char c)
 {
     if (n->in_text) {
@@ -108,7 +108,8 @@ static bool nesting_step(struct nesting *n, char c)
     return true;
 }
 
-/* The rest of the line; in an array up to what stands between its elements. */
+/* Adds the rest of the line to the entry. In an array, it stops at a comma or a
+ * closing bracket. */
 static ssize_t line_take(struct entries *e, bool in_array)
 {
     int c;
@@ -124,7 +125,7 @@ static ssize_t line_take(struct entries *e, bool in_array)
     return 0;
 }
 
-/* A value, whose first byte is c, with what follows it on its last line. */
+/* Reads a value whose first byte is c, and the rest of its last line. */
 static ssize_t value_take(struct entries *e, int c)
 {
     struct nesting n;
@@ -132,7 +133,7 @@ static ssize_t value_take(struct entries *e, int c)
     n.depth = 0;
     n.in_text = n.is_escaped = n.is_new_line = false;
     n.last = 0;
-    if (c != '{' && c != '[') { /* no task begins so */
+    if (c != '{' && c != '[') { /* No task begins with this byte. */
         source_back(&e->in);
         return line_take(e, in_array);
     }
@@ -161,8 +162,9 @@ static int blanks_skip(struct entries *e)
     return c;
 }
 
-/* c is what follows the last element of the array. Returns the first byte of the
- * next one; -1: the array has ended, or e->fault. */
+/* c is the byte that follows the array's previous element. Returns the first
+ * byte of the next element. Returns -1 at the end of the array, or after it has
+ * set e->fault. */
 static int element_find(struct entries *e, int c)
 {
     if (e->count && c == ',')
@@ -215,7 +217,7 @@ static ssize_t row_read(struct entries *e, int c)
     return 0;
 }
 
-/* The next row that is not empty, as JSON. */
+/* Reads the next row that is not empty, and converts it to JSON. */
 static ssize_t csv_entry(struct entries *e)
 {
     int c;
@@ -235,8 +237,8 @@ static ssize_t csv_entry(struct entries *e)
     return -1;
 }
 
-/* Returns what suggests that an export is read in another way than it was meant,
- * or NULL. */
+/* Returns a warning if an export may not be read as it was meant, or else
+ * NULL. */
 static const char *doubt_find(const struct csv *head, bool is_told)
 {
     if (head->rival && !is_told)
@@ -254,8 +256,9 @@ static const char *doubt_find(const struct csv *head, bool is_told)
     return NULL;
 }
 
-/* The row of the columns' names, perhaps behind a line "sep=;", and then the
- * first entry. If a name is wrong, that row is an entry with errors. */
+/* Reads the row with the names of the columns, which may follow a line "sep=;".
+ * Then it reads the first entry. If a name is wrong, the row of names becomes
+ * an entry with errors. */
 static ssize_t csv_begin(struct entries *e, int c)
 {
     if (row_read(e, c) < 0)

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* The tasks of a file, read twice, of which only one is in memory. A file has
+/* Reads the tasks of a file, and keeps only one in memory at a time. The file
+ * can be read twice. It has one of these forms:
  *
  *     JSON objects: one a line, or each over several lines
  *     an array of such objects
  *     rows of CSV, see csv_task.h
  *
- * What is broken ends with its line, so that the next task is looked at, too. */
+ * A broken entry ends with its line, so that the tasks after it are checked,
+ * too. */
 #ifndef STINT_CLI_ENTRIES_H
 #define STINT_CLI_ENTRIES_H
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the commands that remove a flood, by the tasks at its front. */
+/* Finds the commands that remove a flood of tasks. It judges by the tasks at
+ * the front of the queue. */
 #include <stdio.h>
 #include <string.h>
 
@@ -14,7 +15,9 @@ enum {
 struct front {
     struct search q;
     size_t n_plain, n_called;
-    group_name group; /* of the caller of the last called task */
+    /* This and `id` name the caller of the last task that a workflow has
+     * called. */
+    group_name group;
     char id[STINT_ID_LEN + 1];
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The trouble of a group whose parts lie unevenly on the shards of a cluster.
- * It asks Redis nothing: reading the groups has brought the map up to date. */
+ * This look makes no call, because reading the groups has brought the map up to
+ * date. */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The trouble of a function whose tasks wait for the time of their retries. A
- * retry that is due waits for a worker, as any other task does. It only keeps an
- * alert from being resolved. */
+ * retry that is due waits for a worker, as any other task does. Such a retry
+ * only keeps an alert from being resolved. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,8 +13,9 @@
 #include "trouble.h"
 
 enum {
-    MANY = 20,       /* tasks of one function; the trouble fades at half */
-    SCAN_MAX = 1000, /* retries of a group */
+    /* So many tasks of one function are a trouble. It fades at half as many. */
+    MANY = 20,
+    SCAN_MAX = 1000, /* the most retries that it reads in a group */
     ROWS_MAX = 200,
     LINE_CAP = 301
 };
@@ -23,7 +24,7 @@ struct retries {
     struct search q;
     struct retried {
         char function[STINT_NAME_LEN + 1];
-        char id[STINT_ID_LEN + 1]; /* of one of them */
+        char id[STINT_ID_LEN + 1]; /* the id of one of its tasks */
         int64_t tasks;
     } rows[ROWS_MAX];
     size_t n;
@@ -47,7 +48,8 @@ static int task_count(const struct stint_status *t, void *arg)
     return 0;
 }
 
-/* The count has read no errors, so this reads that of one task. */
+/* Reports the trouble. The count has read no errors, so this reads the error of
+ * one task. */
 static void retried_tell(struct trouble_look *l, const char *group,
                          const struct retried *row, int is_cut, int with_due)
 {

@@ -7,11 +7,14 @@
 #include "trouble.h"
 
 enum {
-    SCAN_MAX = 10000,   /* tasks of a group that are searched for errors */
-    SCAN_ALL = 30000,   /* after so many, no further group is searched */
-    FUNCTIONS_MAX = 20, /* of a group that are told to be failing */
-    RISE = 10, /* how many times as many failed runs confirm a new error */
-    RELEASE_NEW_MS = 3600000 /* so long a release is blamed for new errors */
+    SCAN_MAX = 10000, /* tasks of a group that are searched for errors */
+    SCAN_ALL = 30000, /* After this many tasks, no further group is searched. */
+    /* The most failing functions that are reported for a group. */
+    FUNCTIONS_MAX = 20,
+    /* Failed runs must rise by this factor to confirm a new error. */
+    RISE = 10,
+    /* For this long, a release is blamed for new errors. */
+    RELEASE_NEW_MS = 3600000
 };
 
 struct releases {
@@ -46,14 +49,17 @@ int trouble_look_releases(struct trouble_look *l)
 struct failing {
     char function[STINT_NAME_LEN + 1], error[320], digest[16];
     int64_t failed, ended;
-    int has_retries, has_ended; /* some tasks with that error */
+    /* Some tasks with that error are being retried, or have ended. */
+    int has_retries, has_ended;
 };
 
 struct runs {
     const struct trouble_look *look;
-    int64_t failed_before, failed_since; /* the release, within the last hour */
+    /* Failed runs of the last hour, before and since the release. */
+    int64_t failed_before, failed_since;
     int64_t from_ms;
-    struct failing group, of_release; /* the group has the runs of the window */
+    /* `group` has the runs within the window. */
+    struct failing group, of_release;
     struct failing functions[FUNCTIONS_MAX];
     size_t n;
 };
@@ -156,8 +162,8 @@ int trouble_look_runs(struct trouble_look *l, const struct trouble_group *g)
         if (stint_failures(l->s, &o, failure_see, &r, NULL, l->err))
             return -1;
     }
-    struct failing whole = {.failed =
-                                0}; /* with the error of its worst function */
+    /* This gets the error of the group's worst function. */
+    struct failing whole = {.failed = 0};
     for (size_t i = 0; i < r.n; i++)
         if (!l->o.by_group)
             failing_tell(l, &r, g->name, &r.functions[i], searches);

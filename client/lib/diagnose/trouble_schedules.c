@@ -58,7 +58,8 @@ int trouble_look_schedules(struct trouble_look *l,
 
 /* ---- Declared schedules ---------------------------------------------------- */
 
-/* The schedules of one owner. A place has no group any more once it is checked. */
+/* The schedules of one owner. Once a schedule is checked, its entry in `groups`
+ * is NULL. */
 struct declared {
     const char *owner;
     size_t n;
@@ -68,7 +69,8 @@ struct declared {
     char text[]; /* the ids and groups point into it */
 };
 
-/* Checks all places that are in the same group as the place `first`. */
+/* Checks all schedules that are in the same group as the one at index
+ * `first`. */
 static int group_check(struct trouble_look *l, struct declared *d, size_t first)
 {
     const char *group = d->groups[first];

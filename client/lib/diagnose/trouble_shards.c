@@ -90,7 +90,8 @@ static void policy_judge(const struct shard *h)
             h, (struct trouble_facts){TROUBLE_EVICTION_ON, .detail = policy});
 }
 
-/* Returns the command that lets ended tasks give way, or NULL if they do. */
+/* Returns the command that turns on the early deletion of ended tasks, or NULL
+ * if that is on. */
 static const char *memory_command(const struct shard *h)
 {
     struct stint_memory setting = STINT_MEMORY_INIT;

@@ -230,8 +230,8 @@ static const char *word_of(const char *name, char word[static WORD_CAP])
     return word;
 }
 
-/* Returns the fact that `key` names, such as "group}". It is "" if it is unknown.
- * Sets *is_known to 0 then, and also for the number 0. */
+/* Returns the fact that `key` names, such as "group}", or "" if that fact is
+ * unknown. It sets *is_known to 0 for an unknown fact, and for the number 0. */
 static const char *fact_of(const struct trouble_facts *f, const char *key,
                            char buf[static WORD_CAP], int *is_known)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The troubles of tasks that are due and do not start. What only a person can
- * mend is a trouble at once. A wait that may end by itself is one when it is
- * long. */
+/* The troubles of tasks that are due and do not start. A cause that only a
+ * person can mend is a trouble at once. A wait that may end by itself becomes a
+ * trouble when it is long. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,7 +17,8 @@ enum reason { WORKER, FUNCTION, BREAKER, LIMIT, PARENT, REASONS };
 /* The late tasks of a group that wait for one thing. */
 struct wait {
     int64_t tasks, wait_ms;
-    char name[LIMIT_TEXT_CAP]; /* the function or key with most, or "" */
+    /* The function or key with the most tasks, or "". */
+    char name[LIMIT_TEXT_CAP];
     int64_t tasks_of_name;
 };
 
@@ -69,7 +70,7 @@ static struct trouble_facts facts_of(enum trouble_code code,
                                   .is_fading = g->stats.paused != 0};
 }
 
-/* Tells the trouble if the wait is long. */
+/* Reports the trouble if the wait is long. */
 static void wait_judge(struct trouble_look *l, struct trouble_facts f)
 {
     f.is_fading |= (double)f.time_ms < late_ms(l);
@@ -144,7 +145,8 @@ static void functions_judge(struct trouble_look *l,
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
     struct stint_err ignored = {0};
     struct keyed k = {.text = ""};
-    if (g->stats.unknown == 0) { /* they wait for a process of the function */
+    /* The tasks wait for a process of the function. */
+    if (g->stats.unknown == 0) {
         wait_judge(l, f);
         return;
     }
@@ -177,7 +179,8 @@ int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g)
     if (*f.name != '\0')
         trouble_tell(l, &f);
     wait_judge(l, facts_of(TROUBLE_LIMIT_CLOGGED, g, &waits[LIMIT]));
-    /* A parent that is due has a trouble of its own, so this must be asked for. */
+    /* A late parent has a trouble of its own, so this one is reported only on
+     * request. */
     if (l->o.with_parents)
         wait_judge(l, facts_of(TROUBLE_PARENTS_LATE, g, &waits[PARENT]));
     return 0;

@@ -11,9 +11,10 @@
 enum {
     CLOCK_OFF_MS = 2000,
     OUTBOX_MAX = 1000,
-    START_MS = 60000, /* so long a worker may load its tasks, or reconnect */
-    RUNS_LOST_MS = 900000, /* so long the loss of a run is a trouble */
-    DATA_LOST_MS = 3600000 /* so long a loss of data is a trouble */
+    /* How long a worker may take to load its tasks, or to reconnect. */
+    START_MS = 60000,
+    RUNS_LOST_MS = 900000, /* how long the loss of a run is a trouble */
+    DATA_LOST_MS = 3600000 /* how long a loss of data is a trouble */
 };
 
 struct fleet {

@@ -22,9 +22,9 @@ struct waiting {
 
 struct stranded {
     size_t n;
-    int may_be_more;          /* a group has more than are followed */
-    const char *first;        /* its id */
-    struct first_cause cause; /* of the first */
+    int may_be_more;   /* A group has more workflows than are followed. */
+    const char *first; /* the id of the first stranded workflow */
+    struct first_cause cause; /* why that one waits */
     char others[OTHERS_CAP];  /* GROUP/ID of as many others as fit */
 };
 

@@ -129,7 +129,7 @@ static int groups_read(struct trouble_look *l)
 
 static int name_compare(const void *a, const void *b)
 {
-    return strcmp(a, b); /* a group begins with its name */
+    return strcmp(a, b); /* The name is the first member of a group. */
 }
 
 struct trouble_group *trouble_group_find(const struct trouble_look *l,
@@ -142,7 +142,8 @@ struct trouble_group *trouble_group_find(const struct trouble_look *l,
                                       sizeof(*l->groups), name_compare);
 }
 
-/* Only a group with living tasks or with failed runs needs a closer look. */
+/* Only a group with unfinished tasks or with failed runs needs a closer
+ * look. */
 static int may_have_trouble(const struct stint_stats *t)
 {
     return t->queued + t->unknown + t->due_held + t->disabled + t->assigned +

@@ -33,8 +33,8 @@ static int64_t record_i64(const json_t *o, const char *key)
     return json_integer_value(json_object_get(o, key));
 }
 
-/* Joins names with commas; leaves out what is over a worker's limits. -1: out
- * of memory. */
+/* Joins names with commas, and leaves out those beyond a worker's limits.
+ * Returns -1 without memory. */
 static int names_join(struct buf *b, const json_t *names)
 {
     size_t i;
@@ -65,7 +65,7 @@ static int64_t record_troubles(const json_t *o, const char *texts[TROUBLES_MAX])
 
 /* ---- All workers ----------------------------------------------------------- */
 
-/* Where a worker's three elements begin. */
+/* Where a worker's three elements begin in a page. */
 struct worker_place {
     const struct redisReply *page;
     size_t at;
@@ -89,7 +89,7 @@ static void workers_close(struct workers *w)
     name_map_close(&w->seen);
 }
 
-/* -1: out of memory. */
+/* Returns -1 without memory. */
 static int workers_add(struct workers *w, const struct redisReply *page,
                        size_t at)
 {
@@ -103,7 +103,7 @@ static int workers_add(struct workers *w, const struct redisReply *page,
     return name_map_put(&w->seen, name, w);
 }
 
-/* Takes the page. -1: out of memory. */
+/* Adds the workers of a page, and takes the page. Returns -1 without memory. */
 static int workers_take(struct workers *w, struct redisReply *page)
 {
     struct redisReply **more =
@@ -142,11 +142,12 @@ static int workers_read(struct stint *s, struct workers *w,
 struct worker_row {
     const char *name; /* borrowed from the reply */
     int64_t lease_end_ms;
-    int64_t now_ms; /* then, by Redis's clock */
+    int64_t now_ms; /* Redis's time when it sent the page */
     json_t *record;
 };
 
-/* worker_close it. -1: out of memory. */
+/* Fills the row, which the caller closes with worker_close. Returns -1 without
+ * memory. */
 static int worker_read(struct worker_row *row, const struct worker_place *from,
                        struct stint_err *err)
 {
@@ -166,7 +167,8 @@ static void worker_close(struct worker_row *row)
     json_decref(row->record);
 }
 
-/* 1: fn wants no more; -1: out of memory. */
+/* Passes the worker to fn. Returns 1 if fn wants no more, and -1 without
+ * memory. */
 static int worker_show(const struct worker_row *row, stint_workers_fn fn,
                        void *arg, struct stint_err *err)
 {
@@ -246,10 +248,11 @@ struct commanding {
     stint_workers_fn fn;
     void *arg;
     struct workers workers;
-    size_t at; /* row to go on with */
+    size_t at; /* the next row */
     size_t told;
-    size_t perhaps; /* gone now, but an earlier try may have reached them */
-    int deaf;       /* fn wants no more */
+    /* Workers that are gone now, but which an earlier try may have reached. */
+    size_t perhaps;
+    int deaf; /* fn wants no more */
 };
 
 static int worker_fits(const struct worker_row *row,
@@ -288,7 +291,7 @@ static int command_pick(struct commanding *c, size_t *rows,
     return n;
 }
 
-/* Calls fn for a worker that got the command. -1: out of memory. */
+/* Calls fn for a worker that got the command. Returns -1 without memory. */
 static int command_tell(struct commanding *c, size_t at, struct stint_err *err)
 {
     struct worker_row row;
@@ -302,7 +305,8 @@ static int command_tell(struct commanding *c, size_t at, struct stint_err *err)
     return rc < 0 ? -1 : 0;
 }
 
-/* Sends the command to the next few workers; 0: there are no more. */
+/* Sends the command to the next chunk of workers. Returns 0 if there are no
+ * more. */
 static int command_step(struct commanding *c, struct stint_err *err)
 {
     size_t rows[CHUNK_TASKS_MAX], len;
@@ -324,7 +328,7 @@ static int command_step(struct commanding *c, struct stint_err *err)
     for (int i = 0; i < n; i++) {
         if (strcmp(reply_str(r, (size_t)i + 1, &len), "OK") != 0) {
             c->perhaps += is_repeated;
-            continue; /* it has gone since we looked */
+            continue; /* The worker has gone since we listed it. */
         }
         c->told++;
         if (rc > 0 && command_tell(c, rows[i], err))
@@ -409,7 +413,8 @@ static void stats_add(struct stint_stats *t, const struct redisReply *r)
     t->events = len > 0 ? reply_i64(r, STATS_REPLY_EVENTS) : -1;
 }
 
-/* *counted: see parts.h; NULL: it is not part 0. */
+/* Adds the counts of one part to *t. `counted` is NULL for all parts but part
+ * 0. It gets the result of parts_learn_counted. */
 static int stats_part(stint *s, const char *group, int part,
                       struct stint_stats *t, int *counted,
                       struct stint_err *err)
@@ -435,7 +440,7 @@ struct stats_teller {
     void *arg;
 };
 
-/* 1: fn wants no more. */
+/* Returns 1 if fn wants no more. */
 static int stats_group(stint *s, const char *group, void *arg,
                        struct stint_err *err)
 {
