@@ -45,6 +45,15 @@ int buf_add_str(struct buf *b, const char *s)
     return buf_add(b, s, strlen(s));
 }
 
+int buf_add_whole(struct buf *b, uint64_t n)
+{
+    char digits[20], *end = digits + sizeof(digits), *at = end;
+    do
+        *--at = (char)('0' + n % 10);
+    while ((n /= 10) > 0);
+    return buf_add(b, at, (size_t)(end - at));
+}
+
 int buf_printf(struct buf *b, const char *fmt, ...)
 {
     va_list ap;

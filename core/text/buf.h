@@ -6,6 +6,7 @@
 #define STINT_CORE_BUF_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 struct buf {
     char *data; /* NULL while nothing was added */
@@ -17,6 +18,7 @@ struct buf {
 void buf_init(struct buf *b, size_t max);
 int buf_add(struct buf *b, const void *data, size_t len);
 int buf_add_str(struct buf *b, const char *s);
+int buf_add_whole(struct buf *b, uint64_t n); /* sooner than buf_printf */
 int buf_printf(struct buf *b, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 void buf_clear(struct buf *b); /* keeps the memory */

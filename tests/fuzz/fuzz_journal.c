@@ -10,6 +10,7 @@
 #include "calls/calls.h"
 #include "run/frame.h"
 #include "task/journal.h"
+#include "text/json_plain.h"
 
 static void answer_look(char *answer)
 {
@@ -31,6 +32,23 @@ static void value_look(const struct step_ask *ask)
     json_decref(o);
 }
 
+/* A plain frame reads the same from its members as from its text. */
+static void plain_look(const char *text, int rc, const struct step_ask *ask)
+{
+    struct stint_err err = {0};
+    struct json_members plain;
+    struct step_ask same;
+    if (!json_plain_object(text, strlen(text), &plain))
+        return;
+    must(step_ask_read(&same, text, &plain, &err) == rc && same.n == ask->n);
+    must(rc < 0 ||
+         (same.op == ask->op && same.timeout_ms == ask->timeout_ms &&
+          same.value == ask->value && same.value_len == ask->value_len &&
+          strcmp(same.name, ask->name) == 0 &&
+          strcmp(same.detail, ask->detail) == 0));
+    free(same.children);
+}
+
 static void frame_look(const char *text)
 {
     struct stint_err err = {0};
@@ -40,7 +58,9 @@ static void frame_look(const char *text)
     if (frame == NULL)
         return;
     json_decref(frame);
-    if (step_ask_read(&ask, text, &err) < 0) {
+    int rc = step_ask_read(&ask, text, NULL, &err);
+    plain_look(text, rc, &ask);
+    if (rc < 0) {
         answer_look(step_error_write(&err));
         return;
     }

@@ -11,6 +11,7 @@
 #include "frame.h"
 #include "task/journal.h"
 #include "text/buf.h"
+#include "text/json_plain.h"
 #include "text/json_text.h"
 #include "text/utf8.h"
 
@@ -119,10 +120,24 @@ static int children_read(struct step_ask *ask, struct frame_text member,
     return rc;
 }
 
-int step_ask_read(struct step_ask *ask, const char *json, struct stint_err *err)
+/* Finds the members that a step may have. */
+static void members_find(struct frame_text all[N_MEMBERS], const char *json,
+                         const struct json_members *plain)
+{
+    if (plain == NULL)
+        frame_values(json, N_MEMBERS, keys, all);
+    for (int i = 0; plain != NULL && i < N_MEMBERS; i++) {
+        const struct json_member *m = json_member_find(plain, keys[i]);
+        all[i] = m != NULL ? (struct frame_text){m->value, m->value_len}
+                           : (struct frame_text){NULL, 0};
+    }
+}
+
+int step_ask_read(struct step_ask *ask, const char *json,
+                  const struct json_members *plain, struct stint_err *err)
 {
     struct frame_text all[N_MEMBERS];
-    frame_values(json, N_MEMBERS, keys, all);
+    members_find(all, json, plain);
     ask->children = NULL;
     ask->n = whole_read(all[N]);
     if (ask->n < 0)

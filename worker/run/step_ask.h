@@ -8,6 +8,8 @@
 #include <stdint.h>
 #include <stint/stint.h>
 
+struct json_members;
+
 #define STEP_DETAIL_LEN 140
 
 enum step_op {
@@ -40,10 +42,11 @@ struct step_ask {
     char *children; /* with blanks between; owned, or NULL */
 };
 
-/* Reads a frame that is a valid JSON object. After success, free ask->children.
+/* Reads a frame that is a valid JSON object. `plain` has its members if the
+ * caller has found them already, or is NULL. After success, free ask->children.
  * ask->n is set after an error, too. Errors: INVALID, TOO_BIG, NOMEM. */
 int step_ask_read(struct step_ask *ask, const char *json,
-                  struct stint_err *err);
+                  const struct json_members *plain, struct stint_err *err);
 
 /* Returns the answer to a refused call, a JSON object that the caller frees. */
 char *step_refusal_write(const char *code, const char *text);

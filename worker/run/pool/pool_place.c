@@ -562,7 +562,7 @@ int place_on_text(struct resident *r, const char *json, size_t len)
     const struct json_member *draft = json_member_find(&all, "draft");
     e->is_heard |= !is_done;
     if (!is_done)
-        pool_run_on_step(e, NULL, json);
+        pool_run_take_step(e, json, &all);
     else if (draft != NULL && draft->value[0] == 't')
         draft_keep(e, json, len);
     else

@@ -1,21 +1,19 @@
 /* SPDX-License-Identifier: MIT */
 /* Passes the frames "step" of a workflow's run to the worker, and the worker's
  * answers back. */
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "err.h"
 #include "pools.h"
 #include "run/step_ask.h"
 
-void pool_run_on_step(struct pool_run *e, const struct json_t *frame,
-                      const char *json)
+void pool_run_take_step(struct pool_run *e, const char *json,
+                        const struct json_members *plain)
 {
-    (void)frame;
     const struct executor_options *o = &e->pool->pools->o;
     struct stint_err why = {0};
     struct step_ask ask;
-    if (step_ask_read(&ask, json, &why) == 0) {
+    if (step_ask_read(&ask, json, plain, &why) == 0) {
         o->on_step(e->run, &ask, o->arg);
         free(ask.children);
     } else if (ask.n < 0) {
@@ -27,6 +25,13 @@ void pool_run_on_step(struct pool_run *e, const struct json_t *frame,
     }
 }
 
+void pool_run_on_step(struct pool_run *e, const struct json_t *frame,
+                      const char *json)
+{
+    (void)frame;
+    pool_run_take_step(e, json, NULL);
+}
+
 void pools_stepped(struct executor *executor, struct run *run, int64_t n,
                    const char *answer)
 {
@@ -34,10 +39,12 @@ void pools_stepped(struct executor *executor, struct run *run, int64_t n,
     (void)executor;
     struct buf *frame = &e->pool->pools->frame;
     check(frame_begin(frame) == 0 &&
-          buf_printf(frame,
-                     "{\"type\":\"stepped\",\"run\":\"%s\",\"n\":%" PRId64 ",",
-                     e->name, n) == 0 &&
-          buf_add_str(frame, answer + 1) == 0 && frame_end(frame) == 0);
+          buf_add_str(frame, "{\"type\":\"stepped\",\"run\":\"") == 0 &&
+          buf_add_str(frame, e->name) == 0 &&
+          buf_add_str(frame, "\",\"n\":") == 0 &&
+          buf_add_whole(frame, (uint64_t)n) == 0 &&
+          buf_add_str(frame, ",") == 0 && buf_add_str(frame, answer + 1) == 0 &&
+          frame_end(frame) == 0);
     /* Other answers may have come with this one, and share its write. */
     resident_send_soon(&e->place->resident, frame);
 }

@@ -379,6 +379,10 @@ void pools_saved(struct executor *executor, struct run *run, int64_t n);
 
 /* Takes the frame "step". It reads only the text. */
 pool_run_hear_fn pool_run_on_step;
+/* Does the same. `plain` is that of step_ask_read. */
+struct json_members;
+void pool_run_take_step(struct pool_run *e, const char *json,
+                        const struct json_members *plain);
 /* These three are for executor_ops. */
 void pools_stepped(struct executor *executor, struct run *run, int64_t n,
                    const char *answer);
