@@ -52,7 +52,8 @@ def leave() -> None:
     if shield is None:
         return
     with shield.lock:
-        shield.depth = max(0, shield.depth - 1)
+        if shield.depth:
+            shield.depth -= 1
         if shield.depth or shield.put_off is None:
             return
         put_off, shield.put_off = shield.put_off, None

@@ -142,7 +142,7 @@ def _call(gate: Gate, handler: Handler, loop: Loop) -> Frame:
         try:
             run._is_in_function = True
             value = _invoke(run, handler)
-            while hasattr(type(value), "__await__"):
+            while issubclass(type(value), Awaitable):
                 value = _await(value, gate, loop, contextvars.copy_context())
         except BaseException as e:
             if run._flow is not None:

@@ -132,9 +132,7 @@ class Session:
 
     def _send(self, o: Frame, run: Run | None = None) -> None:
         """Sends a frame; one of a run only while the run goes on."""
-        if run is not None:
-            o = dict(o, run=run.run_id)
-        self._send_data(frame(_json.dumps(o, JSON_DEPTH_MAX + 1)), run)
+        self._send_data(_data_of(o, run), run)
 
     def _send_data(self, data: bytes, run: Run | None) -> None:
         cancel_shield.enter()
@@ -150,10 +148,9 @@ class Session:
             raise RuntimeError("a forked process is not part of the run")
         if o["type"] == "step":
             data = frame(o["json"])
-            if self._threads or not (o["blocks"] and self._is_served_here(run)):
+            if not (o["blocks"] and self._is_served_here(run)):
                 self._send_data(data, run)
-            elif answer := self._ask_here(
-                    run, partial(self._send_data, data, run), _STEPPED):
+            elif answer := self._ask_here(run, data, _STEPPED):
                 self._on_stepped([decode(answer)])
             return
         if o["type"] == "answer":
@@ -166,7 +163,7 @@ class Session:
             o["text"] = outcome.clean(o["text"], outcome.TEXT_BYTES_MAX)
         if o["type"] != "save" or not self._is_served_here(run):
             self._send(o, run)
-        elif self._ask_here(run, partial(self._send, o, run),
+        elif self._ask_here(run, _data_of(o, run),
                             _SAVED % run.run_id.encode()):
             run._saved.put(True)
 
@@ -174,22 +171,26 @@ class Session:
         return (self._has_epoll and self._threads is None and not run._overlaps
                 and threading.get_ident() == self._server)
 
-    def _ask_here(self, run: Run, send: Callable[[], None],
-                  head: bytes) -> bytes | None:
+    def _ask_here(self, run: Run, asked: bytes, head: bytes) -> bytes | None:
         """Sends a frame, and takes an answer that begins with `head` without
         waking the reader. Any other frame stays in the socket, for the reader.
         """
         with self._receiving:
             try:
                 self._set_watched(False)
-                send()
-                if run.is_cancelled() or run._is_over or self._frames.rest:
+                self._send_data(asked, run)
+                if run.cancel_reason or run._is_over or self._frames.rest:
                     return None
-                with contextlib.suppress(OSError):  # the reader will tell
+                try:
+                    # Linux wakes a thread that waits in recv whenever the
+                    # worker reads a frame of ours. It does not do so in poll.
+                    self._poll.poll()
                     data = self._sock.recv(1024, socket.MSG_PEEK)
                     size = 4 + int.from_bytes(data[:4], "big")
                     if len(data) >= size and data.startswith(head, 4):
                         return self._sock.recv(size)[4:]
+                except OSError:  # the reader will tell
+                    pass
                 return None
             finally:
                 self._set_watched(True)
@@ -578,6 +579,12 @@ _FRAMES: dict[str, Callable[[Session, Frame], None]] = {
     "declare": lambda session, _: session._declare(),
     "exit": lambda session, _: session._hand_over(False),
 }
+
+
+def _data_of(o: Frame, run: Run | None) -> bytes:
+    if run is not None:
+        o = dict(o, run=run.run_id)
+    return frame(_json.dumps(o, JSON_DEPTH_MAX + 1))
 
 
 @cache

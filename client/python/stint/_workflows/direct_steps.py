@@ -26,8 +26,8 @@ def _needs_worker(name: str, what: str) -> Trouble:
 
 class _Forgetful(Journal):
     async def complete(self, manner: Manner, name: str, ms: int,
-                       result: str) -> None:
-        pass
+                       result: str) -> dict[str, Any]:
+        return {"stored": True}
 
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",
                   value: str = "", children: Sequence[str] = ()) -> Step:

@@ -11,7 +11,7 @@ import asyncio
 import itertools
 import queue
 import time
-from collections.abc import Callable, Coroutine, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from json.encoder import encode_basestring
 from typing import TYPE_CHECKING, Any, TypeVar, Union
 
@@ -218,17 +218,16 @@ class Journal:
                            if step["status"] == "FAILED")
         self.is_loaded = True
 
-    async def complete(self, manner: Manner, name: str, ms: int,
-                       result: str) -> Step | None:
-        """Stores the JSON of a step's result. Returns the step as it stands,
-        or None if it has that result now."""
+    def complete(self, manner: Manner, name: str, ms: int,
+                 result: str) -> Awaitable[dict[str, Any]]:
+        """Stores the JSON of a step's result. The answer has "stored" if the
+        step has that result now. Otherwise pass the answer to `step_of`."""
         self.is_changed = True
         self.open.discard(name)
-        answer = await self._exchange(manner, (
+        return self._exchange(manner, (
             f'"op":"complete","brief":true,"name":{encode_basestring(name)},'
             f'"detail":"{ms} seen={self.seen[name]}",'
             f'"value":{{"result":{result}}}'))
-        return None if "stored" in answer else self._step_of(name, answer)
 
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",
                   value: str = "", children: Sequence[str] = ()) -> Step:
@@ -248,9 +247,10 @@ class Journal:
         answer = await self._exchange(manner, members)
         if op == "call":
             self.callers[name] = answer["caller"]
-        return self._step_of(name, answer)
+        return self.step_of(name, answer)
 
-    def _step_of(self, name: str, answer: dict[str, Any]) -> Step:
+    def step_of(self, name: str, answer: dict[str, Any]) -> Step:
+        """Returns the step of an answer, and notes if it has failed."""
         step: Step = answer["step"]
         if step["status"] == "FAILED":
             self.failed[name] = step["index"]

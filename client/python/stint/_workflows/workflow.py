@@ -521,7 +521,7 @@ class Workflow:
         token = _inside.set((self, name))
         try:
             value = fn(*args, **vars)
-            while hasattr(type(value), "__await__"):
+            while issubclass(type(value), Awaitable):
                 if not manner.is_async:
                     getattr(value, "close", lambda: None)()
                     raise outcome.final(TypeError(
@@ -568,9 +568,11 @@ class Workflow:
             if cause is not None:
                 step = await self._fail(manner, name, str(ms), cause, rules)
             else:
-                step = await journal.complete(manner, name, ms, text)
-                if step is None or (step["status"] == "COMPLETED"
-                                    and "result" not in step):
+                answer = await journal.complete(manner, name, ms, text)
+                if "stored" in answer:
+                    return value
+                step = journal.step_of(name, answer)
+                if step["status"] == "COMPLETED" and "result" not in step:
                     return value
         if step["status"] == "FAILED":
             failure = StepFailed(name, step["error"], step.get("error_class"),
