@@ -232,14 +232,17 @@ const char *time_text_write(int64_t ms, char text[static TIME_TEXT_LEN])
     int64_t rest = (ms % 1000 + 1000) % 1000;
     time_t seconds = (time_t)((ms - rest) / 1000);
     struct tm tm;
-    char day[24];
+    size_t len = 0, cap = sizeof("99999999-12-31T23:59:59.999Z");
 
-    if (!gmtime_r(&seconds, &tm) ||
-        strftime(day, sizeof(day), "%Y-%m-%dT%H:%M:%S", &tm) == 0) {
+    if (gmtime_r(&seconds, &tm) != NULL)
+        len = strftime(text, cap, "%Y-%m-%dT%H:%M:%S.000Z", &tm);
+    if (len == 0) {
         snprintf(text, TIME_TEXT_LEN, "(no time)");
         return text;
     }
-    snprintf(text, TIME_TEXT_LEN, "%s.%03dZ", day, (int)rest);
+    /* Each run writes a time, and snprintf would double what that costs. */
+    for (char *digit = text + len - 2; rest > 0; rest /= 10)
+        *digit-- = (char)('0' + rest % 10);
     return text;
 }
 
