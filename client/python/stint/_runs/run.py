@@ -80,6 +80,13 @@ NO_STEPS = "steps need a newer worker, or a function without collect"
 class Run:
     """One execution of a task. `current_run()` returns it."""
 
+    # Python is slow to make an object with 30 attributes or more in its dict.
+    __slots__ = ("__dict__", "__weakref__", "_awaited", "_deadline", "_error",
+                 "_has_step_clock", "_has_steps", "_has_workflows", "_is_guest",
+                 "_is_in_function", "_is_last", "_is_over", "_must_leave",
+                 "_overlaps", "_read_last_at", "_saved", "_saving", "_send",
+                 "_started", "_steps_of", "_timeout_s", "_until")
+
     _flow: Workflow | None = None  # from its first step on
     _n_unawaited = 0  # saves that _workflows/replay.py has sent
     # The asyncio task that awaits its function.
@@ -91,40 +98,41 @@ class Run:
                  send: Callable[[Run, dict[str, Any]], None],
                  steps_of: Callable[[Run, bool | None], Any] | None = None
                  ) -> None:
+        task = frame["task"]
         #: The whole task, as a program gets it on its standard input.
-        self.task: dict[str, Any] = frame["task"]
+        self.task: dict[str, Any] = task
         #: The id of this run.
         self.run_id: str = frame["run"]
         #: The positional arguments, in their JSON form.
-        self.args: list[Any] = self.task["args"]
+        self.args: list[Any] = task["args"]
         #: The keyword arguments, in their JSON form.
-        self.vars: dict[str, Any] = self.task["vars"]
+        self.vars: dict[str, Any] = task["vars"]
         #: The id of the task.
-        self.id: str = self.task["id"]
+        self.id: str = task["id"]
         #: The name of the task's function.
-        self.function: str = self.task["function"]
+        self.function: str = task["function"]
         #: The task's group. `group` is the same.
-        self.group_name: str = self.task.get("group_name", "main")
+        self.group_name: str = task.get("group_name", "main")
         self.group = self.group_name
         #: A number that grows with every run of the task. Store it with what
         #: the run writes, and refuse writes that have a lower one.
-        self.fence: int = self.task.get("fence", 0)
+        self.fence: int = task.get("fence", 0)
         #: The number of this attempt, which is 1 for the first.
-        self.attempt: int = self.task.get("attempt", 1)
-        self._is_last: bool = self.task.get("is_last_attempt", False)
+        self.attempt: int = task.get("attempt", 1)
+        self._is_last: bool = task.get("is_last_attempt", False)
         self._read_last_at: float | None = None  # when it was read as true
-        scheduled = self.task.get("scheduled_time")
+        scheduled = task.get("scheduled_time")
         #: The time that this run of a schedule stands for, in UTC, however late
         #: it starts. Its retries have the same. It is None for other tasks.
         self.scheduled_time: datetime | None = (
             datetime.fromisoformat(scheduled.replace("Z", "+00:00"))
             if scheduled else None)
         #: What the on_queue hooks have added to the task.
-        self.context: dict[str, Any] = self.task.get("context") or {}
+        self.context: dict[str, Any] = task.get("context") or {}
         #: The state that an earlier run has saved, or None.
-        self.state: Any = self.task.get("step", {}).get("state")
+        self.state: Any = task.get("step", {}).get("state")
         #: The data of the signal that began this step, or None.
-        self.signal_data: Any = self.task.get("step", {}).get("signal")
+        self.signal_data: Any = task.get("step", {}).get("signal")
         self._has_steps = frame.get("steps") is True
         self._has_workflows = "workflows" in frame
         self._has_step_clock = "step_clock" in frame
@@ -140,7 +148,8 @@ class Run:
             self._timeout_s = frame["timeout"]
             self._until = time.monotonic() + self._timeout_s
         ms = frame.get("deadline")
-        self.deadline = ms / 1000 if isinstance(ms, (int, float)) else None
+        self._deadline: tuple[float | None, float | None] = (
+            ms / 1000 if isinstance(ms, (int, float)) else None, self._until)
         self._send = send
         self._steps_of = steps_of  # makes what does the methods of workflows
         self._overlaps = False  # with other work of its process
