@@ -130,9 +130,9 @@ function jsonSorted(v) {
 
 // ---- Reading ----------------------------------------------------------------
 
-// Both find every integer beyond 2^53, but no fence. The first is quicker, and the second
-// passes over the digits that begin a text.
-const MANY_DIGITS = /\d\d\d\d\d\d\d\d\d\d\d\d\d\d\d\d(?:\d|(?<=9\d{15}))/;
+// Both find every integer beyond 2^53, but no fence. The first is quicker, because V8 skips
+// ahead only if the digits are written out. The second passes over the digits that begin a text.
+const MANY_DIGITS = new RegExp(`${'\\d'.repeat(17)}|9${'\\d'.repeat(15)}`);
 const MAY_BE_UNSAFE = /(?:^|[:,[\s-])(?:9\d{15}|\d{17})/;
 
 // Works like JSON.parse, but integers beyond 2^53 become BigInts. It marks them

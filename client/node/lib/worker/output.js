@@ -7,19 +7,16 @@ const fs = require('node:fs');
 const {syncBuiltinESMExports} = require('node:module');
 const {StringDecoder} = require('node:string_decoder');
 
-const {ChurnMap} = require('../base/churn_map.js');
 const {current} = require('../runs/current.js');
+const {Run} = require('./run.js');
 
-/** @typedef {import('./run.js').Run} Run */
 /** @typedef {{run: Run, isCopy: boolean, decoders: StringDecoder[]}} Tap */
 
-/** @type {ChurnMap<Run, Tap>} a WeakMap would keep each run until a full collection */
-const taps = new ChurnMap();
 let isWatching = false;
 
 /** @returns {Tap | undefined} */
 function tapNow() {
-    return taps.get(current.storage.getStore());
+    return Run.tap(current.storage.getStore());
 }
 
 /** A character may come in two writes.
@@ -111,12 +108,12 @@ function outputWatch() {
 
 /** @param {Run} run @param {boolean} isCopy the output also goes its usual way */
 function outputTap(run, isCopy) {
-    taps.set(run, {run, isCopy, decoders: []});
+    Run.tapSet(run, {run, isCopy, decoders: []});
 }
 
 /** @param {Run} run */
 function outputUntap(run) {
-    taps.delete(run);
+    Run.tapSet(run, undefined);
 }
 
 /** Waits until the stream has written all that it was given.

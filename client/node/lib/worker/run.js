@@ -55,6 +55,8 @@ class Run {
     #steps;
     #resolve; // and #reject take the outcome of its handler
     #reject;
+    /** @type {import('./output.js').Tap | undefined} while what it prints is diverted */
+    #tap;
 
     constructor(frame, send, answer, clientGet = undefined) {
         const task = frame.task;
@@ -343,6 +345,18 @@ class Run {
      * @param {Run} run */
     static readLastMs(run) {
         return run.#readLastMs;
+    }
+
+    /** For this package. The run may be one of another copy of the package.
+     * @param {object | undefined} run */
+    static tap(run) {
+        return run !== undefined && #tap in run ? run.#tap : undefined;
+    }
+
+    /** For this package.
+     * @param {Run} run @param {import('./output.js').Tap | undefined} tap */
+    static tapSet(run, tap) {
+        run.#tap = tap;
     }
 
     // For this package: sends no more frames of the run.
