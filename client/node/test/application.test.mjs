@@ -25,12 +25,12 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {promisify} from 'node:util';
 import {task} from '${new URL('../index.js', import.meta.url)}';
 
-async function until(file, signal) {
+async function until(file, signal, ms = 50) {
     while (!existsSync(file))
-        await sleep(50, null, {signal});
+        await sleep(ms, null, {signal});
 }
-task('hold', async (run, file) => { console.log('holds', run.id);
-    try { await until(file, run.signal); } finally { console.log('leaves', run.id); }
+task('hold', async (run, file, ms) => { console.log('holds', run.id);
+    try { await until(file, run.signal, ms); } finally { console.log('leaves', run.id); }
     return process.pid; });
 task('pid', () => process.pid);
 task('rejects', async (run) => { Promise.reject(new Error('mine'));
@@ -108,16 +108,16 @@ function served(t, ...flags) {
     return {...all, worker};
 }
 
-test('one bad run of 100 costs the others nothing', async (t) => {
-    const {client, ended, end, running, gate, worker} = served(t, '--grace', '0.5');
+async function oneBadRunOf100({client, ended, end, running, gate, worker}) {
     const ids = await client.queueTasks(Array(98).fill(
-        {function: 'hold', args: [gate], timeout: 600}));
+        {function: 'hold', args: [gate, 500], timeout: 600}));
     await running(98);
     const rejected = await end('rejects');
-    assert.deepEqual([rejected.status, rejected.error], ['FAILED', 'Error: mine']);
+    assert.deepEqual([rejected.status, rejected.error, rejected.runs.length],
+                     ['FAILED', 'Error: mine', 1]);
     const {result: pid} = await end('pid');
     const deaf = await client.queueTask('deaf', ['/nowhere'], {timeout: 0.1});
-    await until(() => /retire/.test(worker.log), () => worker.log);
+    await until(() => /event=(retire|release)/.test(worker.log), () => worker.log);
     writeFileSync(gate, '');
     for (const id of ids) {
         const {result, runs} = await ended(id);
@@ -126,6 +126,24 @@ test('one bad run of 100 costs the others nothing', async (t) => {
     assert.equal((await ended(deaf)).status, 'TIMEOUT');
     assert.ok(!existsSync(`/proc/${pid}`), 'its process is gone when it is reported');
     assert.notEqual((await end('pid')).result, pid);
+}
+
+// A busy machine can stall the process, and then the rules send runs back. So the test repeats a
+// try that fails after a stall. A run that has gone back needs the only process to itself, so
+// the others must end.
+test('one bad run of 100 costs the others nothing', async (t) => {
+    for (let nTries = 1; ; nTries++) {
+        const all = served(t, '--grace', '0.5'), {gate, worker} = all;
+        worker.stderr.on('data', () => /event=release/.test(worker.log) && writeFileSync(gate, ''));
+        try {
+            return await oneBadRunOf100(all);
+        } catch (err) {
+            if (nTries === 5 || !/event=stall/.test(worker.log))
+                throw err;
+            t.diagnostic(`the process has stalled in try ${nTries}`);
+            worker.kill();
+        }
+    }
 });
 
 async function blocksBeside(t, isLate) {
