@@ -7,7 +7,7 @@ import test from 'node:test';
 import {CronError, cronNextMs, cronParse} from '../lib/queueing/cron.js';
 import {Refused} from '../index.js';
 import {errorDigest} from '../lib/control/error_digest.js';
-import {FrameReader} from '../lib/worker/frames.js';
+import {FrameReader, FrameWriter} from '../lib/worker/frames.js';
 import {jsonRead} from '../lib/base/json.js';
 import {idJoin, partName, partOfId, partSlot} from '../lib/base/ids.js';
 import {cronStart, taskMake} from '../lib/queueing/record.js';
@@ -178,6 +178,20 @@ test('frames', () => {
             if (error === undefined)
                 assert.equal(reader.rest.toString('hex'), v.rest ?? '', v.name);
         }
+    }
+});
+
+test('frames that are written together are read whole, whatever their size', () => {
+    const writer = new FrameWriter();
+    for (const sizes of [[0, 1], [21840, 0, 0, 5], [9, 70000, 30000, 200000], [3]]) {
+        const frames = sizes.map((n) => ({type: 'output', text: '\u20ac'.repeat(n)}));
+        for (const frame of frames)
+            writer.add(JSON.stringify(frame));
+        if (sizes.length === 1) // A frame that is too large leaves nothing behind.
+            assert.throws(() => writer.add(`{"type":"${'x'.repeat(2 ** 22)}"}`), RangeError);
+        assert.deepEqual([...new FrameReader().push(writer.bytes.subarray(0, writer.length))],
+                         frames);
+        writer.clear();
     }
 });
 

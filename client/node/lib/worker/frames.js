@@ -5,15 +5,41 @@
 const {FRAME_BYTES_MAX} = require('../base/generated.js');
 const {jsonRead} = require('../base/json.js');
 
-// Makes a frame of the text of a JSON object.
-function frameBytes(json) {
-    const length = Buffer.byteLength(json);
-    if (length > FRAME_BYTES_MAX)
-        throw new RangeError(`a frame of ${length} bytes`);
-    const bytes = Buffer.allocUnsafe(4 + length);
-    bytes.writeUInt32BE(length, 0);
-    bytes.write(json, 4);
-    return bytes;
+const USUAL_BYTES = 65536;
+const UNIT_BYTES_MAX = 3; // of UTF-8, for one unit of a string
+
+// Gathers frames for one write. It keeps its buffer, since a new one costs more than a frame.
+class FrameWriter {
+    #usual = Buffer.allocUnsafe(USUAL_BYTES);
+    /** The frames are its first `length` bytes. */
+    bytes = this.#usual;
+    length = 0;
+
+    /** @param {string} json the text of an object */
+    add(json) {
+        const start = this.length + 4;
+        if (start + UNIT_BYTES_MAX * json.length > this.bytes.length)
+            this.#reserve(start + Buffer.byteLength(json));
+        const size = this.bytes.write(json, start);
+        if (size > FRAME_BYTES_MAX)
+            throw new RangeError(`a frame of ${size} bytes`);
+        this.bytes.writeUInt32BE(size, this.length);
+        this.length = start + size;
+    }
+
+    /** @param {number} total */
+    #reserve(total) {
+        if (total <= this.bytes.length)
+            return;
+        const larger = Buffer.allocUnsafe(total + this.length);
+        this.bytes.copy(larger, 0, 0, this.length);
+        this.bytes = larger;
+    }
+
+    clear() {
+        this.bytes = this.#usual;
+        this.length = 0;
+    }
 }
 
 // The bytes are no frame. kind: length, json or type.
@@ -84,4 +110,4 @@ class FrameReader {
     }
 }
 
-module.exports = {FrameReader, frameBytes};
+module.exports = {FrameReader, FrameWriter};

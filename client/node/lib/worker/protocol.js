@@ -12,7 +12,7 @@ const {current} = require('../runs/current.js');
 const {programsEnd, programsGone, programsMark} = require('../runs/leftovers.js');
 const {failureFrame, traceback} = require('../runs/outcome.js');
 const {sharedUseForget, sharedWatch} = require('../runs/shared_callbacks.js');
-const {frameBytes, FrameReader} = require('./frames.js');
+const {FrameReader, FrameWriter} = require('./frames.js');
 const {answerFrame, bareFrame, failedFrame, invoke, invokeBare, Outcomes} = require('./invoke.js');
 const {flushed, outputFlushed, outputTap, outputUntap, outputWatch} = require('./output.js');
 const {Run} = require('./run.js');
@@ -85,8 +85,7 @@ class Child {
     #socket;
     #host;
     #reader = new FrameReader();
-    /** @type {Buffer[]} */
-    #unsent = [];
+    #unsent = new FrameWriter();
     /** @type {ChurnMap<string, Going>} by runId */
     #runs = new ChurnMap();
     #isFlushDue = false;
@@ -123,7 +122,7 @@ class Child {
     /** @param {object | string} frame
      * @param {boolean} mayWait for one microtask at most, to share a write with other runs */
     send(frame, mayWait = false) {
-        this.#unsent.push(frameBytes(typeof frame === 'string' ? frame : JSON.stringify(frame)));
+        this.#unsent.add(typeof frame === 'string' ? frame : JSON.stringify(frame));
         if (!mayWait || this.#runs.size === 1) {
             this.#flush();
         } else if (!this.#isFlushDue) {
@@ -136,28 +135,27 @@ class Child {
     }
 
     #flush() {
-        const all = this.#unsent;
-        this.#unsent = [];
-        if (this.#isOver || all.length === 0)
+        const {bytes, length} = this.#unsent;
+        this.#unsent.clear();
+        if (this.#isOver || length === 0)
             return;
-        const bytes = all.length === 1 ? all[0] : Buffer.concat(all);
-        const n = this.#writeAtOnce(bytes);
-        if (n < bytes.length)
-            this.#socket.write(bytes.subarray(n));
+        const n = this.#writeAtOnce(bytes, length);
+        if (n < length) // The stream keeps what it gets, so it needs a copy.
+            this.#socket.write(Buffer.from(bytes.subarray(n, length)));
     }
 
     /** Passes by the stream, which costs as much as an empty run. It blocks while the socket
      * is full, because a crash would lose what waits in the stream. Returns how many bytes
      * have gone. The stream reports errors.
-     * @param {Buffer} bytes */
-    #writeAtOnce(bytes) {
+     * @param {Buffer} bytes @param {number} length */
+    #writeAtOnce(bytes, length) {
         const {fd} = this.#host;
         if (fd === undefined || this.#socket.writableLength > 0 || !this.#socket.writable)
             return 0;
         let n = 0;
-        while (n < bytes.length) {
+        while (n < length) {
             try {
-                n += writeSync(fd, bytes, n);
+                n += writeSync(fd, bytes, n, length - n);
             } catch (err) {
                 if (err.code !== 'EAGAIN')
                     break;
