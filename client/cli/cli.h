@@ -276,7 +276,7 @@ struct progress {
     double started_s;
     double drawn_s;
     size_t first; /* how much was done when the bar began */
-    size_t base;  /* added to what the callback says */
+    size_t base;  /* done before the work that the callback counts */
     size_t total; /* 0 means the total of the callback. */
     char note[400];
 };

@@ -45,7 +45,7 @@ static int task_write_rules(struct stint_task *t, const struct task_fields *f,
     return t->rules != NULL ? 0 : -1;
 }
 
-/* Makes room for two more times in the rules of a task. */
+/* Makes room for two more timestamps in the rules of a task. */
 static int rules_extend(struct rules *r, struct stint_task *t,
                         struct stint_err *err)
 {

@@ -344,7 +344,7 @@ struct namesakes {
     int has_found;
     /* This search has seen other code in a module of ours. */
     int has_other_code;
-    /* Since when all searches have seen that, or 0 if the last one has not. */
+    /* Since when each search has seen other code, or 0 if the last has not. */
     int64_t other_wall_ms;
     char cursor[64]; /* for fleet_list; "" at the first page */
     /* The number and size of the records that it has read. */

@@ -380,7 +380,7 @@ static int task_queue(const struct common *common, const stint_task *task,
                     stint_task_id(task), stint_task_duplicate(task));
         if (stint_task_declared(task))
             namesakes_warn(s, one, 1);
-        /* Only a person gets this warning, so scripts save the call. */
+        /* The warning costs a call, so only a person at a terminal gets it. */
         if (!rc && isatty(STDERR_FILENO))
             unused_group_warn(s, stint_task_group(task), 1);
         if (waits_in)

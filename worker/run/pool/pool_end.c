@@ -39,8 +39,8 @@ void pool_run_set_due(struct pool_run *e, int64_t due_ms)
 
 /* ---- Its programs -------------------------------------------------------- */
 
-/* Signals the programs that a run has started. Orphans of an attached process
- * go to a parent that we do not know. */
+/* Signals the programs that a run has started. The orphans of an attached process
+ * go to a parent that we do not know, so it looks at all processes then. */
 static struct offspring programs_signal(struct pool_run *e, int signal_number)
 {
     struct resident *r = &e->place->resident;
