@@ -47,6 +47,9 @@ names_cause "addresses without a header" 'ann@example.org\nbob@example.org\n' 0 
 names_cause "numbers without a header" 'Ann,4711\nBob,4712\n' 0 "looks like data"
 names_cause "UUIDs without a header" '0b9e6a52-7f3c-4d1e-9a55-c0ffee123456\n' 0 "looks like data"
 names_cause "the header of a file of tasks" 'id,args.0\na,1\n' 0 "also those named args."
+names_cause "a column with an option's name" 'email,limits\na,api/acme\n' 0 "named like an option"
+exits "braces in an option" 0 "$STINT" queue-task say --file cause.csv --limit 'api/{email}' --dry-run
+contains "are named" 'limits: all tasks get ["api/{email}"] as it is written' "$errout"
 task_is() { # WHAT, the cell limits, the cell start_time, a part of the task
     printf 'function,limits,start_time\nsay,"%s",%s\n' "$2" "$3" >row.csv
     exits "$1" 0 "$STINT" queue-task --file row.csv --dry-run

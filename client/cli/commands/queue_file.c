@@ -215,6 +215,21 @@ static void total_warn(const struct bulk *b)
                     b->name, b->in.number, b->in.csv.text);
 }
 
+/* An option such as --limit 'api/{customer}' looks as if each row filled it in. */
+static void braces_warn(json_t *options)
+{
+    const char *name;
+    json_t *value;
+    json_object_foreach (options, name, value) {
+        const char *text = json_string_value(value);
+        if (text && strchr(text, '{') && strchr(text, '}') &&
+            strcmp(name, "args") && strcmp(name, "vars"))
+            message("warning: %s: all tasks get %s as it is written; to give "
+                    "each its own, use a file with the columns function and %s",
+                    name, text, name);
+    }
+}
+
 /* A spreadsheet saves a date without a format as a number of days. */
 static void time_warn(struct bulk *b, const json_t *task, const char *name)
 {
@@ -599,6 +614,7 @@ int queue_file_run(const struct common *common, const struct queue_file *f)
     b.in.is_export = f->is_export;
     b.functions = json_new_object();
     b.asked = memory_new(ASKED_AT_ONCE, sizeof *b.asked);
+    braces_warn(f->options);
     int status = file_check(&b);
     free(b.seen);
     free(b.asked);

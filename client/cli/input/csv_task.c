@@ -207,6 +207,16 @@ bool csv_head_has_arguments(const struct csv *row)
     return false;
 }
 
+bool csv_head_has_options(const struct csv *row)
+{
+    const char *cell = row->text;
+    for (size_t i = 0; i < row->cells; i++, cell += strlen(cell) + 1)
+        if (!strcmp(cell, "limit") ||
+            (task_field_find(cell) && strcmp(cell, "id")))
+            return true;
+    return false;
+}
+
 bool csv_head_has_index(const struct csv_head *h)
 {
     return h->n > 1 && !*h->columns[0].name;

@@ -20,6 +20,9 @@ struct csv_head {
 bool csv_head_is(const struct csv *row);
 /* Returns true if it names a column such as args.0 or vars.NAME. */
 bool csv_head_has_arguments(const struct csv *row);
+/* Returns true if a column is spelt like an option. The column id does not count,
+ * because most tables have one. */
+bool csv_head_has_options(const struct csv *row);
 /* Returns true if a cell looks like a value, and not like the name of a
  * column. */
 bool csv_head_is_like_data(const struct csv *row);

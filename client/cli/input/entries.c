@@ -250,6 +250,10 @@ static const char *doubt_find(const struct csv *head, bool is_told)
     if (csv_head_has_arguments(head))
         return "all columns become vars, also those named args. or vars.; for "
                "a file of tasks, add a column function instead of FUNCTION";
+    if (csv_head_has_options(head))
+        return "all columns become vars, also those named like an option; to "
+               "set options for each row, add a column function instead of "
+               "FUNCTION, and name the other columns vars.NAME";
     if (csv_head_is_like_data(head))
         return "the first row names the columns and is no task, but it looks "
                "like data; if it is, add a row of names above it";
