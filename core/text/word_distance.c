@@ -12,10 +12,10 @@
 /* Pairs of schema/synonyms.toml: " other=own ", without underscores. */
 static const char synonyms[] =
     " kwargs=vars taskid=id jobid=id name=taskname shadow=taskname "
-    "queue=groupname routingkey=groupname queue=group queues=group "
-    "routingkey=group countdown=starttime eta=starttime delay=starttime "
-    "startdate=starttime expires=stoptime enddate=stoptime "
-    "timelimit=timeout softtimelimit=timeout every=period "
+    "queue=groupname routingkey=groupname queue=group queues=group q=group "
+    "routingkey=group pause=group purge=group countdown=starttime "
+    "eta=starttime delay=starttime startdate=starttime expires=stoptime "
+    "enddate=stoptime timelimit=timeout softtimelimit=timeout every=period "
     "repeatevery=period runevery=period crontab=cronline pattern=cronline "
     "schedule=cronline tz=timezone retries=retryfailed "
     "maxretries=retryfailed attempts=retryfailed autoretryfor=retryfailed "
@@ -23,9 +23,12 @@ static const char synonyms[] =
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl "
     "removeoncomplete=resultttl removeonfail=resultttl "
     "ignoreresult=discardresults ratelimit=limits limiter=limits "
-    "deduplication=unique concurrency=running max=running duration=per "
-    "since=from add=queuetask enqueue=queuetask call=queuetask "
-    "revoke=stoptask cancel=stoptask remove=deletetask retry=requeuetask ";
+    "ratelimit=limit deduplication=unique concurrency=running max=running "
+    "duration=per since=from app=celery a=celery c=concurrency "
+    "hostname=name n=name l=loglevel maxtasksperchild=maxtasks "
+    "maxmemoryperchild=maxrss result=taskstatus promote=runnow "
+    "beat=schedules inspect=workers flower=broker add=queuetask "
+    "enqueue=queuetask call=queuetask revoke=stoptask remove=deletetask ";
 /* end generated: synonyms */
 /* clang-format on */
 
@@ -78,7 +81,8 @@ void word_offer(struct word_nearest *n, const char *known, size_t len)
     bool is_meant = (n_word >= 3 && strncmp(word, name, n_word) == 0) ||
                     is_synonym(word, name);
     size_t distance = is_meant ? 0 : word_distance(word, name);
-    if (distance <= (n_word + 2) / 3 &&
+    size_t shorter = n_word < strlen(name) ? n_word : strlen(name);
+    if (distance <= (shorter + 2) / 3 &&
         (n->best[0] == '\0' || distance < n->distance)) {
         memcpy(n->best, name, strlen(name) + 1);
         n->distance = distance;

@@ -10,9 +10,9 @@ size_t word_distance(const char *a, const char *b);
 
 /* Looks for the known name that is nearest to an unknown one. Set `word`, zero
  * the rest, and offer each known name. A name is near if it begins with the word,
- * if it differs in about a third of it, or if schema/synonyms.toml says that the
- * word means it. Of equally near ones, the first wins. A name that is not near
- * would mislead. */
+ * if they differ in about a third of the shorter one, or if schema/synonyms.toml
+ * says that the word means it. Of equally near ones, the first wins. A name that
+ * is not near would mislead. */
 struct word_nearest {
     const char *word; /* borrowed */
     char best[64];    /* "" if no name is near */

@@ -153,10 +153,10 @@ options.STATS_REPLY = {
 -- Pairs of schema/synonyms.toml: " other=own ", without underscores.
 options.SYNONYMS =
     " kwargs=vars taskid=id jobid=id name=taskname shadow=taskname " ..
-    "queue=groupname routingkey=groupname queue=group queues=group " ..
-    "routingkey=group countdown=starttime eta=starttime delay=starttime " ..
-    "startdate=starttime expires=stoptime enddate=stoptime " ..
-    "timelimit=timeout softtimelimit=timeout every=period " ..
+    "queue=groupname routingkey=groupname queue=group queues=group q=group " ..
+    "routingkey=group pause=group purge=group countdown=starttime " ..
+    "eta=starttime delay=starttime startdate=starttime expires=stoptime " ..
+    "enddate=stoptime timelimit=timeout softtimelimit=timeout every=period " ..
     "repeatevery=period runevery=period crontab=cronline pattern=cronline " ..
     "schedule=cronline tz=timezone retries=retryfailed " ..
     "maxretries=retryfailed attempts=retryfailed autoretryfor=retryfailed " ..
@@ -164,8 +164,11 @@ options.SYNONYMS =
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl " ..
     "removeoncomplete=resultttl removeonfail=resultttl " ..
     "ignoreresult=discardresults ratelimit=limits limiter=limits " ..
-    "deduplication=unique concurrency=running max=running duration=per " ..
-    "since=from add=queuetask enqueue=queuetask call=queuetask " ..
-    "revoke=stoptask cancel=stoptask remove=deletetask retry=requeuetask "
+    "ratelimit=limit deduplication=unique concurrency=running max=running " ..
+    "duration=per since=from app=celery a=celery c=concurrency " ..
+    "hostname=name n=name l=loglevel maxtasksperchild=maxtasks " ..
+    "maxmemoryperchild=maxrss result=taskstatus promote=runnow " ..
+    "beat=schedules inspect=workers flower=broker add=queuetask " ..
+    "enqueue=queuetask call=queuetask revoke=stoptask remove=deletetask "
 
 return options

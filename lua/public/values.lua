@@ -173,13 +173,13 @@ end
 -- Returns the end of the sentence that refuses an unknown name. core/text/word_distance.h says
 -- which names are near.
 local function nearest(name)
-    local lower, best, least = string.lower(name), nil, floor((#name + 2) / 3) + 1
+    local lower, best, least = string.lower(name), nil, math.huge
     for _, known in ipairs(options.NAMES) do
         local pair = string.gsub(format(' %s=%s ', lower, known), '[_-]', '')
         local is_meant = #name >= 3 and sub(known, 1, #name) == lower
                          or string.find(options.SYNONYMS, pair, 1, true)
         local d = is_meant and 0 or distance(lower, known)
-        if d < least then
+        if d < least and d <= (math.min(#name, #known) + 2) / 3 then
             best, least = known, d
         end
     end

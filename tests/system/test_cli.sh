@@ -24,6 +24,8 @@ exits "a command of Celery" 2 "$STINT" revoke 1
 contains "gets ours" "did you mean stop-task?" "$errout"
 exits "an option of Celery" 2 "$STINT" queue-task f --max-retries 3
 contains "gets ours" "the nearest is --retry-failed" "$errout"
+exits "a letter of Celery" 2 "$STINT" worker -A proj
+contains "gets ours" "unknown option -A; the nearest is --celery" "$errout"
 exits "an option of BullMQ" 2 "$STINT" limit api --concurrency 3
 contains "gets ours" "the nearest is --running" "$errout"
 exits "unknown option" 2 "$STINT" queue-task hello --colour red
@@ -79,6 +81,8 @@ url=$("$STINT" embedded url)
 exits "options before the command" 0 "$STINT" --url "$url" --json \
     --namespace=stint status tried
 contains "its status" '"status":"QUEUED"' "$(tr -d ' \n' <"$tmp/out")"
+exits "a status of Celery" 2 "$STINT" list --status PENDING
+contains "gets ours" "must be of QUEUED " "$errout"
 exits "a URL without a command" 2 "$STINT" --url "$url"
 for words in stop retry cancel delete; do
     exits "$words" 0 "$STINT" "$words" tried

@@ -70,7 +70,10 @@ static int broker_serve(const struct command *c, const struct common *common,
     if (common->words.n)
         return usage_fail(c, "unexpected word %s", common->words.at[0]);
     if (how.most < 0)
-        return usage_fail(c, "--log-level: no such level: %s", level);
+        return usage_fail(
+            c,
+            "--log-level: no such level: %s; write error, warn, info or debug",
+            level);
     if (log_form_find(form, &how.is_json) < 0)
         return usage_fail(c, "--log: must be text or json");
     empty_url_warn(common->url);

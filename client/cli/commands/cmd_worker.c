@@ -330,7 +330,10 @@ static int given_check(const struct command *c, const struct common *common,
         return usage_fail(c, "--attach: does not go with --supervise");
     int is_json;
     if (log_level_find(g->level) < 0)
-        return usage_fail(c, "--log-level: no such level: %s", g->level);
+        return usage_fail(
+            c,
+            "--log-level: no such level: %s; write error, warn, info or debug",
+            g->level);
     if (log_form_find(g->log, &is_json) < 0)
         return usage_fail(c, "--log: must be text or json");
     return child_flags_check(c, &g->child);

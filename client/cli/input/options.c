@@ -121,7 +121,8 @@ static bool option_store(const struct option_row *row, const char *value)
 }
 
 /* The names that an option has in the packages, HTTP or worker.json, where they
- * differ. A name for a list never stands for a count or a filter. */
+ * differ. A synonym with is_list matches only an option that takes a list, and
+ * never a count or a filter. */
 static const struct {
     const char *given, *name;
     bool is_list;
@@ -200,9 +201,9 @@ static int option_take(const struct command *c, const struct option_row *row,
     return -1;
 }
 
-/* Returns true if the first of these n words is the value of an OPTION_MAYBE.
- * It is not if it could be the command's one argument, so that must stand
- * before the option, or follow the value. */
+/* Returns true if the first of these n words is the value of an OPTION_MAYBE. A
+ * word that could be the command's one argument is not taken as the value. So
+ * that argument must stand before the option, or follow the value. */
 static bool is_value(const struct common *common, char **rest, int n)
 {
     return n > 0 && rest[0][0] != '-' &&
@@ -283,20 +284,21 @@ static int times_read(const struct command *c, const struct option_row *rows,
     return -1;
 }
 
-/* `given` is NAME or NAME=VALUE. The value may be a secret. */
+/* Reports an unknown option. `given` is -NAME, --NAME or --NAME=VALUE. The value
+ * is not printed, because it may be a secret. */
 static int unknown_fail(const struct command *c, const char *given,
                         const struct option_row *rows, size_t n_rows,
                         const struct option_row *all, size_t n_all)
 {
     char name[STINT_NAME_LEN];
-    struct word_nearest near = {.word = name};
     snprintf(name, sizeof name, "%.*s", (int)strcspn(given, "="), given);
+    struct word_nearest near = {.word = name + strspn(name, "-")};
     for (size_t i = 0; i < n_rows + n_all; i++)
         word_offer(&near, i < n_rows ? rows[i].name : all[i - n_rows].name,
                    sizeof near.best);
     if (option_synonym(rows, n_rows, "group", strlen("group")))
         word_offer(&near, "group", sizeof near.best);
-    return usage_fail(c, "unknown option --%s%s%s%s", name, word_hint(&near),
+    return usage_fail(c, "unknown option %s%s%s%s", name, word_hint(&near),
                       *near.best ? "--" : "", near.best);
 }
 
@@ -334,7 +336,7 @@ int options_parse(const struct command *c, const struct option_row *rows,
             return EXIT_DONE;
         }
         if (word[1] != '-')
-            return usage_fail(c, "unknown option %s", word);
+            return unknown_fail(c, word, rows, n_rows, all, n_all);
         size_t len = strcspn(word + 2, "=");
         const struct option_row *row = option_find(rows, n_rows, word + 2, len);
         if (!row)
@@ -342,7 +344,7 @@ int options_parse(const struct command *c, const struct option_row *rows,
         if (!row)
             row = option_find(all, n_all, word + 2, len);
         if (!row)
-            return unknown_fail(c, word + 2, rows, n_rows, all, n_all);
+            return unknown_fail(c, word, rows, n_rows, all, n_all);
         int used_next = 0;
         const char *next = argc - i > 1 ? argv[i + 1] : NULL;
         if (row->kind == OPTION_MAYBE &&
@@ -381,7 +383,8 @@ int common_options(const struct common *common, struct stint_options *o)
     o->audit_as = "CLI";
     o->spool = common->spool;
     o->spool_max_bytes = common->spool_max;
-    if (url && !strcmp(url, "memory:")) { /* It would end with this process. */
+    /* That Redis would end with this process. */
+    if (url && !strcmp(url, "memory:")) {
         message("memory: is for tests inside of one program");
         return EXIT_USAGE;
     }

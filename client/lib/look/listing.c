@@ -98,10 +98,9 @@ int stint_list(stint *s, const struct stint_list_options *o, stint_list_fn fn,
     if (sized_read(&full, o, "stint_list_options", err))
         return -1;
     if (full.status != NULL && *full.status != '\0') {
-        const char *state = search_state(full.status, strlen(full.status));
+        const char *state = search_state(full.status, strlen(full.status), err);
         if (state == NULL)
-            return err_set(err, STINT_INVALID, "status: no such status: %.40s",
-                           full.status);
+            return -1;
         full.status = state;
     }
     struct listing l = {.s = s, .o = &full, .fn = fn, .arg = arg};

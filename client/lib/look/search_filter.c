@@ -48,12 +48,17 @@ static void state_add(char states[static 100], const char *word)
         snprintf(states + len, 100 - len, "%s%s", len > 0 ? " " : "", word);
 }
 
-const char *search_state(const char *text, size_t n)
+const char *search_state(const char *text, size_t n, struct stint_err *err)
 {
     for (size_t i = 0; i < STATES_N; i++)
         if (strlen(all_states[i]) == n &&
             strncasecmp(all_states[i], text, n) == 0)
             return all_states[i];
+    char states[100] = "";
+    for (size_t i = 0; i < STATES_N; i++)
+        state_add(states, all_states[i]);
+    err_set(err, STINT_INVALID, "status: no such status: %.*s; must be of %s",
+            n < 40 ? (int)n : 40, text, states);
     return NULL;
 }
 
@@ -62,10 +67,9 @@ static int states_read(struct search_filter *f, const char *text,
 {
     while (text != NULL && *text != '\0') {
         size_t n = strcspn(text, ",");
-        const char *state = search_state(text, n);
+        const char *state = search_state(text, n, err);
         if (state == NULL)
-            return err_set(err, STINT_INVALID, "status: no such status: %.*s",
-                           n < 40 ? (int)n : 40, text);
+            return -1;
         state_add(f->states, state);
         text += n + (text[n] == ',');
     }

@@ -36,8 +36,8 @@ struct search_filter {
 };
 
 /* Returns the constant for the status that n bytes of a text name, in any case,
- * or NULL if there is none. */
-const char *search_state(const char *text, size_t n);
+ * or NULL with *err if there is none. */
+const char *search_state(const char *text, size_t n, struct stint_err *err);
 
 /* Checks the options, and fills the filter. Errors: INVALID. */
 int search_filter_read(struct search_filter *f,

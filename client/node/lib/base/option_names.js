@@ -40,9 +40,12 @@ function unknownName(name, known) {
     const word = name.slice(0, 32).toLowerCase();
     const isMeant = (/** @type {string} */ one) => (word.length >= 3 && one.startsWith(word)) ||
         SYNONYMS.includes(` ${word}=${one} `.replace(/[_-]/g, ''));
-    const far = known.map((one) => isMeant(one) ? 0 : distance(word, one));
+    const far = known.map((one) => {
+        const edits = isMeant(one) ? 0 : distance(word, one);
+        return edits <= (Math.min(word.length, one.length) + 2) / 3 ? edits : Infinity;
+    });
     const least = Math.min(...far);
-    return least <= (word.length + 2) / 3
+    return least < Infinity
         ? `unknown option; the nearest is ${known[far.indexOf(least)]}` : 'unknown option';
 }
 

@@ -198,7 +198,9 @@ def unknown_name(name: object, known: Iterable[str]) -> str:
     word = str(name)[:32].lower()
     far = {one: 0 if _is_meant(word, one) else _distance(word, one)
            for one in known}
-    nearest = min(far, key=far.__getitem__, default="")
-    if nearest and far[nearest] <= (len(word) + 2) // 3:
+    near = [one for one in far
+            if far[one] <= (min(len(word), len(one)) + 2) // 3]
+    if near:
+        nearest = min(near, key=far.__getitem__)
         return "unknown option; the nearest is " + nearest
     return "unknown option"
