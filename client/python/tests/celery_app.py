@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The Celery application of the tests. $BROKER names its Redis, and $SETTINGS
 has more settings as Python. Tasks and signals leave notes in that Redis."""
+import contextlib
 import json
 import os
 import signal
@@ -229,6 +230,26 @@ swallows = app.task(name="swallows", bind=True)(_swallow)
 @app.task(name="swallows_around", base=Swallowing)
 def swallows_around(then):
     pass
+
+
+@app.task(name="swallows_long", bind=True, time_limit=1)
+def swallows_long(self):
+    """Ends between Stint's own timeout and the kill."""
+    note("runs." + self.request.id)
+    while not stint.current_run().is_cancelled():
+        with contextlib.suppress(BaseException):
+            time.sleep(1)
+
+
+@app.task(name="fails_and_crashes", bind=True)
+def fails_and_crashes(self):
+    """Its process dies when the run has saved that the task has failed."""
+    note("runs." + self.request.id)
+    run = stint.current_run()
+    save = run.save
+    run.save = lambda state: save(state) and os.kill(os.getpid(),
+                                                     signal.SIGKILL)
+    raise OSError("down")
 
 
 @app.task(name="deaf", bind=True, time_limit=1)

@@ -12,7 +12,7 @@ The saved state has these keys, all optional:
     retry     the message that Task.retry has sent, in place of the task's own
     again     the message is delivered again, as after Reject(requeue=True)
     failed    the task has failed with this error, which a breaker has counted
-    ended     the id of the run that has made the task FAILED
+    ended     the id of the run that has set out to make the task FAILED
     error     the error of that run
     told      the run that has ended the task has told Celery how
 """
@@ -241,22 +241,27 @@ class Delivery:
         return False
 
     def _end_of(self, run_id: str) -> tuple[str, str]:
-        """Returns the status and the error of an earlier run. A run that its
-        worker has released counts as LOST."""
+        """Returns the status and the error of an earlier run. The status is
+        FINAL if the run has ended the task, which somebody has then requeued.
+        A run that its worker has released counts as LOST."""
         runs = self.node.broker.client.task_status(
             self.run.id, group=self.run.group, runs=True)["runs"]
-        status, why = next(((one["status"], one["error"] or "") for one in runs
-                            if one["run_id"] == run_id), ("LOST", ""))
-        is_released = status == "STOPPED" and why.startswith("released")
-        return "LOST" if is_released else status, why
+        run = next((one for one in runs if one["run_id"] == run_id), None)
+        if run is None:
+            return "LOST", ""
+        status, why = run["status"], run["error"] or ""
+        if status == "STOPPED":
+            return "LOST" if why.startswith("released") else "FINAL", why
+        raised = (run["evidence"] or {}).get("error_class", "")
+        return "FINAL" if raised.endswith(".NoRetry") else status, why
 
     def _is_settled(self, mark: str) -> bool:
         """Returns False if the function has to be called, and True if it has
         succeeded before. Otherwise it ends the run."""
         close_databases()
         status, why = self._end_of(mark)
-        if status == "STOPPED":
-            return False  # someone has stopped the task, and requeued it
+        if status == "FINAL":
+            return False
         if self._has_succeeded():
             return True
         if status == "TIMEOUT":
@@ -357,7 +362,7 @@ class Delivery:
     def _perform(self) -> str | None:
         state, run = self.state, self.run
         if "failed" in state or "ended" in state and self._end_of(
-                state["ended"])[0] == "LOST":
+                state["ended"])[0] != "FINAL":
             self.is_told = "told" in state
             self._fail(state.get("failed") or state["error"])
         was_ended = "ended" in state or "told" in state
