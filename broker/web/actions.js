@@ -125,7 +125,8 @@ async function ask(action, what, sure, many = 1, offer = null) {
 /* Takes the answer to a requeue. Returns a blank and two sentences, or nothing. */
 export function keptFailureText({kept_failure: step}) {
     return step ? ` It keeps the failure of step ${step}, because later steps may have undone `
-        + 'the work. "Retry from here" tries that step again.' : '';
+        + 'the work. To do the work again, use "Retry from here" at the first step that was undone.'
+        : '';
 }
 
 /* One task, with a question where it takes something away. True if it was done. */

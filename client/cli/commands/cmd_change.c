@@ -41,7 +41,8 @@ static void result_print(bool json, const char *id, const char *word,
             message("%s: its stop_time has passed, so it runs once", id);
         if (kept)
             message("%s keeps the failure of step %s, because later steps may "
-                    "have undone the work: --from-step tries it again",
+                    "have undone the work. To do the work again, use --reset, "
+                    "or --from-step with the first step that was undone",
                     id, kept);
         cell_print(id, 0);
         printf(" %s\n", word);

@@ -712,7 +712,8 @@ struct stint_requeued {
     const struct stint_err *why;
     /* The name of a failed step that the workflow does not try again, or NULL.
      * The failure is kept because a later step may have undone the work.
-     * stint_requeue_from_step tries the step again. */
+     * To do the work again, pass the first step that was undone to
+     * stint_requeue_from_step. */
     const char *kept_failure;
 };
 

@@ -7,7 +7,7 @@ import {createRequire} from 'node:module';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {NoRetry, task, testing} from '../index.js';
+import {NoRetry, Retry, task, testing} from '../index.js';
 
 class PaymentError extends TypeError {}
 class Declined extends PaymentError {
@@ -67,12 +67,22 @@ scenario('the last timeout of a step throws StepFailed', async () => {
     assert.deepEqual([status, error], ['TIMEOUT', 'step hotel failed: timeout after 60 s']);
 });
 
-scenario('a step that ignores its timeout and returns has completed', async () => {
-    assert.equal(await resultOf((run) => run.step('a', async () => {
-        assert.throws(() => t.skip(61));
-        return note('once');
-    })), 'once');
-    assert.deepEqual(done, ['once']);
+scenario('what a step returns after a cancel is not stored', async () => {
+    assert.equal(await resultOf((run) => run.step('a', () =>
+        hang(run, done.length === 0 ? 61 : 1).then(() => 'whole', () => 'cut short')),
+    {retry_failed: 1}), 'whole');
+});
+
+scenario('a Retry without a try left names retry_failed', async () => {
+    const retry = () => { throw new Retry({after: 1}); };
+    const text = 'retry_failed leaves no try for this Retry: to be tried again in 1 s';
+    for (const [fn, error] of [
+        [retry, text], [(run) => run.step('a', retry), `step a failed: ${text}`],
+        [(run) => run.step('a', retry, {retry_failed: 2}), `step a failed: ${text}`]]) {
+        const job = await queue(fn, {retry_failed: 1});
+        assert.equal((await failureOf(job)).error, error);
+        assert.equal((await runsOf(job))[0].error, 'to be tried again in 1 s');
+    }
 });
 
 scenario('a step that skips past its timeout times out', async () => {
@@ -198,6 +208,20 @@ scenario('waits that overlap warn of nothing if each signal is read', async () =
     }
 });
 
+scenario('a wait that is raced again gets its signal', async () => {
+    const job = await queue(async (run) => {
+        const approval = run.waitFor('go');
+        while (!await Promise.race([approval, run.sleep('t', 10)]))
+            await run.step('remind', () => sleep(5));
+        return approval;
+    });
+    await t.run();
+    await t.skip(20);
+    await t.client.signalTask(job.id, 7, {name: 'go'});
+    assert.equal(await job.result(), 7);
+    assert.match(await outputOf(job), /If the workflow does not await it again.*\n.*lost a race/);
+});
+
 scenario('a later wait gets the signal before the losers of races', async () => {
     const again = (run) => race(run).then(() => race(run)).then(() => run.waitFor('go', {timeout: 20}));
     assert.equal(await resultOf(again), null);
@@ -257,6 +281,12 @@ scenario('the failure of a child has a cause', async () => {
         assert.deepEqual(await resultOf((run) => run.call('c', child).catch(({cause}) =>
             [cause instanceof NoRetry, cause instanceof Declined, cause.message])),
         [false, true, 'no: funds']);
+    const unread = await queue((run) => run.call('c', pay));
+    await failureOf(unread);
+    assert.doesNotMatch(await outputOf(unread), /lacks/);
+    const job = await queue((run) => run.call('c', pay).catch(({cause}) => cause.code));
+    await job.result();
+    assert.match(await outputOf(job), /the cause of step c lacks the field code/);
 });
 
 scenario('the copy of an error is an instance of a function that a module exports', async () => {

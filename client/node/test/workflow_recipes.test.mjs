@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import {readFileSync} from 'node:fs';
 import test from 'node:test';
 
-import {currentRun, StepFailed, task, testing} from '../index.js';
+import {currentRun, NoRetry, StepFailed, task, testing} from '../index.js';
 
 const DAY = 86400;
 const OWN = ['book', 'cancel', 'send', 'exportUrl', 'bill', 'askModel', 'createMachine',
@@ -15,8 +15,8 @@ const source = [...page.matchAll(/```js\n(.*?)```/gs)].map(([, code]) => code).j
 const names = [...source.matchAll(/^const (\w+)/gm)].map(([, name]) => name);
 
 let t, own, calls; // what those functions do, and the last argument of each call
-const recipes = new Function('task', 'StepFailed', ...OWN, `${source}return {${names}};`)(
-    task, StepFailed, ...OWN.map((name) => (...args) => {
+const recipes = new Function('task', 'NoRetry', 'StepFailed', ...OWN, `${source}return {${names}};`)(
+    task, NoRetry, StepFailed, ...OWN.map((name) => (...args) => {
         (calls[name] ??= []).push(args.at(-1));
         return own[name]?.(...args);
     }));
@@ -48,10 +48,14 @@ scenario('an approval with a reminder', async () => {
 });
 
 scenario('polling', async () => {
-    own.exportUrl = () => calls.exportUrl.length > 52 && 'url';
+    own.exportUrl = () => calls.exportUrl.length > 62 && 'url';
     const job = await recipes.awaitExport.delay(1);
     assert.equal(await job.result(), 'url');
     assert.equal((await t.client.taskSteps(job.id)).length, 5);
+    own.exportUrl = () => null;
+    const startMs = +t.now;
+    await assert.rejects((await recipes.awaitExport.delay(2, 1)).result(), /not ready/);
+    assert.equal(Math.round((t.now - startMs) / 60000), 60);
 });
 
 scenario('the first of two events', async () => {
@@ -74,7 +78,7 @@ scenario('an agent', async () => {
     own.askModel = () => replies.shift() ?? Promise.reject(new Error('busy'));
     const job = await recipes.agent.delay('help');
     await t.advance(60);
-    const {progress, state} = await job.status({output: true});
+    const {progress, state} = await recipes.page(t.client, job.id);
     assert.deepEqual([progress.text, state], ['waiting for your answer', ['help', 'which?']]);
     await signal(job, 'answer', 'this');
     assert.equal(await job.result(), 'done');

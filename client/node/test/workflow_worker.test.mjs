@@ -45,6 +45,12 @@ task('saga', async (run, how) => {
         : sleep(1e6, null, {signal: run.signal}), how === 'crash' ? {} : {timeout: 0.2})
         .catch((err) => run.step('undo', () => err.status));
 });
+task('strays', (run, waits) => run.step('hotel', async () => {
+    Promise.reject(new Error('audit is down'));
+    if (waits)
+        await sleep(1e6, null, {signal: run.signal}).catch(() => {});
+    return 'booked';
+}).catch((err) => run.step('undo', () => err.error)));
 task('relay', async (run, file) => {
     await run.step('first', async () => {
         note(file, 'begun');
@@ -87,6 +93,9 @@ test('workflows through a worker', async (context) => {
         await client.signalTask(id, 1, {name});
         assert.equal((await end(id)).result, status);
     }
+    // A rejection that nobody handles fails its step, unless that has ended.
+    assert.equal((await end(await client.queueTask('strays', [true]))).result, 'Error: audit is down');
+    assert.equal((await end(await client.queueTask('strays', [false]))).result, 'booked');
     const id = await client.queueTask('hangs', [file('hangs')]);
     while (!existsSync(file('hangs')))
         await sleep(10);

@@ -92,6 +92,31 @@ class Timeouts(Case):
                          ("TIMEOUT", "step hotel failed: timeout after 60 s"))
         self.assertEqual(self.steps(job, "status", "attempts"), ["FAILED 2"])
 
+    def test_what_a_step_returns_after_a_cancel_is_not_stored(self):
+        def tool():
+            try:
+                self.t.skip(note(1 if done else 61))
+            except stint.Cancelled:
+                return "cut short"
+            return "whole"
+
+        job = self.queue(lambda run: run.step("a", tool), retry_failed=1)
+        self.assertEqual(job.get(), "whole")
+
+    def test_a_retry_without_a_try_left_names_retry_failed(self):
+        def retry(*_):
+            raise stint.Retry("busy", after=1)
+
+        text = "retry_failed leaves no try for this Retry: busy"
+        for fn, error in (
+                (retry, text),
+                (lambda run: run.step("a", retry), "step a failed: " + text),
+                (lambda run: run.step("a", patient, retry),
+                 "step a failed: " + text)):
+            job = self.queue(fn, retry_failed=1)
+            self.assertEqual(self.failure(job).error, error)
+            self.assertEqual(self.runs(job)[0]["error"], "busy")
+
     def test_a_cancelled_step_does_not_keep_its_timeout(self):
         async def race(run):
             loser = asyncio.ensure_future(run.step("a", asyncio.Event().wait))
@@ -225,6 +250,16 @@ class Replays(Case):
         for as_step in False, True:
             self.assertEqual(self.queue(partial(calls, as_step)).get(),
                              [True, "expired at unittest"])
+
+    def test_the_cause_of_a_child_says_why_it_lacks_a_field(self):
+        def calls(run):
+            try:
+                run.call("c", declines, False)
+            except StepFailed as e:
+                return e.cause.code
+
+        self.assertIn("lacks the field code, because a task keeps only",
+                      self.failure(self.queue(calls)).error)
 
     def test_a_save_before_a_new_step_counts_although_others_are_skipped(self):
         def machine(run):

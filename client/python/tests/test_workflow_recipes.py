@@ -51,10 +51,14 @@ class Recipes(unittest.TestCase):
         self.assertIs(recipes["approve"].delay(2).get(), False)
 
     def test_polling(self):
-        own.export_url.side_effect = [None] * 52 + ["url"]
+        own.export_url.side_effect = [None] * 62 + ["url"]
         job = recipes["await_export"].delay(1)
         self.assertEqual(job.get(), "url")
         self.assertEqual(len(self.t.client.task_steps(job.id)), 5)
+        own.export_url = mock.Mock(return_value=None)
+        self.assertRaisesRegex(stint.TaskFailed, "not ready",
+                               recipes["await_export"].delay(2, 1).get)
+        self.assertEqual(own.export_url.call_count, 60)
 
     def test_the_first_of_two_events(self):
         job = recipes["await_payment"].delay(1)
@@ -76,8 +80,8 @@ class Recipes(unittest.TestCase):
             {"text": "done", "is_final": True}]
         job = recipes["agent"].delay("help")
         self.t.advance(60)
-        status = job.status()
-        self.assertEqual((status["progress"]["text"], status["state"]),
+        progress, state = recipes["page"](self.t.client, job.id)
+        self.assertEqual((progress["text"], state),
                          ("waiting for your answer", ["help", "which?"]))
         self.signal(job.id, "this", name="answer")
         self.assertEqual(job.get(), "done")

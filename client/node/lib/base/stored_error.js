@@ -36,6 +36,7 @@ const BUILT_IN = {EvalError, RangeError, ReferenceError, SyntaxError, TypeError,
 const TAG = '$stint'; // the only key of an object that stands for a Date or a Buffer
 const NO_FIELDS = ['name', 'message', 'stack', 'cause'];
 const INHERITED = ['code', 'status']; // by a DOMException, and by a Response
+const PROBED = ['cause', 'errors', 'then', 'toJSON']; // JavaScript and this package look for these
 
 /** @typedef {{classes: string[], name: string, message: string, fields: object, cause?: Cause,
  *      is_function?: boolean} | {value?: unknown}} Cause */
@@ -140,8 +141,8 @@ function causeStored(thrown) {
 
 /** Returns what a task has failed with. A task keeps only the name of the error's class, and
  * `error` may have the names of steps and of the error before the message.
- * @param {string} errorClass @param {string} error @returns {Cause} */
-function causeOfTask(errorClass, error) {
+ * @param {string} errorClass @param {string} error */
+function storedOfTask(errorClass, error) {
     const [head, name] = /^(?:step .*? failed: )*(?:(\w+)(?:: |$))?/.exec(error);
     return {classes: [errorClass], name: name ?? errorClass, message: error.slice(head.length),
             fields: {}};
@@ -225,6 +226,23 @@ function causeBuilt({classes, name, message, fields, value, cause, is_function: 
     originals.set(err, classes);
     if (!Object.hasOwn(Error, Symbol.hasInstance))
         Reflect.defineProperty(Error, Symbol.hasInstance, own(hasInstance, false));
+    return err;
+}
+
+/** Builds what a task has failed with. It lacks the fields, so `onMiss` gets the name of the first
+ * one that somebody reads. Throwing instead would break loggers, which try many names.
+ * @param {string} errorClass @param {string} error @param {(field: string) => void} onMiss */
+function causeOfTask(errorClass, error, onMiss) {
+    const stored = storedOfTask(errorClass, error);
+    let hasMissed = false;
+    const err = new Proxy(Object(causeBuilt(stored)), {get(target, key) {
+        if (!hasMissed && typeof key === 'string' && !(key in target) && !PROBED.includes(key)) {
+            hasMissed = true;
+            onMiss(key);
+        }
+        return target[key];
+    }});
+    originals.set(err, stored.classes);
     return err;
 }
 

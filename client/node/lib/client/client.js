@@ -819,7 +819,8 @@ class Client {
                 await deliver(groups.caller, part);
             if (verb === 'requeue_task' && reply[3])
                 process.emitWarning(`task ${id} keeps the failure of step ${reply[3]}, because ` +
-                                    'later steps may have undone the work: fromStep tries it again');
+                                    'later steps may have undone the work. To do the work again, ' +
+                                    'use reset, or fromStep with the first step that was undone');
             return reply[1];
         } catch (err) {
             if (seen.isRepeated && changeIsDone(err, done))

@@ -12,6 +12,7 @@ const {CAUSES_MAX, cut, isError, SECRET} = require('../base/stored_error.js');
 const ADVICE = Symbol.for('stint.retry'); // see base/errors.js
 
 const ERRORS_MAX = 5; // of an AggregateError
+const NO_TRY_LEFT = 'retry_failed leaves no try for this Retry';
 
 const finals = new WeakSet(), unruns = new WeakSet();
 
@@ -93,12 +94,14 @@ function traceback(thrown) {
 }
 
 // Returns the frame without its run.
-function failureFrame(thrown) {
+function failureFrame(thrown, isLastTry = false) {
     const frame = {type: 'failed'};
     try {
         frame.error = cut(errorText(thrown), ERROR_BYTES_MAX);
         if (thrown?.[ADVICE] !== undefined) {
             frame.retry = thrown[ADVICE];
+            if (isLastTry && frame.retry !== 'never')
+                frame.error = cut(`${NO_TRY_LEFT}: ${frame.error}`, ERROR_BYTES_MAX);
         } else if (isError(thrown)) {
             frame.traceback = cut(traceback(thrown), OUTPUT_BYTES_MAX);
             frame.error_class = thrown instanceof StepFailed && thrown.errorClass ||

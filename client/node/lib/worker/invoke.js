@@ -57,7 +57,7 @@ function resultFrame({result}, run, value) {
 /** Returns the text of the frame "failed", without its run.
  * @param {Run} run @param {unknown} thrown */
 function failedFrame(run, thrown) {
-    const frame = failureFrame(thrown);
+    const frame = failureFrame(thrown, run.task.is_last_attempt && !Run.isWorkflow(run));
     if (frame.retry === undefined && !(run.signal.reason instanceof Cancelled) &&
         isFinal(thrown, registry.tasks.get(run.function)?.retryOn))
         frame.retry = 'never';

@@ -2,10 +2,12 @@
 // Decides whose an error is that nobody has caught. It is the error of the run in whose
 // context it comes, unless it comes from a callback that may serve any run. A run that has its
 // process to itself also answers for its intervals, and for the connections used during it.
-// An error that no run explains disturbs the process.
+// An error that no run explains disturbs the process. A step answers for its errors as a run does,
+// so one that comes from a step that has ended fails nothing.
 'use strict';
 const {current} = require('../runs/current.js');
 const {sharedCaller} = require('../runs/shared_callbacks.js');
+const {inside} = require('../workflows/branches.js');
 const {uncaughtLog} = require('./protocol.js');
 
 /** @typedef {import('./protocol.js').Child} Child */
@@ -27,11 +29,15 @@ function ownerFind(children) {
  * @param {unknown} err @param {boolean} isRejection */
 function uncaughtJudge(children, err, isRejection) {
     const run = ownerFind(children), isShared = sharedCaller() !== undefined;
-    const isBlamed = children.some((child) => child.blame(run, err, isRejection && !isShared));
+    const step = isShared ? undefined : inside.getStore();
+    const isLate = step?.hasEnded === true && step.flow.run === run;
+    const isBlamed = !isLate &&
+        children.some((child) => child.blame(run, err, isRejection && !isShared));
     children.forEach((child) => child.errorNote(err, run !== undefined));
     if (!isBlamed)
         uncaughtLog(err, run !== undefined
-            ? `no task fails for this error: it comes from task ${run.id}, which has ended`
+            ? `no task fails for this error: it comes from ${
+                isLate ? `step ${step.name} of ` : ''}task ${run.id}, which has ended`
             : isShared ? 'it may come from any run, so it disturbs this process'
                        : 'it comes from outside all runs, and disturbs this process');
     return isBlamed;

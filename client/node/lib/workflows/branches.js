@@ -22,8 +22,10 @@ const QUIET_LOOKS = 10; // a socket has answered if it is silent for so many
 const SHORT_MS = 500; // such a timer is taken for a delay, and not for a deadline
 const PROBES_MAX = 1000; // of a run; then the oldest goes
 
+/** @typedef {{flow: import('./workflow.js').Workflow, name: string, hasEnded?: boolean}} Within */
+
 /** The step that the calling code belongs to.
- * @type {AsyncLocalStorage<{flow: import('./workflow.js').Workflow, name: string}>} */
+ * @type {AsyncLocalStorage<Within>} */
 const inside = new AsyncLocalStorage();
 
 /** @type {Map<string, boolean>} for each function that has run, whether it has steps */

@@ -18,17 +18,20 @@ const {CHUNK_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} = require('../base/ge
 const {idJoin} = require('../base/ids.js');
 const {jsonWrite} = require('../base/json.js');
 const {CALLEE, groupOf, GROUPS, idText, inSnakeCase} = require('../base/option_names.js');
-const {causeBuilt, causeOfTask, cut} = require('../base/stored_error.js');
+const {causeOfTask, cut} = require('../base/stored_error.js');
+const {warnOnce} = require('../base/warn.js');
 const {RETRIED} = require('../connection/scripts.js');
 const {requeueAll} = require('../control/requeue.js');
 const {hasEnded} = require('../control/status.js');
 const {keysLoad} = require('../queueing/encryption.js');
 const {valuesRead} = require('../queueing/options.js');
 const {taskMake} = require('../queueing/record.js');
+const {current} = require('../runs/current.js');
 const {markFinal} = require('../runs/outcome.js');
 const {failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfterStops, statusesRead, tasksFind,
        tasksQueue} = require('./child_tasks.js');
 const {Trouble, WAITS} = require('./journal.js');
+const {warn} = require('./racing_waits.js');
 const {decoded, stepKey} = require('./workflow.js');
 
 /** @typedef {import('./child_tasks.js').Outcome} Outcome */
@@ -62,6 +65,18 @@ function calleeRead(given) {
     return callee;
 }
 
+/** @param {string} name of the step @param {string} field */
+function missWarn(name, field) {
+    const run = current.storage.getStore(); // A direct call has none.
+    const text = `the cause of step ${name} lacks the field ${field}, because a task keeps only ` +
+        'the class and the message of its error. Catch the error inside the child, and return ' +
+        'what the workflow needs.';
+    if (run === undefined)
+        warnOnce(text);
+    else
+        warn(run, text);
+}
+
 /** Returns what the step returns, or throws ChildFailed.
  * @param {string} name @param {Callee} callee @param {Outcome[]} outcomes
  * @param {boolean} isMap */
@@ -73,7 +88,7 @@ async function returned(name, callee, outcomes, isMap) {
         return isMap ? results : results[0];
     const [{status, error, error_class: errorClass}] = failures;
     throw new ChildFailed(name, failures, results, status === 'FAILED' && errorClass
-        ? {cause: causeBuilt(causeOfTask(errorClass, error))} : undefined);
+        ? {cause: causeOfTask(errorClass, error, (field) => missWarn(name, field))} : undefined);
 }
 
 /** Writes each value by itself, since it may have the greatest depth.

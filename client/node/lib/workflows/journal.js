@@ -110,7 +110,7 @@ class Journal {
         return new Promise((resolve, reject) => {
             const n = this.#n++;
             this.#asked.set(n, {resolve, reject});
-            // Even a cancelled run stores what it has done, but it does not wait.
+            // Even a cancelled run stores the children that it has queued, but it does not wait.
             this.#send(`{"type":"step","run":${this.#runId},"n":${n},${members}}`, true);
             this.check();
         });
@@ -129,10 +129,11 @@ class Journal {
     }
 
     /** Stores the JSON of a step's result. If the step has that result now, the answer may lack
-     * `step`.
+     * `step`. Throws if the run is cancelled, because that may have cut the step short.
      * @param {string} name @param {number} ms @param {string} result
      * @returns {Promise<{step?: Step}>} */
     complete(name, ms, result) {
+        this.check();
         this.isChanged = true;
         this.open.delete(name);
         return this.#exchange(`"op":"complete","brief":true,"name":${JSON.stringify(name)

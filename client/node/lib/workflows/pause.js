@@ -79,7 +79,8 @@ class Pause {
             return;
         this.timers.clear();
         warn(this.#run, `step ${wait} waits beside a timer. A timer is not stored, so it cannot ` +
-             'end a wait. Give run.waitFor a timeout, or use run.waitAny or run.sleep.');
+             'end a wait once the workflow has paused. Give run.waitFor a timeout, or use ' +
+             'run.waitAny or run.sleep.');
     }
 
     /** Tells whether the pause has to wait for a branch that may be outside a step.

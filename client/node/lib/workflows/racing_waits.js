@@ -54,8 +54,8 @@ class Overlaps {
     end(kind, name, value) {
         if (this.#left.has(name) && value !== null)
             this.#unread = `step ${name} has taken a signal after step ${this.#winners.get(name)
-                } had ended. If they race, the workflow has not read that signal. Instead of a ` +
-                'race, give run.waitFor a timeout, or use run.waitAny.';
+                } had ended. If the workflow does not await it again, that signal is lost. ` +
+                'Instead of a race, give run.waitFor a timeout, or use run.waitAny.';
         for (const names of [this.#level, this.#signals, this.#winners, this.#left])
             names.delete(name);
         for (const other of kind === 'call' ? [] : this.#level) {

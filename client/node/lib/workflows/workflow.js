@@ -418,7 +418,8 @@ class Workflow {
         if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome &&
             !this.#overlaps.isOutrun(this.#pause.wait))
             this.run.log(`stint: ${this.run.function} has returned while step ${
-                this.#pause.wait} waits, and ends without it. Is an await missing?\n`);
+                this.#pause.wait} waits, and ends without it. Is an await missing, or has that ` +
+                'step lost a race?\n');
         this.#end(outcome ?? this.#pause.begin());
     }
 
@@ -434,10 +435,11 @@ class Workflow {
             if (rules.retries !== undefined) // A requeue counts anew.
                 run.isLastAttempt = rules.retries >= 0 &&
                     rules.retries <= Math.min(step?.attempts ?? 0, (run.task.attempt ?? 1) - 1);
+            const within = {flow: this, name, hasEnded: false}, isLastTry = run.isLastAttempt;
             let text;
             try {
                 /** @type {any} */
-                let value = inside.run({flow: this, name}, fn, new StepArgument(run.task, name));
+                let value = inside.run(within, fn, new StepArgument(run.task, name));
                 if (typeof value?.then === 'function')
                     value = await value;
                 if (schema !== undefined)
@@ -447,10 +449,11 @@ class Workflow {
             } catch (err) {
                 cause = {cause: err};
             }
+            within.hasEnded = true;
             if (rules.retries !== undefined)
                 run.isLastAttempt = wasLast;
             const ms = Math.floor(performance.now() - startMs);
-            step = cause ? await this.#fail(name, String(ms), cause.cause, rules)
+            step = cause ? await this.#fail(name, String(ms), cause.cause, rules, isLastTry)
                          : (await this.journal.complete(name, ms, text)).step;
             if (step === undefined || (step.status === 'COMPLETED' && !('result' in step)))
                 return decoded(schema, name, jsonRead(text ?? 'null'));
@@ -463,10 +466,11 @@ class Workflow {
         throw failure;
     }
 
-    /** @param {string} name @param {string} took @param {unknown} err @param {Rules} rules */
-    async #fail(name, took, err, rules) {
+    /** @param {string} name @param {string} took @param {unknown} err @param {Rules} rules
+     * @param {boolean} isLastTry */
+    async #fail(name, took, err, rules, isLastTry) {
         this.journal.check(); // the cancel may have caused the error
-        const {error, error_class, retry} = failureFrame(err);
+        const {error, error_class, retry} = failureFrame(err, isLastTry);
         const value = {error, error_class, cause: causeStored(err)};
         const retryOn = rules.retryOn ?? registry.tasks.get(this.run.function)?.retryOn;
         const isLast = retry === undefined ? isFinal(err, retryOn) : retry === 'never';

@@ -151,7 +151,7 @@ def of_task(error_class: str, error: str) -> dict[str, Any]:
     name = error_class.rpartition(".")[2]
     found = re.search(r"(?:^|: )%s(?:: |\Z)" % re.escape(name), error)
     return {"classes": [error_class], "fields": {}, "dropped": [], "args": [],
-            "message": error[found.end():] if found else error}
+            "message": error[found.end():] if found else error, "of_task": True}
 
 
 def _class_of(path: str, base: type) -> Any:
@@ -170,6 +170,13 @@ def _refuse(name: str, _: object = None) -> NoReturn:
     raise AttributeError(
         "the stored copy of a step's error lacks the field %s. Catch the error "
         "inside the step, and return or raise what the workflow needs" % name)
+
+
+def _refuse_of_task(_: object, name: str) -> NoReturn:
+    raise AttributeError(
+        "the cause lacks the field %s, because a task keeps only the class and "
+        "the message of its error. Catch the error inside the child, and "
+        "return what the workflow needs" % name)
 
 
 class Fields(SimpleNamespace):
@@ -219,10 +226,11 @@ def built(cause: dict[str, Any]) -> Exception:
     one of. `isinstance` is true for the first that it knows."""
     kinds = [kind for path in cause["classes"]
              if (kind := _class_of(path, Exception))]
+    missing = {"__getattr__": _refuse_of_task} if "of_task" in cause else {}
     for kind in kinds:
         with contextlib.suppress(Exception):
             e = _instance(kind, cause)
-            if (kind is kinds[0] and not cause["dropped"]
+            if (kind is kinds[0] and not cause["dropped"] and not missing
                     and _text(e) == cause["message"]):
                 return e
             # A field, or what its text needs, is not stored.
@@ -230,6 +238,7 @@ def built(cause: dict[str, Any]) -> Exception:
                 **{name: property(partial(_refuse, name))
                    for name in cause["dropped"]},
                 **({} if kind is kinds[0] else {"__class__": kinds[0]}),
+                **missing,
                 "__module__": kinds[0].__module__,
                 "__str__": lambda _: cause["message"]}), cause)
     return _instance(Exception, cause)

@@ -727,8 +727,9 @@ class Client:
                 if verb == "requeue_task" and len(reply) > 3:
                     logging.getLogger("stint").warning(
                         "task %s keeps the failure of step %s, because later "
-                        "steps may have undone the work: from_step tries it "
-                        "again", id, reply[3])
+                        "steps may have undone the work. To do the work again, "
+                        "use reset, or from_step with the first step that was "
+                        "undone", id, reply[3])
                 return str(reply[1])
             except Failed as why:
                 state = {"NOTFOUND": "GONE", "STATE": why.text.split(" ")[-1]

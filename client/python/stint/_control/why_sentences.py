@@ -16,7 +16,7 @@ SENTENCES = {
     "waits_for_more_children": "At step {step}, it waits for its children: {parents:parents} … and more.",
     "goes_on_at_step": "It will go on at step {step}.",
     "step_has_failed": "Step {step} has failed {attempts:time|times}.",
-    "failure_stays": "A requeue keeps the failure of step {step}, because later steps may have undone the work. To try it again, requeue with --from-step.",
+    "failure_stays": "A requeue keeps the failure of step {step}, because later steps may have undone the work. To do the work again, requeue with --reset, or with --from-step and the first step that was undone.",
     "last_step": "Its last step was {step}.",
     "keeps_named_signal": "It keeps the signal {signal} for a later wait.",
     "signal_unread": "It has not read the signal {signal}.",

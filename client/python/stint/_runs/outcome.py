@@ -78,7 +78,8 @@ def _leaves(e: BaseException) -> list[BaseException]:
     return [e]
 
 
-def failed(e: BaseException, retry_on: Errors | None = None) -> Frame:
+def failed(e: BaseException, retry_on: Errors | None = None,
+           is_last_try: bool = False) -> Frame:
     if all(isinstance(one, StepFailed) for one in _leaves(e)):
         e = _leaves(e)[0]  # the group of a TaskGroup would hide it
     path = "%s.%s" % (type(e).__module__, type(e).__qualname__)
@@ -93,6 +94,9 @@ def failed(e: BaseException, retry_on: Errors | None = None) -> Frame:
         out["timeout"] = True
     if isinstance(e, Retry):
         out["retry"] = e.after or "now"
+        if is_last_try:
+            out["error"] = clean("retry_failed leaves no try for this Retry: "
+                                 + out["error"], ERROR_BYTES_MAX)
     elif _UNRUN in vars(e):
         out["unrun"] = True
     elif _is_one_of(e, (StepFailed,)):  # every replay would raise it again
@@ -135,7 +139,7 @@ def raised(e: BaseException, run: Run, handler: Handler) -> Frame:
             out, error_class="builtins.SystemExit")
     if isinstance(e, KeyboardInterrupt):
         return dict(failed(e), signal=int(signal.SIGINT))
-    return failed(e, handler.retry_on)
+    return failed(e, handler.retry_on, run._is_last and run._flow is None)
 
 
 def final(e: Exception) -> Exception:

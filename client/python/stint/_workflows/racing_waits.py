@@ -54,9 +54,10 @@ class Overlaps:
         """Is told that the function gets the outcome of a wait."""
         if name in self._left and value is not None:
             self._unread = (
-                "step %s has taken a signal after step %s had ended. If they "
-                "race, the workflow has not read that signal. Instead of a "
-                "race, give run.wait_for a timeout, or use run.wait_any."
+                "step %s has taken a signal after step %s had ended. If the "
+                "workflow does not await it again, that signal is lost. "
+                "Instead of a race, give run.wait_for a timeout, or use "
+                "run.wait_any."
                 % (name, self._winners.get(name)))
         self.forget(name)
         for other in [] if kind == "call" else list(self.level):

@@ -342,8 +342,9 @@ class Workflow:
             self._has_noted_timer = True
             warn(self.run,
                  "step %s waits beside a timer of asyncio. A timer is not "
-                 "stored, so it cannot end a wait. Give run.wait_for a "
-                 "timeout, or use run.wait_any or run.sleep." % wait)
+                 "stored, so it cannot end a wait once the workflow has "
+                 "paused. Give run.wait_for a timeout, or use run.wait_any or "
+                 "run.sleep." % wait)
 
     def _too_old(self) -> Trouble:
         return Trouble(outcome.unrun(RuntimeError(
@@ -552,7 +553,7 @@ class Workflow:
             was_last = self.run._is_last
             if rules is not NONE:
                 self._apply(name, rules, step)
-            start = time.monotonic()
+            start, is_last_try = time.monotonic(), self.run._is_last
             try:
                 text, value = _stored_form(
                     codec, await self._call(manner, name, fn, args, vars))
@@ -566,7 +567,8 @@ class Workflow:
                     self.run.is_last_attempt = was_last
             ms = int((time.monotonic() - start) * 1000)
             if cause is not None:
-                step = await self._fail(manner, name, str(ms), cause, rules)
+                step = await self._fail(manner, name, str(ms), cause, rules,
+                                        is_last_try)
             else:
                 answer = await journal.complete(manner, name, ms, text)
                 if "stored" in answer:
@@ -602,11 +604,12 @@ class Workflow:
                          "the step." % name)
 
     async def _fail(self, manner: Manner, name: str, took: str,
-                    e: Exception, rules: Rules) -> Step:
+                    e: Exception, rules: Rules, is_last_try: bool) -> Step:
         self.journal.check()  # the cancel may have caused the error
         handler = handlers.get(self.run.function)
         frame = outcome.failed(e, rules.retry_on if rules.retry_on is not None
-                               else handler.retry_on if handler else None)
+                               else handler.retry_on if handler else None,
+                               is_last_try)
         value = {"error": frame["error"], "error_class": frame["error_class"],
                  "cause": stored_error.stored(e)}
         step = await self.journal.ask(
