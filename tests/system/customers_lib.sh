@@ -22,10 +22,10 @@ block() {
     awk -v n="$1" '/```$/ {is_in = 0} is_in; /```sh$/ {is_in = ++seen == n}' "$doc"
 }
 
-# step N [STATUS]: runs that block, which stops at the first command that fails
+# step N: runs that block, which stops at the first command that fails
 step() {
     [ -n "$(block "$1")" ] || fail "the page has no block $1"
-    exits "block $1 of the page" "${2:-0}" bash -ec "$(block "$1")"
+    exits "block $1 of the page" 0 bash -ec "$(block "$1")"
 }
 
 client_start() { # GROUP...

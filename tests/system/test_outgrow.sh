@@ -29,7 +29,7 @@ kill "$old"
 ended "$old" 20
 start_redis "$tmp/old/redis.sock" --port "$port" --appendonly yes \
     --cluster-enabled yes --cluster-port "$bus"
-step 1 1
+step 1
 contains "only slots with keys are refused" "already busy" "$errout"
 grows queued
 grows runs
@@ -53,8 +53,17 @@ grows queued
 client_stop
 client_start main-0 main-1
 grows queued
-exits "release it" 0 stint group main --resume
-step 4
+exits "a task with a slow parent" 0 stint queue-task note --id orphan --depends-on later \
+    --limit api/0
+exits "release the old group" 0 stint group main --resume
+bash -ec "$(block 4)" >left.out &
+loop=$!
+pids+=("$loop")
+until_true 60 "the loop names that task" grep -qs '^orphan' left.out
+exits "the page's remedy" 0 stint stop-task orphan
+ended "$loop" 60
+equal "lets the loop end" 0 "$ended_status"
+step 5
 grows runs
 
 exits "a group that is in use moves too" 0 deploy/move-slots "$new_host:$new_port" \
