@@ -529,8 +529,8 @@ export interface TaskOptions extends OfGroup {
      * it does so only when the run ends. Default: 0. */
     sync_output?: number;
     /** How safely Redis must have stored the task before queueing returns. 1 means in
-     * memory, 2 on disk, 3 also on a replica, and `replicas=N` on N replicas. Default:
-     * 1. */
+     * memory, and on disk within a second if Redis has an append-only file. 2 means on
+     * disk, 3 also on a replica, and `replicas=N` on N replicas. Default: 1. */
     durability?: 1 | 2 | 3 | string;
     /** Up to 16 words by which you can find the task. */
     tags?: string[];
@@ -742,8 +742,8 @@ export interface TaskStatus {
      * it does so only when the run ends. Default: 0. */
     sync_output: number;
     /** How safely Redis must have stored the task before queueing returns. 1 means in
-     * memory, 2 on disk, 3 also on a replica, and `replicas=N` on N replicas. Default:
-     * 1. */
+     * memory, and on disk within a second if Redis has an append-only file. 2 means on
+     * disk, 3 also on a replica, and `replicas=N` on N replicas. Default: 1. */
     durability: 1 | 2 | 3 | string;
     /** Up to 16 words by which you can find the task. */
     tags: string[];

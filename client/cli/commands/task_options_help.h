@@ -113,5 +113,7 @@
     "                        ends. Default: 0.\n" \
     "  --durability 1|2|3|replicas=N\n" \
     "                        How safely Redis must have stored the task before\n" \
-    "                        queueing returns. 1 means in memory, 2 on disk, 3 also\n" \
-    "                        on a replica, and replicas=N on N replicas. Default: 1.\n"
+    "                        queueing returns. 1 means in memory, and on disk within\n" \
+    "                        a second if Redis has an append-only file. 2 means on\n" \
+    "                        disk, 3 also on a replica, and replicas=N on N\n" \
+    "                        replicas. Default: 1.\n"

@@ -89,8 +89,9 @@ class Options(TypedDict, total=False):
     With 0, it does so only when the run ends. Default: 0."""
     durability: int | str | None
     """How safely Redis must have stored the task before queueing returns. 1
-    means in memory, 2 on disk, 3 also on a replica, and `replicas=N` on N
-    replicas. Default: 1."""
+    means in memory, and on disk within a second if Redis has an append-only
+    file. 2 means on disk, 3 also on a replica, and `replicas=N` on N replicas.
+    Default: 1."""
     tags: list[str] | tuple[str, ...] | None
     """Up to 16 words by which you can find the task."""
     traceparent: str | None
