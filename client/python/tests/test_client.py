@@ -734,6 +734,7 @@ class Faults(WithServer):
                 for word in words:
                     self.assertIn(word, str(caught.exception))
                 self.assertNotIn("secret", str(caught.exception))
+                self.assertEqual(caught.exception.code, "UNREACHABLE")
 
             with self.subTest(url):
                 briefly(0.3, check)
