@@ -28,8 +28,9 @@ static void on_probe(const struct redisReply *reply,
 
 /* Reports a wrong URL, a wrong password or a newer Stint at once. Otherwise the
  * worker would keep trying for ever. */
-static int redis_probe(const struct conf *conf, struct stint_err *err)
+static int redis_probe(stint_worker *sw, struct stint_err *err)
 {
+    const struct conf *conf = &sw->conf;
     struct stint_err why = {0};
     struct script_caller caller;
     struct store *s = store_sync_open(conf, CALL_DEADLINE_MS, err);
@@ -39,6 +40,7 @@ static int redis_probe(const struct conf *conf, struct stint_err *err)
     script_load(&caller, NULL, on_probe, &why);
     s->ops->wait(s);
     s->ops->close(s);
+    sw->was_refused = why.code != STINT_OK;
     return why.code == STINT_PROTOCOL ? err_set(err, why.code, "%s", why.text)
                                       : 0;
 }
@@ -57,7 +59,7 @@ int connections_check(stint_worker *sw, struct stint_err *err)
     memmove(conf->name_space, space, strlen(space) + 1);
     sw->access.conf = conf;
     sw->access.worker = sw->w.name;
-    return redis_probe(conf, err);
+    return redis_probe(sw, err);
 }
 
 /* ---- Settings of Redis that lose tasks ----------------------------------- */
@@ -207,6 +209,8 @@ static void on_load(const struct redisReply *reply, const struct stint_err *err,
     for (int i = 0; sw->w.redis.is_cluster && i < sw->w.groups.n; i++)
         script_load(&sw->caller, sw->w.groups.at[i].name, on_load_ignored,
                     NULL);
+    if (sw->config->executors[EXECUTOR_CHILDREN] != NULL)
+        children_executor_begin(sw->config->executors[EXECUTOR_CHILDREN]);
     worker_on_connected(&sw->w, 1);
     announce_ready(sw);
     if (!sw->has_warned)

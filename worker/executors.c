@@ -72,6 +72,9 @@ struct executor *executor_make(stint_worker *sw, struct config *c,
                                  .pools = pools,
                                  .find = config_find_function,
                                  .find_arg = c};
+    /* An application may call Redis while it loads, and would fail. */
+    o.is_deferred = sw->was_refused && kind == EXECUTOR_CHILDREN &&
+                    c == sw->config && !executors_are_attached(sw);
     for (int i = 0; i < c->n_pools; i++)
         if (child_pool_is_of_functions(c->pools[i]) == (kind == EXECUTOR_FORKS))
             pools[o.n_pools++] = c->pools[i];

@@ -112,6 +112,7 @@ struct stint_worker {
     /* This timer loads the Lua library again after a failure. */
     struct event *again;
     enum stint_code told; /* The last such failure that the log has shown. */
+    int was_refused;      /* At the start, Redis could not be used yet. */
     int has_warned;       /* The log has warned of Redis's settings. */
 
     /* Executors: executors.c */

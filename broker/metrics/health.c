@@ -44,13 +44,28 @@ static int trouble_add(const struct stint_trouble *t, void *arg)
     return 0;
 }
 
+static int group_note(const struct stint_stats *t, void *arg)
+{
+    (void)t;
+    return *(int *)arg = 1;
+}
+
+/* Returns -1 if so much of a cluster is away that no group can be read. */
+static int cluster_check(stint *s, struct stint_err *err)
+{
+    int has_group = 0;
+    int rc = stint_stats(s, NULL, group_note, &has_group, err);
+    return has_group ? 0 : rc;
+}
+
 int health_ready(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct health h = {json_new_array(), json_new_array(), NULL};
     struct stint_err why = {0};
     char text[STINT_ERROR_LEN + 10];
     (void)err;
-    if (stint_troubles(s, NULL, trouble_add, &h, &why)) {
+    if (stint_troubles(s, NULL, trouble_add, &h, &why) ||
+        (h.missing != NULL && cluster_check(s, &why))) {
         snprintf(text, sizeof(text), "Redis: %s", why.text);
         json_add(h.reasons, json_of_text(text));
     }

@@ -11,6 +11,16 @@
 
 enum { AWAY_MS = 30000 }; /* A restart or a failover takes less. */
 
+#define BLIND ". Until then, this broker sees no other trouble"
+
+static const char *remedy_of(const struct stint_err *err)
+{
+    return err->code == STINT_UNREACHABLE || err->code == STINT_UNKNOWN
+               ? "start Redis, or mend the way to it" BLIND
+               : "Redis answers, so remove the cause that its error "
+                 "names" BLIND;
+}
+
 /* Returns the body, or NULL without memory. The alert fires if there is `err`. */
 static char *body_write(const struct stint_err *err, int64_t wall_ms)
 {
@@ -22,9 +32,7 @@ static char *body_write(const struct stint_err *err, int64_t wall_ms)
                  "a broker has not been able to use Redis for %d s: %s",
                  AWAY_MS / 1000, err->text);
         json_put(o, "severity", json_of_text("fault"));
-        json_put(o, "remedy",
-                 json_of_text("start Redis, or mend the way to it. Until "
-                              "then, this broker sees no other trouble"));
+        json_put(o, "remedy", json_of_text(remedy_of(err)));
     }
     json_put(o, "name", json_null());
     json_put(o, "text", json_of_text(text));

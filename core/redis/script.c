@@ -273,8 +273,7 @@ static int script_falls_back(struct script_wait *w, const struct redisReply *r)
 
 /* Sets the error for a user who may not load the library, so that somebody else
  * has to. */
-static void script_denied(const struct script_wait *w,
-                          const struct redisReply *reply, struct stint_err *err)
+static void script_denied(const struct script_wait *w, struct stint_err *err)
 {
     char has[64] = "does not have Stint's functions";
     if (w->found >= 0)
@@ -283,8 +282,8 @@ static void script_denied(const struct script_wait *w,
     err_set(err, STINT_AUTH,
             "Redis %s, version %d is needed, and this user "
             "may not load it: run `stint library load` as one who may "
-            "(stint-deploy): %.40s",
-            has, SCRIPT_LIBRARY, reply->str);
+            "(stint-deploy)",
+            has, SCRIPT_LIBRARY);
 }
 
 /* Takes the reply to the load, and passes the outcome to the caller. A user who
@@ -302,7 +301,7 @@ static void script_on_loaded(const struct redisReply *reply,
             err_wrap(&err, "cannot load Stint's functions into Redis");
             why = &err;
         } else if (w.found != SCRIPT_LIBRARY) {
-            script_denied(&w, reply, &err);
+            script_denied(&w, &err);
             why = &err;
         }
     }

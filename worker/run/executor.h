@@ -263,6 +263,7 @@ struct executor_options {
      * no limit. */
     enum echo_mode log_output;
     int64_t start_timeout_ms;
+    int is_deferred; /* No process starts before children_executor_begin. */
     /* The settings of the pools, which must outlive the executor. `find`
      * returns the C function of a name, or NULL. Child processes see find_arg
      * as it was when the executor was made. */
@@ -368,6 +369,8 @@ struct child_news {
 /* Returns 1 and fills `news` if there is any since the last call. If several
  * starts fail in a row, only the first is news. */
 int children_executor_news(struct executor *e, struct child_news *news);
+/* Starts the processes of a deferred executor, once. */
+void children_executor_begin(struct executor *e);
 /* Tells an attached process, once, that the worker serves. */
 void children_executor_ready(struct executor *e);
 /* Asks an attached application to declare its schedules again. */

@@ -204,7 +204,11 @@ static int looks_take(struct trouble_look *l)
 int troubles_find(struct trouble_look *l)
 {
     struct missing m;
-    int rc = look_end(l, "groups", NULL, groups_read(l));
+    int rc = groups_read(l);
+    /* All other looks build on the groups. So a user who may not read them gets
+     * the error, and not an empty list. */
+    if (rc != 0 && l->err->code != STINT_AUTH)
+        rc = look_end(l, "groups", NULL, rc);
     if (l->n_groups > 1)
         qsort(l->groups, l->n_groups, sizeof(*l->groups), name_compare);
     /* A Redis that loads its data answers only INFO. */

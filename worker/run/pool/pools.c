@@ -319,6 +319,21 @@ static int pools_init(struct pools *ps, struct stint_err *err)
                                             o->find, o->find_arg, err);
 }
 
+static void places_start(struct pools *ps)
+{
+    for (int i = 0; i < ps->n_pools; i++)
+        for (int k = 0; k < ps->pools[i].n_kept; k++)
+            place_start(&ps->pools[i].places[k]);
+}
+
+void children_executor_begin(struct executor *e)
+{
+    struct pools *ps = (struct pools *)e;
+    if (ps->o.is_deferred)
+        places_start(ps);
+    ps->o.is_deferred = 0;
+}
+
 struct executor *children_executor_new(const struct executor_options *o,
                                        struct stint_err *err)
 {
@@ -340,8 +355,7 @@ struct executor *children_executor_new(const struct executor_options *o,
         pools_free(ps);
         return NULL;
     }
-    for (int i = 0; i < ps->n_pools; i++)
-        for (int k = 0; k < ps->pools[i].n_kept; k++)
-            place_start(&ps->pools[i].places[k]);
+    if (!o->is_deferred)
+        places_start(ps);
     return &ps->executor;
 }

@@ -26,6 +26,10 @@ const NOT_NOW = ['TRYAGAIN', 'CLUSTERDOWN', 'NOREPLICAS'];
 const UNKNOWN_COMMAND =
     /^ERR ((unknown|unsupported) (sub)?command|command is not available)/i;
 
+const LOAD_FAILED = 'cannot load Stint\'s functions into Redis';
+const LOAD_DENIED = `Redis lacks version ${SCRIPT_LIBRARY} of Stint's functions, and this user ` +
+    'may not load it: run `stint library load` as one who may (stint-deploy)';
+
 function mayRetry(err) {
     return err instanceof StintError && RETRIED.includes(err.code);
 }
@@ -289,8 +293,7 @@ class Caller {
             if (this.#lacksFunctions(err))
                 return;
             if (err instanceof StintError)
-                err.message = 'cannot load Stint\'s functions into Redis: ' +
-                    err.message;
+                err.message = `${err.code === 'NOAUTH' ? LOAD_DENIED : LOAD_FAILED}: ${err.message}`;
             throw err;
         }
     }
