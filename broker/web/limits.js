@@ -52,12 +52,19 @@ async function forget(path, {limit}) {
         await remove(path, {limit});
 }
 
+/* Returns the limit with `inForce`: its settings, and those of its name that it does not override. */
+function withInherited(limit, byName) {
+    const ofName = byName.get(limit.limit.split('/')[0]);
+    const inForce = Object.fromEntries(Object.keys(VALUES).map((v) => [v, limit[v] ?? ofName?.[v] ?? null]));
+    return {...limit, inForce: {...limit, ...inForce}};
+}
+
 /* Returns the card, which is hidden while no limit is set, and the button that
  * adds one. */
 export function limits(ctx, group) {
     const path = `/groups/${seg(group)}/limits`;
     const counted = (label, name, cls = 'num') => ({label, class: cls,
-        cell: (l) => count(l[name])});
+        cell: (l) => count(l.inForce[name])});
     const act = (label, fn, l, props) => button(label, 'admin', async () => {
         await fn(path, l);
         await look();
@@ -65,7 +72,7 @@ export function limits(ctx, group) {
     const table = new Table('Limits; a name counts the tasks of all its keys', [
         {label: 'Limit', head: true, cell: (l) => text(l.limit)},
         counted('May run', 'running'),
-        {label: 'May start', class: 'num', cell: (l) => (l.rate
+        {label: 'May start', class: 'num', cell: ({inForce: l}) => (l.rate
             ? `${count(l.rate)} in ${duration(l.per)}` : count(l.rate))},
         counted('At once', 'burst', 'num opt'),
         counted('May wait', 'waiting', 'num opt'),
@@ -84,7 +91,9 @@ export function limits(ctx, group) {
     const card = h('div', {class: 'card flush', hidden: true}, table.node, keys.node, note);
     async function look() {
         const told = await get(path, null, ctx.signal);
-        table.show(told.limits.sort((a, b) => a.limit.localeCompare(b.limit)));
+        const byName = new Map(told.limits.map((l) => [l.limit, l]));
+        table.show(told.limits.map((l) => withInherited(l, byName))
+            .sort((a, b) => a.limit.localeCompare(b.limit)));
         card.hidden = told.limits.length === 0;
         const {backlog} = card.hidden ? {backlog: []}
             : await get('/backlog', {group_name: group}, ctx.signal);

@@ -60,6 +60,9 @@ export async function limits() {
     await row.getByText('42').waitFor();
     const [{running, rate, per}] = (await api('GET', '/groups/side/limits')).limits;
     equal('a limit is set and changed', [42, 7, 1.5], [running, rate, per]);
+    await api('PUT', '/groups/side/limits', {limit: 'api', running: 3, waiting: 987});
+    await row.filter({hasText: '987'}).getByText('42').waitFor(); // The key has that of its name.
+    await api('DELETE', '/groups/side/limits?limit=api');
     await use(row.getByRole('button', {name: 'Delete'}));
     await use(dialog(page).getByRole('button', {name: 'Delete'}));
     await row.waitFor({state: 'detached'});

@@ -137,6 +137,10 @@ contains "has it, too" "the nearest one is mails" "$errout"
 exits "a task for a misspelt group, at a terminal" 0 python3 -c \
     'import pty, sys; pty.spawn(sys.argv[1:])' "$STINT" queue-task say --group mials
 contains "has it as well" "the nearest one is mails" "$out"
+exits "a name that is like no other" 0 "$STINT" group video --pause
+equal "gets no suggestion" "stint: warning: nobody has used the group video before" "$errout"
+exits "a new group in parts" 0 "$STINT" group wide --parts 2
+[[ $errout != *warning* ]] || fail "it is warned of: $errout"
 exits "a group in use" 0 "$STINT" group mails --pause
 equal "has none" "" "$errout"
 

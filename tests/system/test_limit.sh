@@ -87,6 +87,15 @@ equal "the warning goes" "" "$errout"
 contains "why names the task with the slot" \
     "no slot is free. Task stray keeps a slot, and waits for a worker." "$("$STINT" why next)"
 
+# A key has the settings of its name that it does not override.
+"$STINT" limit sms --group heirs --running 1 --rate 5/1 --waiting 9 >/dev/null 2>&1
+"$STINT" limit sms/big --group heirs --rate 100/60 --waiting 0 >/dev/null 2>&1
+exits "the limits of a key" 0 "$STINT" limits --group heirs
+contains "are those in force" "sms/big 1 100/60 - 0 " "$(tr -s ' ' <<<"$out")"
+exits "a key without settings" 0 "$STINT" limit sms/small --group heirs
+contains "has all of its name" "sms/small 1 5/1 - 9 " "$(tr -s ' ' <<<"$out")"
+contains "JSON has only its own" '"running":null' "$("$STINT" limit sms/big --group heirs --json)"
+
 exits "a unique task" 0 "$STINT" queue-task none --unique=k --id keyed
 exits "one without a key" 0 "$STINT" queue-task none --unique --id bare
 equal "a blank before the key" keyed "$("$STINT" queue-task none --unique k)"

@@ -41,6 +41,12 @@ const char cmd_limits_usage[] =
 struct showing {
     const struct common *common;
     struct table table;
+    stint *s;
+    const char *group;
+    /* The settings of the last NAME whose key was shown. */
+    char name[STINT_NAME_LEN + 1];
+    struct stint_limit of_name;
+    struct stint_err err; /* why they could not be read */
 };
 
 enum { SECONDS_CAP = 32 };
@@ -63,14 +69,45 @@ static void cell_show(struct table *table, int64_t n)
         table_add_right(table, "-", PAINT_NONE);
 }
 
-static int limit_show(const struct stint_limit *t, void *arg)
+static int limit_keep(const struct stint_limit *t, void *arg)
+{
+    *(struct stint_limit *)arg = *t;
+    return 0;
+}
+
+/* Gives NAME/KEY those settings of NAME that it does not override. */
+static int limit_inherit(struct showing *g, struct stint_limit *t)
+{
+    const struct stint_limit *from = &g->of_name;
+    size_t len = strcspn(t->name, "/");
+    if (t->name[len] == '\0')
+        return 0;
+    if (strlen(g->name) != len || strncmp(g->name, t->name, len) != 0) {
+        snprintf(g->name, sizeof g->name, "%.*s", (int)len, t->name);
+        if (stint_limits(g->s, g->group, g->name, limit_keep, &g->of_name,
+                         &g->err))
+            return -1;
+    }
+    t->running = t->running >= 0 ? t->running : from->running;
+    t->per_s = t->rate >= 0 ? t->per_s : from->per_s;
+    t->rate = t->rate >= 0 ? t->rate : from->rate;
+    t->burst = t->burst >= 0 ? t->burst : from->burst;
+    t->waiting = t->waiting >= 0 ? t->waiting : from->waiting;
+    return 0;
+}
+
+/* JSON has what is set, and the table what is in force. */
+static int limit_show(const struct stint_limit *set, void *arg)
 {
     struct showing *g = arg;
+    struct stint_limit in_force = *set, *t = &in_force;
     char rate[64] = "-", per[SECONDS_CAP];
     if (g->common->json) {
-        json_print(limit_json(t));
+        json_print(limit_json(set));
         return ferror(stdout);
     }
+    if (limit_inherit(g, t))
+        return 1;
     if (t->rate >= 0)
         snprintf(rate, sizeof rate, "%" PRId64 "/%s", t->rate,
                  seconds(t->per_s, per));
@@ -129,17 +166,22 @@ static int limit_run(const struct common *common, const struct limit_options *l)
 {
     static const char *const heads[] = {
         "LIMIT", "RUNNING", "RATE", "BURST", "WAITING", "NOW RUN", "NOW WAIT"};
-    struct showing g = {.common = common};
+    struct showing g = {.common = common, .group = l->group};
     int status = EXIT_DONE;
     struct stint_err err = {0};
     stint *s = common_open(common, &status);
     if (!s)
         return status;
+    g.s = s;
     g.table.colour = colour_on(common);
     table_heads(&g.table, heads, sizeof heads / sizeof *heads);
     int rc = l->is_change ? limit_change(s, l, &err) : 0;
     if (!rc)
         rc = stint_limits(s, l->group, l->name, limit_show, &g, &err);
+    if (g.err.code != STINT_OK) {
+        err = g.err;
+        rc = -1;
+    }
     if (!rc && !common->json)
         table_print(&g.table);
     table_free(&g.table);

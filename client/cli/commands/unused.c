@@ -10,11 +10,9 @@ enum { FUNCTIONS_NOTED = 1000, FUNCTIONS_SHOWN = 10 };
 /* ---- Groups ------------------------------------------------------------- */
 
 struct nearest {
-    const char *group;
+    struct word_nearest names;
     int64_t n_own;
     bool is_used;
-    size_t distance;
-    char name[STINT_NAME_LEN + 1];
 };
 
 static bool is_used(const struct stint_stats *t, int64_t n_own)
@@ -22,7 +20,7 @@ static bool is_used(const struct stint_stats *t, int64_t n_own)
     int64_t n = t->queued + t->unknown + t->disabled + t->assigned +
                 t->running + t->waiting + t->broadcasts + t->completed +
                 t->failed + t->timeout + t->stopped + t->expired;
-    return t->workers > 0 || n > n_own;
+    return t->workers > 0 || t->parts > 1 || n > n_own;
 }
 
 static int own_look(const struct stint_stats *t, void *arg)
@@ -35,27 +33,24 @@ static int own_look(const struct stint_stats *t, void *arg)
 static int other_look(const struct stint_stats *t, void *arg)
 {
     struct nearest *n = arg;
-    size_t distance = word_distance(n->group, t->group);
-    if (distance > 0 && distance < n->distance && is_used(t, 0)) {
-        n->distance = distance;
-        snprintf(n->name, sizeof n->name, "%s", t->group);
-    }
+    if (strcmp(n->names.word, t->group) != 0 && is_used(t, 0))
+        word_offer(&n->names, t->group, strlen(t->group));
     return 0;
 }
 
 void unused_group_warn(stint *s, const char *group, int64_t n_own)
 {
-    struct nearest n = {group, n_own, false, word_distance(group, "main"),
-                        "main"};
+    struct nearest n = {{.word = group}, n_own, false};
     if (!strcmp(group, "main") || stint_stats(s, group, own_look, &n, NULL) ||
         n.is_used)
         return;
-    if (stint_stats(s, NULL, other_look, &n, NULL))
+    word_offer(&n.names, "main", strlen("main"));
+    if (stint_stats(s, NULL, other_look, &n, NULL) || n.names.best[0] == '\0')
         message("warning: nobody has used the group %s before", group);
     else
         message("warning: nobody has used the group %s before; the nearest "
                 "one is %s",
-                group, n.name);
+                group, n.names.best);
 }
 
 /* ---- Functions ---------------------------------------------------------- */

@@ -7,8 +7,9 @@
 
 #include "cli.h"
 
-/* Warns if the group has no worker, and has had no tasks but the `n_own` that the
- * caller has just queued. The warning names the nearest group that is in use. */
+/* Warns if the group has no worker and no parts, and has had no tasks but the
+ * `n_own` that the caller has just queued. If a group in use has a similar name,
+ * the warning names it. */
 void unused_group_warn(stint *s, const char *group, int64_t n_own);
 
 /* Counts a task in `functions`, a JSON object that starts empty. It keeps a
