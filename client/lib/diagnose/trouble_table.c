@@ -142,7 +142,8 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_LIMIT_CLOGGED] = {"limit_clogged", WARNING, "backlog",
         "tasks wait long for a limit",
         "{of} tasks of group {group} wait for a limit, for up to {time}" MOST,
-        "raise the limit.[ If these tasks are a mistake, stop them: "
+        "ask `stint why ID` what holds up a task of `stint list --group {group} --waits-for limit[ --limit-key {word}]`. "
+        "It may be an earlier task that waits for something else. If the limit is too low, raise it.[ If these tasks are a mistake, stop them: "
         "`stint stop-task --matching --group {group} --waits-for limit --limit-key {word} --yes`]"},
     [TROUBLE_PARENTS_LATE] = {"parents_late", WARNING, "backlog",
         "tasks wait long for their parents",
