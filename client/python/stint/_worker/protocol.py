@@ -88,6 +88,8 @@ class Session:
         # For the serving thread. True: look at the loop. False: end.
         self._queue: queue.SimpleQueue[_Active | bool] = queue.SimpleQueue()
         loop.on_open = partial(self._queue.put, True)
+        self._unsent = b""  # frames that share the next write
+        self._flusher: object = None  # the loop that is going to send them
         self._frames = Frames()
         self._reading = threading.Lock()  # held while the reader runs
         self._receiving = threading.Lock()  # by the thread that takes frames
@@ -122,6 +124,7 @@ class Session:
 
     def _write(self, data: bytes, *, is_last: bool = False) -> None:
         """Needs the lock. is_last: it ends a run that was alone."""
+        data, self._unsent = self._unsent + data, b""
         try:
             if is_last and self._may_read_here():
                 self._outlet.check()
@@ -143,12 +146,30 @@ class Session:
         finally:
             cancel_shield.leave()
 
+    def _send_soon(self, data: bytes, run: Run) -> None:
+        """Lets a frame share the next write, which is often the frame "begin"
+        of another run. It waits for one turn of the event loop at most."""
+        with self._lock:
+            if not run._is_over:
+                self._unsent += data
+        loop = asyncio.get_running_loop()
+        if self._flusher is not loop:
+            self._flusher = loop
+            loop.call_soon(self._flush)
+
+    def _flush(self) -> None:
+        self._flusher = None
+        if self._unsent:
+            self._send_data(b"", None)
+
     def _send_of_run(self, run: Run, o: Frame) -> None:
         if os.getpid() != self._pid:
             raise RuntimeError("a forked process is not part of the run")
         if o["type"] == "step":
             data = frame(o["json"])
-            if not (o["blocks"] and self._is_served_here(run)):
+            if o.get("awaits") and len(self._active) > 1:
+                self._send_soon(data, run)
+            elif not (o["blocks"] and self._is_served_here(run)):
                 self._send_data(data, run)
             elif answer := self._ask_here(run, data, _STEPPED):
                 self._on_stepped([decode(answer)])

@@ -189,6 +189,7 @@ class Journal:
         try:
             # A cancelled run still stores its children, but does not wait.
             run._send(run, {"type": "step", "blocks": not manner.is_async,
+                            "awaits": manner.is_async,
                             "json": f"{self._head}{n},{members}}}"})
             answer: dict[str, Any] | None = (
                 None if run.cancel_reason or run._is_over
