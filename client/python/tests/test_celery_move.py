@@ -293,6 +293,24 @@ class Handover(Case):
             task["status"] != "STOPPED"
             for task in client.search(function="marks"))
 
+    def test_catching_up_leaves_the_other_entries_alone(self):
+        """With --quiet, beat catches up after its first tick."""
+        long_ago = NOW - datetime.timedelta(days=400)
+        self.age()
+        with self.beat(ON_STINT) as scheduler:
+            scheduler.reserve = next  # as in django-celery-beat
+            scheduler.add(name="stored", task="marks", schedule=3600,
+                          args=["stored"], last_run_at=long_ago)
+            scheduler.schedule["yearly"].last_run_at = NOW
+            scheduler.has_caught_up = True
+            scheduler.tick()
+            del scheduler.has_caught_up
+            later = NOW + datetime.timedelta(days=400)
+            notes.set("stint-celery:tick:" + ID, "workers " + later.isoformat())
+            scheduler.tick()
+            self.assertEqual(self.sent(), 1)
+            self.assertGreater(max(scheduler._heap).time, later.timestamp())
+
     def test_the_way_there_and_back_and_there(self):
         self.beat_misses_a_tick()
         worker = self.move()

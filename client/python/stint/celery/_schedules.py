@@ -167,8 +167,7 @@ class Schedules:
         if self._stay and not self.entries:
             _log.warning(
                 "django-celery-beat has periodic tasks, so Stint leaves the "
-                "schedules to `celery beat`, which must go on. To have workers "
-                "run beat_schedule, set stint_beat = True.")
+                "schedules to `celery beat`, which must go on.")
         elif self._is_switched and not self._is_wanted:
             _log.warning("Stint leaves the schedules to `celery beat`, which "
                          "must go on.")

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import heapq
 import logging
 from collections.abc import Callable, Iterable, Iterator
 from datetime import datetime, timezone
@@ -138,6 +139,18 @@ def _catch_up(broker: Broker, entry: Any) -> bool:
     return True
 
 
+def _retime(scheduler: Any, entry: Any) -> None:
+    """Moves the entry in beat's heap. To have beat build a new heap would make
+    django-celery-beat forget the ticks that it has sent of other entries."""
+    heap = scheduler._heap or []
+    for i, event in enumerate(heap):
+        if event.entry.name == entry.name:
+            is_due_now, seconds = entry.is_due()
+            heap[i] = event._replace(entry=entry, time=scheduler._when(
+                entry, 0 if is_due_now else seconds))
+    heapq.heapify(heap)
+
+
 @contextlib.contextmanager
 def _optionally() -> Iterator[None]:
     """Beat has to go on without Redis, and with any scheduler or schedule."""
@@ -162,7 +175,7 @@ def share_with_beat() -> None:
                     for entry in _shared(scheduler.app,
                                          scheduler.schedule.values()):
                         if _catch_up(broker, entry):
-                            scheduler._heap = None  # it has the old time
+                            _retime(scheduler, entry)
         return plain_tick(scheduler, *args, **more)
 
     @functools.wraps(plain_apply)
