@@ -337,6 +337,8 @@ class Handover(Case):
                            settings=ENTRIES + ' | {"broker_transport": None}')
         self.assertEqual(drain.process.wait(WAIT_S), 0)
         self.assertRegex(drain.log(), "delete beat's file .* before you start")
+        self.assertRegex(drain.log(), "'yearly' that .* due at .*-01 00:00:00"
+                                      ".* send the task marks yourself")
         for file in self.folder.glob("file*"):
             file.unlink()
         self.beat_looks({})

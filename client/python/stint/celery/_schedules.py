@@ -151,6 +151,26 @@ class Schedules:
         if ids and not self._is_switched:
             _log.warning(_FILE, "before you start it")
 
+    def _tell_unsent(self, removed: list[dict[str, Any]],
+                     now: datetime) -> None:
+        """Names the first tick of each entry that Stint does not send. To send
+        it would double it if an old beat runs already, which nothing shows."""
+        entries = {_beat.id_of(self._app, one): one for one in self._of_beat}
+        for task in removed:
+            entry = entries.get(task["id"])
+            if entry is None or task["status"] != "QUEUED" or task["disabled"]:
+                continue
+            due = _time(task["next_run_time"])
+            if isinstance(entry.schedule, crontab):  # the weekday may not fit
+                since = due - SLACK
+                due = since + _ticks.time_left(entry, since, since)
+            _log.warning(
+                "Stint does not send the tick of the entry %r that %s due at "
+                "%s. Unless `celery beat` has started before that time, send "
+                "the task %s yourself, as with `celery call`.", entry.name,
+                "was" if due <= now else "is", due.isoformat(" ", "seconds"),
+                entry.task)
+
     def _tell_moved(self, broker: Broker) -> None:
         _log.warning("The workers run beat_schedule from here on. " + _FILE,
                      "when you stop it")
@@ -183,17 +203,19 @@ class Schedules:
     def declare(self, broker: Broker) -> None:
         is_first = self._began is None
         now = _ticks.now_of(broker)
-        had_some = bool(broker.client.schedules(
-            group=_names.beat_of(self._app)))
-        if self._stay and had_some and is_first and not self.entries:
+        had = broker.client.schedules(group=_names.beat_of(self._app))
+        if self._stay and had and is_first and not self.entries:
             self._take_entries()
         if self.entries or not self._stay:
             self._recall_owners(broker)
             with _without_advice():
                 changes = list(self._sync(broker))
-            self._tell_removed([one["id"] for one in changes
-                                if one["change"] == "removed"])
-            if is_first and changes and not had_some:
+            gone = [one["id"] for one in changes if one["change"] == "removed"]
+            self._tell_removed(gone)
+            if not self._is_switched:
+                self._tell_unsent([one for one in had if one["id"] in gone],
+                                  now)
+            if is_first and changes and not had:
                 self._tell_moved(broker)
         if not self._is_switched:  # the next beat will note no tick
             for entry in self._of_beat:

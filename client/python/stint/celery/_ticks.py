@@ -13,7 +13,7 @@ import functools
 import heapq
 import logging
 from collections.abc import Callable, Iterable, Iterator
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 from typing import Any, NamedTuple
 
 from celery import beat
@@ -40,13 +40,17 @@ def now_of(broker: Broker) -> datetime:
     return datetime.fromtimestamp(seconds + us / 1e6, timezone.utc)
 
 
-def is_due(entry: Any, since: datetime, now: datetime) -> bool:
+def time_left(entry: Any, since: datetime, now: datetime) -> timedelta:
     """Asks Celery's schedule, but not by the clock of this host."""
     when: Any = object.__new__(type(entry.schedule))
     zone = entry.schedule.tz
     vars(when).update(vars(entry.schedule), nowfun=lambda: now.astimezone(zone))
-    left = when.remaining_estimate(since.astimezone(zone))
-    return bool(left.total_seconds() <= 0)
+    left: timedelta = when.remaining_estimate(since.astimezone(zone))
+    return left
+
+
+def is_due(entry: Any, since: datetime, now: datetime) -> bool:
+    return time_left(entry, since, now).total_seconds() <= 0
 
 
 def _key(broker: Broker, entry: Any) -> str:
