@@ -157,10 +157,14 @@ class Workers(Case):
         second.end()
         self.until(lambda: len(schedules()) == 3)
         self.worker.end()
+        shop.notes.set("stint-celery:tick:" + night,
+                       "workers 2020-01-01T00:00:00+00:00")
         self.start("--concurrency", "1", settings=BEAT % OFTEN + """ | {
             "broker_transport_options": {"stint_queues": ["feeds"]}}""")
         self.until(lambda: not schedules())
         self.until(lambda: "because this worker leaves the schedules to"
+                   in self.worker.log())
+        self.until(lambda: "Nobody sends the ticks of each night"
                    in self.worker.log())
 
     def test_ticks_wait_for_no_process_but_give_way_to_beat(self):

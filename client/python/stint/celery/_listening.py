@@ -27,6 +27,7 @@ TICK_S = 1.0
 RESTORE_S = 10.0   # between looks for messages that Celery's dead workers held
 HEARTBEAT_S = 2.0  # between two signals heartbeat_sent, as in Celery
 SWEEP_S = 15.0     # between looks for big bodies that no task needs
+UNSENT_S = 60.0    # between looks for ticks that nobody sends
 REMIND_S = 600.0   # between warnings about messages that were refused
 
 _log = logging.getLogger("stint.celery")
@@ -72,6 +73,8 @@ class Listener:
         self.declare()
         self.keep_ticking()
         self._node.schedules.make_up(self._node.broker)
+        if self._is_due(UNSENT_S):
+            self._node.schedules.remind(self._node.broker)
         if self._is_due(HEARTBEAT_S):
             signals.heartbeat_sent.send(sender=self._node)
         if self._is_due(SWEEP_S):

@@ -27,6 +27,7 @@ from ._ticks import BEAT, WORKERS, Tick
 
 OWNERS_S = 3 * 365 * 86400  # for which Redis remembers whose entries were ours
 SLACK = timedelta(seconds=1)  # between a run's start and its noted time
+LATE = timedelta(minutes=1)   # then a tick that nobody has sent is a trouble
 
 _FILE = ("A `celery beat` without Stint's transport does not know which ticks "
          "Stint has sent, and sends the last ones again. So delete beat's file "
@@ -172,8 +173,10 @@ class Schedules:
                 entry.task)
 
     def _tell_moved(self, broker: Broker) -> None:
-        _log.warning("The workers run beat_schedule from here on. " + _FILE,
-                     "when you stop it")
+        _log.warning(
+            "The workers run beat_schedule from here on. Its ticks may run "
+            "twice while a beat without broker_transport runs, too. " + _FILE,
+            "when you stop it")
         if unknown := [_beat.id_of(self._app, entry) for entry in self.entries
                        if isinstance(entry.schedule, crontab)
                        and _ticks.last_of(broker, entry) is None]:
@@ -255,6 +258,22 @@ class Schedules:
         while self._unchecked:
             self._make_up_for(broker, self._unchecked[-1])
             self._unchecked.pop()
+
+    def remind(self, broker: Broker) -> None:
+        """Warns if beat has not taken over the entries that workers have left
+        to it."""
+        if self.entries or not self._is_switched:
+            return
+        now = _ticks.now_of(broker)
+        if late := [entry.name for entry in self._of_beat
+                    if (last := _ticks.last_of(broker, entry))
+                    and last.sender == WORKERS
+                    and _ticks.is_due(entry, last.time, now - LATE)
+                    and not _is_disabled(entry)]:
+            _log.warning(
+                "Nobody sends the ticks of %s. This worker leaves them to "
+                "`celery beat`, so start one with Stint's transport.",
+                ", ".join(late))
 
     def _is_extra(self, broker: Broker, entry: Any, run: Run,
                   meant: datetime) -> bool:
