@@ -179,7 +179,13 @@ end
 --   !never   do not retry this run
 --   !missed  with STOPPED: the worker has skipped a run of a cronline that was too late, or
 --            that has dropped_due (features/stopping.lua)
+--   !skipped the same for a run that had nothing to do, so that the schedule is in no trouble
 function series.judge(r, status, now, next_match, advice)
+    local is_skipped = advice == '!skipped'
+    if is_skipped then
+        series.reset_failures(r, 'COMPLETED')
+        advice = '!missed'
+    end
     -- The skip that follows resume_task stands for no planned run.
     local is_no_run = advice == '!missed' and r.dropped_due == num(r.next) and not r.planned
     local ended, due = judge_run(r, status, now, next_match, advice)
@@ -191,6 +197,9 @@ function series.judge(r, status, now, next_match, advice)
         end
         r.settled_as = not is_retried and status -- see measures.tally_requeued
         r.dropped_due = nil
+        if is_skipped then
+            r.owed_since = nil
+        end
     end
     return ended, due
 end

@@ -68,6 +68,18 @@ TEST(test_a_schedule_is_late_after_a_minute)
     assert_string_equal(health("1"), "late");
 }
 
+TEST(test_a_skipped_run_leaves_its_schedule_in_no_trouble)
+{
+    rules_queue("a", HOURLY);
+    for (int i = 0; i < 3; i++) {
+        run(0, "STOPPED !skipped", "");
+        assert_string_equal(rules_field("a", "good"), "");
+        rules_now += HOUR;
+        assert_string_equal(health("1"), "none");
+    }
+    assert_non_null(strstr(health("0"), "STOPPED:0:0 STOPPED:0:0"));
+}
+
 TEST(test_a_run_that_hangs_makes_its_schedule_overdue)
 {
     rules_queue("a", HOURLY);

@@ -213,6 +213,10 @@ static void held_count_end(struct worker *w, struct held *h,
 {
     struct step_end end;
     result = step_end_amend(w, h, result, &end);
+    /* Its child has skipped the run: nobody else has stopped it. */
+    if (result->outcome == RUN_STOPPED && result->retry == RETRY_NEVER &&
+        !h->is_stopping)
+        h->is_missed = h->record.cron || h->record.repeats != 1;
     held_set_outcome(w, h, result);
     if (h->doubt == NULL) {
         held_note_end(w, h, result);

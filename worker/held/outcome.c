@@ -121,7 +121,8 @@ static void status_write(struct held *h, const struct run_result *r)
         len += (size_t)snprintf(h->status + len, cap - len, " !%" PRId64,
                                 r->retry_ms);
     else if (h->is_missed)
-        len += (size_t)snprintf(h->status + len, cap - len, " !missed");
+        len += (size_t)snprintf(h->status + len, cap - len, " !%s",
+                                r->retry == RETRY_NEVER ? "skipped" : "missed");
     else if (r->outcome == RUN_CONTINUED)
         len += (size_t)snprintf(h->status + len, cap - len, " !%s%" PRId64,
                                 r->again.is_pause      ? "flow"

@@ -81,6 +81,10 @@ struct run_result result_of_failed(const struct json_t *frame,
     retry_read(json_object_get(frame, "retry"), &result);
     result.is_step_timeout = json_is_true(json_object_get(frame, "timeout"));
     result.is_unrun = json_is_true(json_object_get(frame, "unrun"));
+    if (json_is_true(json_object_get(frame, "skipped"))) {
+        result.outcome = RUN_STOPPED;
+        result.retry = RETRY_NEVER;
+    }
     double number = json_number_value(json_object_get(frame, "signal"));
     result.signal = number > 0 && number < NSIG ? (int)number : 0;
     return result;

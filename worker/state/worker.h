@@ -129,7 +129,7 @@ struct held {
     int64_t live_mono_ms; /* when that is due next */
     /* The rest is for a task in HELD_DONE. */
     int lacks_zone; /* It is released for a worker that has its time zone. */
-    int is_missed;  /* Its cron run is too late, and is left out. */
+    int is_missed;  /* The run of its schedule is left out. */
     /* The words for the verb report. If this is "", the task is released. */
     char status[STATUS_LEN];
     /* The ticket and the reason for the verb release, or "" without a

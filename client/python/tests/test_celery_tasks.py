@@ -155,6 +155,7 @@ class Options(Case):
         self.assertRaises(exceptions.TaskRevokedError, self.get, result)
         self.ends(result.id, "STOPPED")
         self.assertEqual(shop.noted(result.id), ["task_revoked"])
+        self.assertRegex(self.worker.log(), result.id + " .* status=STOPPED")
 
     def test_priority_0_goes_first(self):
         with Paused():

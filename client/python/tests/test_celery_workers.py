@@ -188,8 +188,10 @@ class Workers(Case):
         # This tick of beat stays the last one, however slow the machine is.
         shop.notes.set("stint-celery:tick:beat.shop:often",
                        "beat 2200-01-01T00:00:00+00:00")
-        self.until(lambda: self.task("beat.shop:often")["result"]
-                   == "`celery beat` has sent this tick")
+        self.until(lambda: [(run["status"], run["error"]) for run in self.task(
+            "beat.shop:often")["runs"]].count(
+                ("STOPPED", "`celery beat` has sent this tick")) >= 2)
+        self.assertEqual(list(client.schedules(trouble=True)), [])
         self.worker.process.terminate()
         self.until(lambda: not tickers())
         shop.note("go")

@@ -15,9 +15,10 @@
 --                    - MATCH is the next time that matches the task's cronline, in ms.
 --                    - ADVICE says when to run the task again. After a failure it is MS until the
 --                      retry, or `never`. With STOPPED it may be `missed`, for a run of a
---                      cronline that was skipped as too late. With CONTINUED it is MS until the
---                      next step, or `signalMS` to wait at most so long for a signal, `flow0` if
---                      a workflow pauses for what its steps wait for, `next0` if it goes on at
+--                      cronline that was skipped as too late, or `skipped`, for a run of a
+--                      schedule that had nothing to do. With CONTINUED it is MS until the next
+--                      step, or `signalMS` to wait at most so long for a signal, `flow0` if a
+--                      workflow pauses for what its steps wait for, `next0` if it goes on at
 --                      once, or `over0` if it starts over. With `over0`, the state in the outcome
 --                      is the JSON of the task's new payload.
 --                    - LATE is how many ms after its recorded start the run really began.
@@ -86,7 +87,8 @@ local function new_call(base, worker, argv, now, now_us)
 end
 
 local function is_advice(advice, status)
-    return advice == '' or advice == '!never' or status == 'STOPPED' and advice == '!missed'
+    return advice == '' or advice == '!never'
+        or status == 'STOPPED' and (advice == '!missed' or advice == '!skipped')
         or #advice <= 13 and match(advice, '^!%d+$')
 end
 

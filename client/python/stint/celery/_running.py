@@ -48,6 +48,7 @@ from . import (
 from ._message import ENVELOPE, Message
 from ._outages import close_databases, patiently
 from ._request import request_of, tell_failure, tell_revoked
+from ._skipping import Skipped
 
 if TYPE_CHECKING:
     from ._node import Node
@@ -207,7 +208,7 @@ class Delivery:
         self._save(told=True)
         patiently(lambda: _revoking.stop_now(self.node.broker, self.run.group,
                                              self.run.id))
-        raise NoRetry(why)
+        raise Skipped(why)
 
     def _end_process(self) -> None:
         """Has the process end after this run, with the threads and programs
@@ -399,7 +400,7 @@ class Delivery:
         return self._call()
 
     def perform(self) -> str | None:
-        """Returns the result for Stint, or raises Retry or NoRetry."""
+        """Returns the result for Stint, or raises Retry, NoRetry or Skipped."""
         token = _sending.running.set(self)
         before = self.state
         try:

@@ -23,6 +23,7 @@ from .. import NoRetry, NotFound, Run
 from . import _beat, _names, _stored, _ticks
 from ._broker import Broker
 from ._message import Message
+from ._skipping import Skipped
 from ._ticks import BEAT, WORKERS, Tick
 
 OWNERS_S = 3 * 365 * 86400  # for which Redis remembers whose entries were ours
@@ -283,8 +284,8 @@ class Schedules:
                        if one["run_id"] != run.run_id), task["queued_time"])
         return not _ticks.is_due(entry, _time(before) - SLACK, meant)
 
-    def tick(self, broker: Broker, entry: Any, run: Run) -> str | None:
-        """Does one run of the entry's schedule, and returns its result."""
+    def tick(self, broker: Broker, entry: Any, run: Run) -> str:
+        """Does one run of the entry's schedule, and returns the task's id."""
         if _is_disabled(entry):
             raise NoRetry("it is not sent, because django-celery-beat has it "
                           "disabled. Enable it there, or run: stint "
@@ -293,14 +294,16 @@ class Schedules:
         meant = run.scheduled_time or now
         if not (run.state or _ticks.claim(broker, entry, Tick(WORKERS, now))
                 or self._is_extra(broker, entry, run, meant)):
-            return "`celery beat` has sent this tick"
+            raise Skipped("`celery beat` has sent this tick")
         if (isinstance(entry.schedule, crontab) and self._began
                 and meant < self._began - SLACK):
             _log.warning(
                 "The entry %r makes up for its tick of %s. If a `celery beat` "
                 "without Stint's transport ran then, the task runs twice.",
                 entry.name, meant.isoformat(" ", "seconds"))
-        return _beat.send(self._app, entry, run)
+        if id := _beat.send(self._app, entry, run):
+            return id
+        raise Skipped("the entry does not name this day of the week")
 
     def is_repeated(self, broker: Broker, message: Message) -> bool:
         """Takes a message from Celery's lists. A beat without Stint's transport
