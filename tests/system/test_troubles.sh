@@ -244,8 +244,11 @@ pretend() { # NAME GROUP AGE_S LEFT_MS LEASE_MS: registers a worker that has a r
         \"started_ms\": $((($(date +%s) - $3) * 1000)), \"lease_ms\": $5}"
     redis-cli -s "$tmp/s" FCALL stint_fleet_heartbeat 1 '{stint}' 1 0 "$1.x" "$record" "$4" "$2" >/dev/null
 }
+pretend beat-17 beat.shop 7200 1 1800000
 pretend gone ferry 7200 1 1800000 # Its lease of half an hour ends now.
 until_true 30 "a death is a trouble" has 'gone.*worker_dead'
+lacks 'beat-17' || fail "the second worker of a worker of Celery is no trouble of its own"
+pretend beat-17 beat.shop 0 0 0
 equal "a dead worker runs nothing" 0 \
     "$("$STINT" workers --json | python3 -c 'import json, sys
 print(*(w["running"] for w in map(json.loads, sys.stdin) if w["shown"] == "gone"))')"

@@ -141,6 +141,9 @@ int trouble_look_shards(struct trouble_look *l);
 int trouble_look_retention(struct trouble_look *l);
 int trouble_look_parts(struct trouble_look *l);
 int trouble_look_workers(struct trouble_look *l);
+/* Returns 1 if the name is like that of a group for Celery's beat_schedule
+ * (client/python/stint/celery/_names.py). */
+int trouble_is_beat_group(const char *name);
 int trouble_look_strays(struct trouble_look *l);
 int trouble_look_releases(struct trouble_look *l);
 int trouble_look_declared(struct trouble_look *l);

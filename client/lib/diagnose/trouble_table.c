@@ -205,8 +205,8 @@ const struct trouble_words trouble_flood_of_workflows = {NULL,
     "start more workers. Workflows of {detail} have called these tasks. If they are a mistake, run `{command}`. "
     "That stops every workflow of {detail} that waits for a child, also an older one, which `stint requeue-task ID` lets go on"};
 const struct trouble_words trouble_beat_unserved = {NULL,
-    "start a worker with `--group {group}`. If these are schedules of Celery, and you have gone back to `celery beat`, "
-    "remove them: run `stint worker --celery APP --drain` without broker_transport"};
+    "start your usual worker: each `stint worker --celery APP` serves the group of its schedules. If you have gone back to `celery beat`, "
+    "remove them: run `stint worker --celery APP --drain` without broker_transport. Without Celery, name the group with `--group`"};
 const struct trouble_words trouble_errors_gone = {NULL,
     "no task was found that still has one of these errors, so the tasks have probably succeeded in a retry or were "
     "deleted. If no more runs fail, this trouble ends by itself"};

@@ -84,9 +84,6 @@ static int rate_keep(const struct stint_rate *r, void *arg)
     return 0;
 }
 
-/* client/python/stint/celery/_names.py names the group of beat_schedule. */
-#define BEAT_PREFIX "beat."
-
 static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
                          const struct wait *w)
 {
@@ -94,7 +91,7 @@ static int workers_judge(struct trouble_look *l, const struct trouble_group *g,
     struct stint_rate rate = {0};
     if (w->tasks > 0 && g->stats.workers == 0) {
         f.is_fading |= l->n_awaited > 0;
-        if (strncmp(g->name, BEAT_PREFIX, strlen(BEAT_PREFIX)) == 0)
+        if (trouble_is_beat_group(g->name))
             f.words = &trouble_beat_unserved;
         trouble_tell(l, &f);
         return 0;

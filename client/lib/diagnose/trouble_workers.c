@@ -81,12 +81,26 @@ static double youngest_of(const struct fleet *fleet,
     return age != NULL ? json_real_value(age) : HUGE_VAL;
 }
 
+int trouble_is_beat_group(const char *name)
+{
+    return strncmp(name, "beat.", strlen("beat.")) == 0;
+}
+
+/* Returns 1 for the second worker that a worker of Celery starts for its ticks
+ * (client/python/stint/celery/_ticker.py). The first one replaces it, or has died
+ * with it. */
+static int is_ticker(const struct stint_worker_status *w)
+{
+    return strncmp(w->name, "beat-", strlen("beat-")) == 0 &&
+           trouble_is_beat_group(w->groups) && strchr(w->groups, ',') == NULL;
+}
+
 /* A death is a trouble until a worker that started later has taken the place. */
 static int death_judge(const struct stint_worker_status *w, void *arg)
 {
     struct fleet *fleet = arg;
     struct trouble_look *l = fleet->look;
-    if (strcmp(w->status, "DEAD") == 0 &&
+    if (strcmp(w->status, "DEAD") == 0 && !is_ticker(w) &&
         youngest_of(fleet, w) > (double)w->heartbeat_age_ms)
         worker_tell(l, w,
                     (struct trouble_facts){TROUBLE_WORKER_DEAD,
