@@ -44,9 +44,9 @@ _UNKNOWN_COMMAND = re.compile("(ERR )?((unknown|unsupported) (sub)?command|"
 # Redis 6 puts this before the error of a command in a script.
 _IN_SCRIPT = re.compile(r"^(ERR )?Error running script .*?: -?"
                         r"(?=(READONLY|OOM|MISCONF|NOREPLICAS) )")
-_LOAD_DENIED = (f"Redis lacks version {SCRIPT_LIBRARY} of Stint's functions, and "
-                "this user may not load it: run `stint library load` as one "
-                "who may (stint-deploy): %s")
+_LOAD_DENIED = (f"Redis lacks version {SCRIPT_LIBRARY} of Stint's functions, "
+                "and this user may not load it: run `stint library load` as "
+                "one who may (stint-deploy): %s")
 _LIBRARY_NAME = re.compile(r"local LIBRARY = '(\d+) ([0-9a-f]{40})'")
 
 
@@ -269,7 +269,8 @@ class Caller:
             self.command("FUNCTION LOAD", "REPLACE", self._library_text())
         except Failed as why:
             if why.code == "NOAUTH":
-                raise Failed(why.code, _LOAD_DENIED % why.text) from why.__cause__
+                why.text = _LOAD_DENIED % why.text
+                raise
             if not self._lacks_functions(why):
                 raise
 
