@@ -371,9 +371,13 @@ ended "$one" 20
 equal "it leaves in peace" 0 "$ended_status"
 
 # Away from the start.
+broker alone
 kill_pid=$(node_pid "$fleet")
 kill -KILL "$kill_pid" || fail "no such node"
 until_true 5 "the fleet's primary is killed" gone "$kill_pid"
+equal "a broker that can read no group is not ready" 503 \
+    "$(curl -s -o /dev/null -w '%{http_code}' "$url/readyz")"
+kill_hard "$broker_pid"
 node "$other" FUNCTION FLUSH >/dev/null
 load_library
 worker late --group "${groups[0]}" --group "${groups[1]}" \
