@@ -50,7 +50,8 @@ queue 3 renamed renamed
 queue 4 idle stay ',"group_name":"idle"'
 S group paused --pause
 queue 1 paused stay ',"group_name":"paused"'
-S queue-task asks --id asks
+S limit vip --running 1
+S queue-task asks --id asks --limit vip/a
 S queue-task stay --id root --disabled --group idle
 S queue-task stay --id busy --start-time +1d
 S queue-task stay --id mid --depends-on idle/root
@@ -89,6 +90,15 @@ equal "the oldest due task may be held" 1 \
 contains "groups shows an open breaker" "main (breaker open)" "$("$STINT" groups)"
 contains "top does" "[BREAKER] main" "$("$STINT" top --once)"
 contains "doctor does" "the breaker of broken in group main is open" "$("$STINT" doctor)"
+contains "at a limit, doctor leads to the cause" \
+    "ask \`stint why ID\` what holds up a task of \`stint list --group main --waits-for limit --limit-key customer/acme\`" \
+    "$("$STINT" doctor)"
+S queue-task stay --id behind --limit vip/a
+contains "why names a task that has paused with its turn" \
+    "Task asks is ahead, and keeps its turn while it sleeps or waits for a signal. To learn more, run stint why main/asks." \
+    "$("$STINT" why behind)"
+contains "and that command names the cause" "waits for a signal" "$("$STINT" why main/asks)"
+S delete-task behind
 
 # ---- Lists -------------------------------------------------------------------------
 
