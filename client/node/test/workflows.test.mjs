@@ -267,7 +267,7 @@ scenario('a cancelled run begins no step', async () => {
     const job = await queue((run) => run.step('a', () => t.client.stopTask(run.id))
         .finally(() => run.step('b', () => note('b'))));
     assert.equal((await failureOf(job)).status, 'STOPPED');
-    assert.deepEqual([done, await stepsOf(job, 'name', 'status')], [[], []]);
+    assert.deepEqual([done, await stepsOf(job, 'name', 'status')], [[], ['a COMPLETED']]);
 });
 
 scenario('hooks see a pause as a return, and a failure as itself', async () => {

@@ -400,7 +400,7 @@ class Steps(Case):
 
         job = self.queue(slow)
         self.assertEqual(self.failure(job).status, "STOPPED")
-        self.assertEqual((done, self.steps(job)), ([], []))
+        self.assertEqual((done, self.steps(job)), ([], ["a COMPLETED"]))
 
     def test_hooks_see_a_pause_as_again_and_a_failure_as_itself(self):
         def hook(run):

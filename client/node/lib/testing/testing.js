@@ -18,6 +18,7 @@ const {hooksStart, hooksStop} = require('../runs/hooks.js');
 const {traceback} = require('../runs/outcome.js');
 const {invoke} = require('../worker/invoke.js');
 const {Run} = require('../worker/run.js');
+const {inside} = require('../workflows/branches.js');
 const {serverMake} = require('./fake_redis.js');
 const {Held} = require('./fake_worker.js');
 
@@ -262,6 +263,8 @@ async function testing(options = {}) {
         advance: async (to) => worker.work(msOf(to, clock())),
         skip(to) {
             worker.command(['CLOCK', msOf(to, clock())]);
+            // A step that returned after its timeout would count as completed.
+            inside.getStore()?.flow.run.signal.throwIfAborted();
         }};
 }
 

@@ -32,6 +32,7 @@ class Run {
     #answer;
     /** @type {AbortController | undefined} it is dear, and few handlers ask for it */
     #abort;
+    #heedsCancel = false;
     #progress = null; // to be sent when the timer fires
     #timer = null;
     #isOver = false;
@@ -106,11 +107,14 @@ class Run {
     // Aborted when the run has to end: with a Cancelled, or with an error of the
     // run that nobody caught.
     get signal() {
+        this.#heedsCancel = true;
         return (this.#abort ??= new AbortController()).signal;
     }
 
     get isCancelled() {
-        return this.#abort?.signal.aborted ?? false;
+        const isAborted = this.#abort?.signal.aborted ?? false;
+        this.#heedsCancel ||= isAborted;
+        return isAborted;
     }
 
     // Tells people how far the task is. Of several calls within 100 ms the last
@@ -221,6 +225,7 @@ class Run {
                 this.deadline = Math.round(nowMs + this.#clockOffsetMs + ms);
                 restartNote(this, nowMs);
             };
+        journal.heedsCancel = () => this.#heedsCancel;
         if (this.isCancelled)
             journal.hangUp(this.signal.reason);
         if (!this.#hasWorkflows)

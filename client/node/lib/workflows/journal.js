@@ -40,6 +40,8 @@ class Journal {
     open = new Set();
     isChanged = false; // this run has sent a step, and has not only replayed some
     mustLeave = false; // no new step may begin
+    /** Tells whether the run's code has taken its signal, or has seen that it is cancelled. */
+    heedsCancel = () => false;
     /** Is told that the run's timeout begins anew, with so many ms or else the task's. Workers of
      * earlier releases have no such clock.
      * @type {((ms?: number) => void) | undefined} */
@@ -110,7 +112,7 @@ class Journal {
         return new Promise((resolve, reject) => {
             const n = this.#n++;
             this.#asked.set(n, {resolve, reject});
-            // Even a cancelled run stores the children that it has queued, but it does not wait.
+            // Even a cancelled run stores what it has done, but it does not wait.
             this.#send(`{"type":"step","run":${this.#runId},"n":${n},${members}}`, true);
             this.check();
         });
@@ -129,11 +131,12 @@ class Journal {
     }
 
     /** Stores the JSON of a step's result. If the step has that result now, the answer may lack
-     * `step`. Throws if the run is cancelled, because that may have cut the step short.
+     * `step`. Throws if a cancel may have cut the step short.
      * @param {string} name @param {number} ms @param {string} result
      * @returns {Promise<{step?: Step}>} */
     complete(name, ms, result) {
-        this.check();
+        if (this.heedsCancel())
+            this.check();
         this.isChanged = true;
         this.open.delete(name);
         return this.#exchange(`"op":"complete","brief":true,"name":${JSON.stringify(name)

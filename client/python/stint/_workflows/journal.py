@@ -187,7 +187,7 @@ class Journal:
         box: Any = manner.box()
         self.asked[n] = box
         try:
-            # A cancelled run still stores its children, but does not wait.
+            # A cancelled run still stores what it has done, but does not wait.
             run._send(run, {"type": "step", "blocks": not manner.is_async,
                             "awaits": manner.is_async,
                             "json": f"{self._head}{n},{members}}}"})
@@ -222,10 +222,7 @@ class Journal:
     def complete(self, manner: Manner, name: str, ms: int,
                  result: str) -> Awaitable[dict[str, Any]]:
         """Stores the JSON of a step's result. The answer has "stored" if the
-        step has that result now. Otherwise pass the answer to `step_of`.
-        Raises Cancelled if the run is cancelled, because that may have cut the
-        step short."""
-        self.check()
+        step has that result now. Otherwise pass the answer to `step_of`."""
         self.is_changed = True
         self.open.discard(name)
         return self._exchange(manner, (
