@@ -26,16 +26,17 @@ set(quick_tests ${quick_system} ${quick_python} ${quick_node}
   "torture/(short_campaign|test_check|test_pieces)")
 
 # "all" is for tests/run --all. It is the size of every test that no list names, and
-# of these exceptions to the list above.
-set(all_tests
-  "unit/test_(cron_oracle|testing)"
-  "script/test_(awaited|depends|dependents|find|fleet_list|gates|kept_ids|moves|nomem)"
-  "script/test_(random|refused|repair|search|set_breaker|set_limit|storm|wake)")
+# of this exception to the list above.
+set(all_tests script/test_storm)
 
 # "long" is for tests/run --long. These repeat other tests at a larger size, in more
 # combinations or with more versions.
 set(long_tests
   "script/.*_both" # tests/run --all runs them with sanitizers
+  # These are too slow to be quick, and tests/run --all runs them with sanitizers.
+  "unit/test_(cron_oracle|testing)"
+  "script/test_(awaited|depends|dependents|find|fleet_list|gates|kept_ids|moves|nomem)"
+  "script/test_(random|refused|repair|search|set_breaker|set_limit|wake)"
   script/test_calls
   "system/test_(brevity|generated_client|install_clients|recipes|reproducible|subproject)"
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
