@@ -139,6 +139,9 @@ int err_from_reply(struct stint_err *err, const char *text, size_t len)
         return err_set(err, code,
                        "Redis is full; stint doctor says what to do (%.*s)",
                        n < 100 ? n : 100, text);
+    if (code == STINT_AUTH && n > 6 && !memcmp(text, "NOPERM", 6))
+        return err_set(err, code, "%.*s; docs/acl.md says which user may",
+                       n < 150 ? n : 150, text);
     return err_set(err, code, "%.*s", n, text);
 }
 

@@ -80,6 +80,7 @@ for group in main far; do
     equal "limits warns" "stint: $stray, whose tasks name it: it does not restrict them" "$errout"
 done
 contains "doctor warns" "$stray" "$("$STINT" doctor)"
+contains "also of a limit that no group has" "limit nowhere is not in group far" "$("$STINT" doctor)"
 "$STINT" limit api --group far --running 1 >/dev/null
 exits "it is set there" 0 "$STINT" limits
 equal "the warning goes" "" "$errout"

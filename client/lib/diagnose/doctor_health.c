@@ -95,7 +95,7 @@ static const struct {
     {"connections", connections_say, NULL},
     {"workers", workers_say, NULL},
     {"groups", groups_say, NULL},
-    {"limits", NULL, "no task names a limit that only another group has"},
+    {"limits", NULL, "each limit that tasks name is set in their group"},
     {"backlog", NULL, "no breaker is open, and no task waits for long"},
 };
 

@@ -150,9 +150,9 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "{of} tasks of group {group} wait for their parents, for up to {time}",
         "`stint why ID` follows the parents to the first cause"},
     [TROUBLE_LIMIT_STRAY] = {"limit_stray", WARNING, "limits",
-        "tasks name a limit that only another group has",
-        "limit {subject} is set in group {detail}, but not in group {group}, whose tasks name it",
-        "each group has its own limits: set it with `stint limit {subject} --group {group}`"},
+        "tasks name a limit that is not set in their group",
+        "limit {subject} is [set in group {detail}, but ]not in group {group}, whose tasks name it",
+        "it does not restrict them. Look for a typing error in its name, or set it with `stint limit {subject} --group {group}`"},
 
     /* ---- Tasks that fail ---- */
     [TROUBLE_RUNS_FAILING] = {"runs_failing", WARNING, "errors",

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "groups/stray_limits.h"
 #include "look/search.h"
 #include "names/key_text.h"
 #include "trouble.h"
@@ -183,7 +184,7 @@ int trouble_look_waits(struct trouble_look *l, const struct trouble_group *g)
     return 0;
 }
 
-/* ---- Limits of other groups ------------------------------------------------ */
+/* ---- Limits that are not set ----------------------------------------------- */
 
 static int stray_tell(const struct stint_stray_limit *t, void *arg)
 {
@@ -195,6 +196,5 @@ static int stray_tell(const struct stint_stray_limit *t, void *arg)
 
 int trouble_look_strays(struct trouble_look *l)
 {
-    return l->n_groups > 1 ? stint_stray_limits(l->s, stray_tell, l, l->err)
-                           : 0;
+    return unset_limits_find(l->s, stray_tell, l, l->err);
 }

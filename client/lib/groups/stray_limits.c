@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds limits that tasks name in one group, but that are set in another. */
+#include "stray_limits.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -67,12 +68,9 @@ static int settings_match(struct stint *s, const char *group, void *arg,
     return stint_limits(s, group, NULL, setting_match, g, err);
 }
 
-int stint_stray_limits(stint *s, stint_stray_limit_fn fn, void *arg,
-                       struct stint_err *err)
+static int limits_find(stint *s, int with_all, stint_stray_limit_fn fn,
+                       void *arg, struct stint_err *err)
 {
-    ERR_OWN(err);
-    if (s == NULL || fn == NULL)
-        return err_null(err, "s, fn");
     struct straying *g = calloc(1, sizeof(*g));
     if (g == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
@@ -80,9 +78,24 @@ int stint_stray_limits(stint *s, stint_stray_limit_fn fn, void *arg,
     if (rc == 0 && g->n > 0)
         rc = missing_each_group(s, NULL, settings_match, g, err);
     for (struct unset *u = g->unset; rc == 0 && u < g->unset + g->n; u++)
-        if (*u->set_in != '\0' && !u->has_keys &&
+        if ((with_all || *u->set_in != '\0') && !u->has_keys &&
             fn(&(struct stint_stray_limit){u->name, u->group, u->set_in}, arg))
             break;
     free(g);
     return rc;
+}
+
+int unset_limits_find(stint *s, stint_stray_limit_fn fn, void *arg,
+                      struct stint_err *err)
+{
+    return limits_find(s, 1, fn, arg, err);
+}
+
+int stint_stray_limits(stint *s, stint_stray_limit_fn fn, void *arg,
+                       struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || fn == NULL)
+        return err_null(err, "s, fn");
+    return limits_find(s, 0, fn, arg, err);
 }
