@@ -67,7 +67,7 @@ scenario('the last timeout of a step throws StepFailed', async () => {
     assert.deepEqual([status, error], ['TIMEOUT', 'step hotel failed: timeout after 60 s']);
 });
 
-scenario('what a step returns after it has seen its cancel is not stored', async () => {
+scenario('what a step returns after a cancel is not stored', async () => {
     assert.equal(await resultOf((run) => run.step('a', () =>
         hang(run, done.length === 0 ? 61 : 1).then(() => 'whole', () => 'cut short')),
     {retry_failed: 1}), 'whole');

@@ -92,6 +92,17 @@ class Timeouts(Case):
                          ("TIMEOUT", "step hotel failed: timeout after 60 s"))
         self.assertEqual(self.steps(job, "status", "attempts"), ["FAILED 2"])
 
+    def test_what_a_step_returns_after_a_cancel_is_not_stored(self):
+        def tool():
+            try:
+                self.t.skip(note(1 if done else 61))
+            except stint.Cancelled:
+                return "cut short"
+            return "whole"
+
+        job = self.queue(lambda run: run.step("a", tool), retry_failed=1)
+        self.assertEqual(job.get(), "whole")
+
     def test_a_retry_without_a_try_left_names_retry_failed(self):
         def retry(*_):
             raise stint.Retry("busy", after=1)

@@ -144,7 +144,7 @@ class Held {
         if (this.#isOver || this.run.isCancelled)
             return;
         if (this.#call('STOPPING', this.#name))
-            Run.cancel(this.run, 'stopped');
+            Run.stopEarly(this.run);
         else if (this.#call('CLOCK') >= this.run.deadline)
             Run.cancel(this.run, 'timeout');
     }

@@ -32,7 +32,6 @@ class Run {
     #answer;
     /** @type {AbortController | undefined} it is dear, and few handlers ask for it */
     #abort;
-    #heedsCancel = false;
     #progress = null; // to be sent when the timer fires
     #timer = null;
     #isOver = false;
@@ -107,14 +106,11 @@ class Run {
     // Aborted when the run has to end: with a Cancelled, or with an error of the
     // run that nobody caught.
     get signal() {
-        this.#heedsCancel = true;
         return (this.#abort ??= new AbortController()).signal;
     }
 
     get isCancelled() {
-        const isAborted = this.#abort?.signal.aborted ?? false;
-        this.#heedsCancel ||= isAborted;
-        return isAborted;
+        return this.#abort?.signal.aborted ?? false;
     }
 
     // Tells people how far the task is. Of several calls within 100 ms the last
@@ -225,7 +221,6 @@ class Run {
                 this.deadline = Math.round(nowMs + this.#clockOffsetMs + ms);
                 restartNote(this, nowMs);
             };
-        journal.heedsCancel = () => this.#heedsCancel;
         if (this.isCancelled)
             journal.hangUp(this.signal.reason);
         if (!this.#hasWorkflows)
@@ -326,7 +321,16 @@ class Run {
         Run.abort(run, new Cancelled(reason));
     }
 
-    /** For this package: the same, for any reason.
+    /** For testing(), which hears a stop at once. A worker would hear it only after a quick step,
+     * so the step under way still completes.
+     * @param {Run} run */
+    static stopEarly(run) {
+        if (run.#steps !== undefined)
+            run.#steps.flow.journal.isStopEarly = true;
+        Run.cancel(run, 'stopped');
+    }
+
+    /** For this package: the same as `cancel`, for any reason.
      * @param {Run} run @param {unknown} why */
     static abort(run, why) {
         (run.#abort ??= new AbortController()).abort(why);

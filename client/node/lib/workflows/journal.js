@@ -40,8 +40,7 @@ class Journal {
     open = new Set();
     isChanged = false; // this run has sent a step, and has not only replayed some
     mustLeave = false; // no new step may begin
-    /** Tells whether the run's code has taken its signal, or has seen that it is cancelled. */
-    heedsCancel = () => false;
+    isStopEarly = false; // see Run.stopEarly
     /** Is told that the run's timeout begins anew, with so many ms or else the task's. Workers of
      * earlier releases have no such clock.
      * @type {((ms?: number) => void) | undefined} */
@@ -112,7 +111,7 @@ class Journal {
         return new Promise((resolve, reject) => {
             const n = this.#n++;
             this.#asked.set(n, {resolve, reject});
-            // Even a cancelled run stores what it has done, but it does not wait.
+            // Even a cancelled run stores the children that it has queued, but it does not wait.
             this.#send(`{"type":"step","run":${this.#runId},"n":${n},${members}}`, true);
             this.check();
         });
@@ -131,11 +130,11 @@ class Journal {
     }
 
     /** Stores the JSON of a step's result. If the step has that result now, the answer may lack
-     * `step`. Throws if a cancel may have cut the step short.
+     * `step`. Throws if the run is cancelled, because that may have cut the step short.
      * @param {string} name @param {number} ms @param {string} result
      * @returns {Promise<{step?: Step}>} */
     complete(name, ms, result) {
-        if (this.heedsCancel())
+        if (!this.isStopEarly)
             this.check();
         this.isChanged = true;
         this.open.delete(name);

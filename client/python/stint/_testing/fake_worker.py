@@ -165,6 +165,8 @@ class Held:
             return
         if self._server.call("STOPPING", self._name):
             self.run.cancel_reason = "stopped"
+            if self.run._flow is not None:
+                self.run._flow.journal.is_stop_early = True
         elif self._time_left() == 0:
             self.run.cancel_reason = "timeout"
 

@@ -136,6 +136,9 @@ class Journal:
         self.open: set[str] = set()
         #: This run has sent a step, and has not only replayed some.
         self.is_changed = False
+        #: testing() hears a stop at once. A worker would hear it only after a
+        #: quick step, so the step under way still completes.
+        self.is_stop_early = False
         self._is_retry = run.task.get("attempt", 1) > 1
         self._numbers = itertools.count(1)  # 0 is for frames without an answer
         #: The box for each answer that is due, by the number of its frame.
@@ -187,7 +190,7 @@ class Journal:
         box: Any = manner.box()
         self.asked[n] = box
         try:
-            # A cancelled run still stores what it has done, but does not wait.
+            # A cancelled run still stores its children, but does not wait.
             run._send(run, {"type": "step", "blocks": not manner.is_async,
                             "awaits": manner.is_async,
                             "json": f"{self._head}{n},{members}}}"})
@@ -222,7 +225,11 @@ class Journal:
     def complete(self, manner: Manner, name: str, ms: int,
                  result: str) -> Awaitable[dict[str, Any]]:
         """Stores the JSON of a step's result. The answer has "stored" if the
-        step has that result now. Otherwise pass the answer to `step_of`."""
+        step has that result now. Otherwise pass the answer to `step_of`.
+        Raises Cancelled if the run is cancelled, because that may have cut the
+        step short."""
+        if not self.is_stop_early:
+            self.check()
         self.is_changed = True
         self.open.discard(name)
         return self._exchange(manner, (
