@@ -225,7 +225,7 @@ static void braces_warn(json_t *options)
         if (text && strchr(text, '{') && strchr(text, '}') &&
             strcmp(name, "args") && strcmp(name, "vars"))
             message("warning: %s: all tasks get %s as it is written; to give "
-                    "each its own, use a file with the columns function and %s",
+                    "each its own, use the columns function, %s and vars.NAME",
                     name, text, name);
     }
 }

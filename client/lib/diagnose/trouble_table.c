@@ -159,7 +159,8 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "many runs fail",
         "{n} of the last {of} runs[ of {subject}] in group {group} have failed",
         RETRY_NOW "[ To run the failed tasks again: "
-        "`stint requeue-task --matching --group {group} --function {word} --error-digest {detail} --yes`]"},
+        "`stint requeue-task --matching --group {group} --function {word} --error-digest {detail} --yes`. "
+        "Add --reset for workflows that have undone their work]"},
     [TROUBLE_TASKS_RETRYING] = {"tasks_retrying", WARNING, "errors",
         "many tasks of a function wait for a retry",
         "[{detail} ]{n} tasks of {name} in group {group} have failed, and wait for a retry",
