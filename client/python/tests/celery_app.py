@@ -234,11 +234,11 @@ def swallows_around(then):
 
 @app.task(name="swallows_long", bind=True, time_limit=1)
 def swallows_long(self):
-    """Ends between Stint's own timeout and the kill."""
     note("runs." + self.request.id)
-    while not stint.current_run().is_cancelled():
+    for _ in range(30):
         with contextlib.suppress(BaseException):
-            time.sleep(1)
+            time.sleep(60)
+    note("ends." + self.request.id)
 
 
 @app.task(name="fails_and_crashes", bind=True)

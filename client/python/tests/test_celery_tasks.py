@@ -285,11 +285,18 @@ class Failures(Case):
         self.ends(result.id, "FAILED")
         self.assertEqual(shop.noted(result.id).count("task_failure"), 1)
 
-    def test_a_failure_that_a_timeout_or_a_crash_overtakes_stays_final(self):
-        for result, error in ((shop.swallows_long.delay(), "TimeLimitExceeded"),
-                              (shop.fails_and_crashes.delay(), "OSError")):
-            self.assertIn(error, self.ends(result.id, "FAILED")["error"])
-            self.assertLessEqual(self.runs(result), 1)
+    def test_a_loop_that_swallows_its_time_limit_is_killed(self):
+        result = shop.swallows_long.delay()
+        self.assertRaises(exceptions.TimeLimitExceeded, self.get, result)
+        self.assertIn("TimeLimitExceeded",
+                      self.ends(result.id, "FAILED")["error"])
+        self.assertLessEqual(self.runs(result), 1)
+        self.assertEqual(shop.noted("ends." + result.id), [])
+
+    def test_a_failure_that_a_crash_overtakes_stays_final(self):
+        result = shop.fails_and_crashes.delay()
+        self.assertIn("OSError", self.ends(result.id, "FAILED")["error"])
+        self.assertLessEqual(self.runs(result), 1)
 
     def test_a_breaker_counts_failures(self):
         client.set_breaker(2, 3600, group="feeds")

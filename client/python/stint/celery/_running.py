@@ -14,6 +14,7 @@ The saved state has these keys, all optional:
     failed    the task has failed with this error, which a breaker has counted
     ended     the id of the run that has set out to make the task FAILED
     error     the error of that run
+    late      the run has killed its process at the hard time limit
     told      the run that has ended the task has told Celery how
 """
 from __future__ import annotations
@@ -22,6 +23,7 @@ import contextlib
 import functools
 import logging
 import os
+import signal
 import time
 import traceback
 from collections.abc import Callable
@@ -142,6 +144,14 @@ class Delivery:
 
     def _note_hard_limit(self, error: BaseException) -> None:
         self._hard_limit = error
+
+    def _kill_process(self) -> None:
+        """Ends a task that goes on after its hard time limit, as Celery does.
+        The next run tells Celery, outside the task's locks and transactions."""
+        try:
+            self._save(**self.state, late=True)
+        finally:
+            os.kill(os.getpid(), signal.SIGKILL)
 
     def raise_if_interrupted(self) -> None:
         if self._hard_limit is not None:
@@ -265,7 +275,7 @@ class Delivery:
             return False
         if self._has_succeeded():
             return True
-        if status == "TIMEOUT":
+        if status == "TIMEOUT" or "late" in self.state:
             self._end_timed_out()
         if self.state["lost"] < LOST_MAX and (self.node.reruns_lost or (
                 self.task.acks_late and status != "FAILED")):
@@ -323,7 +333,7 @@ class Delivery:
         context = request.request_dict
         context.update(request._payload[2] or {}, is_eager=False)
         with (_time_limits.enforced(soft, hard, self._note_hard_limit,
-                                    _is_in_a_task)
+                                    _is_in_a_task, self._kill_process)
               if soft or hard else contextlib.nullcontext()):
             return task.__trace__(request.id, request.args, request.kwargs,
                                   context)
@@ -390,7 +400,7 @@ class Delivery:
         if "started" in state:
             if self._is_settled(state["started"]):
                 return None
-            self._save(**{**self.state, "started": run.run_id})
+            self._save(**{**self.state, "started": run.run_id, "late": False})
         _duplicates.tell_replaced(self.node.broker, self.task.backend,
                                   self.message)
         self._drop_if_revoked()

@@ -12,7 +12,7 @@ from types import FrameType
 
 from celery.exceptions import SoftTimeLimitExceeded
 
-AGAIN_S = 0.1  # for which a task may clean up, or wait for its threads
+AGAIN_S = 0.1  # for which a task may clean up after its hard limit
 
 
 class HardLimit(BaseException):
@@ -33,11 +33,12 @@ def _watch(limits: list[tuple[float, BaseException]], due: list[BaseException],
 @contextlib.contextmanager
 def enforced(soft: float | None, hard: float | None,
              on_hard: Callable[[BaseException], None],
-             is_in_task: Callable[[FrameType | None], bool]) -> Iterator[None]:
+             is_in_task: Callable[[FrameType | None], bool],
+             on_ignored: Callable[[], None]) -> Iterator[None]:
     """Does nothing on other threads, like Celery's pool of threads. Uses
     SIGUSR1 as Celery does, because tasks may use SIGALRM themselves. It calls
-    `on_hard` before it raises HardLimit, and raises that again and again while
-    `is_in_task` holds for the current frame."""
+    `on_hard` before it raises HardLimit. If `is_in_task` still holds for the
+    current frame a moment later, it calls `on_ignored`, once."""
     if threading.current_thread() is not threading.main_thread():
         yield
         return
@@ -59,7 +60,8 @@ def enforced(soft: float | None, hard: float | None,
                 on_hard(error)
             raise error
         if is_over and is_in_task(frame):
-            raise HardLimit
+            ended.set()
+            on_ignored()
 
     signal.signal(signal.SIGUSR1, raise_due)
     watcher = threading.Thread(target=_watch, daemon=True,
