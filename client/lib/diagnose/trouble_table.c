@@ -160,7 +160,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "{n} of the last {of} runs[ of {subject}] in group {group} have failed",
         RETRY_NOW "[ To run the failed tasks again: "
         "`stint requeue-task --matching --group {group} --function {word} --error-digest {detail} --yes`. "
-        "Add --reset for workflows that have undone their work]"},
+        "A workflow that has undone its work fails again, and stint why then says what it needs]"},
     [TROUBLE_TASKS_RETRYING] = {"tasks_retrying", WARNING, "errors",
         "many tasks of a function wait for a retry",
         "[{detail} ]{n} tasks of {name} in group {group} have failed, and wait for a retry",
