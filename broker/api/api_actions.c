@@ -68,6 +68,9 @@ static void step_answer(struct http_call *c, const struct step *st,
     json_put(o, "scanned", json_of_number((int64_t)acted->scanned));
     if (acted->needed)
         json_put(o, "needed", json_of_number((int64_t)acted->needed));
+    if (acted->kept_failures)
+        json_put(o, "kept_failures",
+                 json_of_number((int64_t)acted->kept_failures));
     json_put(o, "cursor", json_of_text(cursor));
     if (st->kinds)
         json_put(o, "kinds", json_incref(st->kinds));
@@ -114,6 +117,7 @@ static void named_hear(const struct stint_requeued *t, void *arg)
     n->sum.matched++;
     n->sum.done += !t->why;
     n->sum.failed += !!t->why;
+    n->sum.kept_failures += !!t->kept_failure;
     task_hear(t->group_name, t->id, t->why, &n->step);
 }
 

@@ -217,6 +217,7 @@ struct requeued {
     int64_t n_dependents;
     bool runs_once;
     char kept_failure[STINT_STEP_NAME_LEN + 1];
+    char forgotten_failure[STINT_STEP_NAME_LEN + 1];
     struct stint_err why;
 };
 
@@ -232,6 +233,9 @@ static void requeued_note(const struct stint_requeued *t, void *arg)
     if (!t->is_dependent && t->kept_failure)
         snprintf(r->kept_failure, sizeof r->kept_failure, "%s",
                  t->kept_failure);
+    if (t->forgotten_failure)
+        snprintf(r->forgotten_failure, sizeof r->forgotten_failure, "%s",
+                 t->forgotten_failure);
 }
 
 int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
@@ -264,6 +268,8 @@ int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
     json_put(o, "runs_once", json_boolean(r.runs_once));
     if (*r.kept_failure)
         json_put(o, "kept_failure", json_of_text(r.kept_failure));
+    if (*r.forgotten_failure)
+        json_put(o, "forgotten_failure", json_of_text(r.forgotten_failure));
     if (dependents)
         json_put(o, "dependents", json_of_number(r.n_dependents));
     call_json(c, 200, o);

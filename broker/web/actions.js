@@ -123,7 +123,11 @@ async function ask(action, what, sure, many = 1, offer = null) {
 }
 
 /* Takes the answer to a requeue. Returns a blank and two sentences, or nothing. */
-export function keptFailureText({kept_failure: step}) {
+export function undoneText({kept_failure: step, forgotten_failure: forgotten}) {
+    if (forgotten) {
+        return ' It does not repeat its earlier steps, although the steps after the failure of '
+            + `${forgotten} may have undone their work. If so, stop it, and retry from its first step.`;
+    }
     return step ? ` It keeps the failure of step ${step}, because later steps may have undone `
         + 'the work. To do the work again, use "Retry from here" at the first step that was undone.'
         : '';
@@ -146,7 +150,7 @@ export async function actOnOne(action, task) {
         ? 'Its worker was told to stop it.'
         : `The task was ${past}${action === 'priority' ? ` ${extra.priority}` : ''}.${
             told?.runs_once ? ' Its stop_time has passed, so it runs once.' : ''}${
-            keptFailureText(told)}${
+            undoneText(told)}${
             told.skips_runs_since
                 ? ` It skips the runs that have been due since ${time(told.skips_runs_since)}.` : ''}${
             told.dependents ? ` ${tasks(told.dependents)} will follow it.` : ''}`);
@@ -161,14 +165,16 @@ export async function actOnSome(action, chosen) {
     const ids = chosen.map((task) => `${task.group_name}/${task.id}`);
     const sum = await carryOut(`${ACTIONS[action].label.replace('…', '')}: ${tasks(ids.length)}`,
         '/tasks/actions', {action, ids, ...extra}, ids.length);
-    tell(action, sum.done, sum.failed, sum.why);
+    tell(action, sum);
     return true;
 }
 
-function tell(action, done, failed, why, needed) {
+function tell(action, {done, failed, why, needed, kept_failures: kept}) {
     const text = `${tasks(done)} ${ACTIONS[action].past}`
         + (failed ? `; ${count(failed)} could not be${why ? `: ${why}` : ''}.` : '.')
-        + neededText(needed);
+        + neededText(needed)
+        + (kept ? ` A failed step is not tried again in ${count(kept)} of them, because later steps `
+            + 'may have undone the work.' : '');
     toast(text, failed > 0);
     say(text);
 }
@@ -178,7 +184,7 @@ async function steps(title, path, body, sum, told) {
     let cursor = null;
     return progress(title, async () => {
         const got = await post(path, cursor ? {...body, cursor} : body);
-        for (const name of ['matched', 'done', 'failed', 'scanned', 'needed'])
+        for (const name of ['matched', 'done', 'failed', 'scanned', 'needed', 'kept_failures'])
             sum[name] += got[name] ?? 0;
         for (const [kind, n] of Object.entries(got.kinds ?? {}))
             sum.kinds[kind] = (sum.kinds[kind] ?? 0) + n;
@@ -188,7 +194,8 @@ async function steps(title, path, body, sum, told) {
     });
 }
 
-const none = () => ({matched: 0, done: 0, failed: 0, scanned: 0, needed: 0, why: null, kinds: {}});
+const none = () => ({matched: 0, done: 0, failed: 0, scanned: 0, needed: 0, kept_failures: 0,
+    why: null, kinds: {}});
 
 /* What a deletion by status has left, or nothing. */
 export const neededText = (n) => (n ? ` Still needed, and so kept: ${tasks(n)}.` : '');
@@ -238,6 +245,6 @@ export async function actOnAll(action, filter) {
     if (!extra) return false;
     const sum = await carryOut(`${ACTIONS[action].label.replace('…', '')}: all that match`,
         '/tasks/actions', {...body, ...extra}, counted);
-    tell(action, sum.done, sum.failed, sum.why, sum.needed);
+    tell(action, sum);
     return true;
 }

@@ -3,7 +3,7 @@
  * that send a signal or repeat the workflow from a step. */
 import {h, toast} from './dom.js';
 import {get, now} from './api.js';
-import {act, keptFailureText} from './actions.js';
+import {act, undoneText} from './actions.js';
 import {confirm} from './dialog.js';
 import {count, duration, pretty, short, time} from './format.js';
 import {ENDED, badge, button, taskLink, text, when} from './parts.js';
@@ -76,10 +76,10 @@ function rowsOf(steps, hasEnded) {
 
 async function retryFrom(task, step) {
     if (!await confirm(`Retry from ${short(step.name, 60)}?`,
-        'The workflow forgets this step and all later ones, and runs them again.', 'Retry',
-        {danger: true})) return false;
+        'The workflow forgets this step and all later ones, and runs them again. If it has undone '
+            + 'earlier steps, retry from the first of those.', 'Retry', {danger: true})) return false;
     const told = await act('requeue', task, {from_step: step.name});
-    toast(`The workflow was requeued.${keptFailureText(told)}`);
+    toast(`The workflow was requeued.${undoneText(told)}`);
     return true;
 }
 

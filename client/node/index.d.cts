@@ -1195,8 +1195,9 @@ export class Client {
      * stop_time has passed, so that it runs once and does not repeat. A workflow goes on
      * from the step that has failed. With `fromStep`, it repeats that step and all later
      * ones, and with `reset` all of them. A failure stays if a later step may have undone the
-     * work, and then the process emits a warning. A schedule does not make up for the runs
-     * that it has missed, even with missed=all. */
+     * work, and then the process emits a warning. It also warns if `fromStep` keeps steps whose
+     * work may have been undone. A schedule does not make up for the runs that it has missed,
+     * even with missed=all. */
     requeueTask(id: Id, options?: OfGroup & Spelled<{
         reset?: boolean; dependents?: boolean; from_step?: string;
     }>): Promise<boolean>;

@@ -73,8 +73,25 @@ broker b
 contains "and the route" '"kept_failure":"book"' "$(curl -s -X POST \
     -H 'Content-Type: application/json' -d '{}' "$url/api/v1/tasks/u/requeue")"
 ends FAILED u
-equal "--from-step keeps nothing" '{"id":"u","status":"QUEUED","error":null}' \
+exits "a requeue of many" 0 "$STINT" requeue-task --matching --function saga --yes
+contains "counts the failures that stay" "a failed step is not tried again in 1 of them" "$errout"
+ends FAILED u
+contains "and so does the route" '"kept_failures":1' "$(curl -s -X POST \
+    -H 'Content-Type: application/json' -d '{"action": "requeue", "ids": ["u"]}' \
+    "$url/api/v1/tasks/actions")"
+ends FAILED u
+exits "--from-step after work that may have been undone" 0 \
+    "$STINT" requeue-task u --from-step book
+contains "warns of it" "the steps after the failure of book may have undone their work" "$errout"
+ends FAILED u
+contains "so does its JSON" '"forgotten_failure":"book"' \
     "$("$STINT" requeue-task u --from-step book --json)"
+ends FAILED u
+contains "and the route" '"forgotten_failure":"book"' "$(curl -s -X POST \
+    -H 'Content-Type: application/json' -d '{"from_step": "book"}' "$url/api/v1/tasks/u/requeue")"
+ends FAILED u
+equal "--from-step with the first step keeps nothing" '{"id":"u","status":"QUEUED","error":null}' \
+    "$("$STINT" requeue-task u --from-step car --json)"
 
 s queue-task patient --id p
 ends COMPLETED p

@@ -209,6 +209,7 @@ def label(run, item):
 
 def saga(run):
     try:
+        run.step("car", 1)
         run.step("book", 1)
     finally:
         run.step("undo", 1)

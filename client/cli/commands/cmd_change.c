@@ -26,6 +26,7 @@ static void result_print(bool json, const char *id, const char *word,
 {
     bool runs_once = requeued && requeued->runs_once;
     const char *kept = requeued ? requeued->kept_failure : NULL;
+    const char *forgotten = requeued ? requeued->forgotten_failure : NULL;
     if (json) {
         json_t *o = json_new_object();
         json_put(o, "id", json_of_text(id));
@@ -35,6 +36,8 @@ static void result_print(bool json, const char *id, const char *word,
             json_put(o, "runs_once", json_boolean(true));
         if (kept)
             json_put(o, "kept_failure", json_of_text(kept));
+        if (forgotten)
+            json_put(o, "forgotten_failure", json_of_text(forgotten));
         json_print(o);
     } else if (word) {
         if (runs_once)
@@ -44,6 +47,11 @@ static void result_print(bool json, const char *id, const char *word,
                     "have undone the work. To do the work again, use --reset, "
                     "or --from-step with the first step that was undone",
                     id, kept);
+        if (forgotten)
+            message("warning: %s does not repeat its earlier steps, although "
+                    "the steps after the failure of %s may have undone their "
+                    "work. If so, stop it, and requeue it with --reset",
+                    id, forgotten);
         cell_print(id, 0);
         printf(" %s\n", word);
     }

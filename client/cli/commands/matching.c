@@ -120,6 +120,7 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
         sum->failed += step.failed;
         sum->scanned += step.scanned;
         sum->needed += step.needed;
+        sum->kept_failures += step.kept_failures;
         progress_update(g.done, g.done, &g.bar);
     } while (!rc && cursor);
     free(cursor);
@@ -150,6 +151,9 @@ static void sum_print(const struct common *common, const struct matching *m,
         json_t *o = json_new_object();
         if (sum->needed)
             json_put(o, "needed", json_of_number((int64_t)sum->needed));
+        if (sum->kept_failures)
+            json_put(o, "kept_failures",
+                     json_of_number((int64_t)sum->kept_failures));
         json_put(o, "matched", json_of_number((int64_t)sum->matched));
         json_put(o, "done", json_of_number((int64_t)sum->done));
         json_put(o, "failed", json_of_number((int64_t)sum->failed));
@@ -174,6 +178,11 @@ static void sum_print(const struct common *common, const struct matching *m,
                    ? "a dependent task, a workflow, a batch or a waiting client"
                    : "other tasks, or had a start time or parents. To end them "
                      "all the same, use stint stop-task --matching");
+    if (sum->kept_failures)
+        message("a failed step is not tried again in %" PRIu64 " of them, "
+                "because later steps may have undone the work. stint why says "
+                "what to do with each",
+                sum->kept_failures);
 }
 
 static bool is_answer_yes(const char *question)

@@ -715,6 +715,10 @@ struct stint_requeued {
      * To do the work again, pass the first step that was undone to
      * stint_requeue_from_step. */
     const char *kept_failure;
+    /* The name of such a step, if stint_requeue_from_step has forgotten it and
+     * has kept earlier steps, or NULL. The workflow relies on the work of those
+     * steps, although it may have been undone. */
+    const char *forgotten_failure;
 };
 
 /* Receives the outcome for one task of stint_requeue_tasks. */
@@ -876,8 +880,11 @@ struct stint_acted {
      * needs it. If the filter names a kind, QUEUED tasks that are needed
      * stay. */
     uint64_t needed;
+    /* The workflows that "requeue" has requeued with a failure that they do not
+     * try again. See `kept_failure` in struct stint_requeued. */
+    uint64_t kept_failures;
 };
-#define STINT_ACTED_INIT {sizeof(struct stint_acted), 0, 0, 0, 0, 0}
+#define STINT_ACTED_INIT {sizeof(struct stint_acted), 0, 0, 0, 0, 0, 0}
 
 /* Applies an action to the tasks that fit a filter. One call looks at up to
  * filter->scan tasks. It skips those to whose status the action does not apply,

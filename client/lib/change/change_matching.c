@@ -278,6 +278,10 @@ static void act_tell(struct acting *a, const struct act_task *t)
 {
     if (a->o.on_kind != NULL && t->kind != NULL && !t->answer.err.code)
         a->o.on_kind(t->kind, 1, a->o.arg);
+    size_t kept_len = 0;
+    if (act_is(a, CHANGE_REQUEUE) && t->answer.reply != NULL)
+        reply_str(t->answer.reply, 3, &kept_len);
+    a->sum.kept_failures += kept_len > 0;
     act_count(a, t->group, t->id, t->answer.err.code ? &t->answer.err : NULL);
 }
 
@@ -344,7 +348,9 @@ static int act_compare(const void *a, const void *b)
 
 static void act_on_chosen(const struct stint_requeued *t, void *arg)
 {
-    act_count(arg, t->group_name, t->id, t->why);
+    struct acting *a = arg;
+    a->sum.kept_failures += t->kept_failure != NULL;
+    act_count(a, t->group_name, t->id, t->why);
 }
 
 /* A refused ancestor is tried again with the descendants of each page. Only its own
@@ -357,7 +363,7 @@ static void act_on_requeued(const struct stint_requeued *t, void *arg)
         counts = strcmp(a->tasks[i].id, t->id) == 0 &&
                  strcmp(a->tasks[i].group, t->group_name) == 0;
     if (counts)
-        act_count(a, t->group_name, t->id, t->why);
+        act_on_chosen(t, a);
 }
 
 static void act_ref(const struct acting *a, size_t i,

@@ -204,7 +204,7 @@ static int step_requeue(const struct requeueing *q, const struct step *t,
     json_array_foreach (t->parents, i, one)
         needs_all |=
             json_is_false(json_object_get(q->seen, json_string_value(one)));
-    char rule[48], kept[STINT_STEP_NAME_LEN + 1];
+    char rule[48], kept[STINT_STEP_NAME_LEN + 1], forgotten[sizeof(kept)];
     snprintf(rule, sizeof(rule), "%s%s @%" PRId64,
              needs_all ? "all" : "requeued", q->order->holds ? " hold" : "",
              t->stop_ms);
@@ -221,6 +221,8 @@ static int step_requeue(const struct requeueing *q, const struct step *t,
             parents_deliver(q->s, part);
         snprintf(kept, sizeof(kept), "%s", reply_str(r, 3, &len));
         done.kept_failure = len > 0 ? kept : NULL;
+        snprintf(forgotten, sizeof(forgotten), "%s", reply_str(r, 4, &len));
+        done.forgotten_failure = len > 0 ? forgotten : NULL;
         client_reply_free(r);
         if (is_held && q->held != NULL &&
             json_array_append_new(q->held, json_string_nocheck(t->ref)))

@@ -200,12 +200,17 @@ scenario('a requeue goes on, or repeats from a step', async () => {
 });
 
 scenario('a requeue warns of a failure that it keeps', async (context) => {
-    const job = await queue((run) => run.step('book', fail).finally(
-        () => run.step('undo', () => note('undo'))));
+    const job = await queue(async (run) => {
+        await run.step('car', () => note('car'));
+        await run.step('book', fail).finally(() => run.step('undo', () => note('undo')));
+    });
     await failureOf(job);
     const {mock} = context.mock.method(process, 'emitWarning', () => {});
     await t.client.requeueTask(job.id);
     assert.match(mock.calls[0].arguments[0], /keeps the failure of step book/);
+    await failureOf(job);
+    await t.client.requeueTask(job.id, {fromStep: 'book'});
+    assert.match(mock.calls[1].arguments[0], /the failure of book may have undone/);
 });
 
 scenario('fromStep stops the children of later steps', async () => {

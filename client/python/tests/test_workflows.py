@@ -285,6 +285,7 @@ class Steps(Case):
     def test_a_requeue_warns_of_a_failure_that_it_keeps(self):
         def saga(run):
             try:
+                run.step("car", note, "car")
                 run.step("book", fail)
             finally:
                 run.step("undo", note, "undo")
@@ -294,6 +295,10 @@ class Steps(Case):
         with self.assertLogs("stint", "WARNING") as logs:
             self.client.requeue_task(job.id)
         self.assertIn("keeps the failure of step book", logs.output[0])
+        self.failure(job)
+        with self.assertLogs("stint", "WARNING") as logs:
+            self.client.requeue_task(job.id, from_step="book")
+        self.assertIn("the failure of book may have undone", logs.output[0])
 
     def test_from_a_step_stops_the_children_of_later_steps(self):
         async def both(run):

@@ -42,13 +42,16 @@
 --                     parents. So the call is refused, unless neither the task nor the call names
 --                     a parent.
 --   ARGV[7] parent  `PART/ID` of a parent. The task waits for those that have not ended.
--- Reply: <now_us> <verdict:OK|ONCE> [<note> [<kept>]]
---   verdict  ONCE means that the task's `stop_time` has passed, so that it runs once.
---   note     HELD says that the message to the batch is held back. MORE says that the call has
---            posted messages, which the caller should fetch with the verb `messages` and deliver.
---            It may be empty if `kept` follows.
---   kept     The name of a FAILED step that the workflow does not try again, because a later step
---            may have undone the work. If there are several, it is the latest.
+-- Reply: <now_us> <verdict:OK|ONCE> [<note> [<kept> [<forgotten>]]]
+--   verdict    ONCE means that the task's `stop_time` has passed, so that it runs once.
+--   note       HELD says that the message to the batch is held back. MORE says that the call has
+--              posted messages, which the caller should fetch with the verb `messages` and
+--              deliver. It may be empty if `kept` follows.
+--   kept       The name of a FAILED step that the workflow does not try again, because a later
+--              step may have undone the work. If there are several, it is the latest. It is empty
+--              if `forgotten` follows.
+--   forgotten  The name of such a step, if `=STEP` has forgotten it and the later steps, but has
+--              kept earlier ones. The work of those may have been undone.
 -- Refuses: EXISTS, INVALID, NOTFOUND, STATE
 -- end generated: call
 local keys = require 'base.keys'
@@ -200,11 +203,17 @@ local function reopen(w, id, r, mark, reset, now)
     r.late = r.stop_time and tonumber(r.stop_time) < now and '1' or nil
 end
 
--- Returns the reply for a task that has been requeued.
-local function reply_for(base, id, r, note, now_us)
+-- Returns the reply for a task that has been requeued. `was_kept` is the step that r.kept_failure
+-- named before the requeue.
+local function reply_for(base, id, r, note, now_us, was_kept)
     local kept = journal.at(base, id, r, r.kept_failure)
-    return {num(now_us), r.late and 'ONCE' or 'OK', note or kept and '' or nil,
-            kept and kept.name or nil}
+    local reply = {num(now_us), r.late and 'ONCE' or 'OK', note or nil}
+    if kept then
+        reply[3], reply[4] = note or '', kept.name
+    elseif was_kept and r.step_count then
+        reply[3], reply[4], reply[5] = note or '', '', was_kept.name
+    end
+    return reply
 end
 
 return function(KEYS, ARGV)
@@ -236,6 +245,7 @@ return function(KEYS, ARGV)
         return reply_for(base, id, r, note, now_us)
     end
 
+    local was_kept = journal.at(base, id, r, r.kept_failure)
     local refusal = check_arguments(ARGV)
         or not ENDED[r.status] and redis.error_reply('STATE it is ' .. r.status)
         or check_parents_read(ARGV, r)
@@ -267,5 +277,5 @@ return function(KEYS, ARGV)
     end
     writer.flush(w, now)
     note = note or (ARGV[FIRST_PARENT] or r.caller or w.abandoned) and w.posted and 'MORE'
-    return reply_for(base, id, r, note, now_us)
+    return reply_for(base, id, r, note, now_us, was_kept)
 end

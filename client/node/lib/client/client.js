@@ -821,6 +821,10 @@ class Client {
                 process.emitWarning(`task ${id} keeps the failure of step ${reply[3]}, because ` +
                                     'later steps may have undone the work. To do the work again, ' +
                                     'use reset, or fromStep with the first step that was undone');
+            if (verb === 'requeue_task' && reply[4])
+                process.emitWarning(`task ${id} does not repeat its earlier steps, although the ` +
+                                    `steps after the failure of ${reply[4]} may have undone their ` +
+                                    'work. If so, stop it, and requeue it with reset');
             return reply[1];
         } catch (err) {
             if (seen.isRepeated && changeIsDone(err, done))

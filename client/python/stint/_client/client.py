@@ -724,7 +724,13 @@ class Client:
                     logging.getLogger("stint").warning(
                         "task %s keeps this signal for later, and waits for "
                         "one with the name %s", id, reply[2])
-                if verb == "requeue_task" and len(reply) > 3:
+                if verb == "requeue_task" and len(reply) > 4:
+                    logging.getLogger("stint").warning(
+                        "task %s does not repeat its earlier steps, although "
+                        "the steps after the failure of %s may have undone "
+                        "their work. If so, stop it, and requeue it with reset",
+                        id, reply[4])
+                elif verb == "requeue_task" and len(reply) > 3:
                     logging.getLogger("stint").warning(
                         "task %s keeps the failure of step %s, because later "
                         "steps may have undone the work. To do the work again, "
@@ -761,7 +767,8 @@ class Client:
         A workflow goes on from the step that has failed. With `from_step`, it
         repeats that step and all later ones, and with `reset` all of them. A
         failure stays if a later step may have undone the work, and then the
-        logger "stint" warns of it."""
+        logger "stint" warns of it. It also warns if `from_step` keeps steps
+        whose work may have been undone."""
         id = _id(id)
         if from_step is not None and (reset or not from_step):
             raise Refused({"from_step": "must be the name of a step, and does "
