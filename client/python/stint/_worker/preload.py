@@ -7,7 +7,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import gc
-import json
 import os
 import select
 import socket
@@ -17,6 +16,7 @@ import threading
 from collections.abc import Callable
 from typing import Any
 
+from .._base import json as _json
 from .._client import default_client
 from . import output
 from .event_loop import SIGNAL_S
@@ -74,7 +74,7 @@ while_idle: list[Callable[[], None]] = []
 
 
 def _send(sock: socket.socket, **o: Any) -> None:
-    sock.sendall(frame(json.dumps(o)))
+    sock.sendall(frame(_json.dumps(o)))
 
 
 def _fork() -> int:
@@ -150,6 +150,7 @@ def fork_children(sock: socket.socket,
         _send(sock, type="hello", protocol=1, forks=True)
     frames = Frames()
     fds: list[int] = []
+    room = socket.CMSG_LEN(4 * _DESCRIPTORS)
     poll = select.poll()
     poll.register(sock, select.POLLIN)
     while True:
@@ -157,8 +158,11 @@ def fork_children(sock: socket.socket,
             call()
         if not poll.poll(SIGNAL_S * 1000):
             continue
-        data, more, _, _ = socket.recv_fds(sock, 65536, _DESCRIPTORS)
-        fds += more
+        # Whatever this loop touches costs each fork a page, too. So it does
+        # without socket.recv_fds, which goes through an import at each call.
+        data, passed, _, _ = sock.recvmsg(65536, room)
+        for _, _, numbers in passed:
+            fds += memoryview(numbers).cast("i")
         if not data:
             sys.exit(0)
         for o in frames.feed(data):
