@@ -17,18 +17,19 @@ static const char synonyms[] =
     "eta=starttime delay=starttime startdate=starttime expires=stoptime "
     "enddate=stoptime timelimit=timeout softtimelimit=timeout every=period "
     "repeatevery=period runevery=period crontab=cronline pattern=cronline "
-    "schedule=cronline tz=timezone retries=retryfailed "
-    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryfailed "
+    "repeat=cronline schedule=cronline tz=timezone retries=retryfailed "
+    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryon "
     "defaultretrydelay=retrydelay backoff=retrybackoff "
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl "
     "removeoncomplete=resultttl removeonfail=resultttl "
     "ignoreresult=discardresults ratelimit=limits limiter=limits "
-    "ratelimit=limit deduplication=unique concurrency=running max=running "
-    "duration=per since=from app=celery a=celery c=concurrency "
-    "hostname=name n=name l=loglevel maxtasksperchild=maxtasks "
-    "maxmemoryperchild=maxrss result=taskstatus promote=runnow "
-    "beat=schedules inspect=workers flower=broker add=queuetask "
-    "enqueue=queuetask call=queuetask revoke=stoptask remove=deletetask ";
+    "concurrency=limits ratelimit=limit concurrency=limit "
+    "deduplication=unique concurrency=running max=running duration=per "
+    "since=from app=celery a=celery c=concurrency hostname=name n=name "
+    "l=loglevel maxtasksperchild=maxtasks maxmemoryperchild=maxrss "
+    "result=taskstatus promote=runnow beat=schedules inspect=workers "
+    "flower=broker add=queuetask enqueue=queuetask call=queuetask "
+    "revoke=stoptask remove=deletetask ";
 /* end generated: synonyms */
 /* clang-format on */
 
@@ -78,11 +79,11 @@ void word_offer(struct word_nearest *n, const char *known, size_t len)
         if (*at >= 'A' && *at <= 'Z')
             *at = (char)(*at - 'A' + 'a');
     size_t n_word = strlen(word);
-    bool is_meant = (n_word >= 3 && strncmp(word, name, n_word) == 0) ||
-                    is_synonym(word, name);
-    size_t distance = is_meant ? 0 : word_distance(word, name);
+    bool is_begun = n_word >= 3 && strncmp(word, name, n_word) == 0;
+    size_t edits = is_begun ? 0 : word_distance(word, name);
+    size_t distance = is_synonym(word, name) ? 0 : 1 + edits;
     size_t shorter = n_word < strlen(name) ? n_word : strlen(name);
-    if (distance <= (shorter + 2) / 3 &&
+    if (distance <= 1 + (shorter + 2) / 3 &&
         (n->best[0] == '\0' || distance < n->distance)) {
         memcpy(n->best, name, strlen(name) + 1);
         n->distance = distance;

@@ -9,10 +9,10 @@
 size_t word_distance(const char *a, const char *b);
 
 /* Looks for the known name that is nearest to an unknown one. Set `word`, zero
- * the rest, and offer each known name. A name is near if it begins with the word,
- * if they differ in about a third of the shorter one, or if schema/synonyms.toml
- * says that the word means it. Of equally near ones, the first wins. A name that
- * is not near would mislead. */
+ * the rest, and offer each known name. The nearest is the name that the word means
+ * by schema/synonyms.toml. Next comes a name that begins with the word, and then
+ * one that differs in at most about a third of the shorter of the two. Of equally
+ * near ones, the first wins. Any other name would mislead. */
 struct word_nearest {
     const char *word; /* borrowed */
     char best[64];    /* "" if no name is near */

@@ -158,17 +158,18 @@ options.SYNONYMS =
     "eta=starttime delay=starttime startdate=starttime expires=stoptime " ..
     "enddate=stoptime timelimit=timeout softtimelimit=timeout every=period " ..
     "repeatevery=period runevery=period crontab=cronline pattern=cronline " ..
-    "schedule=cronline tz=timezone retries=retryfailed " ..
-    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryfailed " ..
+    "repeat=cronline schedule=cronline tz=timezone retries=retryfailed " ..
+    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryon " ..
     "defaultretrydelay=retrydelay backoff=retrybackoff " ..
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl " ..
     "removeoncomplete=resultttl removeonfail=resultttl " ..
     "ignoreresult=discardresults ratelimit=limits limiter=limits " ..
-    "ratelimit=limit deduplication=unique concurrency=running max=running " ..
-    "duration=per since=from app=celery a=celery c=concurrency " ..
-    "hostname=name n=name l=loglevel maxtasksperchild=maxtasks " ..
-    "maxmemoryperchild=maxrss result=taskstatus promote=runnow " ..
-    "beat=schedules inspect=workers flower=broker add=queuetask " ..
-    "enqueue=queuetask call=queuetask revoke=stoptask remove=deletetask "
+    "concurrency=limits ratelimit=limit concurrency=limit " ..
+    "deduplication=unique concurrency=running max=running duration=per " ..
+    "since=from app=celery a=celery c=concurrency hostname=name n=name " ..
+    "l=loglevel maxtasksperchild=maxtasks maxmemoryperchild=maxrss " ..
+    "result=taskstatus promote=runnow beat=schedules inspect=workers " ..
+    "flower=broker add=queuetask enqueue=queuetask call=queuetask " ..
+    "revoke=stoptask remove=deletetask "
 
 return options

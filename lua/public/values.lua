@@ -176,9 +176,9 @@ local function nearest(name)
     local lower, best, least = string.lower(name), nil, math.huge
     for _, known in ipairs(options.NAMES) do
         local pair = string.gsub(format(' %s=%s ', lower, known), '[_-]', '')
-        local is_meant = #name >= 3 and sub(known, 1, #name) == lower
-                         or string.find(options.SYNONYMS, pair, 1, true)
-        local d = is_meant and 0 or distance(lower, known)
+        local is_begun = #name >= 3 and sub(known, 1, #name) == lower
+        local d = string.find(options.SYNONYMS, pair, 1, true) and -1
+                  or is_begun and 0 or distance(lower, known)
         if d < least and d <= (math.min(#name, #known) + 2) / 3 then
             best, least = known, d
         end

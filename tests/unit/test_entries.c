@@ -148,11 +148,11 @@ TEST(what_is_wrong_in_csv_has_a_place)
          "for an export, use "
          "queue-task FUNCTION --file\n"},
         {"function,colour,args.x,args.1000,vars.,size\n",
-         "1 !colour: unknown option\n"
+         "1 !colour: unknown option; for an argument, write vars.colour\n"
          "1 !args.x: must be args.0 to args.999\n"
          "1 !args.1000: must be args.0 to args.999\n"
          "1 !vars.: must be vars.NAME\n"
-         "1 !size: unknown option\n"},
+         "1 !size: unknown option; for an argument, write vars.size\n"},
         {"function,args,args.0,id,vars.a,vars.a,id,vars\n",
          "1 !args.0: an earlier column sets the same option\n"
          "1 !vars.a: an earlier column sets the same option\n"

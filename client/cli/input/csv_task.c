@@ -75,8 +75,9 @@ static const char *unknown_write(char text[static STINT_ERROR_LEN],
     struct word_nearest near = {.word = name};
     for (size_t i = 0; i < FIELDS_N; i++)
         word_offer(&near, option_table[i].name, sizeof near.best);
-    snprintf(text, STINT_ERROR_LEN, "unknown option%s%s", word_hint(&near),
-             near.best);
+    snprintf(text, STINT_ERROR_LEN,
+             "unknown option%s%s; for an argument, write vars.%.40s",
+             word_hint(&near), near.best, name);
     return text;
 }
 

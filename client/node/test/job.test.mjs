@@ -103,6 +103,14 @@ test('the result of a task that is requeued, or partly locked', async (t) => {
     await assert.rejects(job.result(), /no key/);
 });
 
+test('a duration that looks like milliseconds', (t) => {
+    const {mock} = t.mock.method(process, 'emitWarning', () => {});
+    task('days', {timeout: 90, result_ttl: 2592000, retry_delay: 0}, () => {});
+    task('milliseconds', {retryMaxDelay: 30000}, () => {});
+    assert.deepEqual(mock.calls.map((call) => call.arguments[0]),
+                     ['retry_max_delay is in seconds, but its value looks like milliseconds']);
+});
+
 test('definitions', () => {
     const handler = (run, a) => [run.function, a];
     const one = task('one', handler), two = task('two', {timezone: 'UTC'}, handler);
@@ -110,6 +118,8 @@ test('definitions', () => {
                      [['one', 1], ['two', 2], ['own', 3]]);
     assert.throws(() => task('typo', {retry_faild: 3}, handler),
                   {errors: {retry_faild: 'unknown option; the nearest is retry_failed'}});
+    assert.throws(() => task('typo', {concurent: false}, handler),
+                  {errors: {concurent: 'unknown option; the nearest is concurrent'}});
     assert.throws(() => one.options({group: 'a', group_name: 'b'}), /differ/);
     const client = new Client({sendCommand() {}});
     assert.equal(setDefaultClient(client), null);

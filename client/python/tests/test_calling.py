@@ -64,6 +64,12 @@ class Plain(unittest.TestCase):
             self.assertEqual(set(got.exception.errors),
                              {"retry_faild", "timeout", "group"})
 
+    def test_the_nearest_option_may_be_a_setting_of_the_function(self):
+        for word, meant in (("autoretry_for", "retry_on"), ("maxrss", "max_rss"),
+                            ("retry_faild", "retry_failed")):
+            with self.assertRaisesRegex(stint.Refused, f"nearest is {meant}$"):
+                task(**{word: 1})
+
     def test_each_option_has_a_type(self):
         self.assertEqual(set(stint.Options.__annotations__) ^ set(FIELDS),
                          {"function", "args", "vars", "group"})

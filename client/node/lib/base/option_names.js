@@ -38,10 +38,10 @@ function distance(a, b) {
  * @param {string} name @param {string[]} known */
 function unknownName(name, known) {
     const word = name.slice(0, 32).toLowerCase();
-    const isMeant = (/** @type {string} */ one) => (word.length >= 3 && one.startsWith(word)) ||
-        SYNONYMS.includes(` ${word}=${one} `.replace(/[_-]/g, ''));
     const far = known.map((one) => {
-        const edits = isMeant(one) ? 0 : distance(word, one);
+        if (SYNONYMS.includes(` ${word}=${one} `.replace(/[_-]/g, '')))
+            return -1;
+        const edits = word.length >= 3 && one.startsWith(word) ? 0 : distance(word, one);
         return edits <= (Math.min(word.length, one.length) + 2) / 3 ? edits : Infinity;
     });
     const least = Math.min(...far);

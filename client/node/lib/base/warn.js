@@ -13,4 +13,11 @@ function warnOnce(text) {
     warned.add(text);
 }
 
-module.exports = {warnOnce};
+/** Most durations in JavaScript are milliseconds, and such a number is seldom meant as seconds.
+ * @param {string} name @param {unknown} seconds */
+function warnOfMilliseconds(name, seconds) {
+    if (typeof seconds === 'number' && seconds % 1000 === 0 && seconds % 3600 !== 0)
+        warnOnce(`${name} is in seconds, but its value looks like milliseconds`);
+}
+
+module.exports = {warnOfMilliseconds, warnOnce};

@@ -8,7 +8,7 @@ const {GROUP, isKey, isLimit} = require('../base/ids.js');
 const {JsonError, jsonWrite} = require('../base/json.js');
 const {idText, unknownName} = require('../base/option_names.js');
 const {dateRead, timeIsOut, timeRead, timeWrite} = require('../base/time.js');
-const {warnOnce} = require('../base/warn.js');
+const {warnOfMilliseconds, warnOnce} = require('../base/warn.js');
 const {CronError, cronParse, firstS, zoneIsKnown} = require('./cron.js');
 
 const TIME_RANGE = 'must be a time in the years 1970 to 9999';
@@ -201,6 +201,8 @@ function valueRead(key, value, f, errors) {
         f[name] = READERS[kind](value, least, most, choices);
         if (f[name] === undefined)
             errors[key] = error;
+        else if (kind === 'SECONDS' || kind === 'TIMEOUT')
+            warnOfMilliseconds(name, value);
     } catch (err) {
         if (!(err instanceof Wrong || err instanceof CronError ||
               err instanceof JsonError))

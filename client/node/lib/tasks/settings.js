@@ -20,6 +20,8 @@ const {schemaCheck} = require('../functions/typed_values.js');
  * @property {Record<string, any>} defaults */
 
 const SETTINGS = ['max_rss', 'max_tasks', 'grace'];
+// All that task() takes besides the options of a task.
+const OF_FUNCTION = ['collect', 'concurrent', 'schema', 'result', 'retry_on', ...SETTINGS];
 
 /** An option that is undefined or null leaves the default as it is.
  * @param {object} defaults @param {object} options @returns {Record<string, any>} */
@@ -75,4 +77,4 @@ function definitionRead(file, given, second, third) {
             schemas, result, retryOn, settings, defaults};
 }
 
-module.exports = {definitionRead, optionsJoin};
+module.exports = {OF_FUNCTION, definitionRead, optionsJoin};

@@ -5,6 +5,7 @@
 const {MAP_CHILDREN_MAX, TEN_YEARS_S} = require('../base/generated.js');
 const {namesCheck} = require('../base/option_names.js');
 const {timeRead} = require('../base/time.js');
+const {warnOfMilliseconds} = require('../base/warn.js');
 const {defaultClient} = require('../client/default_client.js');
 const {schemaCheck} = require('../functions/typed_values.js');
 const {markFinal} = require('../runs/outcome.js');
@@ -19,6 +20,7 @@ function spanWrite(span, what) {
     if (typeof seconds !== 'number' || !(seconds <= TEN_YEARS_S))
         throw new RangeError(`${what} must be seconds or a text such as 90s, 5m, 2h or 7d, at ` +
                              `most ten years, not ${String(span)}`);
+    warnOfMilliseconds(what, span);
     return `+${Math.round(Math.max(0, seconds) * 1000)}`;
 }
 

@@ -187,17 +187,18 @@ def _distance(a: str, b: str) -> int:
     return row[-1]
 
 
-def _is_meant(word: str, name: str) -> bool:
-    return (len(word) >= 3 and name.startswith(word)) or \
-        f" {word}={name} ".replace("_", "").replace("-", "") in SYNONYMS
+def _how_far(word: str, name: str) -> int:
+    if f" {word}={name} ".replace("_", "").replace("-", "") in SYNONYMS:
+        return -1
+    is_begun = len(word) >= 3 and name.startswith(word)
+    return 0 if is_begun else _distance(word, name)
 
 
 def unknown_name(name: object, known: Iterable[str]) -> str:
     """Returns the sentence that refuses an unknown option.
     core/text/word_distance.h says which names are near."""
     word = str(name)[:32].lower()
-    far = {one: 0 if _is_meant(word, one) else _distance(word, one)
-           for one in known}
+    far = {one: _how_far(word, one) for one in known}
     near = [one for one in far
             if far[one] <= (min(len(word), len(one)) + 2) // 3]
     if near:

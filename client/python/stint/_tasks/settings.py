@@ -7,9 +7,10 @@ import re
 from datetime import timedelta
 from typing import Any, TypedDict
 
-from .._base.errors import Refused
+from .._base.errors import Refused, unknown_name
 from .._functions.registry import Errors
 from .._queueing.option_types import Options
+from .._queueing.options import defaults_read
 
 
 class _Tasks(TypedDict):
@@ -90,6 +91,18 @@ def settings_take(options: dict[str, Any], collect: Any) -> dict[str, Any]:
     if "default_timeout" in settings:  # as the protocol calls it
         settings["timeout"] = settings.pop("default_timeout")
     return settings
+
+
+def task_defaults_read(options: dict[str, Any]) -> dict[str, Any]:
+    """Works like defaults_read, for the options that settings_take has left.
+    An unknown one may be a misspelt setting."""
+    try:
+        return defaults_read(options)
+    except Refused as why:
+        known = [*Settings.__annotations__, "name", "cancel", "collect"]
+        raise Refused({name: unknown_name(name, known)
+                       if text.startswith("unknown option") else text
+                       for name, text in why.errors.items()}) from None
 
 
 def retry_on_read(given: Any) -> Errors | None:

@@ -11,11 +11,16 @@ from .._client.job import Job
 from .._control.schedules import Declared
 from .._functions.registry import Handler, registry
 from .._queueing.option_types import Options
-from .._queueing.options import defaults_read
 from .._runs import run
 from .delay import Call, P, R
 from .direct_call import plainly
-from .settings import Collect, Settings, retry_on_read, settings_take
+from .settings import (
+    Collect,
+    Settings,
+    retry_on_read,
+    settings_take,
+    task_defaults_read,
+)
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -101,7 +106,7 @@ def task(fn: Any = None, *, name: str | None = None, cancel: str = "raise",
         raise ValueError('cancel must be "raise" or "poll"')
     retry_on = retry_on_read(options.pop("retry_on", None))
     settings = settings_take(options, collect)
-    defaults = defaults_read(options)
+    defaults = task_defaults_read(options)
 
     def decorate(fn: Any) -> Any:
         if not callable(fn):
