@@ -20,6 +20,11 @@ R CONFIG SET maxmemory-policy noeviction >/dev/null
 is_loaded() {
     [[ $(R FUNCTION LIST) == *stint_heartbeat* ]]
 }
+# A lease lasts three heartbeats. Has no worker missed one by more than a second?
+leases_are_fresh() {
+    local soon=$(($(date +%s%3N) + (2 * heartbeat - 1) * 1000))
+    [ "$(R ZCOUNT '{stint:main}:workers' 0 "$soon")" = 0 ]
+}
 queue 400 f note
 n=0
 until completed 400; do
@@ -29,6 +34,7 @@ until completed 400; do
     [ "$n" -lt 2000 ] || fail "not done with FUNCTION FLUSH: $("$STINT" stats)"
     # On a busy machine the workers could otherwise never renew their leases.
     until_true 60 "a worker loads them again" is_loaded >/dev/null
+    until_true 60 "and both renew their leases" leases_are_fresh >/dev/null
     sleep 0.1
 done
 none_twice 400 f
