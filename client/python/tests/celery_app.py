@@ -241,6 +241,18 @@ def swallows_long(self):
     note("ends." + self.request.id)
 
 
+class SlowToFail(app.Task):
+    def on_failure(self, _error, task_id, *_):
+        note("handler." + task_id, "begins")
+        time.sleep(4)  # longer than the limit and Stint's timeout
+        note("handler." + task_id, "ends")
+
+
+@app.task(name="slow_to_fail", base=SlowToFail, time_limit=1)
+def slow_to_fail():
+    time.sleep(999)
+
+
 @app.task(name="fails_and_crashes", bind=True)
 def fails_and_crashes(self):
     """Its process dies when the run has saved that the task has failed."""

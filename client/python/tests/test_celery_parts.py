@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The parts of stint.celery that need neither Redis nor a worker."""
 import datetime
+import os
 import pathlib
 import ssl
 import subprocess
@@ -159,6 +160,12 @@ class Unheeded(unittest.TestCase):
             worker_concurrency=3, broker_connection_retry_on_startup=True,
             stint_beat=False, beat_sync_every=1, broker_transport_options={
                 "queue_order_strategy": "round_robin", "sep": ":"})), "")
+
+    def test_soft_limits_are_named_on_threads(self):
+        app = app_with(task_soft_time_limit=5)
+        self.assertEqual(self.warning(app), "")
+        with mock.patch.dict(os.environ, STINT_CHILD_OPTIONS='{"threads": 4}'):
+            self.assertIn("- soft_time_limit: ", self.warning(app))
 
     def test_each_kind_is_named(self):
         def unknown(**_):

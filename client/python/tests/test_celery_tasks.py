@@ -292,6 +292,19 @@ class Failures(Case):
                       self.ends(result.id, "FAILED")["error"])
         self.assertLessEqual(self.runs(result), 1)
         self.assertEqual(shop.noted("ends." + result.id), [])
+        self.until(lambda: "task_failure" in shop.noted(result.id))
+        status = client.task_status(result.id, group="celery", runs=True)
+        self.assertEqual(len(status["runs"]), 1)  # It has not queued again.
+
+    def test_handlers_are_outside_the_time_limit(self):
+        result = shop.slow_to_fail.apply_async(link_error=shop.marks.si("slow"))
+        self.assertIn("TimeLimitExceeded",
+                      self.ends(result.id, "FAILED")["error"])
+        self.until(lambda: shop.noted("slow"))
+        self.assertEqual(shop.noted("slow"), [1])
+        # Older releases of Celery call no on_failure at a hard limit.
+        self.assertIn(shop.noted("handler." + result.id),
+                      (["begins", "ends"], []))
 
     def test_a_failure_that_a_crash_overtakes_stays_final(self):
         result = shop.fails_and_crashes.delay()

@@ -21,7 +21,7 @@ from celery.exceptions import TimeLimitExceeded
 
 from .. import NotFound
 from . import _duplicates, _message
-from ._request import request_of, tell_failure, tell_revoked
+from ._request import request_of, tell_failure, tell_revoked, tell_timeout
 
 if TYPE_CHECKING:
     from ._node import Node
@@ -37,6 +37,11 @@ _log = logging.getLogger("stint.celery")
 def _count(node: Node, group: str) -> int:
     row, = node.broker.client.stats(group=group)
     return sum(row[status.lower()] for status in STATUSES)
+
+
+def _was_killed(task: dict[str, Any]) -> bool:
+    """Tells whether its run has killed its process at the hard time limit."""
+    return task["status"] == "FAILED" and "late" in (task.get("state") or ())
 
 
 def _announce(node: Node, task: dict[str, Any],
@@ -60,6 +65,8 @@ def _announce(node: Node, task: dict[str, Any],
                 "revoked")
         tell_revoked(request, is_expired=status == "EXPIRED",
                      was_running=status == "STOPPED" and bool(task["worker"]))
+    elif _was_killed(task):
+        tell_timeout(node, request)
     else:
         tell_failure(request, error, is_final=True)
 
@@ -81,8 +88,9 @@ def _tell(node: Node, group: str, id: str) -> None:
         return
     _duplicates.tell_replaced(node.broker, node.app.backend, message)
     backend = node.app.backend
-    if isinstance(backend, DisabledBackend) or backend.get_state(
-            message["headers"]["id"]) not in states.READY_STATES:
+    if (_was_killed(task) or isinstance(backend, DisabledBackend)
+            or backend.get_state(message["headers"]["id"])
+            not in states.READY_STATES):
         try:
             _announce(node, task, message)
         except Exception:  # an errback may fail, and must not block the others

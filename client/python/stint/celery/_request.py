@@ -12,6 +12,7 @@ from kombu.message import Message as KombuMessage
 from kombu.utils.imports import symbol_by_name
 
 from celery import signals
+from celery.exceptions import TimeLimitExceeded
 
 from . import _bodies
 from ._message import Message
@@ -55,6 +56,18 @@ def tell_failure(request: Any, error: BaseException, *,
         sender=request.task, task_id=request.id, exception=error,
         args=request.args, kwargs=request.kwargs, traceback=info.traceback,
         einfo=info)
+
+
+def hard_limit(request: Any) -> float | None:
+    limit: float | None = request.time_limits[0] or request.task.time_limit
+    return limit
+
+
+def tell_timeout(node: Node, request: Any) -> None:
+    """Does what Celery's worker does at a hard time limit."""
+    request.on_timeout(False, hard_limit(request))
+    if not node.fails_at_timeout:
+        tell_failure(request, TimeLimitExceeded(hard_limit(request)))
 
 
 def tell_revoked(request: Any, *, was_running: bool = False,

@@ -26,7 +26,7 @@ import os
 import signal
 import time
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn
 
@@ -38,6 +38,8 @@ from celery.exceptions import TimeLimitExceeded
 from celery.worker import state as worker_state
 
 from .. import Cancelled, NoRetry, Retry, Run
+from .._runs import outcome
+from .._workflows.journal import Journal, Leaves
 from . import (
     _bodies,
     _duplicates,
@@ -49,7 +51,13 @@ from . import (
 )
 from ._message import ENVELOPE, Message
 from ._outages import close_databases, patiently
-from ._request import request_of, tell_failure, tell_revoked
+from ._request import (
+    hard_limit,
+    request_of,
+    tell_failure,
+    tell_revoked,
+    tell_timeout,
+)
 from ._skipping import Skipped
 
 if TYPE_CHECKING:
@@ -58,6 +66,7 @@ if TYPE_CHECKING:
 LOST_MAX = 5                 # then even a task that may run twice fails
 RETRY_CHARS_MAX = 100_000    # a saved state has up to 256 KiB
 PAUSE_S = 1.0                # before a task that could not begin is tried again
+HANDLERS_MS = 600_000        # for errbacks and on_failure after a time limit
 
 _log = logging.getLogger("celery.worker.strategy")
 
@@ -145,11 +154,27 @@ class Delivery:
     def _note_hard_limit(self, error: BaseException) -> None:
         self._hard_limit = error
 
+    def _is_over_at_its_limit(self) -> bool:
+        """Tells whether a hard time limit leaves nothing for another run to
+        do: no breaker has to count it, and Celery does not deliver it again."""
+        task = self.task
+        is_acked = not task.acks_late or getattr(
+            task, "acks_on_timeout", task.acks_on_failure_or_timeout)
+        return bool(is_acked and self.has_more_runs and self.retry is None
+                    and not self.node.has_breaker(self.run.group))
+
     def _kill_process(self) -> None:
         """Ends a task that goes on after its hard time limit, as Celery does.
-        The next run tells Celery, outside the task's locks and transactions."""
+        The task may hold locks that its errbacks need, so another process tells
+        Celery: that of _endings.py if the task is over, or else its next run."""
         try:
             self._save(**self.state, late=True)
+            if self._is_over_at_its_limit():
+                self._end_process()
+                self._fail(_text_of(TimeLimitExceeded(hard_limit(self.request))))
+        except NoRetry as why:
+            self.run._send(self.run, {**outcome.failed(why), "traceback": "",
+                                      "lingers": True})
         finally:
             os.kill(os.getpid(), signal.SIGKILL)
 
@@ -190,7 +215,7 @@ class Delivery:
     def _fail(self, error: str) -> NoReturn:
         """If Celery has not been told, _endings.py does that later."""
         self._save(error=error[:10_000], ended=self.run.run_id,
-                   told=self.is_told)
+                   told=self.is_told, late=self.state.get("late"))
         raise NoRetry(error)
 
     def _end_failed(self, error: str) -> NoReturn:
@@ -227,19 +252,31 @@ class Delivery:
         self.run._send(self.run, {"type": "retire", "reason":
                                   "a task has passed its hard time limit"})
 
+    @contextlib.contextmanager
+    def _outside_the_timeout(self) -> Iterator[None]:
+        """Celery calls these handlers in its main process, where the task's
+        time limit does not hold. So they get a step's own timeout."""
+        journal, name = Journal(self.run), "handlers"
+        journal.seen[name] = 0
+        with contextlib.suppress(Leaves):
+            journal.begin(name, "begin", timeout_ms=HANDLERS_MS)
+        try:
+            yield
+        finally:
+            if journal.open:
+                journal.abandon(name)
+
     def _end_timed_out(self) -> NoReturn:
-        limit = self.request.time_limits[0] or self.task.time_limit
-        error = TimeLimitExceeded(limit)
-        self.request.on_timeout(False, limit)
-        if not self.node.fails_at_timeout:
-            tell_failure(self.request, error)
+        with self._outside_the_timeout():
+            tell_timeout(self.node, self.request)
         self.is_told = True
-        self._end_failed(_text_of(error))
+        self._end_failed(_text_of(TimeLimitExceeded(hard_limit(self.request))))
 
     def _end_lost(self, why: str) -> NoReturn:
         error = WorkerLostError("Worker exited prematurely: %s." % why)
-        tell_failure(self.request, error,
-                     is_final=self.state.get("lost", 0) >= LOST_MAX)
+        with self._outside_the_timeout():
+            tell_failure(self.request, error,
+                         is_final=self.state.get("lost", 0) >= LOST_MAX)
         self.is_told = True
         self._end_failed(_text_of(error))
 
@@ -328,8 +365,8 @@ class Delivery:
         if signals.task_received.receivers:
             signals.task_received.send(sender=self.node, request=request)
         request.on_accepted(os.getpid(), time.monotonic())
-        hard, soft = request.time_limits
-        hard, soft = hard or task.time_limit, soft or task.soft_time_limit
+        hard = hard_limit(request)
+        soft = request.time_limits[1] or task.soft_time_limit
         context = request.request_dict
         context.update(request._payload[2] or {}, is_eager=False)
         with (_time_limits.enforced(soft, hard, self._note_hard_limit,

@@ -4,6 +4,8 @@ worker names all of it in one warning. docs/reference/celery.md lists the same
 names, and a test compares the two."""
 from __future__ import annotations
 
+import json
+import os
 import weakref
 from collections.abc import Iterator, Sequence
 from typing import Any
@@ -121,6 +123,14 @@ def _parts(app: Any) -> Iterator[str]:
             yield "the Strategy of " + name
 
 
+def _soft_limits(app: Any) -> Iterator[str]:
+    options = json.loads(os.environ.get("STINT_CHILD_OPTIONS", "{}"))
+    if options.get("threads") and any(task.soft_time_limit
+                                      for task in app.tasks.values()):
+        yield ("soft_time_limit: As in Celery, it does not work on threads. "
+               "But time_limit does")
+
+
 def _late_changes(app: Any, early: dict[str, str],
                   queues: Sequence[Any]) -> Iterator[str]:
     """Yields what the application has changed after the worker read it."""
@@ -142,7 +152,7 @@ def warning_for(app: Any, early: dict[str, str], queues: Sequence[Any]) -> str:
     for name in (*_settings(app), *_signals(), *_parts(app)):
         if _beat.is_wanted(app) or not name.startswith("beat_"):
             found.setdefault(_ADVICE.get(name, _OTHERWISE), []).append(name)
-    lines = [*_late_changes(app, early, queues), *(
+    lines = [*_late_changes(app, early, queues), *_soft_limits(app), *(
         "%s: %s" % (", ".join(names), advice)
         for advice, names in found.items())]
     return "These have no effect on Stint:" + "".join(
