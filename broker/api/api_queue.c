@@ -104,6 +104,14 @@ static int task_repeat(stint *s, stint_task *task, const char *json,
 
 /* ---- One task -------------------------------------------------------------- */
 
+/* Returns true if the task's start_time is a number that is hardly meant as
+ * seconds since the epoch. */
+static bool starts_long_ago(const json_t *task)
+{
+    const json_t *v = json_object_get(task, "start_time");
+    return json_number_value(v) > 1 && json_number_value(v) < 1e9;
+}
+
 static void queued_answer(stint *s, struct http_call *c, int status,
                           stint_task *task)
 {
@@ -115,6 +123,11 @@ static void queued_answer(stint *s, struct http_call *c, int status,
     json_t *o = json_new_object();
     json_put(o, "id", json_of_text(stint_task_id(task)));
     json_put(o, "errors", json_new_object());
+    if (starts_long_ago(call_body(c)))
+        json_put(o, "warning",
+                 json_of_text("start_time: a number means seconds since 1970, "
+                              "so the task is due at once; for a distance from "
+                              "now, write \"+300s\""));
     if (duplicate)
         json_put(o, "duplicate", json_of_text(duplicate));
     const char *declared = stint_task_declared(task);

@@ -110,8 +110,13 @@ function READERS.object(json)
     return match(json, '^{') and json
 end
 
+-- The clients warn of a number that is meant as a distance. A script cannot warn, so it refuses.
 function READERS.time(json)
     local given = syntax.text_of(json) or tonumber(json)
+    local seconds = tonumber(match(given or '', '^[%d.]+$') or 0) or 0
+    if seconds > 1 and seconds < 1e7 then
+        return nil, format('as a number it means a time in 1970: for a distance, write "+%ss"', given)
+    end
     return given and times.read(given)
 end
 

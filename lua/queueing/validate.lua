@@ -14,6 +14,8 @@ local alike = require 'fast.alike'
 local byte, find = string.byte, string.find
 local refuse, time_of = request.refuse, request.time_of
 
+local YEAR_MS = 31536000000
+
 local OPEN, CLOSE = byte('{'), byte('}')
 
 local validate = {}
@@ -49,10 +51,15 @@ local function check_payload(q, i, fn, text)
 end
 
 local function check_time(q, i, option, text)
-    if not time_of(q, text) then
+    local time = tonumber(time_of(q, text) or '')
+    if not time then
         refuse(q, i, 'INVALID', option, 'is not a time')
     elseif request.is_in_seconds(text) then
         refuse(q, i, 'INVALID', option, 'is in 1970: the script counts ms since the epoch')
+    elseif option == 'stop_time' and time > 1000 and time < YEAR_MS and q.now > YEAR_MS then
+        -- 0 and 1 second may be meant as "at once".
+        refuse(q, i, 'INVALID', option,
+               'is in 1970, so the task would never run: a distance from now begins with +')
     end
 end
 

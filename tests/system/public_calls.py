@@ -72,6 +72,10 @@ class Add(unittest.TestCase):
             ours, theirs = ("{%s%d:%s}" % (who, i, v.get("group", "main"))
                             for who in "ab")
             with self.subTest(v["name"]):
+                if v["name"].startswith("a small number"):  # Clients warn.
+                    self.assertIn('in 1970: for a distance, write "+300',
+                                  refusal(fcall, "add", "t", text))
+                    continue
                 try:
                     id = redis.command("FCALL", "stint_add", "1", ours, text)
                 except Refusal as why:
@@ -98,7 +102,7 @@ class Add(unittest.TestCase):
         for v in vectors("times.json"):
             with self.subTest(v):
                 given = v.get("text", v.get("written"))
-                if v.get("error"):
+                if v.get("error") or given == "007":  # It is in 1970.
                     self.assertIn("start_time",
                                   refusal(add, "t", start_time=given))
                     continue

@@ -207,6 +207,7 @@ def bad_tasks():
             ({"function": "echo", "start_time": "soon"}, "start_time"),
             ({"function": "echo", "start_time": "20261225"}, "start_time"),
             ({"function": "echo", "stop_time": "20261226"}, "stop_time"),
+            ({"function": "echo", "stop_time": 3600}, "stop_time"),
             ({"function": "echo", "on_failure": "next"}, "on_failure"),
             ({"function": "echo", "timeout": 0}, "timeout"),
             ({"function": "echo", "priority": 101}, "priority"),
@@ -216,6 +217,10 @@ def bad_tasks():
             ({"function": "echo", "durability": 9}, "durability"),
             ({"function": "echo", "periood": 1}, "periood")]:
         c.refused("POST", f"{API}/tasks", task, field)
+    a = c.call("POST", f"{API}/tasks", {"function": "echo", "start_time": 300,
+                                        "group_name": "early"}, 201)
+    same("a number as a start", True, "since 1970" in a["warning"])
+    c.call("DELETE", f"{API}/tasks/{a['id']}?group_name=early", None, 200)
     a = c.refused("POST", f"{API}/tasks", {"args": 1, "timeout": -1})
     same("all of it at once", {"function", "args", "timeout"},
          set(a["errors"]))

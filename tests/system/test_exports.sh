@@ -59,8 +59,19 @@ task_is "a key with blanks" 'db api/Müller & Söhne, mail/a' now '["db","api/M�
 equal "without a doubt" "" "$(grep warning <<<"$errout")"
 task_is "a name behind a key" 'api/Acme Corp' 46450.39583 '["api/Acme","Corp"]'
 contains "is named" 'row.csv:2: warning: Corp is read as a limit of its own' "$errout"
-contains "with the remedy" '["api/Acme Corp"]' "$errout"
+contains "with the remedy" 'name the column limit' "$errout"
 contains "and so is a spreadsheet's number for a date" "seconds since 1970" "$errout"
+task_is "a blank between two keys" 'api/Novo A/S' now '["api/Novo","A/S"]'
+contains "is named, too" 'A/S is read as a limit of its own' "$errout"
+printf 'function,limit,limit\nsay,"api/Smith, Bank of New York",db\nsay,api/Novo A/S,\n' >row.csv
+exits "columns with one limit each" 0 "$STINT" queue-task --file row.csv --dry-run
+equal "keep their keys whole" '{"function":"say","limits":["api/Smith, Bank of New York","db"]}
+{"function":"say","limits":["api/Novo A/S"]}' "$out"
+printf 'cus_Nffr\ncus_Zq3a\n' >row.csv
+contains "a terminal is told of the first row" "the vars, beginning with cus_Nffr" \
+    "$(python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' \
+        "$STINT" queue-task say --file row.csv --dry-run </dev/null)"
+names_cause "a whole task in an export" '{"args": [1]}\n' 0 "all members become vars"
 exits "a comma behind a key" 0 "$STINT" queue-task say --limit 'api/acme, db' --dry-run
 contains "is named" 'is read as ["api/acme, db"]' "$errout"
 names_cause "a title" 'Customers\nName,Town\nAnn,Rome\n' 2 "is a title"

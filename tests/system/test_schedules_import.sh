@@ -55,6 +55,7 @@ printf '17 * * * * root cd / && run-parts /etc/cron.hourly\r\n@daily app report\
 exits "a user column" 0 "$STINT" schedules import system --json --group web --timezone UTC
 equal "its users and commands" "['web'] [('root', 'cd / && run-parts /etc/cron.hourly'), ('app', 'report')]" \
     "$(pick "j['worker']['groups'], [(t['user'], t['setenv']['CRON_COMMAND']) for t in j['worker']['tasks'].values()]")"
+contains "the guess is told" "read as a user; if that is wrong, pass --user-column no" "$errout"
 exits "the guess is overruled" 0 "$STINT" schedules import system --user-column no --timezone UTC
 contains "the configuration is on stderr" '"CRON_COMMAND": "app report"' "$errout"
 

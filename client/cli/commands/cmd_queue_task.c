@@ -197,7 +197,8 @@ static void limits_warn(const struct words *given, const char *read)
     for (size_t i = 0; i < given->n; i++) {
         const char *slash = strchr(given->at[i], '/');
         const char *comma = slash ? strrchr(slash, ',') : NULL;
-        if (*given->at[i] != '[' && comma && !strchr(comma, '/')) {
+        if (*given->at[i] != '[' && comma &&
+            (!strchr(comma, '/') || strchr(slash, ' '))) {
             message("warning: --limit has a comma, and is read as %s; to say "
                     "what you mean, repeat --limit, or pass a JSON array",
                     read);

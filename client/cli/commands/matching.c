@@ -29,7 +29,8 @@ struct going {
     const struct matching *m;
     json_t *kinds;
     json_t *old_values; /* for the audit log; NULL in a dry run */
-    json_t *warned;     /* the schedules that the change ends, or NULL */
+    bool has_warned_of_id;
+    json_t *warned; /* the schedules that the change ends, or NULL */
 };
 
 int matching_check(const struct command *c, const struct matching *m)
@@ -79,6 +80,15 @@ static void on_found(const struct stint_status *t, void *arg)
         settings_bulk_note(g->old_values, &g->m->act, t);
     if (g->warned && (t->cronline || t->repeats != 1))
         schedule_warn(g, t);
+    const char *id = g->m->filter.id;
+    if (id && strcmp(id, t->id) != 0 && !g->has_warned_of_id) {
+        g->has_warned_of_id = true;
+        progress_end(&g->bar);
+        message(
+            "warning: no task has the id %s, so --id matches all that begin "
+            "with it, such as %s",
+            id, t->id);
+    }
 }
 
 static void on_kind(const char *kind, int64_t tasks, void *arg)
@@ -99,6 +109,7 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
     struct going g = {.m = m, .kinds = all->kinds, .old_values = old_values};
     char *cursor = NULL, *next = NULL;
     int rc;
+    g.has_warned_of_id = total > 0;                 /* in the first pass */
     if (m->change->id == CHANGE_STOP && total == 0) /* only in the first pass */
         g.warned = json_new_object();
     progress_start(&g.bar, (size_t)total);

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include <jansson.h>
 
@@ -621,6 +622,9 @@ int queue_file_run(const struct common *common, const struct queue_file *f)
     b.seen = NULL;
     if (b.in.doubt)
         message("%s: warning: %s", b.name, b.in.doubt);
+    else if (!status && b.in.head.is_export && isatty(STDERR_FILENO))
+        message("%s: the first row names the vars, beginning with %.60s",
+                b.name, csv_head_first_name(&b.in.head));
     if (*b.in.cell_doubt)
         message("%s:%zu: warning: %s", b.name, b.in.doubt_number,
                 b.in.cell_doubt);

@@ -3,7 +3,6 @@
  * of a worker that runs them. It does not use Redis. */
 #include <errno.h>
 #include <fcntl.h>
-#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -50,39 +49,33 @@ static bool names_user_column(const char *line)
 }
 
 /* Some users, such as mail and sync, are also commands. So only a few names prove
- * that there is a user column. Other usual users, and those of this host, get a
- * warning. */
-static bool user_column_guess(const struct words *all, const char *path,
-                              const char *name)
+ * that there is a user column. */
+static bool has_user_column(const struct words *all, const char *path)
 {
     static const char *const sure[] = {"root", "www-data", "nobody"};
-    static const char *const usual[] = {"postgres", "mysql",  "backup",
-                                        "deploy",   "ubuntu", "apache",
-                                        "nginx",    "git",    "app"};
     struct crontab_line l;
-    size_t n_jobs = 0, n_users = 0;
     if (!strcmp(path, "/etc/crontab") || strstr(path, "cron.d/"))
         return true;
     for (size_t i = 0; i < all->n; i++) {
         if (names_user_column(all->at[i]))
             return true;
         crontab_line_read(&l, all->at[i], true);
-        n_jobs += l.user[0] != '\0';
-        if (l.kind != CRONTAB_JOB)
-            continue;
         for (size_t k = 0; k < sizeof sure / sizeof *sure; k++)
-            if (!strcmp(l.user, sure[k]))
+            if (l.kind == CRONTAB_JOB && !strcmp(l.user, sure[k]))
                 return true;
-        bool is_user = getpwnam(l.user) != NULL;
-        for (size_t k = 0; k < sizeof usual / sizeof *usual; k++)
-            is_user |= !strcmp(l.user, usual[k]);
-        n_users += is_user;
     }
-    if (n_users > 0 && n_users == n_jobs)
-        message("%s: warning: each command begins with the name of a user; if "
-                "that is a user column, pass --user-column yes",
-                name);
     return false;
+}
+
+/* Guesses whether there is a user column, and says what it has guessed. */
+static bool user_column_guess(const struct words *all, const char *path,
+                              const char *name)
+{
+    bool has = has_user_column(all, path);
+    message("%s: the first word after each time is read as %s; if that is "
+            "wrong, pass --user-column %s",
+            name, has ? "a user" : "the command", has ? "no" : "yes");
+    return has;
 }
 
 /* ---- The host's zone ---------------------------------------------------- */

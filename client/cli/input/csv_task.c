@@ -24,7 +24,8 @@ struct csv_column {
     size_t place;    /* the index in args */
     const char *key; /* The key in the task or in vars. It points into `own`. */
     char *own;
-    /* It is in an export, and other columns have the same name. */
+    /* Its cell is one item of a list: it is a column "limit", or it is in an
+     * export, and other columns have the same name. */
     bool is_list;
 };
 
@@ -90,10 +91,13 @@ static const char *column_read(struct csv_column *col,
     bool is_arg = !strncmp(col->own, "args.", 5);
     if (!is_arg && strncmp(col->own, "vars.", 5)) {
         col->key = col->own;
-        const struct field *option = task_field_find(col->own);
+        col->is_list = !strcmp(col->own, "limit");
+        if (col->is_list)
+            col->key = "limits";
+        const struct field *option = task_field_find(col->key);
         if (!option)
             return unknown_write(why, col->own);
-        col->form = option->form;
+        col->form = col->is_list ? FORM_TEXT : option->form;
         return NULL;
     }
     if (len > 10 && !strcmp(col->own + len - 5, ":json")) {
@@ -157,7 +161,7 @@ static void column_add(struct csv_head *h, const char *text,
             continue;
         if (h->is_export)
             h->columns[i].is_list = col->is_list = true;
-        else
+        else if (!col->is_list || !h->columns[i].is_list)
             why = "an earlier column sets the same option";
     }
     if (why)
@@ -223,6 +227,11 @@ bool csv_head_has_index(const struct csv_head *h)
     return h->n > 1 && !*h->columns[0].name;
 }
 
+const char *csv_head_first_name(const struct csv_head *h)
+{
+    return h->columns[csv_head_has_index(h)].name;
+}
+
 int csv_head_read(struct csv_head *h, const struct csv *row,
                   struct stint_errors *errors)
 {
@@ -285,20 +294,20 @@ static json_t *list_value(const char *text, bool is_limit,
                           char doubt[static STINT_ERROR_LEN])
 {
     static const char between[] = ",; \t\n";
-    const char *cell = text;
     json_t *list = *text == '[' ? json_loads(text, 0, NULL) : NULL;
     if (list)
         return list;
     list = json_array();
     bool follows_key = false;
+    const char *end = text; /* of the item before */
     for (text += strspn(text, between); *text; text += strspn(text, between)) {
         size_t len = item_len(text, between, is_limit);
         bool has_key = is_limit && memchr(text, '/', len);
-        if (follows_key && !has_key && !*doubt)
+        if (follows_key && !*doubt && (!has_key || !strchr(",;", *end)))
             snprintf(doubt, STINT_ERROR_LEN,
-                     "%.*s is read as a limit of its own; if it belongs to the "
-                     "key, write the cell as JSON: [\"%.100s\"]",
-                     (int)(len < 40 ? len : 40), text, cell);
+                     "%.*s is read as a limit of its own; if each cell is one "
+                     "limit with its key, name the column limit",
+                     (int)(len < 40 ? len : 40), text);
         follows_key = has_key;
         json_t *word = json_stringn(text, len);
         if (!word) {
@@ -306,7 +315,7 @@ static json_t *list_value(const char *text, bool is_limit,
             return NULL;
         }
         json_array_append_new(list, word);
-        text += len;
+        end = text += len;
     }
     return list;
 }

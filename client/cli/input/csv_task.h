@@ -29,6 +29,8 @@ bool csv_head_is_like_data(const struct csv *row);
 /* Returns true if the first column lacks a name. It is left out then, because
  * pandas and R number their rows in such a column. */
 bool csv_head_has_index(const struct csv_head *h);
+/* Returns the name of the first column that is not left out. */
+const char *csv_head_first_name(const struct csv_head *h);
 /* Takes the row as the names of the columns. After -1, *errors tells why it
  * cannot. */
 int csv_head_read(struct csv_head *h, const struct csv *row,

@@ -314,8 +314,22 @@ static ssize_t entry_read(struct entries *e)
     return c < 0 ? -1 : csv_begin(e, c);
 }
 
+/* Returns a warning if an object of an export looks like a whole task. */
+static const char *object_doubt_find(const char *text, size_t len)
+{
+    json_t *o = json_loadb(text, len, JSON_ALLOW_NUL, NULL);
+    bool is_task = json_object_get(o, "function") ||
+                   json_object_get(o, "args") || json_object_get(o, "vars");
+    json_decref(o);
+    return is_task ? "all members become vars, also function, args and vars; "
+                     "for a file of tasks, name no FUNCTION on the command line"
+                   : NULL;
+}
+
 static ssize_t entry_finish(struct entries *e)
 {
+    if (e->is_export && e->form != ENTRIES_CSV && e->count == 1)
+        e->doubt = object_doubt_find(e->text, e->len);
     char *whole =
         entry_complete(e->text, e->len, e->options, e->is_export, &e->errors);
     if (whole) {

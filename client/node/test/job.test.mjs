@@ -111,6 +111,18 @@ test('a duration that looks like milliseconds', (t) => {
                      ['retry_max_delay is in seconds, but its value looks like milliseconds']);
 });
 
+test('options behind the data', async (t) => {
+    const {mock} = t.mock.method(process, 'emitWarning', () => {});
+    setDefaultClient({queueTask: () => 'id', wait() {}, taskStatus() {}});
+    t.after(() => setDefaultClient(null));
+    const mail = task('mail', (_run, data, more = {}) => [data, more]);
+    await mail.delay({priority: 1});
+    await mail.delay({to: 'ann'}, {subject: 'Hello', priority: 1});
+    assert.equal(mock.calls.length, 0);
+    await mail.delay({to: 'ann'}, {delay: 5000, attempts: 3});
+    assert.match(mock.calls[0].arguments[0], /^mail: delay\(\) takes only arguments/);
+});
+
 test('definitions', () => {
     const handler = (run, a) => [run.function, a];
     const one = task('one', handler), two = task('two', {timezone: 'UTC'}, handler);

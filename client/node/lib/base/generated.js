@@ -118,13 +118,13 @@ const SYNONYMS =
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl " +
     "removeoncomplete=resultttl removeonfail=resultttl " +
     "ignoreresult=discardresults ratelimit=limits limiter=limits " +
-    "concurrency=limits ratelimit=limit concurrency=limit " +
-    "deduplication=unique concurrency=running max=running duration=per " +
-    "since=from app=celery a=celery c=concurrency hostname=name n=name " +
-    "l=loglevel maxtasksperchild=maxtasks maxmemoryperchild=maxrss " +
-    "result=taskstatus promote=runnow beat=schedules inspect=workers " +
-    "flower=broker add=queuetask enqueue=queuetask call=queuetask " +
-    "revoke=stoptask remove=deletetask ";
+    "concurrency=limits ratelimit=limit deduplication=unique " +
+    "concurrency=running max=rate duration=per since=from app=celery " +
+    "a=celery c=concurrency hostname=name n=name l=loglevel " +
+    "maxtasksperchild=maxtasks maxmemoryperchild=maxrss result=taskstatus " +
+    "promote=runnow beat=schedules inspect=workers flower=broker " +
+    "add=queuetask enqueue=queuetask call=queuetask revoke=stoptask " +
+    "remove=deletetask ";
 
 module.exports = {ANNOUNCED, ARGS_BYTES_MAX, CALL_DEADLINE_MS, CHUNK_BYTES_MAX, CHUNK_NAMES_MAX,
                   CHUNK_PARENTS_MAX, CHUNK_TASKS_MAX, CHUNK_TIED_MAX, CONTEXT_BYTES_MAX, COUNTS,

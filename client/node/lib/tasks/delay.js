@@ -4,7 +4,9 @@
 const {setImmediate} = require('node:timers/promises');
 
 const {Refused} = require('../base/errors.js');
-const {CALLEE, GROUPS, QUEUE_AWAITED, UNIQUE_ARGS} = require('../base/option_names.js');
+const {FIELDS, SYNONYMS} = require('../base/generated.js');
+const {CALLEE, GROUPS, QUEUE_AWAITED, UNIQUE_ARGS, snakeName} = require('../base/option_names.js');
+const {warnOnce} = require('../base/warn.js');
 const {Job, YOUNG_MS} = require('../client/job.js');
 const {argsRead, argsShorten, argsWrite, Mismatch} = require('../functions/typed_values.js');
 const {directRun} = require('./direct_call.js');
@@ -16,6 +18,16 @@ const {optionsJoin} = require('./settings.js');
 function argsTrim(args) {
     return args.at(-1) !== undefined ? args
         : args.slice(0, args.findLastIndex((arg) => arg !== undefined) + 1);
+}
+
+/** BullMQ takes options behind the data. Here they would be one more argument.
+ * @param {string} name @param {any} last an argument for which the handler has no parameter */
+function warnOfOptions(name, last) {
+    const keys = last?.constructor === Object ? Object.keys(last) : [];
+    const isOption = (/** @type {string} */ key) => Object.hasOwn(FIELDS, snakeName(key)) ||
+        SYNONYMS.includes(` ${key.toLowerCase()}=`);
+    if (keys.length > 0 && keys.every(isOption))
+        warnOnce(`${name}: delay() takes only arguments; pass options as options({…}).delay(…)`);
 }
 
 /** Throws Refused for arguments that do not fit their schemas.
@@ -67,6 +79,8 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
         job: (id) => new Job(clientGet(), id, options.group, result),
         async delay(...given) {
             const client = clientGet();
+            if (given.length >= handler.length && given.length > 1 && !collect)
+                warnOfOptions(name, given.at(-1));
             const [args, keyed] = schemas || checking ? await inOrder(prepared(given))
                                                       : [argsTrim(given), options];
             const all = isScheduled ? await singleRun(client, definition, keyed, chosen) : keyed;

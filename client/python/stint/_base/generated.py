@@ -123,10 +123,10 @@ SYNONYMS = (
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl "
     "removeoncomplete=resultttl removeonfail=resultttl "
     "ignoreresult=discardresults ratelimit=limits limiter=limits "
-    "concurrency=limits ratelimit=limit concurrency=limit "
-    "deduplication=unique concurrency=running max=running duration=per "
-    "since=from app=celery a=celery c=concurrency hostname=name n=name "
-    "l=loglevel maxtasksperchild=maxtasks maxmemoryperchild=maxrss "
-    "result=taskstatus promote=runnow beat=schedules inspect=workers "
-    "flower=broker add=queuetask enqueue=queuetask call=queuetask "
-    "revoke=stoptask remove=deletetask ")
+    "concurrency=limits ratelimit=limit deduplication=unique "
+    "concurrency=running max=rate duration=per since=from app=celery "
+    "a=celery c=concurrency hostname=name n=name l=loglevel "
+    "maxtasksperchild=maxtasks maxmemoryperchild=maxrss result=taskstatus "
+    "promote=runnow beat=schedules inspect=workers flower=broker "
+    "add=queuetask enqueue=queuetask call=queuetask revoke=stoptask "
+    "remove=deletetask ")

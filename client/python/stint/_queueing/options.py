@@ -163,7 +163,8 @@ def _time(v: Any, *_: float) -> str:
     relative = False
     if isinstance(v, datetime):
         if v.utcoffset() is None:  # nobody knows when that is
-            raise Wrong
+            raise Wrong("has no tzinfo, and the task has no timezone: write "
+                        "datetime.now(timezone.utc)")
         ms = (v - EPOCH) // timedelta(milliseconds=1)
     elif isinstance(v, timedelta):
         ms, relative = v // timedelta(milliseconds=1), True
