@@ -292,7 +292,7 @@ local function explain_step(e)
         local name = last.kind == 'part' and string.match(last.name, '^(.*)#') or last.name
         say(e, 'last_step', {step = name})
     end
-    local kept = (r.status == 'FAILED' or r.requeues) and not failed
+    local kept = (r.status == 'FAILED' or r.status == 'TIMEOUT' or r.requeues) and not failed
         and journal.at(base, id, r, r.kept_failure)
     if kept then
         say(e, 'failure_stays', {step = kept.name})

@@ -171,7 +171,8 @@ const struct run_result *step_end_amend(const struct worker *w,
                                         struct step_end *end);
 /* Call it if the end of the run counts against its task. After a timeout, it
  * fails the steps that were late. After a failure, it fails all that were under
- * way. */
+ * way. After a stop, it fails those that may have undone work, so that a requeue
+ * knows of them. Redis keeps these open for a later run. */
 void step_end_blame(struct worker *w, struct held *h,
                     const struct run_result *r);
 /* Publishes the last progress of a workflow that may go on. */

@@ -147,13 +147,16 @@ static void step_fail(struct worker *w, struct held *h,
     struct step_ask ask = {.op = STEP_OP_FAIL};
     char error[STEP_END_ERROR_CAP];
     int is_timeout = r->outcome == RUN_TIMEOUT;
-    int is_final = !is_timeout && r->retry == RETRY_NEVER;
+    int is_final = r->outcome == RUN_FAILED && r->retry == RETRY_NEVER;
     strcpy(ask.name, step->name);
     snprintf(ask.detail, sizeof(ask.detail), "%" PRId64 "%s unseen%.*s",
              w->clock.mono_ms() - step->began_ms, is_final ? " never" : "",
              STEP_DETAIL_LEN - 40, step->detail);
     timeout_describe(error, step->timeout_ms);
-    json_t *text = json_string(is_timeout ? error : r->error);
+    json_t *text =
+        json_string(is_timeout                  ? error
+                    : r->outcome == RUN_STOPPED ? "it was stopped while it ran"
+                                                : r->error);
     call_add(w, h, &ask,
              json_pack("{s:o, s:s*, s:o*}", "error",
                        text != NULL ? text : json_string("it has crashed"),
@@ -161,17 +164,25 @@ static void step_fail(struct worker *w, struct held *h,
                        "timeout", is_timeout ? json_true() : NULL));
 }
 
+/* Returns 1 if the function had seen a failure when the step began. */
+static int may_undo(const struct open_step *step)
+{
+    const char *seen = strstr(step->detail, " seen=");
+    return seen != NULL && strcmp(seen, " seen=0") != 0;
+}
+
 void step_end_blame(struct worker *w, struct held *h,
                     const struct run_result *r)
 {
-    if (h->step.caller == NULL ||
-        (r->outcome != RUN_FAILED && r->outcome != RUN_TIMEOUT))
+    if (h->step.caller == NULL)
         return;
     const struct step_clock *clock = &h->step.caller->clock;
     int64_t now_ms = w->clock.mono_ms();
     for (const struct open_step *step = clock->first; step; step = step->next)
         if (!step->is_call &&
-            (r->outcome == RUN_FAILED || is_late(clock, step, now_ms)))
+            (r->outcome == RUN_FAILED ||
+             (r->outcome == RUN_TIMEOUT && is_late(clock, step, now_ms)) ||
+             (r->outcome == RUN_STOPPED && h->is_stopping && may_undo(step))))
             step_fail(w, h, step, r);
 }
 

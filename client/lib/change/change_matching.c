@@ -197,7 +197,8 @@ static int act_collect(const struct stint_status *t, void *arg)
     }
     if (act_is(a, CHANGE_REQUEUE) && !a->o.dry_run) {
         to->is_held = is_marked;
-        to->follows = is_marked || st->parents > 0;
+        to->follows =
+            is_marked || st->parents > 0 || (a->o.reset && st->has_caller);
         act_note_order(a, to);
     }
     return a->n >= a->most;

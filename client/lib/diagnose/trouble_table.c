@@ -160,7 +160,8 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "{n} of the last {of} runs[ of {subject}] in group {group} have failed",
         RETRY_NOW "[ To run the failed tasks again: "
         "`stint requeue-task --matching --group {group} --function {word} --error-digest {detail} --yes`. "
-        "A workflow that has undone its work fails again, and stint why then says what it needs]"},
+        "A workflow that has undone its work fails again, and stint why then says what it needs. "
+        "If the tasks are children of workflows, requeue only those workflows, which know whether their work is still wanted]"},
     [TROUBLE_TASKS_RETRYING] = {"tasks_retrying", WARNING, "errors",
         "many tasks of a function wait for a retry",
         "[{detail} ]{n} tasks of {name} in group {group} have failed, and wait for a retry",

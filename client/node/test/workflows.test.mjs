@@ -213,6 +213,29 @@ scenario('a requeue warns of a failure that it keeps', async (context) => {
     assert.match(mock.calls[1].arguments[0], /the failure of book may have undone/);
 });
 
+scenario('a try that passes an undo by warns', async () => {
+    const job = await queue(async (run) => {
+        await run.step('charge', () => note('charge'));
+        try {
+            if (!done.includes('refund'))
+                fail();
+            await run.step('ship', () => note('ship'));
+        } catch (err) {
+            await run.step('refund', () => note('refund'));
+            throw err;
+        }
+    }, {retry_failed: 1});
+    await job.result();
+    assert.match(await outputOf(job), /step ship begins, although .* not come to step refund/);
+});
+
+scenario('a reset of many leaves the children to their workflows', async () => {
+    broken.add('c');
+    const job = await queue((run) => run.call('c', double, 'c'));
+    await failureOf(job);
+    assert.equal((await t.client.act('requeue', {status: 'FAILED'}, {reset: true})).done, 1);
+});
+
 scenario('fromStep stops the children of later steps', async () => {
     broken.add('c');
     const job = await queue(async (run) => {

@@ -185,6 +185,34 @@ class Workflows(WithServer):
         self.assertRaisesRegex(stint.TaskFailed, "without collect", self.result,
                                self.job("collects"))
 
+    def test_a_saga_that_is_stopped_in_its_undo_goes_on_undoing(self):
+        self.worker()
+        path = self.folder / "notes"
+        job = self.job("undoes_slowly", str(path))
+        self.until(lambda: path.exists() and "undo" in path.read_text())
+        self.client.stop_task(job.id)
+        self.assertRaisesRegex(stint.TaskFailed, "STOPPED", self.result, job)
+        with self.assertLogs("stint", "WARNING"):
+            self.client.requeue_task(job.id)
+        self.assertEqual(self.result(job), "undone")
+        self.assertEqual(path.read_text().split(), ["book", "undo", "undo"])
+
+    def test_a_reset_of_many_leaves_the_children_to_their_workflows(self):
+        self.worker()
+        for name, reset in {
+            "python": lambda: self.client.act("requeue", status="FAILED",
+                                              reset=True),
+            "command": lambda: self.server.stint(
+                "requeue-task", "--matching", "--status", "FAILED", "--reset",
+                "--yes"),
+        }.items():
+            job = self.job("books", str(self.folder / name))
+            self.assertRaises(stint.TaskFailed, self.result, job)
+            reset()
+            self.assertEqual(self.result(job), 1)
+            child, = self.client.list(status="FAILED")
+            self.client.delete_task(child["id"])
+
     def test_a_requeue_does_not_overtake_the_stop_of_a_far_child(self):
         self.worker()
         job = self.job("calls", {"function": "double", "group": "far"}, 3)

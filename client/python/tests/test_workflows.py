@@ -300,6 +300,22 @@ class Steps(Case):
             self.client.requeue_task(job.id, from_step="book")
         self.assertIn("the failure of book may have undone", logs.output[0])
 
+    def test_a_try_that_passes_an_undo_by_warns(self):
+        def saga(run):
+            run.step("charge", note, "charge")
+            try:
+                if "refund" not in done:
+                    fail()
+                run.step("ship", note, "ship")
+            except Exception:
+                run.step("refund", note, "refund")
+                raise
+
+        job = self.queue(saga, retry_failed=1)
+        job.get()
+        self.assertIn("step ship begins, although this run has not come to "
+                      "step refund", self.output(job))
+
     def test_from_a_step_stops_the_children_of_later_steps(self):
         async def both(run):
             await run.step("first", note, "first")

@@ -139,6 +139,26 @@ def calls(child, *args):
         return [e.status, e.error, e.error_class]
 
 
+@task
+def fails_first(path):
+    return 1 / (note(path, "try") - 1)
+
+
+@task
+def books(path):
+    return current_run().call("book", fails_first, path)
+
+
+@task(default_timeout=600)
+def undoes_slowly(path):
+    run = current_run()
+    try:
+        return run.step("book", lambda: 1 / (note(path, "book") - 1))
+    except stint.StepFailed:
+        run.step("undo", lambda: time.sleep(999 * (note(path, "undo") == 1)))
+        return "undone"
+
+
 @task(collect={"tasks": 2})
 def collects(runs):
     runs[0].step("a", int)

@@ -20,6 +20,10 @@ const ASKS_MAX = 3; // questions whether another part needs a task
 const LIVING = ['QUEUED', 'ASSIGNED', 'RUNNING'];
 const REFUSALS = ['NOTFOUND', 'STATE', 'EXISTS'];
 // They destroy nothing, as change_destroys in core/task/changes.h says.
+/** Returns PART/ID of the workflow that has queued a task, or ''.
+ * @param {any} st */
+const callerOf = ({rules}) => `${rules.caller ?? ''}${rules.callrest ?? ''}`.split('@')[0];
+
 const HARMLESS = ['requeue', 'resume', 'enable', 'disable', 'priority', 'run-now'];
 
 /** @param {number} priority */
@@ -211,6 +215,9 @@ async function act(caller, groups, action, given, options, partOf) {
                  (action === 'enable' && isDoomed(st))))
                 found.set(`${part}/${task.id}`, {part, id: task.id, st});
     }
+    if (action === 'requeue' && options.reset) // A workflow then queues new children.
+        for (const child of [...found.values()].filter(({st}) => found.has(callerOf(st))))
+            found.delete(refOf(child));
     if (action === 'delete' && kept.kind !== undefined) {
         const queued = [...found.values()].sort(byQueueing);
         if (!options.dry_run)

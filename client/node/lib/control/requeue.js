@@ -76,6 +76,7 @@ async function requeueAll(caller, groups, refs, args, dependents = [],
     orphans = new Set()) {
     const left = new Set([...refs, ...dependents]), strict = new Set(dependents);
     const refusals = new Map(), held = [];
+    let nKept = 0;
     // Calls requeue_task with a rule that requeues nothing.
     const ruleSend = async (part, id, rule) => {
         await caller.call('requeue_task', part, [id, ...args, rule]).catch((err) => {
@@ -99,6 +100,7 @@ async function requeueAll(caller, groups, refs, args, dependents = [],
                                             [id, ...args, `${counts} @${stop}`, ...parents]);
             if (reply[2])
                 await deliver(caller, part);
+            nKept += reply[3] ? 1 : 0;
             if (reply[2] === 'HELD')
                 held.push([part, id]);
         } catch (err) {
@@ -123,6 +125,9 @@ async function requeueAll(caller, groups, refs, args, dependents = [],
     await Promise.all(flight);
     for (const [part, id] of held)
         await ruleSend(part, id, 'requeued release');
+    if (nKept > 0)
+        process.emitWarning(`a failed step is not tried again in ${nKept} of the requeued tasks, ` +
+                            'because later steps may have undone the work');
     return [...refusals.values()];
 }
 

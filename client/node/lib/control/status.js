@@ -35,7 +35,8 @@ function stateRead(text, due = '') {
             rules: Object.fromEntries(rules.map((rule) => {
                 const at = rule.indexOf('='), key = rule.slice(0, at);
                 const value = rule.slice(at + 1);
-                return [key, key === 'unique' ? uniqueShown(value) : Number(value)];
+                return [key, key === 'unique' ? uniqueShown(value)
+                    : key === 'caller' || key === 'callrest' ? value : Number(value)];
             }))};
 }
 

@@ -25,6 +25,12 @@ class Replay {
     #held = new Map();
     /** @type {Step | undefined} */
     #last;
+    #log;
+
+    /** @param {(text: string) => void} log writes to the run's output */
+    constructor(log) {
+        this.#log = log;
+    }
 
     /** Takes what would send a frame "progress" or "save", unless the replay is over.
      * @param {string} type @param {() => void} send */
@@ -43,6 +49,11 @@ class Replay {
         this.#last ??= lastOf(steps);
         if (stored !== undefined)
             this.#held.clear();
+        else if (this.#last?.kind === 'step' && this.#last.status === 'COMPLETED')
+            this.#log(`stint: step ${name} begins, although this run has not come to step ${
+                this.#last.name}, which ran last. If that step has undone work after an error ` +
+                'outside the steps, the workflow now relies on that work. Undo work only after ' +
+                'StepFailed.\n');
         if (stored === this.#last || !['COMPLETED', 'FAILED'].includes(stored?.status))
             this.end();
     }

@@ -34,6 +34,13 @@ def _is_doomed(st: State) -> bool:
             and "wait" not in st.rules)
 
 
+def _caller_of(st: State) -> tuple[str, str]:
+    """Returns the group and the id of the workflow that has queued a task."""
+    caller = st.rules.get("caller", "") + st.rules.get("callrest", "")
+    part, _, id = caller.partition("@")[0].partition("/")
+    return part.partition("~")[0], id
+
+
 def _cuts_number(beginning: str, id: str) -> bool:
     """Does the filter's id end within a number, as order-1 in order-10?"""
     return beginning[-1:].isdigit() and id[len(beginning):][:1].isdigit()
@@ -141,12 +148,15 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     found = {(t["group_name"], t["id"]): (order_of(st, t["id"]), _may_wait(st),
                                           (_is_doomed(st),
                                            "keeps" not in st.rules),
-                                          spares and st.status in ENDED)
+                                          spares and st.status in ENDED,
+                                          _caller_of(st))
              for t, st in search(link, filter, sweeps=True)
              if st.status in states and "@" not in t["id"]
              and not _cuts_number(str(filter.get("id", "")), t["id"])
              and (all(t[field] != value for field, value in skips.items())
                   or action == "enable" and _is_doomed(st))}
+    if action == "requeue" and reset:  # A workflow then queues new children.
+        found = {key: row for key, row in found.items() if row[4] not in found}
     if action == "enable":
         # Those that keep their place come first, and doomed ones last. The
         # search finds the others in their order.

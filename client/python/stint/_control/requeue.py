@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import logging
 import math
 import secrets
 from collections.abc import Collection, Iterable
@@ -85,6 +86,7 @@ def requeue_all(link: Link, refs: Iterable[str], reset: bool,
     left = set(stack)
     parents: dict[str, list[str]] = {}
     stops: dict[str, int] = {}
+    n_kept = 0
     while stack:
         ref = stack.pop()
         part, id = ref.split("/")
@@ -96,11 +98,12 @@ def requeue_all(link: Link, refs: Iterable[str], reset: bool,
             left.remove(ref)
             needs_all = ref in strict or refusals.keys() & parents[ref]
             try:
-                more = link.caller.call(
+                reply = link.caller.call(
                     "requeue_task", part, id, "1" if reset else "0", mark,
                     "%s hold @%d" % ("all" if needs_all else "requeued",
                                      stops[ref]),
-                    *parents[ref])[2:3]
+                    *parents[ref])
+                more, n_kept = reply[2:3], n_kept + any(reply[3:4])
                 if any(more):
                     deliver(link, part)
                 if "HELD" in more:
@@ -113,4 +116,8 @@ def requeue_all(link: Link, refs: Iterable[str], reset: bool,
                     _rule_send(link, part, id, mark, "requeued refused")
     for part, id in held:
         _rule_send(link, part, id, mark, "requeued release")
+    if n_kept:
+        logging.getLogger("stint").warning(
+            "a failed step is not tried again in %d of the requeued tasks, "
+            "because later steps may have undone the work", n_kept)
     return list(refusals.values())

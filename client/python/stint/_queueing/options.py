@@ -163,7 +163,7 @@ def _time(v: Any, *_: float) -> str:
     relative = False
     if isinstance(v, datetime):
         if v.utcoffset() is None:  # nobody knows when that is
-            raise Wrong("has no tzinfo, and the task has no timezone: write "
+            raise Wrong("needs a time zone, as in "
                         "datetime.now(timezone.utc)")
         ms = (v - EPOCH) // timedelta(milliseconds=1)
     elif isinstance(v, timedelta):

@@ -120,8 +120,15 @@ class Replay:
     def note_step(self, name: str, steps: Mapping[str, Step]) -> None:
         """Is told that a step has its turn."""
         self._last = self._last or _last_of(steps)
+        last = steps.get(self._last, {})
         if name in steps:
             self._held.clear()
+        elif (last.get("kind"), last.get("status")) == ("step", "COMPLETED"):
+            self._run.log(
+                "stint: step %s begins, although this run has not come to step "
+                "%s, which ran last. If that step has undone work after an "
+                "error outside the steps, the workflow now relies on that work."
+                " Undo work only after StepFailed." % (name, self._last))
         if name == self._last or steps.get(name, {}).get("status") not in (
                 "COMPLETED", "FAILED"):
             self.end()
