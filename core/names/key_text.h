@@ -12,7 +12,9 @@
 enum {
     LIMIT_TEXT_CAP = STINT_NAME_LEN + KEY_BYTES_MAX + 2, /* NAME/KEY */
     /* a limit or a unique key in its stored form */
-    KEY_STORED_CAP = STINT_NAME_LEN + 3 * KEY_BYTES_MAX + 2
+    KEY_STORED_CAP = STINT_NAME_LEN + 3 * KEY_BYTES_MAX + 2,
+    /* the name of a line, which joins all limits of a task */
+    LINE_STORED_CAP = TASK_LIMITS_MAX * KEY_STORED_CAP
 };
 
 #define LIMIT_TEXT_RULE                                                        \

@@ -35,6 +35,17 @@ contains "why names the key" "limit mail/${keys[0]}:" "$("$STINT" why second0)"
 contains "so does the list of limits" "api/$long" "$("$STINT" limits --json)"
 equal "a search finds a unique key" first0 \
     "$("$STINT" list --text 'fMüller & S' --json | member "['id']")"
+# A cursor names the limits at which the last task of its page waits.
+found='' cursor=''
+while :; do
+    page=$("$STINT" list --waits-for limit --limit 1 --page --json --cursor "$cursor") ||
+        fail "no page behind $cursor"
+    found+=$(grep -o '"id":"second[0-9]"' <<<"$page" | cut -c 7-13)' '
+    cursor=$(tail -n 1 <<<"$page" | member "['cursor'] or ''")
+    [ -n "$cursor" ] || break
+done
+equal "pages find each task that waits once" "second0 second1 second2 second3 second4" \
+    "$(tr ' ' '\n' <<<"$found" | sort | xargs)"
 exits "a key has a bound" 2 "$STINT" queue-task noop --limit "mail/${long}abc"
 fsck_clean
 

@@ -17,9 +17,6 @@
 #include "redis/part.h"
 #include "sized.h"
 
-/* Of a key's name, with digits before it. */
-#define CURSOR_LEN (32 + 2 * (STINT_NAME_LEN + STINT_ID_LEN))
-
 /* ---- Telling ------------------------------------------------------------ */
 
 void fsck_tell(struct fsck *f, const char *group, const char *fault,
@@ -65,7 +62,7 @@ int fsck_hear(struct fsck *f, const char *base, const struct redisReply *r,
 int fsck_walk(struct fsck *f, const char *base, int64_t key, const char *cursor,
               struct stint_err *err)
 {
-    char at[CURSOR_LEN];
+    char at[FSCK_CURSOR_CAP];
     int rc = 0, done = 0;
     snprintf(at, sizeof(at), "%s", cursor);
     while (rc == 0 && !done) {

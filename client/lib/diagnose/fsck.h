@@ -5,8 +5,11 @@
 #define STINT_LIB_FSCK_H
 
 #include "handle/client.h"
+#include "names/key_text.h"
 
 #define FSCK_STEP 500 /* ids or names a call, about */
+/* A cursor may be digits and the name of a key. The longest is that of a line. */
+#define FSCK_CURSOR_CAP (64 + LINE_STORED_CAP)
 
 struct fsck {
     struct stint *s;

@@ -126,7 +126,7 @@ static int names_ask(struct fsck *f, const char *base, const char *group,
     f->part = 0;
     f->parts = 1;
     for (size_t i = 0; i < n && i < reply_n(r) && rc == 0; i++) {
-        char cursor[2 * (STINT_NAME_LEN + STINT_ID_LEN)];
+        char cursor[FSCK_CURSOR_CAP];
         snprintf(cursor, sizeof(cursor), "0%s", reply_str(r, 2 + i, &len));
         rc = fsck_walk(f, base, 0, cursor, err);
     }

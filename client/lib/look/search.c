@@ -34,7 +34,7 @@ static int cursor_read(const char *cursor, group_name group, int *part,
 {
     static const char known[] = "abcdefghijklmnopqrstuvwxyz"
                                 "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-                                "_.:/~@,+-!";
+                                "_.:/~@,+-!%";
     size_t len = strlen(cursor), name = strcspn(cursor, ",");
     if (len >= SEARCH_CURSOR_CAP || strspn(cursor, known) != len ||
         name > STINT_NAME_LEN || cursor[name] != ',')

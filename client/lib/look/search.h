@@ -6,10 +6,11 @@
 
 #include "handle/client.h"
 #include "handle/missing.h"
+#include "names/key_text.h"
 #include "search_filter.h"
 
-/* PART,KIND,SUB,AT,ID: see search.lua. */
-#define SEARCH_CURSOR_CAP (4 * STINT_NAME_LEN + 64)
+/* PART,KIND,SUB,AT,ID: see search.lua. SUB may be the name of a line. */
+#define SEARCH_CURSOR_CAP (3 * STINT_NAME_LEN + LINE_STORED_CAP + 64)
 /* How KIND,SUB, of a place among the ended tasks begins. */
 #define SEARCH_ENDED "11,,"
 /* In a reply: the first task's index, and the elements of a task. */
