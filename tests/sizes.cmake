@@ -114,5 +114,5 @@ set(packaged_properties FIXTURES_REQUIRED packages COST 200)
 # beside them.
 set(slow_tests "install/.*" lint/tidy hiredis-new/build fuzzing
   script/test_set_limit_many "sim/.*_long"
-  "system/test_(brevity|install_clients|recipes|reproducible)")
+  "system/test_(brevity|install_clients|memory_soak_many|recipes|reproducible)")
 set(slow_properties TIMEOUT 2400)
