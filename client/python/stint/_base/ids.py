@@ -143,3 +143,9 @@ def part_name(group: str, part: int) -> str:
 
 FUNCTION = re.compile(r"[A-Za-z0-9_.:/-]{1,128}")
 GROUP = re.compile(r"[A-Za-z0-9_.-]{1,128}")
+
+
+def random_digits(n_bytes: int = 6) -> str:
+    """Returns a random number, by default one that Lua reads exactly. The
+    module secrets would load random, which seeds itself in every fork."""
+    return str(int.from_bytes(os.urandom(n_bytes), "big"))

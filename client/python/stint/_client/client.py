@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import logging
-import secrets
+import os
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from .._base.errors import Error, NotFound, Refused, WaitTimeout
 from .._base.generated import CHUNK_TASKS_MAX
-from .._base.ids import GROUP, id_text, part_name
+from .._base.ids import GROUP, id_text, part_name, random_digits
 from .._connection import call_order, testing_switch
 from .._connection.routing import Link
 from .._connection.scripts import Failed, text_of
@@ -776,7 +776,7 @@ class Client:
         once = self._change(
             "requeue_task", group, id, ACTIONS["requeue"].done_in,
             "=" + from_step if from_step else "1" if reset else "0",
-            str(secrets.randbits(48))) == "ONCE"
+            random_digits()) == "ONCE"
         if dependents:
             ref = "%s/%s" % (self._locate(group, id), id)
             _, more = dependents_find(self._link, [ref])
@@ -797,7 +797,7 @@ class Client:
         if name == "":
             raise Refused({"name": "must not be empty"})
         return self._change("signal_task", group, id, (),
-                            secrets.token_hex(8) if key is None
+                            os.urandom(8).hex() if key is None
                             else id_text(key),
                             signal_encode(id, data),
                             *(() if name is None else (name,)))
@@ -831,7 +831,7 @@ class Client:
         if action == "priority":
             change = partial(change, priority=priority)
         elif action in ("run-now", "stop-run"):
-            row, mark = ACTIONS[action], str(secrets.randbits(48))
+            row, mark = ACTIONS[action], random_digits()
             change = partial(self._change_once, row.verb, row.done_in, mark)
         if ids is not None:
             if dry_run or action == "requeue" or filter.keys() - {"group"}:

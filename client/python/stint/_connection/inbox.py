@@ -5,11 +5,11 @@ then get its result later. One of the sleepers reads for all, and when it
 leaves, another takes over."""
 from __future__ import annotations
 
-import secrets
 import threading
 import time
 from collections.abc import Callable
 
+from .._base.ids import random_digits
 from .deadline import Bell
 
 INBOXES_MAX = 64  # in further parts, waiters pause and look
@@ -45,7 +45,7 @@ class Inboxes:
     """The inboxes of one name: those of a process, or of an event loop."""
 
     def __init__(self) -> None:
-        self.name = "%020d" % secrets.randbits(64)
+        self.name = random_digits(8).zfill(20)
         #: Counts the wake-ups that reached nobody, or may have been lost.
         self.n_missed = 0
         self._lock = threading.RLock()  # a signal's handler may wait, too

@@ -7,10 +7,10 @@ import contextlib
 import json
 import logging
 import math
-import secrets
 from collections.abc import Collection, Iterable
 
 from .._base.errors import Error, NotFound
+from .._base.ids import random_digits
 from .._connection.routing import Link
 from .._connection.scripts import Failed
 from .._queueing.parents import deliver
@@ -79,7 +79,7 @@ def requeue_all(link: Link, refs: Iterable[str], reset: bool,
     """Requeues each PART/ID, all with one mark. Returns the refusals. Any
     failed parent fails a dependent, and the child of a refused task. A task
     with after_batch is held until the others, perhaps members, are done."""
-    mark, strict = mark or str(secrets.randbits(48)), set(dependents)
+    mark, strict = mark or random_digits(), set(dependents)
     refusals: dict[str, Failed] = {}
     held: list[list[str]] = []
     stack = [*refs, *dependents][::-1]

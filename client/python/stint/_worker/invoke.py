@@ -142,7 +142,8 @@ def _call(gate: Gate, handler: Handler, loop: Loop) -> Frame:
         try:
             run._is_in_function = True
             value = _invoke(run, handler)
-            while issubclass(type(value), Awaitable):
+            # The test for a class costs each fork of --preload several pages.
+            while value is not None and issubclass(type(value), Awaitable):
                 value = _await(value, gate, loop, contextvars.copy_context())
         except BaseException as e:
             if run._flow is not None:
