@@ -16,7 +16,7 @@ from celery.exceptions import ImproperlyConfigured
 from celery.schedules import crontab, schedule
 
 from stint._connection.url import Url
-from stint.celery import Worker, _beat, _names, _unheeded
+from stint.celery import Worker, _beat, _endings, _names, _unheeded
 from stint.celery._node import connect, shares_of
 from stint.celery._url import url_of
 
@@ -160,6 +160,22 @@ class Unheeded(unittest.TestCase):
             worker_concurrency=3, broker_connection_retry_on_startup=True,
             stint_beat=False, beat_sync_every=1, broker_transport_options={
                 "queue_order_strategy": "round_robin", "sep": ":"})), "")
+
+    def test_slow_handlers_do_not_put_the_next_search_off(self):
+        node = mock.MagicMock(groups=["celery", "beat"])
+        redis, client = node.broker.redis, node.broker.client
+        redis.hget.return_value, redis.hmget.return_value = 0, [0, 0]
+        redis.time.return_value, redis.zscore.return_value = [1000], None
+        client.stats.return_value = [
+            {"failed": 1, "timeout": 0, "stopped": 0, "expired": 0}]
+        client.search.return_value = [dict.fromkeys(
+            ("id", "status", "queued_time", "last_run_time"), "a")]
+        clock = [0]
+        with (mock.patch.object(_endings, "time", monotonic=lambda: clock[0]),
+              mock.patch.object(_endings, "_tell",
+                                lambda *_: clock.insert(0, 5))):
+            _endings.tell(node)
+        self.assertEqual((clock[0], redis.pexpire.call_args.args[1]), (5, 0))
 
     def test_soft_limits_are_named_on_threads(self):
         app = app_with(task_soft_time_limit=5)

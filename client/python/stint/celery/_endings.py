@@ -97,7 +97,8 @@ def _tell(node: Node, group: str, id: str) -> None:
             _log.exception("Telling Celery that %s has ended has failed", id)
 
 
-def _search(node: Node, group: str, lock: str) -> None:
+def _search(node: Node, group: str, lock: str, told_s: list[float]) -> None:
+    """Adds to `told_s` how long it has taken to tell each ending."""
     redis = node.broker.redis
     book, seen = (node.broker.key(kind, group) for kind in ("endings", "seen"))
     now, total = redis.time()[0], _count(node, group)
@@ -110,7 +111,9 @@ def _search(node: Node, group: str, lock: str) -> None:
         ending = " ".join(str(task[key]) for key in (
             "id", "status", "queued_time", "last_run_time"))
         if redis.zscore(seen, ending) is None:
+            began = time.monotonic()
             _tell(node, group, task["id"])
+            told_s.append(time.monotonic() - began)
             count += 1
             redis.pipeline().zadd(seen, {ending: redis.time()[0]}).hset(
                 book, "count", count).expire(lock, LOCK_S).execute()
@@ -130,11 +133,11 @@ def _look(node: Node, group: str) -> None:
     if count == _count(node, group) or not redis.set(lock, 1, nx=True,
                                                      ex=LOCK_S):
         return
-    began = time.monotonic()
+    began, told_s = time.monotonic(), list[float]()
     try:
-        _search(node, group, lock)
-    finally:
-        rest_s = min(LOCK_S, REST * (time.monotonic() - began))
+        _search(node, group, lock, told_s)
+    finally:  # The application's handlers do not count as a search.
+        rest_s = min(LOCK_S, REST * (time.monotonic() - began - sum(told_s)))
         redis.pexpire(lock, int(1000 * rest_s))
 
 

@@ -21,6 +21,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import json
 import logging
 import os
 import signal
@@ -39,7 +40,6 @@ from celery.worker import state as worker_state
 
 from .. import Cancelled, NoRetry, Retry, Run
 from .._runs import outcome
-from .._workflows.journal import Journal, Leaves
 from . import (
     _bodies,
     _duplicates,
@@ -256,15 +256,18 @@ class Delivery:
     def _outside_the_timeout(self) -> Iterator[None]:
         """Celery calls these handlers in its main process, where the task's
         time limit does not hold. So they get a step's own timeout."""
-        journal, name = Journal(self.run), "handlers"
-        journal.seen[name] = 0
-        with contextlib.suppress(Leaves):
-            journal.begin(name, "begin", timeout_ms=HANDLERS_MS)
+        self._send_step(op="begin", timeout_ms=HANDLERS_MS)
         try:
             yield
         finally:
-            if journal.open:
-                journal.abandon(name)
+            self._send_step(op="abandon")
+
+    def _send_step(self, **members: Any) -> None:
+        run = self.run
+        if run._has_step_clock and not run.is_cancelled():
+            run._send(run, {"type": "step", "blocks": False, "json": json.dumps(
+                {"type": "step", "run": run.run_id, "n": 0, "name": "handlers",
+                 **members})})
 
     def _end_timed_out(self) -> NoReturn:
         with self._outside_the_timeout():
