@@ -15,6 +15,7 @@
 #include "api.h"
 #include "api_json.h"
 #include "task/public_json.h"
+#include "text/time_text.h"
 
 enum {
     CHUNK_LINES = 500,
@@ -104,12 +105,19 @@ static int task_repeat(stint *s, stint_task *task, const char *json,
 
 /* ---- One task -------------------------------------------------------------- */
 
-/* Returns true if the task's start_time is a number that is hardly meant as
+/* Adds a warning if the request's start_time is a number that is hardly meant as
  * seconds since the epoch. */
-static bool starts_long_ago(const json_t *task)
+static void start_warning_put(json_t *answer, const struct http_call *c)
 {
-    const json_t *v = json_object_get(task, "start_time");
-    return json_number_value(v) > 1 && json_number_value(v) < 1e9;
+    const json_t *v = json_object_get(call_body(c), "start_time");
+    const char *text = json_string_value(v);
+    double seconds = text && time_text_is_seconds(text) ? strtod(text, NULL)
+                                                        : json_number_value(v);
+    if (seconds > 1 && seconds < 1e9)
+        json_put(answer, "warning",
+                 json_of_text("start_time: a number means seconds since 1970, "
+                              "so the task is due at once; for a distance from "
+                              "now, write \"+300s\""));
 }
 
 static void queued_answer(stint *s, struct http_call *c, int status,
@@ -123,11 +131,7 @@ static void queued_answer(stint *s, struct http_call *c, int status,
     json_t *o = json_new_object();
     json_put(o, "id", json_of_text(stint_task_id(task)));
     json_put(o, "errors", json_new_object());
-    if (starts_long_ago(call_body(c)))
-        json_put(o, "warning",
-                 json_of_text("start_time: a number means seconds since 1970, "
-                              "so the task is due at once; for a distance from "
-                              "now, write \"+300s\""));
+    start_warning_put(o, c);
     if (duplicate)
         json_put(o, "duplicate", json_of_text(duplicate));
     const char *declared = stint_task_declared(task);
@@ -261,6 +265,7 @@ int api_edit(stint *s, struct http_call *c, struct stint_err *err)
     json_t *o = json_new_object();
     json_put(o, "id", json_of_text(id));
     json_put(o, "changed", json_boolean(rc));
+    start_warning_put(o, c);
     call_json(c, 200, o);
     return 0;
 }

@@ -1,6 +1,7 @@
 -- Checks the options of a task in public JSON, with a reader for each kind of schema/kinds.toml.
 -- core/task/task_fields.c does the same in C, and tests/vectors/queue_task.json holds both to it.
 local texts = require 'base.texts'
+local numbers = require 'base.numbers'
 local options = require 'public.options'
 local syntax = require 'public.syntax'
 local times = require 'public.times'
@@ -113,11 +114,11 @@ end
 -- The clients warn of a number that is meant as a distance. A script cannot warn, so it refuses.
 function READERS.time(json)
     local given = syntax.text_of(json) or tonumber(json)
-    local seconds = tonumber(match(given or '', '^[%d.]+$') or 0) or 0
-    if seconds > 1 and seconds < 1e7 then
-        return nil, format('as a number it means a time in 1970: for a distance, write "+%ss"', given)
+    local time = given and times.read(given)
+    if time and find(given, '^[%d.]+$') and numbers.is_long_ago(time) then
+        return nil, numbers.LONG_AGO
     end
-    return given and times.read(given)
+    return time
 end
 
 function READERS.timeout(json, option)

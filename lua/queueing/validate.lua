@@ -2,6 +2,7 @@
 -- (task/request.lua). It does not read Redis.
 local bounds = require 'base.bounds'
 local memo = require 'base.memo'
+local numbers = require 'base.numbers'
 local request = require 'task.request'
 local parse_rules = require('task.rules').parse
 local declared = require 'features.declared'
@@ -13,8 +14,6 @@ local alike = require 'fast.alike'
 
 local byte, find = string.byte, string.find
 local refuse, time_of = request.refuse, request.time_of
-
-local YEAR_MS = 31536000000
 
 local OPEN, CLOSE = byte('{'), byte('}')
 
@@ -51,15 +50,12 @@ local function check_payload(q, i, fn, text)
 end
 
 local function check_time(q, i, option, text)
-    local time = tonumber(time_of(q, text) or '')
-    if not time then
+    if not time_of(q, text) then
         refuse(q, i, 'INVALID', option, 'is not a time')
     elseif request.is_in_seconds(text) then
         refuse(q, i, 'INVALID', option, 'is in 1970: the script counts ms since the epoch')
-    elseif option == 'stop_time' and time > 1000 and time < YEAR_MS and q.now > YEAR_MS then
-        -- 0 and 1 second may be meant as "at once".
-        refuse(q, i, 'INVALID', option,
-               'is in 1970, so the task would never run: a distance from now begins with +')
+    elseif option == 'stop_time' and numbers.is_long_ago(time_of(q, text), q.now) then
+        refuse(q, i, 'INVALID', option, numbers.LONG_AGO)
     end
 end
 

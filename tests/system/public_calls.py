@@ -73,7 +73,7 @@ class Add(unittest.TestCase):
                             for who in "ab")
             with self.subTest(v["name"]):
                 if v["name"].startswith("a small number"):  # Clients warn.
-                    self.assertIn('in 1970: for a distance, write "+300',
+                    self.assertIn("start_time: is before 1990",
                                   refusal(fcall, "add", "t", text))
                     continue
                 try:

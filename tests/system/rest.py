@@ -220,7 +220,11 @@ def bad_tasks():
     a = c.call("POST", f"{API}/tasks", {"function": "echo", "start_time": 300,
                                         "group_name": "early"}, 201)
     same("a number as a start", True, "since 1970" in a["warning"])
-    c.call("DELETE", f"{API}/tasks/{a['id']}?group_name=early", None, 200)
+    early = f"{API}/tasks/{a['id']}?group_name=early"
+    a = c.call("PATCH", early, {"start_time": "600"}, 200)
+    same("also in an edit", True, "since 1970" in a["warning"])
+    c.call("PATCH", early, {"stop_time": 3600}, 400)
+    c.call("DELETE", early, None, 200)
     a = c.refused("POST", f"{API}/tasks", {"args": 1, "timeout": -1})
     same("all of it at once", {"function", "args", "timeout"},
          set(a["errors"]))

@@ -26,8 +26,8 @@ exits "an option of Celery" 2 "$STINT" queue-task f --max-retries 3
 contains "gets ours" "the nearest is --retry-failed" "$errout"
 exits "a letter of Celery" 2 "$STINT" worker -A proj
 contains "gets ours" "unknown option -A; the nearest is --celery" "$errout"
-exits "a stop time that is meant as a distance" 2 "$STINT" queue-task f --stop-time 3600
-contains "is refused" "the task would never run" "$errout"
+exits "a stop time that is meant as a distance" 2 "$STINT" queue-task f --stop-time 86400000
+contains "is refused" "stop_time is before 1990" "$errout"
 exits "an id" 0 "$STINT" queue-task f --id user-anna --group-name ids
 exits "its beginning" 0 "$STINT" delete-task --matching --id user-ann --group-name ids --yes
 contains "is named as one" "no task has the id user-ann, so --id matches" "$errout"

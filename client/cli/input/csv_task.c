@@ -329,7 +329,7 @@ static json_t *cell_value(const struct csv_column *col, const char *cell,
     json_error_t error;
     json_t *value = NULL;
     snprintf(why, STINT_ERROR_LEN, NOT_UTF8);
-    if (col->to != TO_TASK && col->form == FORM_TEXT)
+    if ((col->to != TO_TASK || col->is_list) && col->form == FORM_TEXT)
         return json_string(cell); /* Blanks within quotes are meant. */
     char *text = trimmed(cell);
     if ((col->form == FORM_COUNT || col->form == FORM_NUMBER ||

@@ -65,7 +65,8 @@ class Plain(unittest.TestCase):
                              {"retry_faild", "timeout", "group"})
 
     def test_the_nearest_option_may_be_a_setting_of_the_function(self):
-        for word, meant in (("autoretry_for", "retry_on"), ("maxrss", "max_rss"),
+        for word, meant in (("autoretry_for", "retry_on"),
+                            ("maxrss", "max_rss"),
                             ("retry_faild", "retry_failed")):
             with self.assertRaisesRegex(stint.Refused, f"nearest is {meant}$"):
                 task(**{word: 1})

@@ -156,7 +156,7 @@ class Delivery:
 
     def _is_over_at_its_limit(self) -> bool:
         """Tells whether a hard time limit leaves nothing for another run to
-        do: no breaker has to count it, and Celery does not deliver it again."""
+        do: no breaker has to count it, and Celery will not requeue it."""
         task = self.task
         is_acked = not task.acks_late or getattr(
             task, "acks_on_timeout", task.acks_on_failure_or_timeout)
@@ -166,12 +166,14 @@ class Delivery:
     def _kill_process(self) -> None:
         """Ends a task that goes on after its hard time limit, as Celery does.
         The task may hold locks that its errbacks need, so another process tells
-        Celery: that of _endings.py if the task is over, or else its next run."""
+        Celery: that of _endings.py if the task is over, or else its next run.
+        """
         try:
             self._save(**self.state, late=True)
             if self._is_over_at_its_limit():
                 self._end_process()
-                self._fail(_text_of(TimeLimitExceeded(hard_limit(self.request))))
+                error = TimeLimitExceeded(hard_limit(self.request))
+                self._fail(_text_of(error))
         except NoRetry as why:
             self.run._send(self.run, {**outcome.failed(why), "traceback": "",
                                       "lingers": True})
