@@ -95,8 +95,7 @@ set(alone_properties RUN_SERIAL ON)
 # The longest begin first, so that none is left to run by itself at the end.
 set(first_tests install/build "lint/(python|shell|tidy)" model/spin
   browser/test_dashboard "torture/.*campaign" "python/test_(celery_.*|child)"
-  "script/test_(calls|nomem|random_both|set_limit_many|spool|wire)"
-  unit/test_testing "sim/fleet.*"
+  "script/test_(calls|nomem|random_both|spool|wire)" unit/test_testing "sim/fleet.*"
   "system/test_(acl|broker_auth|cluster|collect|drain|evalsha|golden|guides|packages)"
   "node/(application|child|overlap)" "released/.*")
 set(first_properties COST 100)
@@ -110,9 +109,6 @@ set(packaged_tests "install/(test|tutorial)_.*"
   "system/test_(nestjs|node_libraries|python_apps)" "released/.*-frameworks")
 set(packaged_properties FIXTURES_REQUIRED packages COST 200)
 
-# These compile all of Stint, install frameworks or are very large. Other tests run
-# beside them.
-set(slow_tests "install/.*" lint/tidy hiredis-new/build fuzzing
-  script/test_set_limit_many "sim/.*_long"
-  "system/test_(brevity|install_clients|memory_soak_many|recipes|reproducible)")
+# These compile all of Stint while other tests run.
+set(slow_tests "install/.*" lint/tidy hiredis-new/build fuzzing)
 set(slow_properties TIMEOUT 2400)

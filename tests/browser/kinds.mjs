@@ -19,11 +19,9 @@ export async function kinds() {
     await check(page, 'kinds');
 
     const errors = await open('#/errors');
-    // The count looks at 100,000 tasks at most, and those of the group main come first.
-    await (Number(process.env.MANY) >= 100000 ? errors.getByText('Only the latest tasks are counted')
-        : rows(errors).getByRole('link', {name: '1 retrying'})).waitFor();
+    await rows(errors).getByRole('link', {name: '1 retrying'}).waitFor();
     await check(errors, 'kinds-errors');
-    ok('the page of errors has the retry, or says that it has not counted all');
+    ok('the page of errors has the retry');
 
     const group = await open('#/groups/side');
     const dialog = group.locator('dialog[open]');

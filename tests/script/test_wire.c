@@ -25,8 +25,8 @@
 
 #define CALLS       3 /* of each case, in one write */
 #define DEADLINE_MS 600
-#define PATIENCE_MS 60000  /* the kernel would try for two minutes */
-#define HUGE_MS     120000 /* the same, where 64 MiB have to be there first */
+#define PATIENCE_MS 60000 /* the kernel would try for two minutes */
+#define HUGE_MS     30000 /* the same, where 64 MiB have to be there first */
 #define TEN(x)      x x x x x x x x x x
 
 enum ending { END_STAY, END_FIN, END_RST };

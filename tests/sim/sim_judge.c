@@ -282,19 +282,15 @@ static void check_ended_counts(struct sim *s, int group)
     }
 }
 
-/* Output of a run that goes on stays with no task that does not. Only a workflow
- * keeps it between its runs, for the progress in it. */
+/* Output of a run that goes on stays with no task that does not. */
 static void check_output(struct sim *s, int group)
 {
     redisReply *r =
         sim_redis_ask(s, "HGETALL {stint:%s}:run", sim_groups[group]);
-    for (size_t i = 1; i < reply_n(r); i += 2) {
-        const struct sim_task *t = sim_task_find(s, r->element[i - 1]->str);
-        int is_kept = t != NULL && t->ended == NULL && t->rec.keeps_progress;
-        if (!is_kept && strstr(r->element[i]->str, "so far") != NULL)
+    for (size_t i = 1; i < reply_n(r); i += 2)
+        if (strstr(r->element[i]->str, "so far") != NULL)
             sim_fail(s, "all have left, but of %s there is %s",
                      r->element[i - 1]->str, r->element[i]->str);
-    }
     sim_redis_free(s, r);
 }
 

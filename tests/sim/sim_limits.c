@@ -221,21 +221,9 @@ static void line_passed(struct sim *s, int group, unsigned line, unsigned by)
                  line, l->n_rounds, by);
 }
 
-/* A workflow that wakes takes nothing from a rate, so it may pass a line that
- * waits for one. */
-static int has_rate(const struct sim *s, int group, unsigned line)
-{
-    for (int i = 0; i < SIM_LIMITS; i++)
-        if (line >> i & 1 &&
-            sim_limits_value(s->limits[group][i].set, "rate=") > 0)
-            return 1;
-    return 0;
-}
-
 static void lines_look(struct sim *s, const struct sim_call_view *c)
 {
     uint32_t waiting = 0, passed = 0, doomed = 0; /* a bit a line */
-    uint32_t counted = 0; /* those of `passed` that a rate counts */
     for (int i = 0; i < s->n_tasks; i++) {
         struct sim_task *t = &s->tasks[i];
         unsigned line = line_of(t, c->group);
@@ -245,12 +233,8 @@ static void lines_look(struct sim *s, const struct sim_call_view *c)
         /* One call may let it pass, and park it. */
         int is_through = t->changed == s->n_calls && t->slot_ms == 0 &&
                          t->rec.parked && !t->before.parked;
-        if ((slot_ms != 0 && slot_ms != t->slot_ms) || is_through) {
-            uint32_t bit = 1u
-                           << (t->was_retry ? line | RETRIES : line & ~RETRIES);
-            passed |= bit;
-            counted |= t->rec.is_waking || t->before.is_waking ? 0 : bit;
-        }
+        if ((slot_ms != 0 && slot_ms != t->slot_ms) || is_through)
+            passed |= 1u << (t->was_retry ? line | RETRIES : line & ~RETRIES);
         waiting |= (uint32_t)is_at_gate(s, t) << line;
         doomed |= (uint32_t)(t->rec.doomed_ms > sim_redis_ms(s)) << line;
         t->slot_ms = slot_ms;
@@ -263,7 +247,7 @@ static void lines_look(struct sim *s, const struct sim_call_view *c)
             continue;
         }
         for (unsigned by = 1; by < SIM_LINES; by++)
-            if ((has_rate(s, c->group, line & by) ? counted : passed) >> by & 1)
+            if (passed >> by & 1)
                 line_passed(s, c->group, line, by);
     }
 }
