@@ -16,6 +16,7 @@
 #include "api_json.h"
 #include "task/public_json.h"
 #include "text/time_text.h"
+#include "time/clock.h"
 
 enum {
     CHUNK_LINES = 500,
@@ -105,19 +106,22 @@ static int task_repeat(stint *s, stint_task *task, const char *json,
 
 /* ---- One task -------------------------------------------------------------- */
 
-/* Adds a warning if the request's start_time is a number that is hardly meant as
+/* Adds a warning if a time of the request is a number that is hardly meant as
  * seconds since the epoch. */
-static void start_warning_put(json_t *answer, const struct http_call *c)
+static void time_warning_put(json_t *answer, const struct http_call *c)
 {
-    const json_t *v = json_object_get(call_body(c), "start_time");
-    const char *text = json_string_value(v);
-    double seconds = text && time_text_is_seconds(text) ? strtod(text, NULL)
-                                                        : json_number_value(v);
-    if (seconds > 1 && seconds < 1e9)
-        json_put(answer, "warning",
-                 json_of_text("start_time: a number means seconds since 1970, "
-                              "so the task is due at once; for a distance from "
-                              "now, write \"+300s\""));
+    static const char *const names[] = {"stop_time", "start_time"};
+    for (size_t i = 0; i < 2; i++) {
+        const json_t *v = json_object_get(call_body(c), names[i]);
+        const char *text = json_string_value(v);
+        double seconds = text && time_text_is_seconds(text)
+                             ? strtod(text, NULL)
+                             : json_number_value(v);
+        if (time_is_far(seconds, clock_wall_ms()))
+            json_put(
+                answer, "warning",
+                json_sprintf("%s: %.12g " TIME_FAR_ADVICE, names[i], seconds));
+    }
 }
 
 static void queued_answer(stint *s, struct http_call *c, int status,
@@ -131,7 +135,7 @@ static void queued_answer(stint *s, struct http_call *c, int status,
     json_t *o = json_new_object();
     json_put(o, "id", json_of_text(stint_task_id(task)));
     json_put(o, "errors", json_new_object());
-    start_warning_put(o, c);
+    time_warning_put(o, c);
     if (duplicate)
         json_put(o, "duplicate", json_of_text(duplicate));
     const char *declared = stint_task_declared(task);
@@ -265,7 +269,7 @@ int api_edit(stint *s, struct http_call *c, struct stint_err *err)
     json_t *o = json_new_object();
     json_put(o, "id", json_of_text(id));
     json_put(o, "changed", json_boolean(rc));
-    start_warning_put(o, c);
+    time_warning_put(o, c);
     call_json(c, 200, o);
     return 0;
 }

@@ -20,6 +20,7 @@
 #include "routes.h"
 #include "text/json_text.h"
 #include "text/text_file.h"
+#include "text/word_distance.h"
 #include "time/clock.h"
 
 /* ---- Running ------------------------------------------------------------- */
@@ -369,11 +370,29 @@ static void request_query(struct http_call *c)
                                "differs from the group in the id"));
 }
 
+/* Answers a request whose path has no route. It names the route whose last word
+ * is nearest, among those that fit the rest of the path. */
+static void request_unknown(struct http_call *c)
+{
+    struct target t = c->target;
+    size_t n = t.n_segments;
+    struct word_nearest near = {.word = n > 0 ? t.segment[n - 1] : ""};
+    char detail[sizeof near.best + 64];
+    for (size_t i = 0; n > 0 && route_at(i) != NULL; i++) {
+        t.segment[n - 1] = strrchr(route_at(i)->path, '/') + 1;
+        if (target_fits(&t, route_at(i)->path))
+            word_offer(&near, t.segment[n - 1], sizeof near.best);
+    }
+    snprintf(detail, sizeof detail, "there is nothing here%s%s",
+             word_hint(&near), near.best);
+    call_problem(c, 404, "not-found", detail, NULL);
+}
+
 /* Answers a request whose path has no route, or none with this method. */
 static void request_miss(struct http_call *c, const char *allow)
 {
     if (allow[0] == '\0') {
-        call_problem(c, 404, "not-found", "there is nothing here", NULL);
+        request_unknown(c);
         return;
     }
     call_header(c, "Allow", allow);

@@ -79,6 +79,7 @@ const struct field option_table[FIELDS_N] = {
      .flag = "stop-time",
      .kind = FIELD_TIME,
      .form = FORM_TEXT,
+     .min = 631152000,
      .text = "must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch",
      .is_editable = true,
      .is_copied = true,

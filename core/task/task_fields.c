@@ -22,6 +22,9 @@
 #define TIME_DIGITS                                                            \
     "as a number it means seconds since the epoch; "                           \
     "write a date as 2026-12-25T00:00:00Z"
+#define TIME_EARLY                                                             \
+    "is before 1990, because a number means seconds since 1970: "              \
+    "write \"+300s\" or \"+5m\""
 
 /* ---- Readers: 0, or -1 for a wrong value -------------------------------- */
 
@@ -149,16 +152,18 @@ static int time_parse(const json_t *v, struct task_time *t)
 }
 
 /* Reads a time. It refuses a number that spells a date, such as 20261225, which
- * is hardly meant as a day in 1970. Other small numbers are accepted, because
- * programs pass 0 or 1 for "at once". */
-static int time_read(const json_t *v, struct task_time *t)
+ * is hardly meant as a day in 1970. It also refuses a number below the option's
+ * least, but for 0 and 1, which programs pass for "at once". */
+static int time_read(const json_t *v, const struct field *d,
+                     struct task_time *t)
 {
     const char *text = json_string_value(v);
     if (time_parse(v, t))
         return -1;
     if (text != NULL && text[strspn(text, "0123456789.")] != '\0')
         return 0;
-    return time_spells_date(t->ms) ? -1 : 0;
+    int is_early = t->ms > 1000 && (double)t->ms < d->min * 1000;
+    return is_early || time_spells_date(t->ms) ? -1 : 0;
 }
 
 static int flag_read(const json_t *v, int64_t *flag)
@@ -288,7 +293,7 @@ static int field_read(struct task_fields *f, const struct field *d, json_t *v,
     case FIELD_GROUP: return text_read(v, d->kind, at);
     case FIELD_ARRAY:
     case FIELD_OBJECT: return tree_read(v, d->kind, at);
-    case FIELD_TIME: return time_read(v, at);
+    case FIELD_TIME: return time_read(v, d, at);
     case FIELD_TIMEOUT: return timeout_read(v, d, at);
     case FIELD_SECONDS: return seconds_read(v, d, at);
     case FIELD_COUNT: return count_read(v, d, at);
@@ -334,7 +339,8 @@ static void field_refuse(const struct field *d, const json_t *v,
     if (field_is_over(d, v) && d->kind == FIELD_TIME)
         errors_add(errors, d->name, "%s", TIME_RANGE);
     else if (d->kind == FIELD_TIME && time_parse(v, &parsed) == 0)
-        errors_add(errors, d->name, "%s", TIME_DIGITS);
+        errors_add(errors, d->name, "%s",
+                   time_spells_date(parsed.ms) ? TIME_DIGITS : TIME_EARLY);
     else if (field_is_over(d, v))
         errors_add(errors, d->name, "must be at most %.0f", d->max);
     else if (d->kind == FIELD_CRON ? why->code != STINT_OK

@@ -31,6 +31,16 @@ static inline int time_has_ten_digits(int64_t ms)
 {
     return ms >= INT64_C(1000000000000) && ms < INT64_C(10000000000000);
 }
+/* Returns 1 if a number of seconds since the epoch deserves a warning, because
+ * it is more than ten years from now. It may be meant as a distance. */
+static inline int time_is_far(double seconds, int64_t now_ms)
+{
+    double years = (seconds - (double)now_ms / 1000) / 31557600;
+    return seconds > 0 && (years < -10 || years > 10);
+}
+#define TIME_FAR_ADVICE                                                        \
+    "means seconds since 1970, and is more than ten years from now; write a "  \
+    "date, or a distance such as +300s or +5m"
 /* Returns 1 if the seconds of this time spell a date from 1900 to 2099, as
  * 20261225 and 202612251030 do. */
 static inline int time_spells_date(int64_t ms)

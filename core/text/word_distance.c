@@ -11,14 +11,15 @@
 /* begin generated: synonyms */
 /* Pairs of schema/synonyms.toml: " other=own ", without underscores. */
 static const char synonyms[] =
-    " kwargs=vars taskid=id jobid=id name=taskname shadow=taskname "
-    "queue=groupname routingkey=groupname queue=group queues=group q=group "
-    "routingkey=group pause=group purge=group countdown=starttime "
-    "eta=starttime delay=starttime startdate=starttime expires=stoptime "
-    "enddate=stoptime timelimit=timeout softtimelimit=timeout every=period "
-    "repeatevery=period runevery=period crontab=cronline pattern=cronline "
-    "repeat=cronline schedule=cronline tz=timezone retries=retryfailed "
-    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryon "
+    " data=args payload=args kwargs=vars taskid=id jobid=id name=taskname "
+    "shadow=taskname queue=groupname routingkey=groupname queue=group "
+    "queues=group q=group routingkey=group pause=group purge=group "
+    "countdown=starttime eta=starttime delay=starttime startdate=starttime "
+    "expires=stoptime enddate=stoptime ttl=stoptime timelimit=timeout "
+    "softtimelimit=timeout every=period repeatevery=period runevery=period "
+    "crontab=cronline pattern=cronline repeat=cronline schedule=cronline "
+    "tz=timezone retries=retryfailed maxretries=retryfailed "
+    "attempts=retryfailed autoretryfor=retryon "
     "defaultretrydelay=retrydelay backoff=retrybackoff "
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl "
     "removeoncomplete=resultttl removeonfail=resultttl "
@@ -29,7 +30,7 @@ static const char synonyms[] =
     "maxtasksperchild=maxtasks maxmemoryperchild=maxrss result=taskstatus "
     "promote=runnow beat=schedules inspect=workers flower=broker "
     "add=queuetask enqueue=queuetask call=queuetask revoke=stoptask "
-    "remove=deletetask ";
+    "remove=deletetask retry=requeue cancel=stop revoke=stop ";
 /* end generated: synonyms */
 /* clang-format on */
 

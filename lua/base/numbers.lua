@@ -36,16 +36,4 @@ function numbers.read_time(text, now)
     return ms and ms >= 0 and ms < 2 ^ 52 and format('%d', ms) or nil
 end
 
--- A time before 1990 comes from a distance that was taken for seconds since the epoch. Only 0 and 1
--- may be meant, as "at once".
-local LONG_AGO_MS = 631152000000
-numbers.LONG_AGO = 'is before 1990, because a number means seconds since 1970: a distance from now '
-    .. 'begins with +'
-
--- Returns true for such a time. `ms` may be nil. Tests may have a clock that is as early itself.
-function numbers.is_long_ago(ms, now)
-    ms = tonumber(ms or 0)
-    return ms > 1000 and ms < LONG_AGO_MS and (not now or now > LONG_AGO_MS)
-end
-
 return numbers

@@ -213,7 +213,7 @@ function lone.queue(base, argv, now, now_us, waiter)
     local due = start == '+0' and now or not waiter and tonumber(read_time(start, now))
     local stop = stop_text ~= '' and read_time(stop_text, now) or nil
     if not task or not due or due ~= now and request.is_in_seconds(start)
-        or stop_text ~= '' and (not stop or stop + 0 < now or request.is_in_seconds(stop_text)) then
+        or stop_text ~= '' and (not stop or request.is_in_seconds(stop_text)) then
         return nil
     end
     local k = keys.of(base)

@@ -20,7 +20,7 @@ options.BY_NAME = {
     ['group_name'] = {kind = 'group', usual = 'null', error = 'must be 1 to 128 of A-Za-z0-9_.-'},
     ['start_time'] = {kind = 'time', usual = 'null',
         error = 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch'},
-    ['stop_time'] = {kind = 'time', usual = 'null',
+    ['stop_time'] = {kind = 'time', least = 631152000, usual = 'null',
         error = 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch'},
     ['timeout'] = {kind = 'timeout', least = 0, most = 315576000, usual = 'null',
         error = 'must be a number of seconds > 0, at most ten years'},
@@ -152,14 +152,15 @@ options.STATS_REPLY = {
 
 -- Pairs of schema/synonyms.toml: " other=own ", without underscores.
 options.SYNONYMS =
-    " kwargs=vars taskid=id jobid=id name=taskname shadow=taskname " ..
-    "queue=groupname routingkey=groupname queue=group queues=group q=group " ..
-    "routingkey=group pause=group purge=group countdown=starttime " ..
-    "eta=starttime delay=starttime startdate=starttime expires=stoptime " ..
-    "enddate=stoptime timelimit=timeout softtimelimit=timeout every=period " ..
-    "repeatevery=period runevery=period crontab=cronline pattern=cronline " ..
-    "repeat=cronline schedule=cronline tz=timezone retries=retryfailed " ..
-    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryon " ..
+    " data=args payload=args kwargs=vars taskid=id jobid=id name=taskname " ..
+    "shadow=taskname queue=groupname routingkey=groupname queue=group " ..
+    "queues=group q=group routingkey=group pause=group purge=group " ..
+    "countdown=starttime eta=starttime delay=starttime startdate=starttime " ..
+    "expires=stoptime enddate=stoptime ttl=stoptime timelimit=timeout " ..
+    "softtimelimit=timeout every=period repeatevery=period runevery=period " ..
+    "crontab=cronline pattern=cronline repeat=cronline schedule=cronline " ..
+    "tz=timezone retries=retryfailed maxretries=retryfailed " ..
+    "attempts=retryfailed autoretryfor=retryon " ..
     "defaultretrydelay=retrydelay backoff=retrybackoff " ..
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl " ..
     "removeoncomplete=resultttl removeonfail=resultttl " ..
@@ -170,6 +171,6 @@ options.SYNONYMS =
     "maxtasksperchild=maxtasks maxmemoryperchild=maxrss result=taskstatus " ..
     "promote=runnow beat=schedules inspect=workers flower=broker " ..
     "add=queuetask enqueue=queuetask call=queuetask revoke=stoptask " ..
-    "remove=deletetask "
+    "remove=deletetask retry=requeue cancel=stop revoke=stop "
 
 return options

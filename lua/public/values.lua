@@ -1,7 +1,6 @@
 -- Checks the options of a task in public JSON, with a reader for each kind of schema/kinds.toml.
 -- core/task/task_fields.c does the same in C, and tests/vectors/queue_task.json holds both to it.
 local texts = require 'base.texts'
-local numbers = require 'base.numbers'
 local options = require 'public.options'
 local syntax = require 'public.syntax'
 local times = require 'public.times'
@@ -115,8 +114,9 @@ end
 function READERS.time(json)
     local given = syntax.text_of(json) or tonumber(json)
     local time = given and times.read(given)
-    if time and find(given, '^[%d.]+$') and numbers.is_long_ago(time) then
-        return nil, numbers.LONG_AGO
+    local seconds = time and tonumber(match(given, '^[%d.]+$') or 0) or 0
+    if seconds > 1 and seconds < options.BY_NAME.stop_time.least then
+        return nil, 'is before 1990, because a number means seconds since 1970: write "+300s" or "+5m"'
     end
     return time
 end

@@ -2,7 +2,6 @@
 -- (task/request.lua). It does not read Redis.
 local bounds = require 'base.bounds'
 local memo = require 'base.memo'
-local numbers = require 'base.numbers'
 local request = require 'task.request'
 local parse_rules = require('task.rules').parse
 local declared = require 'features.declared'
@@ -54,8 +53,6 @@ local function check_time(q, i, option, text)
         refuse(q, i, 'INVALID', option, 'is not a time')
     elseif request.is_in_seconds(text) then
         refuse(q, i, 'INVALID', option, 'is in 1970: the script counts ms since the epoch')
-    elseif option == 'stop_time' and numbers.is_long_ago(time_of(q, text), q.now) then
-        refuse(q, i, 'INVALID', option, numbers.LONG_AGO)
     end
 end
 

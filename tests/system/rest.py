@@ -225,6 +225,9 @@ def bad_tasks():
     same("also in an edit", True, "since 1970" in a["warning"])
     c.call("PATCH", early, {"stop_time": 3600}, 400)
     c.call("DELETE", early, None, 200)
+    a = c.call("POST", f"{API}/tasks/x/retry", {}, 404)
+    same("another queue's word for a route", True,
+         a["detail"].endswith("the nearest is requeue"))
     a = c.refused("POST", f"{API}/tasks", {"args": 1, "timeout": -1})
     same("all of it at once", {"function", "args", "timeout"},
          set(a["errors"]))

@@ -31,7 +31,7 @@ def wrapped(entries: list[str], first: str, rest: str, end: str) -> str:
 
 def row(o: options.Option) -> str:
     members = {
-        'kind': o.kind, 'least': o.least if o.most else None,
+        'kind': o.kind, 'least': o.least if o.most else o.least or None,
         'most': o.most or None, 'choices': o.choices or None,
         'default': None if o.default == [] else o.default,
         'usual': json.dumps(o.default), 'field': o.field or None,

@@ -19,6 +19,7 @@
 #include "input/entries.h"
 #include "schedules.h"
 #include "text/time_text.h"
+#include "time/clock.h"
 #include "unused.h"
 
 #define MIB ((size_t)1024 * 1024)
@@ -238,12 +239,10 @@ static void time_warn(struct bulk *b, const json_t *task, const char *name)
     double seconds = json_number_value(v);
     if (json_is_string(v) && time_text_is_seconds(json_string_value(v)))
         number_parse(json_string_value(v), &seconds);
-    if (b->has_warned_of_time || seconds <= 1 || seconds >= 1e9)
+    if (b->has_warned_of_time || !time_is_far(seconds, clock_wall_ms()))
         return;
-    message(
-        "%s:%zu: warning: %s: %.10g means seconds since 1970, which is long "
-        "ago; write a date, or a distance such as +300s",
-        b->name, b->in.number, name, seconds);
+    message("%s:%zu: warning: %s: %.12g " TIME_FAR_ADVICE, b->name,
+            b->in.number, name, seconds);
     b->has_warned_of_time = true;
 }
 

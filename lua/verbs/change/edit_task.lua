@@ -95,8 +95,6 @@ return function(KEYS, ARGV)
         return redis.error_reply('INVALID a time, a rule or the task is out of range')
     elseif changes_nothing(r, task, new) then
         return {num(now_us), 'UNCHANGED'}
-    elseif new.stop_time ~= r.stop_time and numbers.is_long_ago(new.stop_time, now) then
-        return redis.error_reply('INVALID stop_time: ' .. numbers.LONG_AGO)
     end
 
     -- If the edit changes the start or the stop time, forget what was declared for that time. The

@@ -57,7 +57,7 @@ const FIELDS = {
     task_name: {kind: "LABEL", error: "must be 1 to 128 bytes of text without control characters", least: 0, most: 0, usual: null, choices: [], rule: ""},
     group_name: {kind: "GROUP", error: "must be 1 to 128 of A-Za-z0-9_.-", least: 0, most: 0, usual: null, choices: [], rule: ""},
     start_time: {kind: "TIME", error: "must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch", least: 0, most: 0, usual: null, choices: [], rule: ""},
-    stop_time: {kind: "TIME", error: "must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    stop_time: {kind: "TIME", error: "must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch", least: 631152000, most: 0, usual: null, choices: [], rule: ""},
     timeout: {kind: "TIMEOUT", error: "must be a number of seconds > 0, at most ten years", least: 0, most: 315576000, usual: null, choices: [], rule: ""},
     repeats: {kind: "COUNT", error: "must be a whole number >= 0 (0: without end)", least: 0, most: 1000000000000000, usual: 1, choices: [], rule: "repeats"},
     period: {kind: "SECONDS", error: "must be a number of seconds >= 0", least: 0, most: 10000000000, usual: 60, choices: [], rule: "period"},
@@ -106,14 +106,15 @@ const SHOWN = ["timeout", "repeats", "period", "prevent_drift", "retry_failed", 
 const COUNTS = [["times_run", "run"], ["times_failed", "failed"]];
 // Pairs of schema/synonyms.toml: " other=own ", without underscores.
 const SYNONYMS =
-    " kwargs=vars taskid=id jobid=id name=taskname shadow=taskname " +
-    "queue=groupname routingkey=groupname queue=group queues=group q=group " +
-    "routingkey=group pause=group purge=group countdown=starttime " +
-    "eta=starttime delay=starttime startdate=starttime expires=stoptime " +
-    "enddate=stoptime timelimit=timeout softtimelimit=timeout every=period " +
-    "repeatevery=period runevery=period crontab=cronline pattern=cronline " +
-    "repeat=cronline schedule=cronline tz=timezone retries=retryfailed " +
-    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryon " +
+    " data=args payload=args kwargs=vars taskid=id jobid=id name=taskname " +
+    "shadow=taskname queue=groupname routingkey=groupname queue=group " +
+    "queues=group q=group routingkey=group pause=group purge=group " +
+    "countdown=starttime eta=starttime delay=starttime startdate=starttime " +
+    "expires=stoptime enddate=stoptime ttl=stoptime timelimit=timeout " +
+    "softtimelimit=timeout every=period repeatevery=period runevery=period " +
+    "crontab=cronline pattern=cronline repeat=cronline schedule=cronline " +
+    "tz=timezone retries=retryfailed maxretries=retryfailed " +
+    "attempts=retryfailed autoretryfor=retryon " +
     "defaultretrydelay=retrydelay backoff=retrybackoff " +
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl " +
     "removeoncomplete=resultttl removeonfail=resultttl " +
@@ -124,7 +125,7 @@ const SYNONYMS =
     "maxtasksperchild=maxtasks maxmemoryperchild=maxrss result=taskstatus " +
     "promote=runnow beat=schedules inspect=workers flower=broker " +
     "add=queuetask enqueue=queuetask call=queuetask revoke=stoptask " +
-    "remove=deletetask ";
+    "remove=deletetask retry=requeue cancel=stop revoke=stop ";
 
 module.exports = {ANNOUNCED, ARGS_BYTES_MAX, CALL_DEADLINE_MS, CHUNK_BYTES_MAX, CHUNK_NAMES_MAX,
                   CHUNK_PARENTS_MAX, CHUNK_TASKS_MAX, CHUNK_TIED_MAX, CONTEXT_BYTES_MAX, COUNTS,

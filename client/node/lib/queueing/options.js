@@ -14,6 +14,9 @@ const {CronError, cronParse, firstS, zoneIsKnown} = require('./cron.js');
 const TIME_RANGE = 'must be a time in the years 1970 to 9999';
 const TIME_DIGITS = 'as a number it means seconds since the epoch; ' +
     'write a date as 2026-12-25T00:00:00Z';
+const TIME_EARLY = 'is before 1990, because a number means seconds since 1970: ' +
+    'write "+300s" or "+5m"';
+const FAR_MS = 315576000000; // ten years
 // The ms of seconds such as 20261225 and 202612251030.
 const SPELLS_DATE = /^(19|20)\d\d(0[1-9]|1[0-2])(0[1-9]|[12]\d|3[01])(\d{4})?000$/;
 const ID = '[A-Za-z0-9_.:-]{1,128}';
@@ -75,14 +78,17 @@ function flag(v) {
 }
 
 // ms since the epoch, or +ms or -ms from Redis's now.
-function time(v) {
+function time(v, least = 0) {
     const ms = timeParse(v instanceof Date ? v.getTime() / 1000 : v);
     const isNumber = typeof v === 'string' ? /^[\d.]+$/.test(v) : !(v instanceof Date);
-    if (isNumber && Number(ms) !== 0 && (Number(ms) < 1e12 || Number(ms) >= 1e13)) {
+    if (isNumber && Number(ms) > 0) {
         if (SPELLS_DATE.test(ms))
             throw new Wrong(TIME_DIGITS);
-        warnOnce('a time as a number means seconds since 1970, and this one is not between ' +
-                 '2001 and 2286. For a delay, pass "+300s"');
+        if (Number(ms) > 1000 && Number(ms) < least * 1000) // Programs pass 0 or 1 for "at once".
+            throw new Wrong(TIME_EARLY);
+        if (Math.abs(Number(ms) - Date.now()) > FAR_MS)
+            warnOnce('a time as a number means seconds since 1970, and this one is more than ' +
+                     'ten years from now. For a delay, pass "+300s"');
     }
     return ms;
 }

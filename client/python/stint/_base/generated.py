@@ -62,7 +62,7 @@ FIELDS = {
     'task_name': Field('LABEL', 'must be 1 to 128 bytes of text without control characters'),
     'group_name': Field('GROUP', 'must be 1 to 128 of A-Za-z0-9_.-'),
     'start_time': Field('TIME', 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch'),
-    'stop_time': Field('TIME', 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch'),
+    'stop_time': Field('TIME', 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch', least=631152000),
     'timeout': Field('TIMEOUT', 'must be a number of seconds > 0, at most ten years', most=315576000),
     'repeats': Field('COUNT', 'must be a whole number >= 0 (0: without end)', most=1000000000000000, default=1, rule='repeats'),
     'period': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=60, rule='period'),
@@ -111,14 +111,15 @@ SHOWN = ('timeout', 'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry
 COUNTS = {'times_run': 'run', 'times_failed': 'failed'}
 # Pairs of schema/synonyms.toml: " other=own ", without underscores.
 SYNONYMS = (
-    " kwargs=vars taskid=id jobid=id name=taskname shadow=taskname "
-    "queue=groupname routingkey=groupname queue=group queues=group q=group "
-    "routingkey=group pause=group purge=group countdown=starttime "
-    "eta=starttime delay=starttime startdate=starttime expires=stoptime "
-    "enddate=stoptime timelimit=timeout softtimelimit=timeout every=period "
-    "repeatevery=period runevery=period crontab=cronline pattern=cronline "
-    "repeat=cronline schedule=cronline tz=timezone retries=retryfailed "
-    "maxretries=retryfailed attempts=retryfailed autoretryfor=retryon "
+    " data=args payload=args kwargs=vars taskid=id jobid=id name=taskname "
+    "shadow=taskname queue=groupname routingkey=groupname queue=group "
+    "queues=group q=group routingkey=group pause=group purge=group "
+    "countdown=starttime eta=starttime delay=starttime startdate=starttime "
+    "expires=stoptime enddate=stoptime ttl=stoptime timelimit=timeout "
+    "softtimelimit=timeout every=period repeatevery=period runevery=period "
+    "crontab=cronline pattern=cronline repeat=cronline schedule=cronline "
+    "tz=timezone retries=retryfailed maxretries=retryfailed "
+    "attempts=retryfailed autoretryfor=retryon "
     "defaultretrydelay=retrydelay backoff=retrybackoff "
     "retrybackoffmax=retrymaxdelay resultexpires=resultttl "
     "removeoncomplete=resultttl removeonfail=resultttl "
@@ -129,4 +130,4 @@ SYNONYMS = (
     "maxtasksperchild=maxtasks maxmemoryperchild=maxrss result=taskstatus "
     "promote=runnow beat=schedules inspect=workers flower=broker "
     "add=queuetask enqueue=queuetask call=queuetask revoke=stoptask "
-    "remove=deletetask ")
+    "remove=deletetask retry=requeue cancel=stop revoke=stop ")

@@ -7,6 +7,7 @@ import contextlib
 import functools
 import logging
 import re
+import time
 from collections.abc import Callable, Mapping
 from datetime import datetime, timedelta
 from typing import Any
@@ -46,6 +47,9 @@ _ID = r"[A-Za-z0-9_.:-]{1,128}"
 _TIME_RANGE = "must be a time in the years 1970 to 9999"
 _TIME_DIGITS = ("as a number it means seconds since the epoch; write a date "
                 "as 2026-12-25T00:00:00Z")
+_TIME_EARLY = ("is before 1990, because a number means seconds since 1970: "
+               'write "+300s" or "+5m"')
+_FAR_S = 315576000  # ten years
 # The ms of seconds such as 20261225 and 202612251030.
 _SPELLS_DATE = re.compile(
     r"(19|20)\d\d(0[1-9]|1[0-2])(0[1-9]|[12]\d|3[01])(\d{4})?000")
@@ -158,7 +162,7 @@ def _flag(v: Any, *_: float) -> bool:
     return v
 
 
-def _time(v: Any, *_: float) -> str:
+def _time(v: Any, least: float = 0, *_: float) -> str:
     """Returns ms since the epoch, or +ms or -ms from Redis's now."""
     relative = False
     if isinstance(v, datetime):
@@ -183,18 +187,21 @@ def _time(v: Any, *_: float) -> str:
         raise Wrong(_TIME_RANGE)
     is_number = (not v.strip("0123456789.") if isinstance(v, str)
                  else isinstance(v, (int, float)))
-    if is_number and ms and not 10**12 <= ms < 10**13:
+    if is_number and ms:
         if _SPELLS_DATE.fullmatch(str(ms)):
             raise Wrong(_TIME_DIGITS)
-        _warn_of_seconds()
+        if 1000 < ms < least * 1000:  # programs pass 0 or 1 for "at once"
+            raise Wrong(_TIME_EARLY)
+        if abs(ms / 1000 - time.time()) > _FAR_S:
+            _warn_of_seconds()
     return ("%+d" if relative else "%d") % ms
 
 
 @functools.cache  # once in a process
 def _warn_of_seconds() -> None:
     logging.getLogger("stint").warning(
-        "a time as a number means seconds since 1970, and this one is not "
-        'between 2001 and 2286. For a delay, pass "+300s" or a timedelta.')
+        "a time as a number means seconds since 1970, and this one is more than"
+        ' ten years from now. For a delay, pass "+300s" or a timedelta.')
 
 
 def _cronline(v: Any, *_: float) -> str:
