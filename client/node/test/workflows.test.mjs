@@ -229,6 +229,21 @@ scenario('a try that passes an undo by warns', async () => {
     assert.match(await outputOf(job), /step ship begins, although .* not come to step refund/);
 });
 
+scenario('a try does not warn of a step that another branch comes to', async () => {
+    const job = await queue(async (run) => {
+        const other = (async () => {
+            for (const name of ['b1', 'b2', 'b3'])
+                await run.step(name, () => note(name));
+        })();
+        await run.step('a1', () => note('a1'));
+        if (run.attempt === 1)
+            await other.then(() => fail());
+        await Promise.all([run.step('a2', () => note('a2')), other]);
+    }, {retry_failed: 1});
+    await job.result();
+    assert.doesNotMatch(await outputOf(job), /has not come to/);
+});
+
 scenario('a reset of many leaves the children to their workflows', async () => {
     broken.add('c');
     const job = await queue((run) => run.call('c', double, 'c'));

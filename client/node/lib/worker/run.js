@@ -80,7 +80,7 @@ class Run {
             this.#clockOffsetMs = frame.deadline - frame.timeout * 1000 - performance.now();
         this.#mustLeave = frame.leave === true;
         if (task.workflow?.steps > 0)
-            this.#replay = new Replay((text) => this.log(text));
+            this.#replay = new Replay();
         this.#clientGet = clientGet;
         this.state = task.step?.state ?? null;
         this.signalData = task.step?.signal ?? null;

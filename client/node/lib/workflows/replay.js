@@ -23,14 +23,8 @@ class Replay {
     goesOn = true;
     /** @type {Map<string, () => void>} what sends a frame, by its type */
     #held = new Map();
-    /** @type {Step | undefined} */
-    #last;
-    #log;
-
-    /** @param {(text: string) => void} log writes to the run's output */
-    constructor(log) {
-        this.#log = log;
-    }
+    /** @type {Step | undefined} the step that earlier runs have dealt with last */
+    last;
 
     /** Takes what would send a frame "progress" or "save", unless the replay is over.
      * @param {string} type @param {() => void} send */
@@ -46,15 +40,10 @@ class Replay {
         if (!this.goesOn)
             return;
         const stored = steps.get(name);
-        this.#last ??= lastOf(steps);
+        this.last ??= lastOf(steps);
         if (stored !== undefined)
             this.#held.clear();
-        else if (this.#last?.kind === 'step' && this.#last.status === 'COMPLETED')
-            this.#log(`stint: step ${name} begins, although this run has not come to step ${
-                this.#last.name}, which ran last. If that step has undone work after an error ` +
-                'outside the steps, the workflow now relies on that work. Undo work only after ' +
-                'StepFailed.\n');
-        if (stored === this.#last || !['COMPLETED', 'FAILED'].includes(stored?.status))
+        if (stored === this.last || !['COMPLETED', 'FAILED'].includes(stored?.status))
             this.end();
     }
 

@@ -324,9 +324,30 @@ class Workflow {
         if (stored !== undefined && stored.kind !== kind)
             throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
                 METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
+        if (stored === undefined && this.replay?.goesOn && this.run.task.times_failed > 0)
+            this.#turns.next().then(() => this.#passNote(name));
         if (stored === undefined || stored.status === 'RETRYING')
             this.replay?.stepNote(name, this.journal.steps);
         return kind === 'call' ? inside.run({flow: this, name}, work, name) : work(name);
+    }
+
+    /** Returns true if this run has come to the step.
+     * @param {string} name with its count */
+    #hasComeTo(name) {
+        const [given, count = 1] = name.split('#');
+        return (this.#counts.get(given) ?? 0) >= Number(count);
+    }
+
+    /** Warns if a try goes on without the step that ran last. Call it when the stored steps have
+     * had their turns, because that step may be in another branch.
+     * @param {string} name of the first new step */
+    #passNote(name) {
+        const last = this.replay?.last;
+        if (last?.kind === 'step' && last.status === 'COMPLETED' && !this.#hasComeTo(last.name))
+            this.run.log(`stint: step ${name} begins, although this run has not come to step ${
+                last.name}, which ran last. If that step has undone work after an error ` +
+                'outside the steps, the workflow now relies on that work. Undo work only after ' +
+                'StepFailed.\n');
     }
 
     /** Is told that the handler gets the outcome of a step. After the handler has ended, a
@@ -395,10 +416,7 @@ class Workflow {
         if (this.journal.steps.size < STRAYS_MIN || this.#stop !== undefined)
             return;
         const stored = [...this.journal.steps.values()].filter(({kind}) => kind in METHODS);
-        const strays = stored.filter(({name}) => {
-            const [given, count = 1] = name.split('#');
-            return (this.#counts.get(given) ?? 0) < Number(count);
-        });
+        const strays = stored.filter(({name}) => !this.#hasComeTo(name));
         const nBegun = [...this.#counts.values()].reduce((sum, n) => sum + n, 0);
         if (strays.length >= STRAYS_MIN && nBegun > stored.length - strays.length)
             this.run.log(`stint: this run has begun a new step, and has not come to ${

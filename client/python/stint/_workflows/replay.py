@@ -123,7 +123,8 @@ class Replay:
         last = steps.get(self._last, {})
         if name in steps:
             self._held.clear()
-        elif (last.get("kind"), last.get("status")) == ("step", "COMPLETED"):
+        elif self._run.task.get("times_failed") and (
+                last.get("kind"), last.get("status")) == ("step", "COMPLETED"):
             self._run.log(
                 "stint: step %s begins, although this run has not come to step "
                 "%s, which ran last. If that step has undone work after an "
