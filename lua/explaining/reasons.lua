@@ -10,6 +10,7 @@
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local records = require 'base.records'
+local callers = require 'features.callers'
 local journal = require 'features.journal'
 local signals = require 'features.signals'
 local steps = require 'features.steps'
@@ -296,6 +297,8 @@ local function explain_step(e)
         and journal.at(base, id, r, r.kept_failure)
     if kept then
         say(e, 'failure_stays', {step = kept.name})
+    elseif r.status == 'FAILED' and not failed and last and last.status == 'COMPLETED' then
+        say(e, 'failed_between_steps')
     end
 end
 
@@ -333,6 +336,10 @@ function reasons.choose(t, fleet)
     end
     if r.step_count then
         explain_step(e)
+    end
+    if r.caller and not r.detached and (r.status == 'FAILED' or r.status == 'TIMEOUT') then
+        local group, id = string.match(callers.option(r), '^([^~/]*)[^/]*/([^@]*)')
+        say(e, 'child_failed', {workflow = string.format('%s/%s', group or '', id or '')})
     end
     if r.named_kept then
         explain_named_signals(e)

@@ -85,6 +85,16 @@ TEST(test_a_failure_that_was_undone_stays)
     STEP_IS("0 step FAILED 1 +0 +0 0 y e", "complete_step", "y", "0", "v");
 }
 
+TEST(test_why_tells_what_a_requeue_relies_on)
+{
+    flow_start("");
+    DONE("undo");
+    ENDS("FAILED");
+    assert_non_null(
+        strstr(ASK_ALL("why", "a", "reasons", "1", "1", "9", "0", "0", ""),
+               "failed_between_steps"));
+}
+
 TEST(test_steps_that_ran_beside_a_failure_do_not_keep_it)
 {
     flow_start("");

@@ -211,6 +211,8 @@ class Workflows(WithServer):
             reset()
             self.assertEqual(self.result(job), 1)
             child, = self.client.list(status="FAILED")
+            self.assertIn("It is a child of the workflow main/" + job.id,
+                          self.server.stint("why", child["id"]))
             self.client.delete_task(child["id"])
 
     def test_a_requeue_does_not_overtake_the_stop_of_a_far_child(self):

@@ -18,6 +18,8 @@ const SENTENCES = {
     "step_has_failed": "Step {step} has failed {attempts:time|times}.",
     "failure_stays": "A requeue keeps the failure of step {step}, because later steps may have undone the work. To do the work again, requeue with --reset, or with --from-step and the first step that was undone.",
     "last_step": "Its last step was {step}.",
+    "failed_between_steps": "No step has failed, so a requeue relies on all steps. If a handler has undone their work, requeue with --reset.",
+    "child_failed": "It is a child of the workflow {workflow}. Requeue that instead, because it may have given up this work. A child that is requeued alone runs in any case.",
     "keeps_named_signal": "It keeps the signal {signal} for a later wait.",
     "signal_unread": "It has not read the signal {signal}.",
     "step_due": "Its next step is due in {left:span}.",
