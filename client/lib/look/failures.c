@@ -14,7 +14,6 @@
 #include "text/error_digest.h"
 #include "text/last_line.h"
 #include "text/name_map.h"
-#include "text/time_text.h"
 #include "time/clock.h"
 
 enum {
@@ -203,8 +202,8 @@ static int tally_runs(struct tally *y, stint *s, const char *group,
 }
 
 static int tally_search(struct tally *y, stint *s,
-                        struct stint_search_options o, stint_list_fn fn,
-                        struct stint_err *err)
+                        struct stint_search_options o, const char *how,
+                        stint_list_fn fn, struct stint_err *err)
 {
     char cursor[sizeof(y->q.cursor)] = "";
     size_t left = o.scan != 0 ? o.scan : SCAN_USUAL;
@@ -220,7 +219,7 @@ static int tally_search(struct tally *y, stint *s,
             return -1;
         if (fn == tally_add)
             y->q.f = y->filter;
-        y->q.how = " FAILING";
+        y->q.how = how;
         /* In this order, the bounds leave out the oldest tasks. */
         y->q.is_listing = 1;
         if (search_page(&y->q, &why) && rc == 0)
@@ -234,22 +233,17 @@ static int tally_search(struct tally *y, stint *s,
     return rc;
 }
 
-/* Searches the tasks that are due later separately from the due ones. So a
- * flood of due tasks does not hide those that wait for the time of their
- * retry. */
+/* Finds the QUEUED tasks by the index of retries, so that no flood of other tasks
+ * hides them. */
 static int tally_retried(struct tally *y, stint *s,
                          struct stint_search_options o, struct stint_err *err)
 {
-    char now[TIME_TEXT_LEN], later[TIME_TEXT_LEN];
-    o.status = "QUEUED,ASSIGNED,RUNNING";
-    o.error_digest = NULL;
-    o.from = time_text_write(y->now_ms + 1, later);
-    o.until = NULL;
-    if (tally_search(y, s, o, tally_add_retried, err))
+    o.error_digest = o.from = o.until = NULL;
+    o.status = "QUEUED";
+    if (tally_search(y, s, o, " FAILING RETRIES", tally_add_retried, err))
         return -1;
-    o.from = NULL;
-    o.until = time_text_write(y->now_ms, now);
-    return tally_search(y, s, o, tally_add_retried, err);
+    o.status = "ASSIGNED,RUNNING";
+    return tally_search(y, s, o, " FAILING", tally_add_retried, err);
 }
 
 static void tally_note_runs_of(struct tally *y, stint *s, const char *group,
@@ -291,7 +285,7 @@ static int tally_all(struct tally *y, stint *s,
         search_filter_failures(&y->filter, err))
         return -1;
     search_filter_settle(&y->filter, y->now_ms);
-    if (tally_search(y, s, *o, tally_add, err) ||
+    if (tally_search(y, s, *o, " FAILING", tally_add, err) ||
         ((o->status == NULL || *o->status == '\0') &&
          tally_retried(y, s, *o, err)) ||
         tally_runs(y, s, o->group, err))
