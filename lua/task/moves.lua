@@ -69,10 +69,15 @@ function moves.forget_output(w, id, r)
     end
 end
 
+local function may_have_progress(w, id)
+    local output = redis.call('HGET', w.base .. keys.RUN, id) or ''
+    return payloads.seal_of(output) or string.find(output, '"progress":', 1, true)
+end
+
 -- The last progress of a workflow stays between its runs, because a replay does not report it again.
 -- With r.run_waits, the progress is only the worker's note on that wait, unless one was kept.
 local function keep_or_forget_output(w, id, r)
-    if r.step_count and (r.keeps_progress or not r.run_waits) then
+    if r.step_count and (r.keeps_progress or not r.run_waits and may_have_progress(w, id)) then
         r.has_live_output, r.keeps_progress, r.run_waits = nil, '1', nil
     else
         moves.forget_output(w, id, r)
