@@ -405,6 +405,7 @@ struct sim_breaker {
 struct sim_limit {
     char set[96];       /* what held at the last look */
     int n_slots;        /* tasks that had a slot then */
+    int n_reserved;     /* those of them whose start a rate will count */
     int64_t settled_ms; /* since then all that start have passed what is set;
                            0: not yet (mono) */
     int64_t starts_ms[64];

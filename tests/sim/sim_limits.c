@@ -136,6 +136,7 @@ static void limit_look(struct sim *s, const struct sim_call_view *c,
 {
     char set[96];
     int n = 0, n_ready = 0;
+    l->n_reserved = 0;
     limit_read(s, c->key, name, set);
     if (strcmp(set, l->set) != 0) {
         strcpy(l->set, set);
@@ -152,6 +153,8 @@ static void limit_look(struct sim *s, const struct sim_call_view *c,
             sim_fail(s, "%s is held, but has no slot: %s", t->id, t->text);
         n += has_slot;
         n_ready += has_slot && strcmp(t->rec.status, "RUNNING") != 0;
+        l->n_reserved += has_slot && strcmp(t->rec.status, "RUNNING") != 0 &&
+                         !t->rec.is_waking;
         if (t->changed == s->n_calls && strcmp(t->rec.status, "RUNNING") == 0 &&
             strcmp(t->before.status, "RUNNING") != 0 && !t->before.is_waking)
             limit_started(s, l, name);
@@ -221,9 +224,26 @@ static void line_passed(struct sim *s, int group, unsigned line, unsigned by)
                  line, l->n_rounds, by);
 }
 
+/* Returns 1 if a rate of the line is used up. A workflow that wakes does not wait
+ * for a rate, and it takes nothing that this line could use. */
+static int lacks_rate(const struct sim *s, int group, unsigned line)
+{
+    for (int i = 0; i < SIM_LIMITS; i++) {
+        const struct sim_limit *l = &s->limits[group][i];
+        int64_t rate = sim_limits_value(l->set, "rate="), n = l->n_reserved;
+        int64_t since_ms = s->now_ms - sim_limits_value(l->set, "per=");
+        for (unsigned k = 0; k < l->n_starts && k < 64; k++)
+            n += l->starts_ms[k] > since_ms;
+        if (line >> i & 1 && rate > 0 && n >= rate)
+            return 1;
+    }
+    return 0;
+}
+
 static void lines_look(struct sim *s, const struct sim_call_view *c)
 {
     uint32_t waiting = 0, passed = 0, doomed = 0; /* a bit a line */
+    uint32_t started = 0; /* those of `passed` whose task has not just woken */
     for (int i = 0; i < s->n_tasks; i++) {
         struct sim_task *t = &s->tasks[i];
         unsigned line = line_of(t, c->group);
@@ -233,8 +253,12 @@ static void lines_look(struct sim *s, const struct sim_call_view *c)
         /* One call may let it pass, and park it. */
         int is_through = t->changed == s->n_calls && t->slot_ms == 0 &&
                          t->rec.parked && !t->before.parked;
-        if ((slot_ms != 0 && slot_ms != t->slot_ms) || is_through)
-            passed |= 1u << (t->was_retry ? line | RETRIES : line & ~RETRIES);
+        if ((slot_ms != 0 && slot_ms != t->slot_ms) || is_through) {
+            unsigned by = t->was_retry ? line | RETRIES : line & ~RETRIES;
+            passed |= 1u << by;
+            if (!t->rec.is_waking && !t->before.is_waking)
+                started |= 1u << by;
+        }
         waiting |= (uint32_t)is_at_gate(s, t) << line;
         doomed |= (uint32_t)(t->rec.doomed_ms > sim_redis_ms(s)) << line;
         t->slot_ms = slot_ms;
@@ -246,8 +270,9 @@ static void lines_look(struct sim *s, const struct sim_call_view *c)
             s->lines[c->group][line] = (struct sim_line){0};
             continue;
         }
+        uint32_t rivals = lacks_rate(s, c->group, line) ? started : passed;
         for (unsigned by = 1; by < SIM_LINES; by++)
-            if (passed >> by & 1)
+            if (rivals >> by & 1)
                 line_passed(s, c->group, line, by);
     }
 }
