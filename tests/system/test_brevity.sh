@@ -11,7 +11,9 @@ archives_install "pytest celery==5.7.0 rq==3.1.0 fakeredis" \
 cp -r "$root/bench/brevity" "$tmp/brevity"
 port=$(free_port)
 url=redis://127.0.0.1:$port
-export STINT_URL=$url REDIS_URL=$url RQ_REDIS_URL=$url CELERY_BROKER_URL=$url \
+# RQ blocks for a result for longer than the newest redis-py waits for a reply.
+export RQ_REDIS_URL="$url?socket_timeout=300"
+export STINT_URL=$url REDIS_URL=$url CELERY_BROKER_URL=$url \
     CELERY_RESULT_BACKEND=$url
 
 enter() {
