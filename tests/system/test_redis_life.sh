@@ -20,9 +20,9 @@ R CONFIG SET maxmemory-policy noeviction >/dev/null
 is_loaded() {
     [[ $(R FUNCTION LIST) == *stint_heartbeat* ]]
 }
-# A lease lasts three heartbeats. Has no worker missed one by more than a second?
+# A lease lasts 1.9 heartbeats. Has no worker missed one by more than a second?
 leases_are_fresh() {
-    local soon=$(($(date +%s%3N) + (2 * heartbeat - 1) * 1000))
+    local soon=$(($(date +%s%3N) + heartbeat * 900 - 1000))
     [ "$(R ZCOUNT '{stint:main}:workers' 0 "$soon")" = 0 ]
 }
 queue 400 f note
