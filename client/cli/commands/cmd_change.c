@@ -45,7 +45,8 @@ static void result_print(bool json, const char *id, const char *word,
         if (kept)
             message("%s keeps the failure of step %s, because later steps may "
                     "have undone the work. To do the work again, use --reset, "
-                    "or --from-step with the first step that was undone",
+                    "or --from-step with the first step that was undone. If "
+                    "none was undone, name the failed step",
                     id, kept);
         if (forgotten)
             message("warning: %s does not repeat its earlier steps, although "

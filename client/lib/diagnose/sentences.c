@@ -18,7 +18,7 @@ const struct sentence sentences[] = {
     {"waits_for_more_children", "At step {step}, it waits for its children: {parents:parents} … and more."},
     {"goes_on_at_step", "It will go on at step {step}."},
     {"step_has_failed", "Step {step} has failed {attempts:time|times}."},
-    {"failure_stays", "A requeue keeps the failure of step {step}, because later steps may have undone the work. To do the work again, requeue with --reset, or with --from-step and the first step that was undone."},
+    {"failure_stays", "A requeue keeps the failure of step {step}, because later steps may have undone the work. To do the work again, requeue with --reset, or with --from-step and the first step that was undone. If none was undone, name the failed step."},
     {"last_step", "Its last step was {step}."},
     {"failed_between_steps", "No step has failed, so a requeue relies on all steps. If a handler has undone their work, requeue with --reset."},
     {"child_failed", "It is a child of the workflow {workflow}. Requeue that instead, because it may have given up this work. A child that is requeued alone runs in any case."},
