@@ -1313,8 +1313,8 @@ export interface Testing {
     /** Runs the tasks that are due, and those that they queue. Returns the number of
      * runs. */
     run(): Promise<number>;
-    /** Moves the clock by a number of seconds or to a time, and runs each task when it is
-     * due. Returns the number of runs. */
+    /** Moves the clock by a number of seconds, by a span such as `'4d'`, or to a time, and runs
+     * each task when it is due. Returns the number of runs. */
     advance(to: number | Date | string): Promise<number>;
     /** Moves the clock and runs nothing. A task may call it to time out. In a step, it then
      * throws. */

@@ -95,6 +95,31 @@ scenario('the next step begins with its first attempt', async () => {
         .then(() => run.step('b', () => run.attempt)), {retry_failed: 1}), 1);
 });
 
+scenario('a Date from a step warns once, and a sleep takes its text', async () => {
+    const warnings = [], keep = (warning) => warnings.push(warning.message);
+    process.on('warning', keep);
+    const job = await queue(async (run) => {
+        await run.step('text', () => t.now.toISOString());
+        note(await sleep(1).then(() => warnings.length));
+        for (const day of [3, 5])
+            await run.sleep('s', (await run.step('row', () => (
+                {ends: [new Date(Date.UTC(2000, 0, day))]}))).ends[0]);
+    });
+    await t.advance('3d');
+    assert.equal((await job.status()).status, 'QUEUED');
+    await t.advance('1d');
+    assert.equal((await job.status()).status, 'COMPLETED');
+    process.off('warning', keep);
+    assert.deepEqual([done[0], warnings.length], [0, 1]);
+    assert.match(warnings[0], /a step of flow has returned a Date/);
+});
+
+scenario('a failure that is not caught tells how to catch it', async () => {
+    const job = await queue((run) => run.step('pay', () => { throw new Declined(); }));
+    await failureOf(job);
+    assert.match(await outputOf(job), /To handle \S+, catch StepFailed/);
+});
+
 scenario('giving up names the clock', async () => {
     await assert.rejects(resultOf((run) => run.sleep('s', new Date('2026-01-01'))),
                          /at 2000-01-01.*testing\({now}\)/);

@@ -10,10 +10,13 @@ import traceback
 import unittest
 import urllib.error
 import warnings
+from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from functools import partial
+from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
+from uuid import uuid4
 
 import stint
 from stint import StepFailed, current_run, task
@@ -56,6 +59,53 @@ def picky(kind):
 @task
 def declines(as_step):
     return current_run().step("pay", decline) if as_step else decline()
+
+
+class Values(Case):
+    def test_usual_types_come_back_as_they_were(self):
+        row = {"id": uuid4(), "at": datetime.now(timezone.utc), "key": b"\0",
+               "token": [date.today(), timedelta(days=2), Path("a/b")],
+               "price": {"net": Decimal("1.10")}}
+
+        def keeps(run):
+            note(run.step("row", lambda: row))
+            note(run.step("now", datetime.now))
+            run.sleep("s", 1)
+
+        self.queue(keeps).get()
+        self.assertEqual((done[0], done[2], done[1]), (row, row, done[3]))
+        self.assertIs(type(done[3]), datetime)
+
+    def test_those_types_need_no_pydantic_under_an_annotation(self):
+        def price() -> Decimal:
+            return Decimal("1.10")
+
+        with mock.patch.dict("sys.modules", pydantic=None):
+            job = self.queue(lambda run: repr(run.step("a", price)))
+            self.assertEqual(job.get(), "Decimal('1.10')")
+
+    def test_a_value_that_cannot_be_kept_gets_advice_that_fits(self):
+        circle = [date.today()]
+        circle += [circle, circle]
+        for fn, text in [
+                (lambda run: run.step("a", mock.MagicMock()), "return_value"),
+                (lambda run: run.step("a", object), "plain data or None"),
+                (lambda run: run.step("a", lambda: circle), "nested deeper"),
+                (lambda run: run.call("a", mock.MagicMock()), "patch what")]:
+            with self.subTest(text):
+                self.assertIn(text, self.failure(self.queue(fn)).error)
+
+    def test_a_sleep_takes_a_time_as_text_and_the_clock_a_span(self):
+        job = self.queue(lambda run: run.sleep("s", "2000-01-05T00:00:00.000Z"))
+        self.t.advance("3d")
+        self.assertEqual(job.status()["status"], "QUEUED")
+        self.t.advance("1d")
+        self.assertEqual(job.status()["status"], "COMPLETED")
+
+    def test_a_failure_that_is_not_caught_tells_how_to_catch_it(self):
+        job = self.queue(lambda run: run.step("pay", decline))
+        self.assertRegex(self.failure(job).task["output"],
+                         r"To handle \S*Declined, catch StepFailed")
 
 
 class Timeouts(Case):

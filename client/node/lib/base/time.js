@@ -82,4 +82,4 @@ function span(ms) {
         : h < 48 ? `${h} h ${m % 60} min` : `${d} d ${h % 24} h`;
 }
 
-module.exports = {dateRead, daysInMonth, span, timeIsOut, timeRead, timeWrite};
+module.exports = {TIME_MS_MAX, dateRead, daysInMonth, span, timeIsOut, timeRead, timeWrite};

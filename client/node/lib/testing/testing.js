@@ -219,7 +219,8 @@ class Worker {
 /** @param {number | Date | string} to @param {number} nowMs */
 function msOf(to, nowMs) {
     const time = typeof to === 'number' ? {ms: to * 1000, relative: true}
-        : timeRead(typeof to === 'string' ? to : String(to?.toJSON?.()));
+        : timeRead(typeof to === 'string' ? to.replace(/^[\d.]+[a-z]+$/, '+$&')
+                                          : String(to?.toJSON?.()));
     const ms = Math.round(time?.ms + (time?.relative ? nowMs : 0));
     if (!(ms >= nowMs && Number.isSafeInteger(ms)))
         throw new RangeError(

@@ -4,7 +4,7 @@
 'use strict';
 const {MAP_CHILDREN_MAX, TEN_YEARS_S} = require('../base/generated.js');
 const {namesCheck} = require('../base/option_names.js');
-const {timeRead} = require('../base/time.js');
+const {TIME_MS_MAX, dateRead, timeRead} = require('../base/time.js');
 const {warnOfMilliseconds} = require('../base/warn.js');
 const {defaultClient} = require('../client/default_client.js');
 const {schemaCheck} = require('../functions/typed_values.js');
@@ -13,13 +13,14 @@ const {calleeRead, Children} = require('./children.js');
 const {NO_RULES, RULE_OPTIONS, rulesRead} = require('./step_retries.js');
 
 /** Returns +MS. A span that is over already counts as none.
- * @param {unknown} span seconds, or a text such as 90s or +2h @param {string} what */
-function spanWrite(span, what) {
+ * @param {unknown} span seconds, or a text such as 90s or +2h @param {string} what
+ * @param {string} others what else the caller takes */
+function spanWrite(span, what, others = '') {
     const seconds = typeof span === 'string'
         ? timeRead(`+${span.replace(/^\+/, '')}`)?.ms / 1000 : span;
     if (typeof seconds !== 'number' || !(seconds <= TEN_YEARS_S))
         throw new RangeError(`${what} must be seconds or a text such as 90s, 5m, 2h or 7d, at ` +
-                             `most ten years, not ${String(span)}`);
+                             `most ten years${others}, not ${String(span)}`);
     warnOfMilliseconds(what, span);
     return `+${Math.round(Math.max(0, seconds) * 1000)}`;
 }
@@ -32,11 +33,15 @@ function deadlineWrite(options) {
         : spanWrite(options.timeout, 'the timeout');
 }
 
-/** @param {Date} at */
-function momentWrite(at) {
-    if (!(at.getTime() >= 0 && at.getUTCFullYear() <= 9999))
+/** Returns the detail of a sleep. A Date that was the value of a step comes as its text.
+ * @param {any} until */
+function sleepWrite(until) {
+    const ms = typeof until === 'string' ? dateRead(until, true) : until?.getTime?.();
+    if (ms === null || ms === undefined)
+        return spanWrite(until, 'a sleep', ', or a Date');
+    if (!(ms >= 0 && ms <= TIME_MS_MAX))
         throw new RangeError('the end of a sleep must be a time in the years 1970 to 9999');
-    return String(at.getTime());
+    return String(ms);
 }
 
 /** A wrong argument rejects the step's promise, and is not worth another try.
@@ -82,8 +87,7 @@ class Steps {
 
     /** @param {string} name @param {number | string | Date} until */
     sleep(name, until) {
-        return checked(() => this.#wait('sleep', name, typeof until === 'object' && until?.getTime
-            ? momentWrite(until) : spanWrite(until, 'a sleep')));
+        return checked(() => this.#wait('sleep', name, sleepWrite(until)));
     }
 
     /** @param {string} name @param {{timeout?: number | string}} options */

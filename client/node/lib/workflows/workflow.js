@@ -4,11 +4,13 @@
 // run when a step has to wait. A run gets its Workflow at its first step.
 'use strict';
 const {createHash} = require('node:crypto');
+const {types} = require('node:util');
 
 const {StepFailed, StintError} = require('../base/errors.js');
 const {ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX} = require('../base/generated.js');
 const {HALVES, isCircular, jsonRead, jsonWrite} = require('../base/json.js');
 const {causeBuilt, causeStored} = require('../base/stored_error.js');
+const {warnOnce} = require('../base/warn.js');
 const {registry} = require('../functions/registry.js');
 const {argsWrite, valueRead, valueWrite} = require('../functions/typed_values.js');
 const {failureFrame, isFinal, markFinal, markUnrun, resultText} = require('../runs/outcome.js');
@@ -69,6 +71,13 @@ function storedText(json, warn) {
         }
         warn(loss);
     }) ?? 'null';
+}
+
+/** Returns true if a value holds a Date, which JSON turns into text.
+ * @param {any} value that has JSON @returns {boolean} */
+function holdsDate(value) {
+    return value !== null && typeof value === 'object' && (types.isDate(value) ||
+        (typeof value.toJSON !== 'function' && Object.values(value).some(holdsDate)));
 }
 
 /** Returns the frame with which a run starts over. Its named arguments stay.
@@ -433,6 +442,9 @@ class Workflow {
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});
         const outcome = this.#stop ?? this.#withFailures(this.#outcome);
+        if (outcome?.error instanceof StepFailed && outcome.error.errorClass)
+            this.run.log('stint: a workflow gets the error of a step only as StepFailed. To ' +
+                `handle ${outcome.error.errorClass}, catch StepFailed and test its cause.\n`);
         if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome &&
             !this.#overlaps.isOutrun(this.#pause.wait))
             this.run.log(`stint: ${this.run.function} has returned while step ${
@@ -464,6 +476,10 @@ class Workflow {
                     value = await encoded(schema, value);
                 text = storedText(value, (loss) => run.log(
                     `stint: warning: the value of step ${name} could not be kept: it ${loss}\n`));
+                if (schema === undefined && text.includes('Z"') && holdsDate(value))
+                    warnOnce(`a step of ${run.function} has returned a Date, and the workflow ` +
+                             'gets it as text, as a replay does. Read it with new Date(text), or ' +
+                             "pass a schema as the step's option result");
             } catch (err) {
                 cause = {cause: err};
             }

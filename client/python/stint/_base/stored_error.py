@@ -22,7 +22,7 @@ VALUES_BYTES_MAX = 16384  # the arguments and fields of all causes together
 MESSAGE_CHARS_MAX = 4096
 _CAUSES_MAX = 4  # behind the exception itself
 _DEPTH_MAX = 8
-_TAG = "$stint"  # the only key of an object that stands for another type
+TAG = "$stint"  # the only key of an object that stands for another type
 # Exceptions of Python itself keep these outside their __dict__.
 _SLOTS = ((OSError, ("errno", "strerror", "filename")),)
 # The names of fields that may hold credentials.
@@ -46,6 +46,14 @@ def _types() -> dict[type, tuple[Callable[[Any], Any], Callable[[Any], Any]]]:
         timedelta: (timedelta.total_seconds, lambda s: timedelta(seconds=s))}
 
 
+def tag_of(value: Any) -> dict[str, Any] | None:
+    """Returns the JSON that stands for a value of one of those types."""
+    for kind, (write, _) in _types().items():
+        if isinstance(value, kind):
+            return {TAG: [kind.__name__, write(value)]}
+    return None
+
+
 def _text(e: BaseException) -> str | None:
     try:
         text = str(e)[:MESSAGE_CHARS_MAX].replace("\0", "\ufffd")
@@ -63,14 +71,13 @@ def _plain(value: Any, depth: int = _DEPTH_MAX) -> Any:
     if depth == 0:
         raise _json.Unfit
     if isinstance(value, Enum):
-        return {_TAG: ["enum", _path(type(value)),
+        return {TAG: ["enum", _path(type(value)),
                        _plain(value.value, depth - 1)]}
-    for kind, (write, _) in _types().items():
-        if isinstance(value, kind):
-            return {_TAG: [kind.__name__, write(value)]}
+    if tag := tag_of(value):
+        return tag
     if isinstance(value, (list, tuple)):
         return [_plain(one, depth - 1) for one in value]
-    if isinstance(value, dict) and _TAG not in value:
+    if isinstance(value, dict) and TAG not in value:
         return {key: _plain(one, depth - 1) for key, one in value.items()
                 if not re.search(_SECRET, str(key))}
     if value is None or isinstance(value, (str, int, float)):
@@ -121,7 +128,7 @@ class _Writer:
                 fields.update(self._fitted({"text": value.text}))
         if not fields:
             raise _json.Unfit
-        return {_TAG: ["object", fields]}
+        return {TAG: ["object", fields]}
 
     def exception(self, e: Exception, n_causes: int) -> dict[str, Any]:
         found: dict[str, Any] = {
@@ -189,19 +196,20 @@ class Fields(SimpleNamespace):
         return json.loads(self.text)
 
 
-def _value(data: Any) -> Any:
+def untagged(data: Any) -> Any:
+    """Returns the data with the value of each tag in its place."""
     if isinstance(data, list):
-        return [_value(one) for one in data]
+        return [untagged(one) for one in data]
     if not isinstance(data, dict):
         return data
-    if _TAG not in data:
-        return {key: _value(one) for key, one in data.items()}
-    tag, value = data[_TAG][0], _value(data[_TAG][-1])
+    if TAG not in data:
+        return {key: untagged(one) for key, one in data.items()}
+    tag, value = data[TAG][0], untagged(data[TAG][-1])
     if tag == "object":
         return Fields(**value)
     if tag == "enum":
         with contextlib.suppress(TypeError, ValueError):  # its class is gone
-            return _class_of(data[_TAG][1], Enum)(value)
+            return _class_of(data[TAG][1], Enum)(value)
     return next((read(value) for kind, (_, read) in _types().items()
                  if kind.__name__ == tag), value)
 
@@ -210,12 +218,12 @@ def _instance(kind: type[Exception], cause: dict[str, Any]) -> Exception:
     """It does not call __init__, whose arguments are unknown."""
     e = kind.__new__(kind)
     object.__setattr__(e, "args", tuple(
-        _value(cause["args"]) or cause["message"] and [cause["message"]]))
+        untagged(cause["args"]) or cause["message"] and [cause["message"]]))
     # Some classes look into their __dict__. Properties hide these entries.
     vars(e).update(dict.fromkeys(cause["dropped"]))
     for name, value in cause["fields"].items():
         with contextlib.suppress(AttributeError, TypeError):
-            object.__setattr__(e, name, _value(value))
+            object.__setattr__(e, name, untagged(value))
     if "cause" in cause:
         object.__setattr__(e, "__cause__", built(cause["cause"]))
     return e

@@ -43,6 +43,7 @@ RUNS_MAX = 20000  # at one instant, as in <stint/testing.h>
 JUMPS_MAX = 1000
 DORMANT_MS = 5 * 365 * 86400000
 TURN_S = 60  # for which a thread waits while another runs tasks
+_SPAN = re.compile("[0-9.]+[a-z]+")  # such as 4d
 
 _within: contextvars.ContextVar[Held | None] = contextvars.ContextVar(
     "stint.testing", default=None)
@@ -145,8 +146,9 @@ class Testing:
         return self.advance(0)
 
     def advance(self, to: float | timedelta | datetime | str) -> int:
-        """Moves the clock by a number of seconds or to a time, and runs each
-        task when it is due. Returns the number of runs."""
+        """Moves the clock by a number of seconds, by a span such as "4d", or
+        to a time, and runs each task when it is due. Returns the number of
+        runs."""
         return self._work(self._ms(to))
 
     def skip(self, to: float | timedelta | datetime | str) -> None:
@@ -168,7 +170,8 @@ class Testing:
             ms = now_ms + to * 1000
         else:
             with contextlib.suppress(Wrong):
-                text = _time(to)
+                is_span = isinstance(to, str) and _SPAN.fullmatch(to)
+                text = _time(f"+{to}" if is_span else to)
                 ms = int(text) + (now_ms if text[0] in "+-" else 0)
         if not now_ms <= ms <= TIME_MS_MAX:
             raise ValueError("the clock takes seconds, or a time with a zone, "

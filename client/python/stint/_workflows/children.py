@@ -36,7 +36,8 @@ from .._queueing.parents import deliver
 from .._queueing.record import unique_key
 from .._runs import outcome
 from .journal import Manner, Step, Trouble
-from .workflow import Waits, Workflow, decoded, step_key
+from .step_values import decoded
+from .workflow import Waits, Workflow, step_key
 
 FULL_S = 1.0
 _FULL = ("OOM", "MISCONF")
@@ -60,10 +61,12 @@ class Callee:
         else:
             call = task.options() if hasattr(task, "options") else None
             self.handler = getattr(call, "_handler", None)
-            if call is None or self.handler is None:
+            if call is None or not isinstance(self.handler, Handler):
                 raise TypeError(
                     "a child is a function under @task, or the name of one. "
-                    "For other functions, such as %.80r, use run.step" % task)
+                    "For other functions, such as %.80r, use run.step. In a "
+                    "test, patch what the child calls, and not the child"
+                    % (task,))
             self.name, options = call.name, call._options
         self.options = {k: v for k, v in options.items() if v is not None}
         self.group: str = self.options.get("group_name", "main")

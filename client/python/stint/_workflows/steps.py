@@ -10,7 +10,7 @@ from functools import partial
 from typing import Any
 
 from .._base.generated import MAP_CHILDREN_MAX, TEN_YEARS_S
-from .._base.time import time_read
+from .._base.time import date_read, time_read
 from .._queueing.options import Wrong, _time
 from .._runs import outcome
 from .._runs.run import Run
@@ -21,7 +21,7 @@ from .workflow import Workflow
 _RUN_STEP = Run.step.__code__
 
 
-def _span(seconds: Any, what: str) -> str:
+def _span(seconds: Any, what: str, others: str = "") -> str:
     """Returns +MS. A span that is over already counts as none."""
     if isinstance(seconds, timedelta):
         seconds = seconds.total_seconds()
@@ -32,11 +32,11 @@ def _span(seconds: Any, what: str) -> str:
             or not seconds <= TEN_YEARS_S):
         raise outcome.final(ValueError(
             "%s must be seconds or a timedelta, or a text such as 90s, 5m, 2h "
-            "or 7d, at most ten years, not %.40r" % (what, seconds)))
+            "or 7d, at most ten years%s, not %.40r" % (what, others, seconds)))
     return "+%d" % round(max(0, seconds) * 1000)
 
 
-def _moment(at: datetime) -> str:
+def _moment(at: datetime | str) -> str:
     try:
         return _time(at)
     except Wrong as why:
@@ -71,8 +71,11 @@ class Steps:
 
     def sleep(self, name: str,
               until: float | str | timedelta | datetime) -> Any:
-        return self._wait("sleep", name, _moment(until) if isinstance(
-            until, datetime) else _span(until, "a sleep"))
+        if isinstance(until, datetime) or (
+                isinstance(until, str) and date_read(until, True) is not None):
+            return self._wait("sleep", name, _moment(until))
+        return self._wait("sleep", name, _span(
+            until, "a sleep", ", or a time with a zone"))
 
     def wait_for(self, name: str,
                  timeout: float | str | timedelta | None = None) -> Any:

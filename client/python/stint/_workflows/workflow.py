@@ -13,7 +13,6 @@ import queue
 import re
 import threading
 import time
-import typing
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextvars import ContextVar
 from functools import cached_property, lru_cache, partial
@@ -22,13 +21,8 @@ from typing import Any
 
 from .._base import json as _json, stored_error
 from .._base.errors import Error, StepFailed
-from .._base.generated import (ARGS_BYTES_MAX, RESULT_BYTES_MAX,
-                               STEP_NAME_BYTES_MAX)
-from .._base.json import Unfit
-from .._client.job import Job
+from .._base.generated import ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX
 from .._functions.registry import handlers
-from .._functions.signature import result_codec
-from .._functions.typed_values import Codec
 from .._runs import hooks, outcome
 from .._runs.run import Again, Run
 from .branches import POLL_S, Branches
@@ -38,12 +32,12 @@ from .pause import Pause, Paused
 from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
 from .step_retries import NONE, Rules, rules_of
+from .step_values import codec_of, decoded, stored_form
 
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
 _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
             "call": "run.call or run.map"}
 _STRAYS_MIN = 3
-_JOBS_DEPTH_MAX = 4  # within a step's value
 
 # Does a step. It gets its manner, and its name with the count.
 Work = Callable[[Manner, str], Awaitable[Any]]
@@ -67,14 +61,6 @@ def step_key(task: Mapping[str, Any], name: str) -> str:
         "" if workflow.get("unscheduled") else task.get("scheduled_time", ""),
         workflow.get("generation", 0), name)
     return hashlib.sha256(text.encode("utf-8")).hexdigest()[:32]
-
-
-def decoded(codec: Codec, name: str, data: Any) -> Any:
-    try:
-        return codec.decode(data)
-    except Unfit as why:
-        raise Trouble(TypeError("the stored value of step %s %s"
-                                % (name, why))) from None
 
 
 @lru_cache(maxsize=1024)
@@ -492,6 +478,10 @@ class Workflow:
         for failure, cause in self._raised:  # for the traceback
             failure.__cause__ = cause
         self.enforce_pause(raised)
+        if isinstance(raised, StepFailed) and raised.error_class:
+            self.run.log("stint: a workflow gets the error of a step only as "
+                         "StepFailed. To handle %s, catch StepFailed and test "
+                         "its cause." % raised.error_class)
         is_again = isinstance(raised, Again) and not isinstance(raised, Paused)
         if raised is None or is_again:
             self.replay.end()
@@ -547,7 +537,8 @@ class Workflow:
     async def step(self, fn: Callable[..., Any], args: Sequence[Any],
                    vars: Mapping[str, Any], manner: Manner, name: str) -> Any:
         journal, cause = self.journal, None
-        (codec, rules), step = _traits_of(fn), journal.steps.get(name)
+        codec, step = codec_of(fn), journal.steps.get(name)
+        rules = rules_of(fn) if hasattr(fn, "options") else NONE
         if step is None or step["status"] == "RETRYING":
             journal.begin(name, "begin", rules.detail, rules.timeout_ms)
             was_last = self.run._is_last
@@ -555,7 +546,7 @@ class Workflow:
                 self._apply(name, rules, step)
             start, is_last_try = time.monotonic(), self.run._is_last
             try:
-                text, value = _stored_form(
+                text, value = stored_form(
                     codec, await self._call(manner, name, fn, args, vars))
             except Exception as e:
                 cause = e
@@ -648,56 +639,3 @@ class Workflow:
         if "result" not in step:
             return None
         return step.get("signal_name", name.partition("#")[0]), step["result"]
-
-
-def _names_job(kind: Any) -> bool:
-    return (typing.get_origin(kind) or kind) is Job or any(
-        map(_names_job, typing.get_args(kind)))
-
-
-def _traits_of(fn: Callable[..., Any]) -> tuple[Codec, Rules]:
-    """A Job comes back as its id, whatever the annotation says."""
-    codec = result_codec(fn)
-    if not codec.is_plain and _names_job(codec._kind):
-        codec = Codec()
-    return codec, rules_of(fn) if hasattr(fn, "options") else NONE
-
-
-def _with_ids(value: Any, room: int = _JOBS_DEPTH_MAX) -> Any:
-    """Returns the value with the id of each Job in its place."""
-    if isinstance(value, Job):
-        return value.id
-    if room and type(value) in (list, tuple):
-        return [_with_ids(one, room - 1) for one in value]
-    if room and type(value) is dict:
-        return {key: _with_ids(one, room - 1) for key, one in value.items()}
-    return value
-
-
-def _plain_text(value: Any) -> str:
-    try:
-        return _json.dumps(value)
-    except Unfit:
-        return _json.dumps(_with_ids(value))
-
-
-def _stored_form(codec: Codec, value: Any) -> tuple[str, Any]:
-    """Returns the JSON of a step's value, and the value as a replay gets it."""
-    if value is None:
-        return "null", None
-    try:
-        if type(value) is int and codec.is_plain:
-            return _json.dumps(value), value
-        text = (_plain_text(value) if codec.is_plain
-                else _json.dumps(codec.encode_result(value)))
-        size = len(text.encode("utf-8"))
-        if size > RESULT_BYTES_MAX:
-            raise Unfit("has %d bytes of JSON, more than %d"
-                        % (size, RESULT_BYTES_MAX))
-        return text, codec.decode(_json.loads(text))
-    except Unfit as why:  # another try would repeat what the step has done
-        hint = (". To keep such a type, annotate what the step's function "
-                "returns" if codec.is_plain and "JSON cannot" in str(why)
-                else "")
-        raise outcome.final(
-            TypeError("the result %s%s" % (why, hint))) from None
