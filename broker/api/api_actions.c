@@ -74,6 +74,7 @@ static void step_answer(struct http_call *c, const struct step *st,
     json_put(o, "cursor", json_of_text(cursor));
     if (st->kinds)
         json_put(o, "kinds", json_incref(st->kinds));
+    api_time_warning_put(o, json_object_get(call_body(c), "filter"));
     call_json(c, 200, o);
 }
 

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include "api_json.h"
 
+#include <stdlib.h>
+
 #include "task/public_json.h"
+#include "text/time_text.h"
+#include "time/clock.h"
 
 enum {
     DEPTH_MAX = 100,      /* reading and writing JSON recurs, and the stack of a
@@ -37,6 +41,23 @@ json_t *api_output(const struct http_call *c, const char *name,
                    const char *text)
 {
     return json_of_text(text && call_hides(c, name) ? JSON_HIDDEN : text);
+}
+
+void api_time_warning_put(json_t *answer, const json_t *given)
+{
+    static const char *const names[] = {"stop_time", "start_time", "until",
+                                        "from"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const json_t *v = json_object_get(given, names[i]);
+        const char *text = json_string_value(v);
+        double seconds = text && time_text_is_seconds(text)
+                             ? strtod(text, NULL)
+                             : json_number_value(v);
+        if (time_is_far(seconds, clock_wall_ms()))
+            json_put(
+                answer, "warning",
+                json_sprintf("%s: %.12g " TIME_FAR_ADVICE, names[i], seconds));
+    }
 }
 
 int api_spare(json_t **missing, bool some, struct stint_err *err)

@@ -17,6 +17,9 @@ json_t *api_step(const struct http_call *c, const struct stint_step *step);
 /* Text of the task's field `name`, unless that is to be hidden. */
 json_t *api_output(const struct http_call *c, const char *name,
                    const char *text);
+/* Adds a warning to the answer if a time among the members of `given` is a
+ * number that is hardly meant as seconds since the epoch. */
+void api_time_warning_put(json_t *answer, const json_t *given);
 /* Call it after an error that may only mean that a part of a Redis Cluster is
  * away. If so, and `some` of the answer is there, it clears err, puts the
  * reason into *missing unless there is one, and returns 0. Otherwise -1. */

@@ -15,8 +15,6 @@
 #include "api.h"
 #include "api_json.h"
 #include "task/public_json.h"
-#include "text/time_text.h"
-#include "time/clock.h"
 
 enum {
     CHUNK_LINES = 500,
@@ -106,24 +104,6 @@ static int task_repeat(stint *s, stint_task *task, const char *json,
 
 /* ---- One task -------------------------------------------------------------- */
 
-/* Adds a warning if a time of the request is a number that is hardly meant as
- * seconds since the epoch. */
-static void time_warning_put(json_t *answer, const struct http_call *c)
-{
-    static const char *const names[] = {"stop_time", "start_time"};
-    for (size_t i = 0; i < 2; i++) {
-        const json_t *v = json_object_get(call_body(c), names[i]);
-        const char *text = json_string_value(v);
-        double seconds = text && time_text_is_seconds(text)
-                             ? strtod(text, NULL)
-                             : json_number_value(v);
-        if (time_is_far(seconds, clock_wall_ms()))
-            json_put(
-                answer, "warning",
-                json_sprintf("%s: %.12g " TIME_FAR_ADVICE, names[i], seconds));
-    }
-}
-
 static void queued_answer(stint *s, struct http_call *c, int status,
                           stint_task *task)
 {
@@ -135,7 +115,7 @@ static void queued_answer(stint *s, struct http_call *c, int status,
     json_t *o = json_new_object();
     json_put(o, "id", json_of_text(stint_task_id(task)));
     json_put(o, "errors", json_new_object());
-    time_warning_put(o, c);
+    api_time_warning_put(o, call_body(c));
     if (duplicate)
         json_put(o, "duplicate", json_of_text(duplicate));
     const char *declared = stint_task_declared(task);
@@ -269,7 +249,7 @@ int api_edit(stint *s, struct http_call *c, struct stint_err *err)
     json_t *o = json_new_object();
     json_put(o, "id", json_of_text(id));
     json_put(o, "changed", json_boolean(rc));
-    time_warning_put(o, c);
+    api_time_warning_put(o, call_body(c));
     call_json(c, 200, o);
     return 0;
 }

@@ -39,8 +39,8 @@ static inline int time_is_far(double seconds, int64_t now_ms)
     return seconds > 0 && (years < -10 || years > 10);
 }
 #define TIME_FAR_ADVICE                                                        \
-    "means seconds since 1970, and is more than ten years from now; write a "  \
-    "date, or a distance such as +300s or +5m"
+    "means seconds since 1970, and is more than ten years before or after "    \
+    "now; write a date, or a distance such as +300s or -5m"
 /* Returns 1 if the seconds of this time spell a date from 1900 to 2099, as
  * 20261225 and 202612251030 do. */
 static inline int time_spells_date(int64_t ms)

@@ -52,7 +52,8 @@ local function check_time(q, i, option, text)
     if not time_of(q, text) then
         refuse(q, i, 'INVALID', option, 'is not a time')
     elseif request.is_in_seconds(text) then
-        refuse(q, i, 'INVALID', option, 'is in 1970: the script counts ms since the epoch')
+        refuse(q, i, 'INVALID', option,
+               'is in 1970: write a date or a distance. The script itself counts ms since the epoch')
     end
 end
 

@@ -606,6 +606,9 @@ def actions(good):
                 return total, calls
     bulk = {"group_name": "bulk"}
     odd = {"group_name": "bulk", "tag": "odd"}
+    a = c.post(url, {"action": "delete", "filter": dict(bulk, until=3600)})
+    same("a number that is meant as a distance", "until: 3600 means",
+         a["warning"][:17])
     for body, field in [
             ({}, "action"), ({"action": "x", "filter": {}}, "action"),
             ({"action": "stop"}, "filter"),

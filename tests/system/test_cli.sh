@@ -30,7 +30,7 @@ exits "a stop time that is meant as a distance" 2 "$STINT" queue-task f --stop-t
 contains "is refused" "is before 1990" "$errout"
 exits "such a time as a date" 0 "$STINT" queue-task f --stop-time 1980-01-01T00:00:00Z --id past
 exits "a month in milliseconds" 0 "$STINT" queue-task f --start-time 25920000000 --id far
-contains "brings a warning" "more than ten years from now" "$errout"
+contains "brings a warning" "more than ten years before or after now" "$errout"
 exits "away with both" 0 "$STINT" delete-task past far
 exits "an id" 0 "$STINT" queue-task f --id user-anna --group-name ids
 exits "its beginning" 0 "$STINT" delete-task --matching --id user-ann --group-name ids --yes

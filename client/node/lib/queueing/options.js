@@ -88,7 +88,7 @@ function time(v, least = 0) {
             throw new Wrong(TIME_EARLY);
         if (Math.abs(Number(ms) - Date.now()) > FAR_MS)
             warnOnce('a time as a number means seconds since 1970, and this one is more than ' +
-                     'ten years from now. For a delay, pass "+300s"');
+                     'ten years before or after now. For a delay, pass "+300s"');
     }
     return ms;
 }

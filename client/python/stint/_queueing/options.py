@@ -201,7 +201,8 @@ def _time(v: Any, least: float = 0, *_: float) -> str:
 def _warn_of_seconds() -> None:
     logging.getLogger("stint").warning(
         "a time as a number means seconds since 1970, and this one is more than"
-        ' ten years from now. For a delay, pass "+300s" or a timedelta.')
+        ' ten years before or after now. For a delay, pass "+300s" or a '
+        "timedelta.")
 
 
 def _cronline(v: Any, *_: float) -> str:
