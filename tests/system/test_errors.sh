@@ -43,6 +43,9 @@ failed_again() { [ "$(counts)" = "3 1 1" ] && [ "$(grep -c event=report w.log)" 
 until_true 10 "only these three fail again" failed_again
 exits "they are deleted" 0 "$STINT" delete-task --matching "${these[@]}" --yes
 equal "the others stay" "1 1" "$(counts)"
+exits "a task that completes" 0 "$STINT" queue-task fine --id fine --wait
+exits "a requeue without a status" 0 "$STINT" requeue-task --matching --all --dry-run
+contains "warns" "also matches COMPLETED tasks, such as fine" "$errout"
 
 # ---- Alerts --------------------------------------------------------------------
 

@@ -29,7 +29,7 @@ struct going {
     const struct matching *m;
     json_t *kinds;
     json_t *old_values; /* for the audit log; NULL in a dry run */
-    bool has_warned_of_id;
+    bool has_warned_of_id, has_warned_of_completed;
     json_t *warned; /* the schedules that the change ends, or NULL */
 };
 
@@ -80,6 +80,14 @@ static void on_found(const struct stint_status *t, void *arg)
         settings_bulk_note(g->old_values, &g->m->act, t);
     if (g->warned && (t->cronline || t->repeats != 1))
         schedule_warn(g, t);
+    if (g->m->change->id == CHANGE_REQUEUE && !g->m->filter.status &&
+        !strcmp(t->status, "COMPLETED") && !g->has_warned_of_completed) {
+        g->has_warned_of_completed = true;
+        progress_end(&g->bar);
+        message("warning: this also matches COMPLETED tasks, such as %s, which "
+                "then run again. To leave them out, add --status FAILED",
+                t->id);
+    }
     const char *id = g->m->filter.id;
     if (id && strcmp(id, t->id) != 0 && !g->has_warned_of_id) {
         g->has_warned_of_id = true;
@@ -109,7 +117,7 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
     struct going g = {.m = m, .kinds = all->kinds, .old_values = old_values};
     char *cursor = NULL, *next = NULL;
     int rc;
-    g.has_warned_of_id = total > 0;                 /* in the first pass */
+    g.has_warned_of_id = g.has_warned_of_completed = total > 0;
     if (m->change->id == CHANGE_STOP && total == 0) /* only in the first pass */
         g.warned = json_new_object();
     progress_start(&g.bar, (size_t)total);
