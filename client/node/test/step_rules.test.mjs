@@ -114,6 +114,39 @@ scenario('a Date from a step warns once, and a sleep takes its text', async () =
     assert.match(warnings[0], /a step of flow has returned a Date/);
 });
 
+scenario('a step completes although its value is lost, and any use of that fails', async () => {
+    for (const use of [(v) => v.size, (v) => [...v], (v) => `${v}`, (v) => ({...v})]) {
+        done.length = 0;
+        const job = await queue(async (run) => {
+            const value = await run.step('a', () => new Set([note('ran')]));
+            await run.sleep('s', 1);
+            note(use(value));
+        }, {retry_failed: 3});
+        assert.match((await failureOf(job)).error, /step a was not stored: it holds a Set/);
+        assert.deepEqual([done, (await job.status()).times_failed], [['ran'], 1]);
+        assert.match(await outputOf(job), /the value of step a could not be kept/);
+    }
+});
+
+scenario('steps with one name at once are warned of', async () => {
+    const job = await queue((run) => Promise.all([1, 2].map((n) => run.step('get', () => n))));
+    await job.result();
+    assert.match(await outputOf(job), /get run at the same time/);
+});
+
+scenario('a wait ends at a time, and a Buffer warns', async () => {
+    const warned = once(process, 'warning');
+    const job = await queue(async (run) => {
+        await run.step('pdf', () => [Buffer.from('a')]);
+        return run.waitFor('upgrade', {timeout: new Date('2000-01-03')});
+    });
+    await t.advance('47h');
+    assert.equal((await job.status()).status, 'QUEUED');
+    await t.advance('1h');
+    assert.equal((await job.status()).status, 'COMPLETED');
+    assert.match((await warned)[0].message, /has returned a Buffer/);
+});
+
 scenario('a failure that is not caught tells how to catch it', async () => {
     const job = await queue((run) => run.step('pay', () => { throw new Declined(); }));
     await failureOf(job);

@@ -5,6 +5,7 @@ test_workflow_worker.py those that need a real worker."""
 import asyncio
 import enum
 import errno
+import io
 import pickle
 import traceback
 import unittest
@@ -17,6 +18,7 @@ from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
 from uuid import uuid4
+from zoneinfo import ZoneInfo
 
 import stint
 from stint import StepFailed, current_run, task
@@ -65,6 +67,7 @@ class Values(Case):
     def test_usual_types_come_back_as_they_were(self):
         row = {"id": uuid4(), "at": datetime.now(timezone.utc), "key": b"\0",
                "token": [date.today(), timedelta(days=2), Path("a/b")],
+               "why": Reason.FUNDS,
                "price": {"net": Decimal("1.10")}}
 
         def keeps(run):
@@ -89,11 +92,65 @@ class Values(Case):
         circle += [circle, circle]
         for fn, text in [
                 (lambda run: run.step("a", mock.MagicMock()), "return_value"),
-                (lambda run: run.step("a", object), "plain data or None"),
+                (lambda run: run.step("a", object), "plain data, or"),
                 (lambda run: run.step("a", lambda: circle), "nested deeper"),
                 (lambda run: run.call("a", mock.MagicMock()), "patch what")]:
             with self.subTest(text):
                 self.assertIn(text, self.failure(self.queue(fn)).error)
+
+    def test_a_time_keeps_its_zone(self):
+        at = datetime(2027, 3, 20, 9, tzinfo=ZoneInfo("Europe/Berlin"))
+        job = self.queue(lambda run: str(
+            run.step("at", lambda: at) + timedelta(days=14)))
+        self.assertEqual(job.get(), "2027-04-03 09:00:00+02:00")
+
+    def test_a_step_completes_although_its_value_is_lost(self):
+        async def pays(run):
+            await run.step("charge", lambda: note("charge") and object())
+            await run.step("mail", mock.AsyncMock())
+            await run.sleep("s", 1)
+            return "paid"
+
+        job = self.queue(pays)
+        self.assertEqual((job.get(), done), ("paid", ["charge"]))
+        self.assertIn("the value of step charge could not be kept",
+                      self.runs(job)[0]["output"])
+
+    def test_any_use_of_a_lost_value_fails_the_task(self):
+        for use in (bool, str, list, hash, lambda v: v.id, lambda v: v["id"],
+                    lambda v: v == 1, lambda v: isinstance(v, set), format):
+            job = self.queue(lambda run, use=use: note(use(run.step("a", set))),
+                             retry_failed=3)
+            e = self.failure(job)
+            self.assertIn("step a was not stored: it holds a set", e.error)
+            self.assertEqual((e.task["times_failed"], done), (1, []))
+
+    def test_a_value_that_is_no_json_names_the_remedy(self):
+        with mock.patch("sys.stderr", io.StringIO()) as said:
+            self.failure(self.queue(lambda run: run.step("a", Decimal)))
+        self.assertIn("annotation of the result", said.getvalue())
+        job = self.queue(lambda run: run.start_over(Decimal()))
+        self.assertIn("annotation of the parameter", self.failure(job).error)
+
+    def test_steps_with_one_name_at_once_are_warned_of(self):
+        async def both(run):
+            async def one():
+                await run.step("get", asyncio.sleep, 0.01)
+            await asyncio.gather(one(), one())
+
+        job = self.queue(both)
+        job.get()
+        self.assertIn("get run at the same time", self.runs(job)[0]["output"])
+
+    def test_a_wait_ends_at_a_time_and_a_far_one_names_the_clock(self):
+        end = datetime(2027, 1, 1, tzinfo=timezone.utc)
+        job = self.queue(lambda run: run.wait_for("upgrade", timeout=end))
+        with self.assertLogs("stint") as logs:
+            self.t.advance(end - timedelta(seconds=1))
+        self.assertIn("testing(now=", logs.output[0])
+        self.assertEqual(job.status()["status"], "QUEUED")
+        self.t.advance(1)
+        self.assertEqual(job.status()["status"], "COMPLETED")
 
     def test_a_sleep_takes_a_time_as_text_and_the_clock_a_span(self):
         job = self.queue(lambda run: run.sleep("s", "2000-01-05T00:00:00.000Z"))

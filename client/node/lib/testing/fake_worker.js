@@ -2,10 +2,11 @@
 // A run in the hands of testing(). It gets the frame that a worker would send,
 // and its frames become commands of testing/lua/worker.lua.
 'use strict';
-const {OUTPUT_BYTES_MAX} = require('../base/generated.js');
+const {OUTPUT_BYTES_MAX, TEN_YEARS_S} = require('../base/generated.js');
 const {idTime} = require('../base/ids.js');
 const {jsonRead, jsonWrite} = require('../base/json.js');
 const {timeWrite} = require('../base/time.js');
+const {warnOnce} = require('../base/warn.js');
 const {objectRead, stateRead, stepRead} = require('../control/status.js');
 const {keysLoad, seal} = require('../queueing/encryption.js');
 const {answerFrame} = require('../worker/invoke.js');
@@ -109,6 +110,10 @@ class Held {
     /** Returns the members of the frame "stepped".
      * @param {Record<string, any>} asked */
     #step({op, name = '', detail, value, children = []}) {
+        if ((op === 'sleep' || op === 'signal') && /^\d/.test(detail) &&
+            parseInt(detail, 10) > this.#call('CLOCK') + TEN_YEARS_S * 1000)
+            warnOnce("a workflow waits for a time that is more than ten years after the test's " +
+                     'clock. If it reads the real clock, use testing({now: new Date()})');
         let reply;
         try {
             reply = this.#call('STEP', this.#name, op, name, detail,

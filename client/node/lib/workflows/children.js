@@ -32,7 +32,8 @@ const {failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfterStops, stat
        tasksQueue} = require('./child_tasks.js');
 const {Trouble, WAITS} = require('./journal.js');
 const {warn} = require('./racing_waits.js');
-const {decoded, stepKey} = require('./workflow.js');
+const {decoded} = require('./step_values.js');
+const {stepKey} = require('./workflow.js');
 
 /** @typedef {import('./child_tasks.js').Outcome} Outcome */
 /** @typedef {import('../client/client.js').Client} Client */

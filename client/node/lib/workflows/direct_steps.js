@@ -8,8 +8,9 @@ const {failureFrame} = require('../runs/outcome.js');
 const {failureMake} = require('./child_tasks.js');
 const {returned} = require('./children.js');
 const {Journal, Trouble} = require('./journal.js');
+const {encoded, storedText} = require('./step_values.js');
 const {Steps} = require('./steps.js');
-const {encoded, storedText, Workflow} = require('./workflow.js');
+const {Workflow} = require('./workflow.js');
 
 /** @param {string} name @param {string} what */
 function workerNeeded(name, what) {

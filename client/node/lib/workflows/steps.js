@@ -13,35 +13,34 @@ const {calleeRead, Children} = require('./children.js');
 const {NO_RULES, RULE_OPTIONS, rulesRead} = require('./step_retries.js');
 
 /** Returns +MS. A span that is over already counts as none.
- * @param {unknown} span seconds, or a text such as 90s or +2h @param {string} what
- * @param {string} others what else the caller takes */
-function spanWrite(span, what, others = '') {
+ * @param {unknown} span seconds, or a text such as 90s or +2h @param {string} what */
+function spanWrite(span, what) {
     const seconds = typeof span === 'string'
         ? timeRead(`+${span.replace(/^\+/, '')}`)?.ms / 1000 : span;
     if (typeof seconds !== 'number' || !(seconds <= TEN_YEARS_S))
         throw new RangeError(`${what} must be seconds or a text such as 90s, 5m, 2h or 7d, at ` +
-                             `most ten years${others}, not ${String(span)}`);
+                             `most ten years, or a Date, not ${String(span)}`);
     warnOfMilliseconds(what, span);
     return `+${Math.round(Math.max(0, seconds) * 1000)}`;
 }
 
+/** Returns when a sleep or a wait ends. A Date that was the value of a step comes as its text.
+ * @param {any} until @param {string} what */
+function endWrite(until, what) {
+    const ms = typeof until === 'string' ? dateRead(until, true) : until?.getTime?.();
+    if (ms === null || ms === undefined)
+        return spanWrite(until, what);
+    if (!(ms >= 0 && ms <= TIME_MS_MAX))
+        throw new RangeError(`the end of ${what} must be a time in the years 1970 to 9999`);
+    return String(ms);
+}
+
 /** Returns the detail of a wait for a signal.
- * @param {{timeout?: number | string}} options */
+ * @param {{timeout?: number | string | Date}} options */
 function deadlineWrite(options) {
     namesCheck(options, ['timeout']);
     return (options.timeout ?? Infinity) === Infinity ? ''
-        : spanWrite(options.timeout, 'the timeout');
-}
-
-/** Returns the detail of a sleep. A Date that was the value of a step comes as its text.
- * @param {any} until */
-function sleepWrite(until) {
-    const ms = typeof until === 'string' ? dateRead(until, true) : until?.getTime?.();
-    if (ms === null || ms === undefined)
-        return spanWrite(until, 'a sleep', ', or a Date');
-    if (!(ms >= 0 && ms <= TIME_MS_MAX))
-        throw new RangeError('the end of a sleep must be a time in the years 1970 to 9999');
-    return String(ms);
+        : endWrite(options.timeout, 'the timeout');
 }
 
 /** A wrong argument rejects the step's promise, and is not worth another try.
@@ -87,15 +86,15 @@ class Steps {
 
     /** @param {string} name @param {number | string | Date} until */
     sleep(name, until) {
-        return checked(() => this.#wait('sleep', name, sleepWrite(until)));
+        return checked(() => this.#wait('sleep', name, endWrite(until, 'a sleep')));
     }
 
-    /** @param {string} name @param {{timeout?: number | string}} options */
+    /** @param {string} name @param {{timeout?: number | string | Date}} options */
     waitFor(name, options = {}) {
         return checked(() => this.#wait('signal', name, deadlineWrite(options)));
     }
 
-    /** @param {string[]} names @param {{timeout?: number | string}} options */
+    /** @param {string[]} names @param {{timeout?: number | string | Date}} options */
     waitAny(names, options = {}) {
         return checked(() => {
             if (!Array.isArray(names) || names.length === 0 ||

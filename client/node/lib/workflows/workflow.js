@@ -4,21 +4,20 @@
 // run when a step has to wait. A run gets its Workflow at its first step.
 'use strict';
 const {createHash} = require('node:crypto');
-const {types} = require('node:util');
 
 const {StepFailed, StintError} = require('../base/errors.js');
 const {ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX} = require('../base/generated.js');
-const {HALVES, isCircular, jsonRead, jsonWrite} = require('../base/json.js');
+const {HALVES, jsonRead, jsonWrite} = require('../base/json.js');
 const {causeBuilt, causeStored} = require('../base/stored_error.js');
-const {warnOnce} = require('../base/warn.js');
 const {registry} = require('../functions/registry.js');
-const {argsWrite, valueRead, valueWrite} = require('../functions/typed_values.js');
-const {failureFrame, isFinal, markFinal, markUnrun, resultText} = require('../runs/outcome.js');
+const {argsWrite} = require('../functions/typed_values.js');
+const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
 const {inside, outcomeNote, timersOf} = require('./branches.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
 const {Overlaps} = require('./racing_waits.js');
 const {Turns} = require('./replay.js');
+const {decoded, encoded, lossWarner, plainText, storedText} = require('./step_values.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
 /** @typedef {{error?: unknown, value?: unknown, again?: string}} Outcome of a handler, or the
@@ -38,46 +37,6 @@ function stepKey(task, name) {
         `${task.group_name ?? 'main'}/${task.id} ${task.queued_time ?? ''} ${
             scheduled} ${task.workflow?.generation ?? 0} ${name}`)
         .digest('hex').slice(0, 32);
-}
-
-/** Returns a stored value as the handler gets it.
- * @param {Schema | undefined} schema @param {string} name @param {unknown} json */
-function decoded(schema, name, json) {
-    return schema === undefined ? json
-        : valueRead(schema, `the stored value of step ${name}`, json).catch((err) => {
-            throw new Trouble(markFinal(new TypeError(err.message)));
-        });
-}
-
-/** Returns a value as it is to be stored.
- * @param {Schema | undefined} schema @param {unknown} value */
-function encoded(schema, value) {
-    return schema === undefined ? value : valueWrite(schema, 'it', value).catch((err) => {
-        throw markFinal(new TypeError(`the result ${
-            err.name === 'Mismatch' ? 'does not fit its schema: ' : ''}${err.message}`));
-    });
-}
-
-/** Returns the JSON of a step's value, by the rules for the result of a task. But the workflow
- * would go on without the content of a Map or a Set, so these are refused.
- * @param {unknown} json @param {(loss: string) => void} warn */
-function storedText(json, warn) {
-    return resultText(json, (loss) => {
-        try {
-            jsonWrite(json);
-        } catch (err) {
-            if (!isCircular(json))
-                throw markFinal(new TypeError(`the result ${err.message}`));
-        }
-        warn(loss);
-    }) ?? 'null';
-}
-
-/** Returns true if a value holds a Date, which JSON turns into text.
- * @param {any} value that has JSON @returns {boolean} */
-function holdsDate(value) {
-    return value !== null && typeof value === 'object' && (types.isDate(value) ||
-        (typeof value.toJSON !== 'function' && Object.values(value).some(holdsDate)));
 }
 
 /** Returns the frame with which a run starts over. Its named arguments stay.
@@ -158,6 +117,7 @@ class Workflow {
     replay;
     /** @type {Map<string, Function | null>} the first of each name; null after a warning */
     #functions = new Map();
+    #hasWarnedOfTwins = false;
     /** @type {Map<StepFailed, unknown>} what the functions of FAILED steps have thrown */
     #thrown = new Map();
     /** @type {Outcome | undefined} how the handler has ended */
@@ -222,6 +182,18 @@ class Workflow {
         }
     }
 
+    /** Warns if a step begins while the one before it with the same name is under way.
+     * @param {string} given */
+    #twinNote(given) {
+        const count = this.#counts.get(given) - 1;
+        if (this.#hasWarnedOfTwins || !this.#working.has(count > 1 ? `${given}#${count}` : given))
+            return;
+        this.#hasWarnedOfTwins = true;
+        this.run.log(`stint: steps with the name ${given} run at the same time. If their ` +
+            'branches await anything but steps, a replay can swap their values. Give each a ' +
+            'name of its own.\n');
+    }
+
     // For what the first workers with workflows do not know.
     workerCheck() {
         if (this.journal.restartClock === undefined)
@@ -245,6 +217,8 @@ class Workflow {
             if (this.#stop !== undefined || this.#isOver)
                 return this.#pause.lateNote();
             this.#overlaps.actionNote();
+            if (name !== given)
+                this.#twinNote(given);
             const give = (how, what) => {
                 this.#nBusy--;
                 this.journal.seen.delete(name);
@@ -442,7 +416,8 @@ class Workflow {
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});
         const outcome = this.#stop ?? this.#withFailures(this.#outcome);
-        if (outcome?.error instanceof StepFailed && outcome.error.errorClass)
+        if (outcome?.error instanceof StepFailed && outcome.error.errorClass &&
+            !outcome.error.error.includes('the result '))
             this.run.log('stint: a workflow gets the error of a step only as StepFailed. To ' +
                 `handle ${outcome.error.errorClass}, catch StepFailed and test its cause.\n`);
         if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome &&
@@ -472,14 +447,8 @@ class Workflow {
                 let value = inside.run(within, fn, new StepArgument(run.task, name));
                 if (typeof value?.then === 'function')
                     value = await value;
-                if (schema !== undefined)
-                    value = await encoded(schema, value);
-                text = storedText(value, (loss) => run.log(
-                    `stint: warning: the value of step ${name} could not be kept: it ${loss}\n`));
-                if (schema === undefined && text.includes('Z"') && holdsDate(value))
-                    warnOnce(`a step of ${run.function} has returned a Date, and the workflow ` +
-                             'gets it as text, as a replay does. Read it with new Date(text), or ' +
-                             "pass a schema as the step's option result");
+                text = schema === undefined ? plainText(run, name, value)
+                    : storedText(await encoded(schema, value), lossWarner(run, name));
             } catch (err) {
                 cause = {cause: err};
             }
@@ -552,4 +521,4 @@ class Workflow {
     }
 }
 
-module.exports = {Workflow, decoded, encoded, stepKey, storedText};
+module.exports = {Workflow, stepKey};

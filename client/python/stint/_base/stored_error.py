@@ -32,6 +32,19 @@ _SECRET = (
     "auth|authorization|password|secret|token|api[-_]?key|credentials?)$")
 
 
+def _time_write(at: datetime) -> str:
+    """Keeps the name of a ZoneInfo, which sums across summer time need."""
+    zone = getattr(at.tzinfo, "key", None)
+    return "%s %s" % (at.isoformat(), zone) if zone else at.isoformat()
+
+
+def _time_read(text: str) -> datetime:
+    from zoneinfo import ZoneInfo  # importing it is slow
+    time, _, zone = text.partition(" ")
+    at = datetime.fromisoformat(time)
+    return at.astimezone(ZoneInfo(zone)) if zone else at
+
+
 @cache
 def _types() -> dict[type, tuple[Callable[[Any], Any], Callable[[Any], Any]]]:
     """Returns how to write and how to read each type that JSON lacks."""
@@ -41,7 +54,7 @@ def _types() -> dict[type, tuple[Callable[[Any], Any], Callable[[Any], Any]]]:
         Decimal: (str, Decimal),
         UUID: (str, UUID),
         Path: (str, Path),
-        datetime: (datetime.isoformat, datetime.fromisoformat),
+        datetime: (_time_write, _time_read),
         date: (date.isoformat, date.fromisoformat),
         timedelta: (timedelta.total_seconds, lambda s: timedelta(seconds=s))}
 
@@ -66,13 +79,16 @@ def _path(kind: type) -> str:
     return "%s.%s" % (kind.__module__, kind.__qualname__)
 
 
+def enum_tag(member: Enum, data: Any) -> dict[str, Any]:
+    return {TAG: ["enum", _path(type(member)), data]}
+
+
 def _plain(value: Any, depth: int = _DEPTH_MAX) -> Any:
     """Returns plain data as JSON can keep it. Raises Unfit."""
     if depth == 0:
         raise _json.Unfit
     if isinstance(value, Enum):
-        return {TAG: ["enum", _path(type(value)),
-                       _plain(value.value, depth - 1)]}
+        return enum_tag(value, _plain(value.value, depth - 1))
     if tag := tag_of(value):
         return tag
     if isinstance(value, (list, tuple)):

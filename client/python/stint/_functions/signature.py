@@ -144,7 +144,13 @@ class Signature:
 
     def _encode(self, p: Parameter, value: Any) -> Any:
         codec = self._codecs[p.name]
-        data = codec.encode(value)
+        try:
+            data = codec.encode(value)
+        except Unfit as why:
+            remedy = codec.remedy(why, "the parameter")
+            if remedy is None:
+                raise
+            raise Unfit("%s. %s" % (why, remedy)) from None
         if data is value and value is not p.default:
             codec.check(data)
         return data
@@ -233,6 +239,8 @@ def result_codec(fn: Callable[..., Any]) -> Codec:
     code = getattr(inner, "__code__", None)
     if code is None:
         return Signature(fn).result
+    if type(code) is not types.CodeType:
+        return _PLAIN  # an AsyncMock
     kept = _result_codecs.get(id(code))
     if kept is None:
         if len(_result_codecs) >= _CODECS_KEPT:

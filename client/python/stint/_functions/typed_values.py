@@ -249,6 +249,12 @@ class Codec:
                   % (self._kind, NEEDS), file=sys.stderr)
         return lacks
 
+    def remedy(self, why: Unfit, what: str) -> str | None:
+        """Returns the remedy for a refusal, if that is an annotation."""
+        if self.is_plain and str(why).endswith("JSON cannot represent"):
+            return "Convert it, or name its type in the annotation of " + what
+        return None
+
     def check(self, data: Any) -> None:
         """Refuses JSON that is no value of the annotation."""
         if self._adapter is not None:

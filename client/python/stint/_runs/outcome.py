@@ -6,6 +6,7 @@ import builtins
 import contextlib
 import os
 import signal
+import sys
 import traceback
 from json.encoder import encode_basestring
 from types import TracebackType
@@ -163,6 +164,8 @@ def done(value: Any, codec: Codec) -> Frame:
         data = value if codec.is_plain else codec.encode_result(value)
         text = _json.dumps(data)
     except _json.Unfit as why:
+        if remedy := codec.remedy(why, "the result"):
+            print("stint: the result %s. %s." % (why, remedy), file=sys.stderr)
         raise final(TypeError("the result %s" % why)) from None
     size = len(text.encode("utf-8"))
     if size > RESULT_BYTES_MAX:

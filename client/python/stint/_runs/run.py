@@ -311,13 +311,16 @@ class Run:
         return self._steps.sleep(name, until)
 
     def wait_for(self, name: str,
-                 timeout: float | str | timedelta | None = None) -> Any:
+                 timeout: float | str | timedelta | datetime | None = None
+                 ) -> Any:
         """Waits for a signal with this name, and returns its data. Returns None
-        after `timeout` seconds. Meanwhile the workflow occupies no worker."""
+        after `timeout`, which is seconds, a span or a time. Meanwhile the
+        workflow occupies no worker."""
         return self._steps.wait_for(name, timeout)
 
     def wait_any(self, *names: str,
-                 timeout: float | str | timedelta | None = None) -> Any:
+                 timeout: float | str | timedelta | datetime | None = None
+                 ) -> Any:
         """Waits for the first signal with one of these names, and returns its
         name and its data. Returns None after `timeout` seconds."""
         return self._steps.wait_any(*names, timeout=timeout)

@@ -4,11 +4,12 @@ and its frames become commands of testing/lua/worker.lua."""
 from __future__ import annotations
 
 import json
+import logging
 import math
 from typing import Any
 
 from .._base import json as _json
-from .._base.generated import OUTPUT_BYTES_MAX
+from .._base.generated import OUTPUT_BYTES_MAX, TEN_YEARS_S
 from .._base.ids import id_time
 from .._base.time import time_write
 from .._control.status import State, _object
@@ -144,6 +145,13 @@ class Held:
 
     def _step(self, asked: dict[str, Any]) -> dict[str, Any]:
         """Returns the members of the frame "stepped"."""
+        end = asked["detail"].partition(" ")[0]
+        if (asked["op"] in ("sleep", "signal") and end.isdigit() and int(end)
+                > self._server.call("CLOCK") + TEN_YEARS_S * 1000):
+            logging.getLogger("stint").warning(
+                "step %s waits for a time that is more than ten years after "
+                "the test's clock. If the workflow reads the real clock, use "
+                "testing(now=datetime.now(timezone.utc))", asked["name"])
         try:
             reply = self._server.call(
                 "STEP", self._name, asked["op"], asked.get("name", ""),

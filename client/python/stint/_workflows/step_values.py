@@ -3,10 +3,10 @@
 what was read back, too, so that it cannot differ from a replay."""
 from __future__ import annotations
 
-import contextlib
 import typing
 from collections.abc import Callable
-from typing import Any
+from enum import Enum
+from typing import Any, NoReturn
 
 from .._base import json as _json, stored_error
 from .._base.generated import JSON_DEPTH_MAX, RESULT_BYTES_MAX
@@ -16,10 +16,12 @@ from .._client.job import Job
 from .._functions.signature import result_codec
 from .._functions.typed_values import Codec
 from .._runs import outcome
+from .._runs.run import Run
 from .journal import Trouble
 
-# Marks a whole value that holds tags. So nobody searches the others for any.
-_TAGGED = "value"
+# The tags of a whole value: one that holds further tags, so that nobody has to
+# search the others for any, and one that could not be stored.
+_TAGGED, _LOST = "value", "lost"
 
 
 def _names_job(kind: Any) -> bool:
@@ -49,6 +51,10 @@ def _with_tags(value: Any) -> Any:
         if isinstance(one, dict) and TAG not in one:
             return {key: write(item, room - 1) for key, item in one.items()}
         tag = stored_error.tag_of(one)
+        if isinstance(one, Enum) and not isinstance(one, (str, int, float)):
+            tag = stored_error.enum_tag(one, write(one.value, room - 1))
+            if stored_error.untagged(tag) is not one:  # a local class
+                tag = None
         n_tags += tag is not None
         return one if tag is None else tag
 
@@ -56,54 +62,85 @@ def _with_tags(value: Any) -> Any:
     return {TAG: [_TAGGED, data]} if n_tags else data
 
 
-def _text(codec: Codec, value: Any) -> str:
+def _text(codec: Codec, value: Any) -> tuple[str, str | None]:
+    """Returns the JSON, and why that does not hold the value, or None. Raises
+    Unfit if the value does not fit its annotation."""
     try:
         return _json.dumps(value if codec.is_plain
-                           else codec.encode_result(value))
-    except Unfit:
-        if codec.is_plain:
-            return _json.dumps(_with_tags(value))
-        if codec._adapter is None:  # These types need no pydantic.
-            with contextlib.suppress(Unfit):
-                return _json.dumps(_with_tags(value))
-        raise
+                           else codec.encode_result(value)), None
+    except Unfit as why:
+        if codec._adapter is not None:
+            raise
+        try:
+            return _json.dumps(_with_tags(value)), None
+        except Unfit as rest:
+            loss = str(rest if codec.is_plain else why)
+    return _json.dumps({TAG: [_LOST, loss]}), loss
 
 
-def _read(codec: Codec, data: Any) -> Any:
+class Lost:
+    """Stands for a value that could not be stored. Any use of it raises."""
+
+    def __init__(self, name: str, why: str) -> None:
+        self._text = (
+            "the value of step %s was not stored: it %s. %s. A requeue with "
+            "--from-step %s runs it again" % (
+                name, why, "Give the mock a return_value" if "Mock, " in why
+                else "Let the step return plain data, or annotate its result",
+                name))
+
+    def __repr__(self) -> str:
+        return "<%s>" % self._text
+
+    def _refuse(self, *_: Any, **__: Any) -> NoReturn:
+        raise outcome.final(TypeError(self._text))
+
+    def __getattr__(self, name: str) -> NoReturn:
+        if name.startswith("_"):  # Python and libraries probe for these.
+            raise AttributeError(name)
+        self._refuse()
+
+    # isinstance asks for __class__.
+    __class__ = property(_refuse)
+    __bool__ = __call__ = __contains__ = __eq__ = __format__ = _refuse
+    __getitem__ = __hash__ = __iter__ = __len__ = __str__ = _refuse
+
+
+def _read(codec: Codec, name: str, data: Any) -> Any:
     tag = data.get(TAG) if type(data) is dict else None
-    if type(tag) is list and tag[:1] == [_TAGGED]:
-        return stored_error.untagged(tag[-1])
+    if type(tag) is list and tag[:1] in ([_TAGGED], [_LOST]):
+        return (Lost(name, tag[-1]) if tag[0] == _LOST
+                else stored_error.untagged(tag[-1]))
     return codec.decode(data)
 
 
 def decoded(codec: Codec, name: str, data: Any) -> Any:
     try:
-        return _read(codec, data)
+        return _read(codec, name, data)
     except Unfit as why:
         raise Trouble(TypeError("the stored value of step %s %s"
                                 % (name, why))) from None
 
 
-def _advice(why: Unfit) -> str:
-    if "Mock, which" in str(why):
-        return ". Give the mock a return_value"
-    return (". Let the step's function return plain data or None, or annotate "
-            "the type that it returns" if "JSON cannot" in str(why) else "")
-
-
-def stored_form(codec: Codec, value: Any) -> tuple[str, Any]:
+def stored_form(run: Run, codec: Codec, name: str,
+                value: Any) -> tuple[str, Any]:
     """Returns the JSON of a step's value, and the value as a replay gets it."""
     if value is None:
         return "null", None
+    loss = None
     try:
-        if type(value) is int and codec.is_plain:
-            return _json.dumps(value), value
-        text = _text(codec, value)
+        text, loss = _text(codec, value)
+        if type(value) is int and codec.is_plain and loss is None:
+            return text, value
         size = len(text.encode("utf-8"))
         if size > RESULT_BYTES_MAX:
             raise Unfit("has %d bytes of JSON, more than %d"
                         % (size, RESULT_BYTES_MAX))
-        return text, _read(codec, _json.loads(text))
+        return text, _read(codec, name, _json.loads(text))
     except Unfit as why:  # another try would repeat what the step has done
-        raise outcome.final(TypeError("the result %s%s" % (
-            why, _advice(why) if codec.is_plain else ""))) from None
+        loss = str(why)
+        raise outcome.final(TypeError("the result " + loss)) from None
+    finally:
+        if loss is not None:
+            run.log("stint: warning: the value of step %s could not be kept: "
+                    "it %s" % (name, loss))

@@ -21,7 +21,7 @@ from .workflow import Workflow
 _RUN_STEP = Run.step.__code__
 
 
-def _span(seconds: Any, what: str, others: str = "") -> str:
+def _span(seconds: Any, what: str) -> str:
     """Returns +MS. A span that is over already counts as none."""
     if isinstance(seconds, timedelta):
         seconds = seconds.total_seconds()
@@ -32,17 +32,21 @@ def _span(seconds: Any, what: str, others: str = "") -> str:
             or not seconds <= TEN_YEARS_S):
         raise outcome.final(ValueError(
             "%s must be seconds or a timedelta, or a text such as 90s, 5m, 2h "
-            "or 7d, at most ten years%s, not %.40r" % (what, others, seconds)))
+            "or 7d, at most ten years, or a time with a zone, not %.40r"
+            % (what, seconds)))
     return "+%d" % round(max(0, seconds) * 1000)
 
 
-def _moment(at: datetime | str) -> str:
+def _end(until: Any, what: str) -> str:
+    """Returns when a sleep or a wait ends."""
+    if not (isinstance(until, datetime)
+            or isinstance(until, str) and date_read(until, True) is not None):
+        return _span(until, what)
     try:
-        return _time(at)
+        return _time(until)
     except Wrong as why:
-        raise outcome.final(ValueError(
-            "the end of a sleep %s" % (str(why) or "needs a time zone"))
-        ) from None
+        raise outcome.final(ValueError("the end of %s %s" % (
+            what, str(why) or "needs a time zone"))) from None
 
 
 class Steps:
@@ -71,25 +75,23 @@ class Steps:
 
     def sleep(self, name: str,
               until: float | str | timedelta | datetime) -> Any:
-        if isinstance(until, datetime) or (
-                isinstance(until, str) and date_read(until, True) is not None):
-            return self._wait("sleep", name, _moment(until))
-        return self._wait("sleep", name, _span(
-            until, "a sleep", ", or a time with a zone"))
+        return self._wait("sleep", name, _end(until, "a sleep"))
 
     def wait_for(self, name: str,
-                 timeout: float | str | timedelta | None = None) -> Any:
+                 timeout: float | str | timedelta | datetime | None = None
+                 ) -> Any:
         return self._wait("signal", name, "" if timeout is None
-                          else _span(timeout, "the timeout"))
+                          else _end(timeout, "the timeout"))
 
     def wait_any(self, *names: str,
-                 timeout: float | str | timedelta | None = None) -> Any:
+                 timeout: float | str | timedelta | datetime | None = None
+                 ) -> Any:
         if not names or not all(isinstance(one, str) and one and "|" not in one
                                 for one in names):
             raise outcome.final(ValueError(
                 "wait_any takes one or more names without |, not %.120r"
                 % (names,)))
-        detail = "" if timeout is None else _span(timeout, "the timeout")
+        detail = "" if timeout is None else _end(timeout, "the timeout")
         return self._flow.begin(
             "signal", "|".join(sorted(set(names))),
             lambda manner, counted: self._flow.wait_any(

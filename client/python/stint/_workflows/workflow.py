@@ -127,6 +127,12 @@ class Workflow:
                 "steps at two places have the name %s. If a deployment removes "
                 "the first, workflows under way skip the second. Give each a "
                 "name of its own." % given)
+        if count > 1 and (f"{given}#{count - 1}" if count > 2
+                          else given) in self._working:
+            self._warn_once(
+                "steps with the name %s run at the same time. If their "
+                "branches await anything but steps, a replay can swap their "
+                "values. Give each a name of its own." % given)
         if self._overlaps.has_lost:
             self._overlaps.note_action()
         if hooks.transaction_checks and not self._has_noted_transaction:
@@ -478,7 +484,8 @@ class Workflow:
         for failure, cause in self._raised:  # for the traceback
             failure.__cause__ = cause
         self.enforce_pause(raised)
-        if isinstance(raised, StepFailed) and raised.error_class:
+        if (isinstance(raised, StepFailed) and raised.error_class
+                and "the result " not in raised.error):
             self.run.log("stint: a workflow gets the error of a step only as "
                          "StepFailed. To handle %s, catch StepFailed and test "
                          "its cause." % raised.error_class)
@@ -547,7 +554,8 @@ class Workflow:
             start, is_last_try = time.monotonic(), self.run._is_last
             try:
                 text, value = stored_form(
-                    codec, await self._call(manner, name, fn, args, vars))
+                    self.run, codec, name,
+                    await self._call(manner, name, fn, args, vars))
             except Exception as e:
                 cause = e
             except asyncio.CancelledError:

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: MIT
+// Writes the value of a step as JSON, and reads it back. The first run gets what was read back,
+// too, so that it cannot differ from a replay.
+'use strict';
+const {isCircular, jsonWrite} = require('../base/json.js');
+const {warnOnce} = require('../base/warn.js');
+const {valueRead, valueWrite} = require('../functions/typed_values.js');
+const {markFinal, resultText} = require('../runs/outcome.js');
+const {Trouble} = require('./journal.js');
+
+/** @typedef {import('../functions/typed_values.js').Schema} Schema */
+
+const TAG = '$stint'; // {[TAG]: ['lost', why]} stands for a value that could not be stored
+
+/** Returns a stand-in for a value that could not be stored. Any use of it throws.
+ * @param {string} name @param {string} why */
+function lostValue(name, why) {
+    const refuse = () => {
+        throw markFinal(new TypeError(`the value of step ${name} was not stored: it ${why}. Let ` +
+            `the step return plain data. A requeue with --from-step ${name} runs it again`));
+    };
+    return new Proxy({}, {
+        get: (_, key) => key === 'then' || key === Symbol.toStringTag ? undefined : refuse(),
+        has: refuse, set: refuse, ownKeys: refuse});
+}
+
+/** Returns a stored value as the handler gets it.
+ * @param {Schema | undefined} schema @param {string} name @param {any} json */
+function decoded(schema, name, json) {
+    if (json?.[TAG]?.[0] === 'lost')
+        return lostValue(name, json[TAG][1]);
+    return schema === undefined ? json
+        : valueRead(schema, `the stored value of step ${name}`, json).catch((err) => {
+            throw new Trouble(markFinal(new TypeError(err.message)));
+        });
+}
+
+/** Returns a value as it is to be stored.
+ * @param {Schema | undefined} schema @param {unknown} value */
+function encoded(schema, value) {
+    return schema === undefined ? value : valueWrite(schema, 'it', value).catch((err) => {
+        throw markFinal(new TypeError(`the result ${
+            err.name === 'Mismatch' ? 'does not fit its schema: ' : ''}${err.message}`));
+    });
+}
+
+/** Returns why JSON cannot hold a value, as a text behind "it", or undefined. An object that
+ * refers to itself is returned by accident, and counts as null.
+ * @param {unknown} value @returns {string | undefined} */
+function refusalOf(value) {
+    try {
+        jsonWrite(value);
+    } catch (err) {
+        return isCircular(value) ? undefined : err.message;
+    }
+    return undefined;
+}
+
+/** Returns the JSON of a value, by the rules for the result of a task. But the workflow would go
+ * on without the content of a Map or a Set, so these are refused.
+ * @param {unknown} json @param {(loss: string) => void} warn */
+function storedText(json, warn) {
+    return resultText(json, (loss) => {
+        const why = refusalOf(json);
+        if (why !== undefined)
+            throw markFinal(new TypeError(`the result ${why}`));
+        warn(loss);
+    }) ?? 'null';
+}
+
+/** Returns the first object within a value that JSON turns into something else, such as a Date.
+ * @param {any} value that has JSON @returns {object | undefined} */
+function changedIn(value) {
+    if (value === null || typeof value !== 'object')
+        return undefined;
+    if (typeof value.toJSON === 'function')
+        return value;
+    let found;
+    Object.values(value).some((one) => (found = changedIn(one)));
+    return found;
+}
+
+/** @param {import('../worker/run.js').Run} run @param {string} name of the step
+ * @returns {(loss: string) => void} */
+function lossWarner(run, name) {
+    return (loss) => run.log(
+        `stint: warning: the value of step ${name} could not be kept: it ${loss}\n`);
+}
+
+/** Returns the JSON that is stored for a step without a schema.
+ * @param {import('../worker/run.js').Run} run @param {string} name @param {unknown} value */
+function plainText(run, name, value) {
+    const warn = lossWarner(run, name);
+    try {
+        const text = storedText(value, warn), changed = text !== 'null' && changedIn(value);
+        if (changed)
+            warnOnce(`a step of ${run.function} has returned a ${changed.constructor?.name}, and ` +
+                     'the workflow gets only its JSON, as a replay does. Convert it back, as in ' +
+                     "new Date(text), or pass a schema as the step's option result");
+        return text;
+    } catch (err) {
+        const why = refusalOf(value);
+        warn(why ?? err.message.replace(/^the result /, ''));
+        if (why === undefined) // It is too large.
+            throw err;
+        return jsonWrite({[TAG]: ['lost', why]});
+    }
+}
+
+module.exports = {decoded, encoded, lossWarner, plainText, storedText};
