@@ -147,8 +147,8 @@ class Session:
             cancel_shield.leave()
 
     def _send_soon(self, data: bytes, run: Run) -> None:
-        """Lets a frame share the next write, which is often the frame "begin"
-        of another run. It waits for one turn of the event loop at most."""
+        """Lets a frame share the next write. It is written at the latest
+        before the calling task gets its next turn of the event loop."""
         with self._lock:
             if not run._is_over:
                 self._unsent += data
@@ -169,6 +169,7 @@ class Session:
             data = frame(o["json"])
             if o.get("awaits") and len(self._active) > 1:
                 self._send_soon(data, run)
+                o["is_unsent"] = True  # for Journal.begin
             elif not (o["blocks"] and self._is_served_here(run)):
                 self._send_data(data, run)
             elif answer := self._ask_here(run, data, _STEPPED):

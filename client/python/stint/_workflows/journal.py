@@ -162,19 +162,24 @@ class Journal:
             raise Cancelled(self._run.cancel_reason or "stopped")
 
     def begin(self, name: str, op: str, detail: str = "",
-              timeout_ms: int | None = None) -> None:
-        """Tells the worker that the work of a step begins. Raises Leaves."""
+              timeout_ms: int | None = None, *, awaits: bool = False) -> bool:
+        """Tells the worker that the work of a step begins. Raises Leaves.
+        Returns True if the caller must first give the event loop a turn, in
+        which the frame is written together with those of other runs."""
         run = self._run
         if run.cancel_reason or run._is_over or run._must_leave:
             self.check()
             raise Leaves
-        if run._has_step_clock:
-            self.open.add(name)
-            run._restart_clock(timeout_ms)
-            own = f',"timeout_ms":{timeout_ms}' if timeout_ms else ""
-            run._send(run, {"type": "step", "blocks": False, "json": (
-                f'{self._head}0,"op":"{op}","name":{encode_basestring(name)},'
-                f'"detail":"{detail} seen={self.seen[name]}"{own}}}')})
+        if not run._has_step_clock:
+            return False
+        self.open.add(name)
+        run._restart_clock(timeout_ms)
+        own = f',"timeout_ms":{timeout_ms}' if timeout_ms else ""
+        frame = {"type": "step", "blocks": False, "awaits": awaits, "json": (
+            f'{self._head}0,"op":"{op}","name":{encode_basestring(name)},'
+            f'"detail":"{detail} seen={self.seen[name]}"{own}}}')}
+        run._send(run, frame)
+        return "is_unsent" in frame
 
     def abandon(self, name: str) -> None:
         """Tells the worker that an open step has ended without an outcome."""

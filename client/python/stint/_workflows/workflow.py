@@ -547,7 +547,10 @@ class Workflow:
         codec, step = codec_of(fn), journal.steps.get(name)
         rules = rules_of(fn) if hasattr(fn, "options") else NONE
         if step is None or step["status"] == "RETRYING":
-            journal.begin(name, "begin", rules.detail, rules.timeout_ms)
+            if journal.begin(name, "begin", rules.detail, rules.timeout_ms,
+                             awaits=manner.is_async):
+                await asyncio.sleep(0)
+                journal.check()
             was_last = self.run._is_last
             if rules is not NONE:
                 self._apply(name, rules, step)
