@@ -5,6 +5,7 @@
  * How to call it: ./run --help. */
 #include <errno.h>
 #include <getopt.h>
+#include <hiredis/hiredis.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -359,7 +360,9 @@ static void campaign_load(struct campaign *c)
 
 struct left {
     stint *s;
-    int64_t n;
+    struct node *primary;
+    int64_t n;        /* the tasks that have not ended */
+    int64_t n_groups; /* the groups that have the ended lease of a worker */
     int shown;
 };
 
@@ -368,6 +371,10 @@ static int left_on_stats(const struct stint_stats *t, void *arg)
     struct left *left = arg;
     left->n += t->queued + t->unknown + t->disabled + t->assigned + t->running +
                t->waiting;
+    struct redisReply *leases =
+        node_command(left->primary, "ZCARD {stint:%s}:workers", t->group);
+    left->n_groups += leases == NULL || leases->integer != t->workers;
+    freeReplyObject(leases);
     return 0;
 }
 
@@ -396,24 +403,30 @@ static void left_show(struct left *left)
     }
 }
 
+/* Waits until all tasks have ended and a reaper has recovered all killed
+ * workers, also those without a task. Their leases end within two heartbeats. */
 static void campaign_drain(struct campaign *c)
 {
     struct stint_err err = {0};
     struct left left = {.s = campaign_connect(c, &err)};
     int is_released = 0;
     int64_t now_ms = mono_ms(), end_ms = now_ms + c->size.drain_ms;
-    for (left.n = 1; left.s != NULL && left.n > 0 && now_ms < end_ms &&
+    int64_t leases_end_ms = now_ms + (int64_t)(2000 * c->size.heartbeat_s);
+    int is_drained = 0;
+    for (left.n = 1; left.s != NULL && !is_drained && now_ms < end_ms &&
                      !interrupted && !c->nemesis.is_over;
          now_ms = mono_ms()) {
         fleet_tick(&c->fleet, now_ms);
         nemesis_tick(&c->nemesis, now_ms);
         campaign_show(c, now_ms);
         is_released = is_released || rounds_release(left.s, c->control) == 0;
-        left.n = 0;
+        left.primary = nemesis_primary(&c->nemesis);
+        left.n = left.n_groups = 0;
         if (stint_stats(left.s, "main", left_on_stats, &left, &err) < 0 ||
             stint_stats(left.s, ROUNDS_GROUP, left_on_stats, &left, &err) < 0)
             left.n = 1;
-        if (left.n > 0)
+        is_drained = left.n + left.n_groups == 0 && now_ms > leases_end_ms;
+        if (!is_drained)
             pause_ms(50);
     }
     if (left.n > 0) {
