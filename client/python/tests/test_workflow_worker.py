@@ -122,6 +122,16 @@ class Workflows(WithServer):
                 stint.TaskFailed, "%s: step hotel failed" % status, self.result,
                 self.job("saga", how, False))
 
+    def test_a_step_is_stored_before_the_next_can_crash_a_shared_process(self):
+        self.worker("--concurrency", "2", "--processes", "1")
+        path = self.folder / "notes"
+        idle = self.job("idles", str(path))
+        self.until(path.exists)
+        self.result(self.job("crashes_beside", str(path)))
+        self.result(idle)
+        self.assertEqual(sorted(path.read_text().split()),
+                         ["crash", "crash", "idle", "idle", "work"])
+
     def begun(self, **options):
         """Returns a workflow that is in its first step, and its file."""
         path = self.folder / "relay"

@@ -162,3 +162,23 @@ def undoes_slowly(path):
 @task(collect={"tasks": 2})
 def collects(runs):
     runs[0].step("a", int)
+
+
+@task
+async def idles(path):
+    await asyncio.sleep(100 if note(path, "idle") == 1 else 0)
+
+
+@task
+async def crashes_beside(path):
+    """The second step ends the process once, without a turn of the loop."""
+    async def works():
+        time.sleep(0.01)
+        note(path, "work")
+
+    async def crashes():
+        if note(path, "crash") == 1:
+            os._exit(1)
+
+    run = current_run()
+    await asyncio.gather(run.step("a", works), run.step("b", crashes))

@@ -190,14 +190,16 @@ class Journal:
                 f'{self._head}0,"op":"abandon",'
                 f'"name":{encode_basestring(name)}}}')})
 
-    async def _exchange(self, manner: Manner, members: str) -> dict[str, Any]:
+    async def _exchange(self, manner: Manner, members: str, *,
+                        is_urgent: bool = False) -> dict[str, Any]:
+        """An urgent frame does not wait to share a write with others."""
         run, n = self._run, next(self._numbers)
         box: Any = manner.box()
         self.asked[n] = box
         try:
             # A cancelled run still stores its children, but does not wait.
             run._send(run, {"type": "step", "blocks": not manner.is_async,
-                            "awaits": manner.is_async,
+                            "awaits": manner.is_async and not is_urgent,
                             "json": f"{self._head}{n},{members}}}"})
             answer: dict[str, Any] | None = (
                 None if run.cancel_reason or run._is_over
@@ -237,10 +239,11 @@ class Journal:
             self.check()
         self.is_changed = True
         self.open.discard(name)
+        # Real work is stored before another step can block the loop or crash.
         return self._exchange(manner, (
             f'"op":"complete","brief":true,"name":{encode_basestring(name)},'
             f'"detail":"{ms} seen={self.seen[name]}",'
-            f'"value":{{"result":{result}}}'))
+            f'"value":{{"result":{result}}}'), is_urgent=ms > 0)
 
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",
                   value: str = "", children: Sequence[str] = ()) -> Step:
