@@ -128,6 +128,17 @@ scenario('a step completes although its value is lost, and any use of that fails
     }
 });
 
+scenario('a response may be returned, but is never read as an empty object', async () => {
+    const circle = {ok: true};
+    circle.request = circle;
+    for (const value of [new Response('paid'), [new Response('paid')], circle]) {
+        const reads = await queue(async (run) => (await run.step('pay', () => value))?.ok);
+        assert.match((await failureOf(reads)).error, /the value of step pay was not stored/);
+        const returns = await queue((run) => run.step('pay', () => value));
+        assert.deepEqual(await returns.result(), Array.isArray(value) ? [{}] : {});
+    }
+});
+
 scenario('steps with one name at once are warned of', async () => {
     const job = await queue((run) => Promise.all([1, 2].map((n) => run.step('get', () => n))));
     await job.result();
@@ -471,7 +482,7 @@ scenario('a value that was returned by accident is a warning, as for a task', as
     circle.self = circle;
     const job = await queue(async (run) =>
         [await run.step('a', () => circle), await run.step('b', () => note)]);
-    assert.deepEqual(await job.result(), [null, null]);
+    assert.deepEqual(await job.result(), [{}, {}]);
     assert.match(await outputOf(job), /step a could not be kept: it refers to itself.*\n.*step b/);
 });
 

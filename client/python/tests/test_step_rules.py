@@ -11,9 +11,11 @@ import traceback
 import unittest
 import urllib.error
 import warnings
+from dataclasses import dataclass
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from functools import partial
+from http import HTTPStatus
 from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
@@ -63,6 +65,11 @@ def declines(as_step):
     return current_run().step("pay", decline) if as_step else decline()
 
 
+@dataclass
+class Payment:
+    details: dict
+
+
 class Values(Case):
     def test_usual_types_come_back_as_they_were(self):
         row = {"id": uuid4(), "at": datetime.now(timezone.utc), "key": b"\0",
@@ -103,6 +110,29 @@ class Values(Case):
         job = self.queue(lambda run: str(
             run.step("at", lambda: at) + timedelta(days=14)))
         self.assertEqual(job.get(), "2027-04-03 09:00:00+02:00")
+
+        def annotated() -> datetime:
+            return at
+
+        job = self.queue(lambda run: str(
+            run.step("at", annotated) + timedelta(days=14)))
+        self.assertEqual(job.get(), "2027-04-03 09:00:00+02:00")
+
+    def test_an_enum_that_comes_back_as_its_value_warns(self):
+        job = self.queue(lambda run: run.step(
+            "get", lambda: {"status": [HTTPStatus.OK]}))
+        self.assertEqual(job.get(), {"status": [200]})
+        self.assertIn("step get has returned <HTTPStatus.OK: 200>",
+                      self.runs(job)[0]["output"])
+
+    def test_a_step_completes_although_its_annotation_loses_the_value(self):
+        def pay() -> Payment:
+            return Payment({"fee": Decimal("1.10")})
+
+        job = self.queue(lambda run: [run.step("pay", pay), "paid"][1])
+        self.assertEqual(job.get(), "paid")
+        job = self.queue(lambda run: run.step("pay", pay).details)
+        self.assertIn("step pay was not stored", self.failure(job).error)
 
     def test_a_step_completes_although_its_value_is_lost(self):
         async def pays(run):

@@ -10,17 +10,23 @@ const {Trouble} = require('./journal.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
 
-const TAG = '$stint'; // {[TAG]: ['lost', why]} stands for a value that could not be stored
+const TAG = '$stint'; // {[TAG]: ['lost', why, json?]} stands for a value that could not be stored
+const HOLLOW = /^(?:null|[[\]{},]+)$/; // JSON without any content
 
-/** Returns a stand-in for a value that could not be stored. Any use of it throws.
- * @param {string} name @param {string} why */
-function lostValue(name, why) {
+/** Returns a stand-in for a value that could not be stored. Any use of it throws. But if it has
+ * `json`, a task may return it, as it may return the value itself.
+ * @param {string} name @param {string} why @param {object} [json] */
+function lostValue(name, why, json) {
     const refuse = () => {
         throw markFinal(new TypeError(`the value of step ${name} was not stored: it ${why}. Let ` +
-            `the step return plain data. A requeue with --from-step ${name} runs it again`));
+            `the step return plain data. A requeue with --from-step ${name} runs it again, and ` +
+            'so repeats its effect'));
     };
+    /** @type {Record<string | symbol, unknown>} */
+    const allowed = {then: undefined, [Symbol.toStringTag]: undefined,
+                     toJSON: () => json ?? refuse()};
     return new Proxy({}, {
-        get: (_, key) => key === 'then' || key === Symbol.toStringTag ? undefined : refuse(),
+        get: (_, key) => Object.hasOwn(allowed, key) ? allowed[key] : refuse(),
         has: refuse, set: refuse, ownKeys: refuse});
 }
 
@@ -28,7 +34,7 @@ function lostValue(name, why) {
  * @param {Schema | undefined} schema @param {string} name @param {any} json */
 function decoded(schema, name, json) {
     if (json?.[TAG]?.[0] === 'lost')
-        return lostValue(name, json[TAG][1]);
+        return lostValue(name, json[TAG][1], json[TAG][2]);
     return schema === undefined ? json
         : valueRead(schema, `the stored value of step ${name}`, json).catch((err) => {
             throw new Trouble(markFinal(new TypeError(err.message)));
@@ -45,7 +51,7 @@ function encoded(schema, value) {
 }
 
 /** Returns why JSON cannot hold a value, as a text behind "it", or undefined. An object that
- * refers to itself is returned by accident, and counts as null.
+ * refers to itself is returned by accident, and is not refused.
  * @param {unknown} value @returns {string | undefined} */
 function refusalOf(value) {
     try {
@@ -92,7 +98,11 @@ function lossWarner(run, name) {
 function plainText(run, name, value) {
     const warn = lossWarner(run, name);
     try {
-        const text = storedText(value, warn), changed = text !== 'null' && changedIn(value);
+        let loss;
+        const text = storedText(value, (found) => warn(loss = found));
+        if (loss !== undefined && HOLLOW.test(text)) // such as a response
+            return jsonWrite({[TAG]: ['lost', loss, JSON.parse(text) ?? {}]});
+        const changed = text !== 'null' && changedIn(value);
         if (changed)
             warnOnce(`a step of ${run.function} has returned a ${changed.constructor?.name}, and ` +
                      'the workflow gets only its JSON, as a replay does. Convert it back, as in ' +

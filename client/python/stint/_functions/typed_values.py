@@ -189,12 +189,16 @@ def _refuse_text_for_bytes(given: Any, read: Any) -> None:
                     "text.encode(), or annotate str")
 
 
+class WouldChange(Unfit):
+    """The value fits its annotation, but another would arrive."""
+
+
 def _not_brought_back(value: Any, read: Any) -> Unfit:
     for was, arrives in _changes(value, read):
-        return Unfit("holds a %s that would arrive as a %s: convert it "
-                     "yourself, or annotate only one of the two"
-                     % (was.__name__, arrives.__name__))
-    return Unfit("holds a value that its annotation would not bring back")
+        return WouldChange("holds a %s that would arrive as a %s: convert it "
+                           "yourself, or annotate only one of the two"
+                           % (was.__name__, arrives.__name__))
+    return WouldChange("holds a value that its annotation would not bring back")
 
 
 def _pydantic() -> Any:

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import typing
 from collections.abc import Callable
+from datetime import datetime
 from enum import Enum
 from typing import Any, NoReturn
 
@@ -14,7 +15,7 @@ from .._base.json import Unfit
 from .._base.stored_error import TAG
 from .._client.job import Job
 from .._functions.signature import result_codec
-from .._functions.typed_values import Codec
+from .._functions.typed_values import Codec, WouldChange
 from .._runs import outcome
 from .._runs.run import Run
 from .journal import Trouble
@@ -62,14 +63,27 @@ def _with_tags(value: Any) -> Any:
     return {TAG: [_TAGGED, data]} if n_tags else data
 
 
+def _plain_enum_in(value: Any) -> Enum | None:
+    """Returns the first member of an enum that is also a str or a number."""
+    if isinstance(value, (dict, list, tuple)):
+        for one in value.values() if isinstance(value, dict) else value:
+            if type(one) not in (str, int) and (
+                    found := _plain_enum_in(one)) is not None:
+                return found
+    is_plain = isinstance(value, (str, int, float))
+    return value if is_plain and isinstance(value, Enum) else None
+
+
 def _text(codec: Codec, value: Any) -> tuple[str, str | None]:
     """Returns the JSON, and why that does not hold the value, or None. Raises
     Unfit if the value does not fit its annotation."""
+    if isinstance(value, datetime) and hasattr(value.tzinfo, "key"):
+        codec = Codec()  # An annotation would drop the name of the zone.
     try:
         return _json.dumps(value if codec.is_plain
                            else codec.encode_result(value)), None
     except Unfit as why:
-        if codec._adapter is not None:
+        if codec._adapter is not None and not isinstance(why, WouldChange):
             raise
         try:
             return _json.dumps(_with_tags(value)), None
@@ -84,10 +98,10 @@ class Lost:
     def __init__(self, name: str, why: str) -> None:
         self._text = (
             "the value of step %s was not stored: it %s. %s. A requeue with "
-            "--from-step %s runs it again" % (
+            "--from-step %s runs it again, and so repeats its effect" % (
                 name, why, "Give the mock a return_value" if "Mock, " in why
-                else "Let the step return plain data, or annotate its result",
-                name))
+                else "Let the step return plain data, or annotate a dataclass "
+                "or model", name))
 
     def __repr__(self) -> str:
         return "<%s>" % self._text
@@ -136,6 +150,11 @@ def stored_form(run: Run, codec: Codec, name: str,
         if size > RESULT_BYTES_MAX:
             raise Unfit("has %d bytes of JSON, more than %d"
                         % (size, RESULT_BYTES_MAX))
+        if codec.is_plain and loss is None and (
+                member := _plain_enum_in(value)) is not None:
+            run.log("stint: step %s has returned %r, and the workflow gets "
+                    "only its value. Compare with ==, or annotate the result."
+                    % (name, member))
         return text, _read(codec, name, _json.loads(text))
     except Unfit as why:  # another try would repeat what the step has done
         loss = str(why)

@@ -511,7 +511,9 @@ class Workflow:
     def key(self) -> str:
         inside = _inside.get()
         if inside is None or inside[0] is not self:
-            raise RuntimeError("only the function of a step has a step_key")
+            raise RuntimeError("only the function of a run.step has a "
+                               "step_key. A task, also one that run.call has "
+                               "queued, can use current_run().id")
         return step_key(self.run.task, inside[1])
 
     async def _call(self, manner: Manner, name: str, fn: Callable[..., Any],
