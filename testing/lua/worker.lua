@@ -51,13 +51,11 @@ local function ms_of(seconds)
     return digits(math.floor(math.min(seconds, NO_DEADLINE_S) * 1000 + 0.5))
 end
 
--- Fails the steps whose time is up, as worker/held/step_end.c does. `value` is what they store.
+-- Fails the steps under way, as worker/held/step_end.c does. `value` is what they store.
 local function fail_late_steps(run, value)
     for _, step in ipairs(run.open) do
-        if step.due <= run.due then
-            call('fail_step', run.base, run.id, run.record.ticket, step.name,
-                 digits(clock - step.began) .. ' unseen' .. step.detail, value)
-        end
+        call('fail_step', run.base, run.id, run.record.ticket, step.name,
+             digits(clock - step.began) .. ' unseen' .. step.detail, value)
     end
 end
 
@@ -105,15 +103,15 @@ function commands.TICK(name, op, step, detail, ms)
         run.open[#run.open + 1] = {name = step, detail = detail, began = clock, ms = ms + 0,
                                    due = clock + ms}
     end
-    local first
+    local last
     for i = #run.open, 1, -1 do
         if ENDS_WORK[op] and run.open[i].name == step then
             table.remove(run.open, i)
-        elseif not first or run.open[i].due <= first.due then
-            first = run.open[i]
+        elseif not last or run.open[i].due > last.due then
+            last = run.open[i]
         end
     end
-    run.due, run.ms = first and first.due or clock + ms, first and first.ms or ms + 0
+    run.due, run.ms = last and last.due or clock + ms, last and last.ms or ms + 0
     return {run.due, run.ms}
 end
 

@@ -2,9 +2,11 @@
 /* The timeout of a workflow's run. Each step gets the whole timeout, and so
  * does each stretch of code between steps. Waiting for Redis does not count.
  *
- * Once the time is up, the clock does not change any more. So it still tells which
- * step was late when the run has ended, and held/step_end.c can fail that
- * step. */
+ * A timeout ends the whole run, so the time is up only when all steps under way
+ * are late. Otherwise a healthy step would be cut short, and would run again.
+ *
+ * Once the time is up, the clock does not change any more. So it still has the
+ * late steps when the run has ended, and held/step_end.c can fail them. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -27,7 +29,7 @@ static void due_update(struct held *h)
     struct step_clock *clock = &h->step.caller->clock;
     struct executor *e = h->config->executors[h->type->runs_on];
     clock->due_ms = clock->saving_ms != 0         ? INT64_MAX
-                    : clock->first != NULL        ? clock->first->due_ms
+                    : clock->last != NULL         ? clock->last->due_ms
                     : h->step.caller->n_calls > 0 ? INT64_MAX
                                                   : clock->stretch_due_ms;
     if (e->ops->set_due != NULL)

@@ -13,10 +13,6 @@
 #include "task/seal.h"
 #include "text/json_text.h"
 
-/* Steps that have begun within this time of each other time out together.
- * Otherwise each would time out in a run of its own. */
-#define TOGETHER_MS 100
-
 static void timeout_describe(char text[static STEP_END_ERROR_CAP], int64_t ms)
 {
     snprintf(text, STEP_END_ERROR_CAP, "timeout after %.12g s",
@@ -91,14 +87,6 @@ static const char *start_over(const struct worker *w, const struct held *h,
 
 /* ---- The result ---------------------------------------------------------- */
 
-/* Returns 1 if this step has run out of time, and so has ended its run. */
-static int is_late(const struct step_clock *clock, const struct open_step *step,
-                   int64_t now_ms)
-{
-    return now_ms >= clock->due_ms &&
-           step->due_ms - TOGETHER_MS <= clock->due_ms;
-}
-
 const struct run_result *step_end_amend(const struct worker *w,
                                         const struct held *h,
                                         const struct run_result *r,
@@ -113,7 +101,7 @@ const struct run_result *step_end_amend(const struct worker *w,
     if (r->outcome == RUN_FAILED && r->is_step_timeout) {
         end->result.outcome = RUN_TIMEOUT;
     } else if (r->outcome == RUN_TIMEOUT && first != NULL &&
-               is_late(&caller->clock, first, w->clock.mono_ms())) {
+               w->clock.mono_ms() >= caller->clock.due_ms) {
         timeout_describe(end->error, first->timeout_ms);
         end->result.error = end->error;
     } else if (r->outcome == RUN_CONTINUED && r->again.starts_over &&
@@ -177,11 +165,11 @@ void step_end_blame(struct worker *w, struct held *h,
     if (h->step.caller == NULL)
         return;
     const struct step_clock *clock = &h->step.caller->clock;
-    int64_t now_ms = w->clock.mono_ms();
+    int is_late = w->clock.mono_ms() >= clock->due_ms;
     for (const struct open_step *step = clock->first; step; step = step->next)
         if (!step->is_call &&
             (r->outcome == RUN_FAILED ||
-             (r->outcome == RUN_TIMEOUT && is_late(clock, step, now_ms)) ||
+             (r->outcome == RUN_TIMEOUT && is_late) ||
              (r->outcome == RUN_STOPPED && h->is_stopping && may_undo(step))))
             step_fail(w, h, step, r);
 }

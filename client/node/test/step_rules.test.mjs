@@ -67,6 +67,15 @@ scenario('the last timeout of a step throws StepFailed', async () => {
     assert.deepEqual([status, error], ['TIMEOUT', 'step hotel failed: timeout after 60 s']);
 });
 
+scenario('a late step lets the step beside it finish', async () => {
+    const {error} = await failureOf(await queue((run) => Promise.all([
+        run.step('quote', () => once(run.signal, 'abort')),
+        run.step('charge', () => hang(run, 100), {timeout: 600}).then(() => note('charged'))])));
+    assert.equal(error, 'step quote failed: timeout after 60 s');
+    assert.deepEqual([...new Set(done)], [100, 'charged']);
+    assert.equal(done.lastIndexOf(100), 0);
+});
+
 scenario('what a step returns after a cancel is not stored', async () => {
     assert.equal(await resultOf((run) => run.step('a', () =>
         hang(run, done.length === 0 ? 61 : 1).then(() => 'whole', () => 'cut short')),

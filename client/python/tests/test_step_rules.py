@@ -55,6 +55,11 @@ def patient(work):
     return work()
 
 
+@task(timeout=600)
+async def unhurried(work):
+    return await work()
+
+
 @task(retry_on=KeyError)
 def picky(kind):
     raise kind(note("picky"))
@@ -264,6 +269,22 @@ class Timeouts(Case):
                 await run.step("b", self.t.skip, 50)
 
         self.assertIsNone(self.queue(race).get())
+
+    def test_a_late_step_lets_the_step_beside_it_finish(self):
+        async def charge():
+            await asyncio.sleep(0.01)
+            self.t.skip(note(100))
+
+        async def both(run):
+            await asyncio.gather(run.step("quote", asyncio.Event().wait),
+                                 run.step("charge", unhurried, charge))
+
+        job = self.queue(both)
+        self.assertEqual(self.failure(job).error,
+                         "step quote failed: timeout after 60 s")
+        self.assertEqual(done, [100])
+        self.assertEqual(sorted(self.steps(job)),
+                         ["charge COMPLETED", "quote FAILED"])
 
     def test_a_task_as_a_step_has_its_own_timeout_and_retries(self):
         self.queue(lambda run: run.step("a", patient,

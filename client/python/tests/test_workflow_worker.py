@@ -122,6 +122,15 @@ class Workflows(WithServer):
                 stint.TaskFailed, "%s: step hotel failed" % status, self.result,
                 self.job("saga", how, False))
 
+    def test_a_late_step_does_not_repeat_the_steps_beside_it(self):
+        self.worker()
+        path = self.folder / "notes"
+        self.assertRaisesRegex(
+            stint.TaskFailed, "step quote failed: timeout after 0.2 s",
+            self.result, self.job("late_beside", str(path)))
+        self.assertEqual(sorted(path.read_text().split()),
+                         ["charge0", "charge1", "quote", "quote"])
+
     def test_a_step_is_stored_before_the_next_can_crash_a_shared_process(self):
         self.worker("--concurrency", "2", "--processes", "1")
         path = self.folder / "notes"

@@ -96,6 +96,26 @@ def saga(how, catches):
         return [e.status, e.error]
 
 
+@task(timeout=0.2, retry_failed=1, retry_delay=0)
+async def quotes(path):
+    note(path, "quote")
+    await asyncio.sleep(600)
+
+
+@task
+async def late_beside(path):
+    async def charge(n):
+        note(path, "charge%d" % n)
+        await asyncio.sleep(1)
+
+    async def charges():
+        for n in range(2):
+            await run.step("charge", charge, n)
+
+    run = current_run()
+    await asyncio.gather(run.step("quote", quotes, path), charges())
+
+
 @task(timeout=600)
 def until(path, what):
     """Notes that it has begun, and waits until the file has `what`."""

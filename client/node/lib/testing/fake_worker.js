@@ -22,7 +22,7 @@ class Held {
     #isOver = false;
     #payload; // as it was queued
     #deadline;
-    #timeout; // of what is due first, in seconds
+    #timeout; // of what is due last, in seconds
 
     /** @param {import('./fake_redis.js').Call} call @param {string[]} taken
      * @param {boolean} steps */
@@ -134,6 +134,8 @@ class Held {
             this.#tick(frame);
             if (!frame.op.startsWith('begin'))
                 Run.stepped(this.run, {n: frame.n, ...this.#step(frame)});
+            if (this.#call('CLOCK') >= this.#deadline) // Only late steps are left.
+                this.check();
         } else if (type === 'output') {
             this.#log(text);
         } else if (type === 'progress') {

@@ -67,7 +67,7 @@ class Held:
             task["parents"] = self._parents(task["depends_on"])
         if state or signal:
             task["step"] = {**_object(state), **_object(signal)}
-        self._timeout_s: float = task["timeout"]  # of what is due first
+        self._timeout_s: float = task["timeout"]  # of what is due last
         self._payload = _object(text, function)
         self._deadline_ms: float = st.start_ms + task["timeout"] * 1000
         self.run = Run({"run": task["run_id"], "task": task, "steps": steps,
@@ -120,6 +120,8 @@ class Held:
             self._tick(asked)
             if asked["op"] not in ("begin", "begin_call", "abandon"):
                 run._flow.journal.hear({"n": asked["n"], **self._step(asked)})
+            if self._time_left() == 0:  # only late steps are left
+                self.check()
         else:
             self.end(answered(frame["value"], run, handlers[run.function]))
 
