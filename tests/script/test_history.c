@@ -2,8 +2,10 @@
 /* stint_measures, stint_history and stint_rates: what they make of what is kept,
  * also over the parts of a group. Samples and counts are put there by hand. */
 #include <hiredis/hiredis.h>
+#include <unistd.h>
 
 #include <stint/stint.h>
+#include <stint/worker.h>
 
 #include "../test.h"
 #include "server.h"
@@ -258,6 +260,56 @@ TEST(rates_of_the_last_minute)
     redisReply *left = redisCommand(redis, "KEYS {stint:r}*");
     assert_int_equal(left->elements, 0);
     freeReplyObject(left);
+}
+
+/* ---- The trouble of runs that fail ------------------------------------------ */
+
+static int declines(stint_run *run, void *arg)
+{
+    (void)arg;
+    stint_run_set_error(run, "declined");
+    return -1;
+}
+
+static int declined_count(const struct stint_trouble *t, void *arg)
+{
+    *(int *)arg += strcmp(t->code, "runs_failing") == 0 && t->error != NULL &&
+                   strstr(t->error, "declined") != NULL;
+    return 0;
+}
+
+/* A function's runs count for longer than the window of its group. */
+TEST(an_error_is_shown_for_as_long_as_its_runs_count)
+{
+    struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
+    struct stint_worker_options of_worker = STINT_WORKER_OPTIONS_INIT;
+    struct stint_trouble_options of_troubles = STINT_TROUBLE_OPTIONS_INIT;
+    char id[STINT_ID_LEN + 1], line[200];
+    o.function = "pay";
+    for (int i = 0; i < 10; i++)
+        assert_int_equal(stint_queue_task(handle, &o, id, NULL, &err), 0);
+    of_worker.url = server.url;
+    of_worker.drain = 1;
+    stint_worker *w = stint_worker_new(&of_worker, &err);
+    assert_int_equal(
+        stint_worker_register(w, "pay", declines, NULL, NULL, &err), 0);
+    assert_int_equal(stint_worker_run(w, &err), 0);
+    stint_worker_free(w);
+    /* The window begins after these runs, and has later failures. */
+    int64_t from_ms = redis_ms() + 1, at_ms = (from_ms / STEP + 1) * STEP;
+    at_ms += at_ms - from_ms < 2000 ? STEP : 0;
+    usleep((useconds_t)(at_ms + 100 - from_ms) * 1000);
+    say("DEL {stint:main}:history:hour");
+    for (int i = 0; i < 2; i++) {
+        snprintf(line, sizeof(line), "%lld 0 0 0 0 10 0 %d 0 0 0 0 0",
+                 (long long)(at_ms + (i - 1) * STEP), 5 * i);
+        say("LPUSH {stint:main}:history:hour %s", line);
+    }
+    int n = 0;
+    of_troubles.window_s = (double)(redis_ms() - from_ms) / 1000;
+    assert_int_equal(
+        stint_troubles(handle, &of_troubles, declined_count, &n, &err), 0);
+    assert_int_equal(n, 1);
 }
 
 TEST_MAIN(.up = up, .down = down)

@@ -13,6 +13,8 @@ enum {
     FUNCTIONS_MAX = 20,
     /* Failed runs must rise by this factor to confirm a new error. */
     RISE = 10,
+    /* The measures count a function's failed run for up to this long. */
+    RECENT_MS = 600000,
     /* For this long, a release is blamed for new errors. */
     RELEASE_NEW_MS = 3600000
 };
@@ -108,7 +110,9 @@ static void error_keep(struct failing *to, const struct stint_failure *f)
 static int failure_see(const struct stint_failure *f, void *arg)
 {
     struct runs *r = arg;
-    for (size_t i = 0; i < r->n && f->last_ms > r->from_ms; i++)
+    int is_recent =
+        f->last_ms > r->from_ms || f->last_ms > r->look->now_ms - RECENT_MS;
+    for (size_t i = 0; i < r->n && is_recent; i++)
         if (strcmp(r->functions[i].function, f->function) == 0)
             error_keep(&r->functions[i], f);
     if (f->first_release != NULL &&
