@@ -6,6 +6,7 @@ import {once} from 'node:events';
 import {createRequire} from 'node:module';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
+import {runInNewContext} from 'node:vm';
 
 import {NoRetry, Retry, task, testing} from '../index.js';
 
@@ -121,6 +122,23 @@ scenario('a Date from a step warns once, and a sleep takes its text', async () =
     process.off('warning', keep);
     assert.deepEqual([done[0], warnings.length], [0, 1]);
     assert.match(warnings[0], /a step of flow has returned a Date/);
+});
+
+scenario('the output of each task warns of a value that JSON changes', async () => {
+    class Invoice {
+        total = 1;
+    }
+    const warningOf = async (value) => {
+        const job = await queue((run) => run.step('a', () => value).then(() => 1));
+        await job.result();
+        return /has returned a (\w+)/.exec(await outputOf(job))?.[1];
+    };
+    for (const value of [new Invoice(), new Invoice(), new Date(), 0n])
+        assert.equal(await warningOf({rows: [value]}), value.constructor.name);
+    const job = await queue(() => 1);
+    await job.result();
+    for (const value of [Object.create(null), runInNewContext('({a: [{}]})'), 2n ** 60n, job])
+        assert.equal(await warningOf({rows: [value]}), undefined);
 });
 
 scenario('a step completes although its value is lost, and any use of that fails', async () => {

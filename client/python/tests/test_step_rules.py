@@ -12,7 +12,7 @@ import unittest
 import urllib.error
 import warnings
 from dataclasses import dataclass
-from datetime import date, datetime, timedelta, timezone
+from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from functools import partial
 from http import HTTPStatus
@@ -75,6 +75,13 @@ class Payment:
     details: dict
 
 
+@dataclass(frozen=True, slots=True)
+class Line:
+    status: HTTPStatus
+    pair: tuple
+    tags: set
+
+
 class Values(Case):
     def test_usual_types_come_back_as_they_were(self):
         row = {"id": uuid4(), "at": datetime.now(timezone.utc), "key": b"\0",
@@ -103,7 +110,7 @@ class Values(Case):
         circle = [date.today()]
         circle += [circle, circle]
         for fn, text in [
-                (lambda run: run.step("a", mock.MagicMock()), "return_value"),
+                (lambda run: run.step("a", mock.MagicMock()), "Let the mock"),
                 (lambda run: run.step("a", object), "plain data, or"),
                 (lambda run: run.step("a", lambda: circle), "nested deeper"),
                 (lambda run: run.call("a", mock.MagicMock()), "patch what")]:
@@ -130,14 +137,50 @@ class Values(Case):
         self.assertIn("step get has returned <HTTPStatus.OK: 200>",
                       self.runs(job)[0]["output"])
 
-    def test_a_step_completes_although_its_annotation_loses_the_value(self):
-        def pay() -> Payment:
-            return Payment({"fee": Decimal("1.10")})
+    def kept(self, fn):
+        """Returns the value of a step in the first run and in a replay."""
+        done.clear()
+        self.queue(lambda run: [note(run.step("a", fn)),
+                                run.sleep("s", 1)][1]).get()
+        self.assertEqual(len(done), 2)
+        return list(done)
 
-        job = self.queue(lambda run: [run.step("pay", pay), "paid"][1])
-        self.assertEqual(job.get(), "paid")
-        job = self.queue(lambda run: run.step("pay", pay).details)
-        self.assertIn("step pay was not stored", self.failure(job).error)
+    def test_a_dataclass_is_kept_with_or_without_an_annotation(self):
+        paid = Payment({"fee": Decimal("1.10"), "lines": [
+            Line(HTTPStatus.OK, ("a", time(9)), {1, 2})]})
+
+        def pay() -> Payment:
+            return paid
+
+        for value in self.kept(pay) + self.kept(lambda: paid):
+            self.assertEqual(value, paid)
+            self.assertIs(value.details["lines"][0].status, HTTPStatus.OK)
+
+    def test_a_step_completes_although_its_dataclass_cannot_be_kept(self):
+        @dataclass
+        class Local:
+            n: int
+
+        for value in Local(1), Payment({"connection": object()}):
+            def pay(run, value=value):
+                return run.step("pay", lambda: value)
+
+            job = self.queue(lambda run, pay=pay: [pay(run), "paid"][1])
+            self.assertEqual(job.get(), "paid")
+            job = self.queue(lambda run, pay=pay: pay(run).details)
+            self.assertIn("step pay was not stored", self.failure(job).error)
+
+    def test_a_replay_without_the_class_has_only_the_fields(self):
+        def pays(run):
+            paid = run.step("pay", Payment, {"fee": 1})
+            run.sleep("s", 1)
+            return isinstance(paid, Line) if note(paid.details) else None
+
+        job = self.queue(pays)
+        self.t.run()
+        with mock.patch(__name__ + ".Payment", lambda _: None):
+            self.assertIn("has not loaded that class", self.failure(job).error)
+        self.assertEqual(done, [{"fee": 1}])
 
     def test_a_step_completes_although_its_value_is_lost(self):
         async def pays(run):

@@ -54,6 +54,10 @@ class Patches(pydantic.RootModel[list[Patch]]):
     pass
 
 
+class Open(pydantic.BaseModel, extra="allow"):
+    _token: str = ""
+
+
 class Row(TypedDict):
     a: int
 
@@ -116,6 +120,25 @@ class Values(unittest.TestCase):
                 status = job.status()
                 self.assertEqual([*status["args"], status["result"]],
                                  [plain] * 2)
+
+    def test_a_step_keeps_a_model_without_an_annotation(self):
+        @task(name="replays")
+        def replays():
+            run = stint.current_run()
+            got.append(run.step("a", lambda: value))
+            run.sleep("s", 1)
+
+        for value in (Order(orderId=ID, due=date(2026, 1, 2)), Open(own=(1,)),
+                      [Patches([Patch(eMail=None)])]):
+            got.clear()
+            replays.delay().get()
+            self.assertEqual(got, [value, value])
+        self.assertEqual(got[1][0].root[0].model_fields_set, {"email"})
+        private = Open()
+        private._token = "t"
+        for value in private, Login(password="p"):  # noqa: B007
+            replays.delay().get()
+            self.assertRaisesRegex(TypeError, "was not stored", bool, got[-1])
 
     def test_a_model_keeps_which_fields_were_set(self):
         for kind, wrap, unwrap in (

@@ -4,6 +4,7 @@
 'use strict';
 const {isCircular, jsonWrite} = require('../base/json.js');
 const {warnOnce} = require('../base/warn.js');
+const {Job} = require('../client/job.js');
 const {valueRead, valueWrite} = require('../functions/typed_values.js');
 const {markFinal, resultText} = require('../runs/outcome.js');
 const {Trouble} = require('./journal.js');
@@ -12,6 +13,7 @@ const {Trouble} = require('./journal.js');
 
 const TAG = '$stint'; // {[TAG]: ['lost', why, json?]} stands for a value that could not be stored
 const HOLLOW = /^(?:null|[[\]{},]+)$/; // JSON without any content
+const warnedRuns = new WeakSet();
 
 /** Returns a stand-in for a value that could not be stored. Any use of it throws. But if it has
  * `json`, a task may return it, as it may return the value itself.
@@ -74,12 +76,18 @@ function storedText(json, warn) {
     }) ?? 'null';
 }
 
-/** Returns the first object within a value that JSON turns into something else, such as a Date.
+/** Returns the first part of a value that comes back from JSON as something else, such as a Date
+ * or an instance of a class.
  * @param {any} value that has JSON @returns {object | undefined} */
 function changedIn(value) {
-    if (value === null || typeof value !== 'object')
+    if (typeof value === 'bigint' && Number.isSafeInteger(Number(value)))
+        return Object(value);
+    if (value === null || typeof value !== 'object' || value instanceof Job)
         return undefined;
-    if (typeof value.toJSON === 'function')
+    // Jest has classes Object of its own, so only the depth of the prototypes tells.
+    const kind = Object.getPrototypeOf(value);
+    if (typeof value.toJSON === 'function' ||
+        (!Array.isArray(value) && kind !== null && Object.getPrototypeOf(kind) !== null))
         return value;
     let found;
     Object.values(value).some((one) => (found = changedIn(one)));
@@ -93,6 +101,19 @@ function lossWarner(run, name) {
         `stint: warning: the value of step ${name} could not be kept: it ${loss}\n`);
 }
 
+/** Warns once in the output of each run, and once in the log of the process.
+ * @param {import('../worker/run.js').Run} run @param {object} changed */
+function changeWarn(run, changed) {
+    if (warnedRuns.has(run))
+        return;
+    warnedRuns.add(run);
+    const text = `a step of ${run.function} has returned a ${changed.constructor?.name}, and the ` +
+        'workflow gets only its JSON, as a replay does. Convert it back, as in new Date(text), ' +
+        "or pass a schema as the step's option result";
+    run.log(`stint: ${text}.\n`);
+    warnOnce(text);
+}
+
 /** Returns the JSON that is stored for a step without a schema.
  * @param {import('../worker/run.js').Run} run @param {string} name @param {unknown} value */
 function plainText(run, name, value) {
@@ -104,9 +125,7 @@ function plainText(run, name, value) {
             return jsonWrite({[TAG]: ['lost', loss, JSON.parse(text) ?? {}]});
         const changed = text !== 'null' && changedIn(value);
         if (changed)
-            warnOnce(`a step of ${run.function} has returned a ${changed.constructor?.name}, and ` +
-                     'the workflow gets only its JSON, as a replay does. Convert it back, as in ' +
-                     "new Date(text), or pass a schema as the step's option result");
+            changeWarn(run, changed);
         return text;
     } catch (err) {
         const why = refusalOf(value);

@@ -68,6 +68,9 @@ class Steps {
             if (typeof fn !== 'function')
                 throw new TypeError(`step ${name} needs a function, not its result: ` +
                                     'write run.step(name, () => …)');
+            if (options !== undefined && typeof options !== 'object')
+                throw new TypeError(`pass the options as an object. To give step ${name} an ` +
+                                    'argument, write run.step(name, () => fn(argument))');
             if (options !== undefined)
                 namesCheck(options, ['result', ...RULE_OPTIONS]);
             if (options?.result !== undefined)

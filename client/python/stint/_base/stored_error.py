@@ -7,8 +7,8 @@ import contextlib
 import json
 import re
 import sys
-from collections.abc import Callable
-from datetime import date, datetime, timedelta
+from collections.abc import Callable, Mapping
+from datetime import date, datetime, time, timedelta
 from enum import Enum
 from functools import cache, partial
 from pathlib import Path
@@ -40,8 +40,8 @@ def _time_write(at: datetime) -> str:
 
 def _time_read(text: str) -> datetime:
     from zoneinfo import ZoneInfo  # importing it is slow
-    time, _, zone = text.partition(" ")
-    at = datetime.fromisoformat(time)
+    moment, _, zone = text.partition(" ")
+    at = datetime.fromisoformat(moment)
     return at.astimezone(ZoneInfo(zone)) if zone else at
 
 
@@ -56,6 +56,7 @@ def _types() -> dict[type, tuple[Callable[[Any], Any], Callable[[Any], Any]]]:
         Path: (str, Path),
         datetime: (_time_write, _time_read),
         date: (date.isoformat, date.fromisoformat),
+        time: (time.isoformat, time.fromisoformat),
         timedelta: (timedelta.total_seconds, lambda s: timedelta(seconds=s))}
 
 
@@ -75,12 +76,12 @@ def _text(e: BaseException) -> str | None:
     return text.encode("utf-8", "replace").decode()
 
 
-def _path(kind: type) -> str:
+def path_of(kind: type) -> str:
     return "%s.%s" % (kind.__module__, kind.__qualname__)
 
 
 def enum_tag(member: Enum, data: Any) -> dict[str, Any]:
-    return {TAG: ["enum", _path(type(member)), data]}
+    return {TAG: ["enum", path_of(type(member)), data]}
 
 
 def _plain(value: Any, depth: int = _DEPTH_MAX) -> Any:
@@ -148,7 +149,7 @@ class _Writer:
 
     def exception(self, e: Exception, n_causes: int) -> dict[str, Any]:
         found: dict[str, Any] = {
-            "classes": [_path(kind) for kind in type(e).__mro__
+            "classes": [path_of(kind) for kind in type(e).__mro__
                         if issubclass(kind, Exception)],
             "message": _text(e) or "", "fields": {}, "dropped": [], "args": []}
         for name, value in _attributes(e).items():
@@ -177,7 +178,7 @@ def of_task(error_class: str, error: str) -> dict[str, Any]:
             "message": error[found.end():] if found else error, "of_task": True}
 
 
-def _class_of(path: str, base: type) -> Any:
+def class_of(path: str, base: type) -> Any:
     """It imports nothing, because the name comes from Redis."""
     words = path.split(".")
     for n in range(len(words) - 1, 0, -1):
@@ -212,20 +213,24 @@ class Fields(SimpleNamespace):
         return json.loads(self.text)
 
 
-def untagged(data: Any) -> Any:
-    """Returns the data with the value of each tag in its place."""
+def untagged(data: Any,
+             more: Mapping[str, Callable[..., Any]] | None = None) -> Any:
+    """Returns the data with the value of each tag in its place. `more` has
+    functions that read further tags."""
     if isinstance(data, list):
-        return [untagged(one) for one in data]
+        return [untagged(one, more) for one in data]
     if not isinstance(data, dict):
         return data
     if TAG not in data:
-        return {key: untagged(one) for key, one in data.items()}
-    tag, value = data[TAG][0], untagged(data[TAG][-1])
+        return {key: untagged(one, more) for key, one in data.items()}
+    tag, value = data[TAG][0], untagged(data[TAG][-1], more)
+    if more and tag in more:
+        return more[tag](*data[TAG][1:-1], value)
     if tag == "object":
         return Fields(**value)
     if tag == "enum":
         with contextlib.suppress(TypeError, ValueError):  # its class is gone
-            return _class_of(data[TAG][1], Enum)(value)
+            return class_of(data[TAG][1], Enum)(value)
     return next((read(value) for kind, (_, read) in _types().items()
                  if kind.__name__ == tag), value)
 
@@ -249,7 +254,7 @@ def built(cause: dict[str, Any]) -> Exception:
     """Returns an exception of the first stored class that this process can make
     one of. `isinstance` is true for the first that it knows."""
     kinds = [kind for path in cause["classes"]
-             if (kind := _class_of(path, Exception))]
+             if (kind := class_of(path, Exception))]
     missing = {"__getattr__": _refuse_of_task} if "of_task" in cause else {}
     for kind in kinds:
         with contextlib.suppress(Exception):

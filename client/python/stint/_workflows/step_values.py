@@ -7,6 +7,7 @@ import typing
 from collections.abc import Callable
 from datetime import datetime
 from enum import Enum
+from functools import partial
 from typing import Any, NoReturn
 
 from .._base import json as _json, stored_error
@@ -18,11 +19,14 @@ from .._functions.signature import result_codec
 from .._functions.typed_values import Codec, WouldChange
 from .._runs import outcome
 from .._runs.run import Run
+from . import instances
 from .journal import Trouble
 
 # The tags of a whole value: one that holds further tags, so that nobody has to
 # search the others for any, and one that could not be stored.
 _TAGGED, _LOST = "value", "lost"
+# Within an instance these are kept, too, because its methods rely on them.
+_COLLECTIONS = {kind.__name__: kind for kind in (tuple, set, frozenset)}
 
 
 def _names_job(kind: Any) -> bool:
@@ -38,28 +42,34 @@ def codec_of(fn: Callable[..., Any]) -> Codec:
 
 def _with_tags(value: Any) -> Any:
     """Returns the value with the id of each Job in its place, and with a tag
-    for each datetime, Decimal, UUID and the like."""
+    for each datetime, Decimal, dataclass and the like."""
     n_tags = 0
 
-    def write(one: Any, room: int) -> Any:
+    def write(one: Any, room: int, is_field: bool) -> Any:
         nonlocal n_tags
         if isinstance(one, Job):
             return one.id
         if room == 0:
             raise Unfit("must not be nested deeper than %d" % JSON_DEPTH_MAX)
+        if is_field and type(one) in _COLLECTIONS.values():
+            return {TAG: [type(one).__name__, write(list(one), room, True)]}
         if isinstance(one, (list, tuple)):
-            return [write(item, room - 1) for item in one]
+            return [write(item, room - 1, is_field) for item in one]
         if isinstance(one, dict) and TAG not in one:
-            return {key: write(item, room - 1) for key, item in one.items()}
+            return {key: write(item, room - 1, is_field)
+                    for key, item in one.items()}
         tag = stored_error.tag_of(one)
-        if isinstance(one, Enum) and not isinstance(one, (str, int, float)):
-            tag = stored_error.enum_tag(one, write(one.value, room - 1))
+        if isinstance(one, Enum) and (
+                is_field or not isinstance(one, (str, int, float))):
+            tag = stored_error.enum_tag(one, write(one.value, room - 1, False))
             if stored_error.untagged(tag) is not one:  # a local class
                 tag = None
+        elif parts := instances.parts_of(one):
+            tag = {TAG: ["instance", *parts[:2], write(parts[2], room, True)]}
         n_tags += tag is not None
         return one if tag is None else tag
 
-    data = write(value, JSON_DEPTH_MAX)
+    data = write(value, JSON_DEPTH_MAX, False)
     return {TAG: [_TAGGED, data]} if n_tags else data
 
 
@@ -93,15 +103,10 @@ def _text(codec: Codec, value: Any) -> tuple[str, str | None]:
 
 
 class Lost:
-    """Stands for a value that could not be stored. Any use of it raises."""
+    """Stands for a value that cannot be brought back. Any use of it raises."""
 
-    def __init__(self, name: str, why: str) -> None:
-        self._text = (
-            "the value of step %s was not stored: it %s. %s. A requeue with "
-            "--from-step %s runs it again, and so repeats its effect" % (
-                name, why, "Give the mock a return_value" if "Mock, " in why
-                else "Let the step return plain data, or annotate a dataclass "
-                "or model", name))
+    def __init__(self, text: str) -> None:
+        self._text = text
 
     def __repr__(self) -> str:
         return "<%s>" % self._text
@@ -120,11 +125,34 @@ class Lost:
     __getitem__ = __hash__ = __iter__ = __len__ = __str__ = _refuse
 
 
+def _lost(name: str, why: str) -> Lost:
+    return Lost(
+        "the value of step %s was not stored: it %s. Let the %s return plain "
+        "data, or a dataclass or model of such data. A requeue with "
+        "--from-step %s runs it again, and so repeats its effect"
+        % (name, why, "mock" if "Mock, " in why else "step", name))
+
+
+def _instance(name: str, path: str, given: list[str],
+              fields: dict[str, Any]) -> Any:
+    """Without its class, only the fields of an instance can be read."""
+    made = instances.built(path, given, fields)
+    if made is None:
+        made = Lost("step %s has returned a %s, and this process has not "
+                    "loaded that class. Import it at the top of the module, "
+                    "and keep its name while workflows are under way"
+                    % (name, path))
+        vars(made).update({**fields, **vars(made)})
+    return made
+
+
 def _read(codec: Codec, name: str, data: Any) -> Any:
     tag = data.get(TAG) if type(data) is dict else None
-    if type(tag) is list and tag[:1] in ([_TAGGED], [_LOST]):
-        return (Lost(name, tag[-1]) if tag[0] == _LOST
-                else stored_error.untagged(tag[-1]))
+    if type(tag) is list and tag[:1] == [_LOST]:
+        return _lost(name, tag[-1])
+    if type(tag) is list and tag[:1] == [_TAGGED]:
+        return stored_error.untagged(
+            tag[-1], {**_COLLECTIONS, "instance": partial(_instance, name)})
     return codec.decode(data)
 
 

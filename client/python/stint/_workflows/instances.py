@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: MIT
+"""Takes a dataclass or a pydantic model apart, and builds it again. Neither
+calls __init__ or a validator, which could change the fields."""
+from __future__ import annotations
+
+import dataclasses
+from typing import Any
+
+from .._base.stored_error import class_of, path_of
+
+
+def _is_model(kind: type) -> bool:
+    return hasattr(kind, "model_construct")
+
+
+def _is_kept(kind: type) -> bool:
+    return _is_model(kind) or dataclasses.is_dataclass(kind)
+
+
+def built(path: str, given: list[str], fields: dict[str, Any]) -> Any:
+    """Returns None if no such class is loaded. `given` has the fields of a
+    model that were set, and do not just have their default."""
+    kind = class_of(path, object)
+    if kind is None or not _is_kept(kind):
+        return None
+    if _is_model(kind):
+        return kind.model_construct(_fields_set=set(given), **fields)
+    made = object.__new__(kind)
+    for name, value in fields.items():
+        object.__setattr__(made, name, value)
+    return made
+
+
+def parts_of(value: Any) -> tuple[str, list[str], dict[str, Any]] | None:
+    """Returns the arguments of `built`, or None if it would not bring the value
+    back, as with a local class or a model that has private state."""
+    kind = type(value)
+    if not _is_kept(kind) or class_of(path_of(kind), object) is not kind:
+        return None
+    try:
+        if _is_model(kind):
+            parts = path_of(kind), sorted(value.model_fields_set), dict(value)
+            return parts if built(*parts) == value else None
+        parts = path_of(kind), [], {
+            **{field.name: getattr(value, field.name)
+               for field in dataclasses.fields(value)},
+            **getattr(value, "__dict__", {})}
+        built(*parts)
+        return parts
+    except (AttributeError, TypeError, ValueError):
+        return None
