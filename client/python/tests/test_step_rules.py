@@ -11,7 +11,7 @@ import traceback
 import unittest
 import urllib.error
 import warnings
-from dataclasses import dataclass
+from dataclasses import dataclass, field, make_dataclass
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from functools import partial
@@ -169,6 +169,18 @@ class Values(Case):
             self.assertEqual(job.get(), "paid")
             job = self.queue(lambda run, pay=pay: pay(run).details)
             self.assertIn("step pay was not stored", self.failure(job).error)
+
+    def test_a_replay_gives_an_added_field_its_default(self):
+        def pays(run):
+            paid = run.step("pay", Payment, {})
+            run.sleep("s", 1)
+            return paid.tags
+
+        job = self.queue(pays)
+        self.t.run()
+        with mock.patch(__name__ + ".Payment", make_dataclass("Payment", [
+                "details", ("tags", list, field(default_factory=list))])):
+            self.assertEqual(job.get(), [])
 
     def test_a_replay_without_the_class_has_only_the_fields(self):
         def pays(run):

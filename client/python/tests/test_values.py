@@ -10,7 +10,8 @@ import unittest
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Literal, Optional, TypedDict, Union
+from typing import (TYPE_CHECKING, Any, Generic, Literal, Optional, TypedDict,
+                    TypeVar, Union)
 from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
 
@@ -21,6 +22,8 @@ from stint import task
 
 if TYPE_CHECKING:
     from nowhere import Unknown
+
+T = TypeVar("T")
 
 
 class Size(enum.Enum):
@@ -56,6 +59,16 @@ class Patches(pydantic.RootModel[list[Patch]]):
 
 class Open(pydantic.BaseModel, extra="allow"):
     _token: str = ""
+
+
+class Page(pydantic.BaseModel, Generic[T]):
+    items: list[T]
+
+
+class Eager(Patch):
+    @classmethod
+    def model_construct(cls, _fields_set=None, **values):
+        return super().model_construct(**values)
 
 
 class Row(TypedDict):
@@ -129,16 +142,33 @@ class Values(unittest.TestCase):
             run.sleep("s", 1)
 
         for value in (Order(orderId=ID, due=date(2026, 1, 2)), Open(own=(1,)),
+                      Page[pydantic.HttpUrl](items=["https://example.org/a"]),
                       [Patches([Patch(eMail=None)])]):
             got.clear()
             replays.delay().get()
             self.assertEqual(got, [value, value])
         self.assertEqual(got[1][0].root[0].model_fields_set, {"email"})
+        value = Eager(name="a")
+        replays.delay().get()
+        self.assertEqual(got[-1].model_fields_set, {"name"})
         private = Open()
         private._token = "t"
         for value in private, Login(password="p"):  # noqa: B007
             replays.delay().get()
             self.assertRaisesRegex(TypeError, "was not stored", bool, got[-1])
+
+    def test_closures_with_one_code_have_their_own_annotations(self):
+        def returning(value):
+            def get():
+                return value
+            get.__annotations__ = {"return": type(value)}
+            return get
+
+        values = [Patch(), Line(Decimal(1), b"a")]
+        task(name="closures")(lambda: got.extend(
+            stint.current_run().step("a", returning(value))
+            for value in values)).delay().get()
+        self.assertEqual(got, values)
 
     def test_a_model_keeps_which_fields_were_set(self):
         for kind, wrap, unwrap in (

@@ -221,16 +221,17 @@ class Signature:
         return list(bound.args), bound.kwargs
 
 
-# By the id of a function's code. The entry keeps that code alive.
-_result_codecs: dict[int, tuple[object, Codec]] = {}
+# By the id of a function's code. The entry keeps that code alive, and has the
+# annotation, in which closures with one code may differ.
+_result_codecs: dict[int, tuple[object, object, Codec]] = {}
 
 
 def result_codec(fn: Callable[..., Any]) -> Codec:
     """Returns the codec for what a step's function returns. A lambda is made
     anew in each run, but its code stays."""
     kept = _result_codecs.get(id(getattr(fn, "__code__", None)))
-    if kept is not None and not hasattr(fn, "__wrapped__"):
-        return kept[1]
+    if kept is not None and kept[2].is_plain and not hasattr(fn, "__wrapped__"):
+        return kept[2]
     while isinstance(fn, functools.partial):
         fn = fn.func
     if isinstance(fn, (type, types.BuiltinFunctionType)):
@@ -242,8 +243,12 @@ def result_codec(fn: Callable[..., Any]) -> Codec:
     if type(code) is not types.CodeType:
         return _PLAIN  # an AsyncMock
     kept = _result_codecs.get(id(code))
-    if kept is None:
+    try:
+        annotation = inner.__annotations__.get("return")
+    except NameError:  # Python 3.14 evaluates it only now.
+        annotation = None
+    if kept is None or kept[1] != annotation:
         if len(_result_codecs) >= _CODECS_KEPT:
             _result_codecs.clear()
-        kept = _result_codecs[id(code)] = code, Signature(fn).result
-    return kept[1]
+        kept = _result_codecs[id(code)] = code, annotation, Signature(fn).result
+    return kept[2]

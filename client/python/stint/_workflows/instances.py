@@ -13,8 +13,13 @@ def _is_model(kind: type) -> bool:
     return hasattr(kind, "model_construct")
 
 
+def _is_url(kind: type) -> bool:
+    """Tells if it is one of pydantic's, such as HttpUrl."""
+    return hasattr(kind, "unicode_string")
+
+
 def _is_kept(kind: type) -> bool:
-    return _is_model(kind) or dataclasses.is_dataclass(kind)
+    return _is_model(kind) or _is_url(kind) or dataclasses.is_dataclass(kind)
 
 
 def built(path: str, given: list[str], fields: dict[str, Any]) -> Any:
@@ -23,9 +28,21 @@ def built(path: str, given: list[str], fields: dict[str, Any]) -> Any:
     kind = class_of(path, object)
     if kind is None or not _is_kept(kind):
         return None
+    if _is_url(kind):
+        return kind(fields["url"])
     if _is_model(kind):
-        return kind.model_construct(_fields_set=set(given), **fields)
+        made = kind.model_construct(**fields)
+        # Some SDKs have a model_construct that takes every field to be set.
+        object.__setattr__(made, "__pydantic_fields_set__", set(given))
+        return made
     made = object.__new__(kind)
+    for field in dataclasses.fields(kind):  # A deployment may have added some.
+        if field.name in fields:
+            continue
+        if field.default_factory is not dataclasses.MISSING:
+            object.__setattr__(made, field.name, field.default_factory())
+        elif field.default is not dataclasses.MISSING:
+            object.__setattr__(made, field.name, field.default)
     for name, value in fields.items():
         object.__setattr__(made, name, value)
     return made
@@ -34,9 +51,12 @@ def built(path: str, given: list[str], fields: dict[str, Any]) -> Any:
 def parts_of(value: Any) -> tuple[str, list[str], dict[str, Any]] | None:
     """Returns the arguments of `built`, or None if it would not bring the value
     back, as with a local class or a model that has private state."""
-    kind = type(value)
+    generic = getattr(type(value), "__pydantic_generic_metadata__", {})
+    kind = generic.get("origin") or type(value)  # Page[Item] has no name.
     if not _is_kept(kind) or class_of(path_of(kind), object) is not kind:
         return None
+    if _is_url(kind):
+        return path_of(kind), [], {"url": str(value)}
     try:
         if _is_model(kind):
             parts = path_of(kind), sorted(value.model_fields_set), dict(value)

@@ -128,7 +128,7 @@ class Lost:
 def _lost(name: str, why: str) -> Lost:
     return Lost(
         "the value of step %s was not stored: it %s. Let the %s return plain "
-        "data, or a dataclass or model of such data. A requeue with "
+        "data, or annotate the result of its function. A requeue with "
         "--from-step %s runs it again, and so repeats its effect"
         % (name, why, "mock" if "Mock, " in why else "step", name))
 
