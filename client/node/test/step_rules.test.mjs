@@ -77,6 +77,13 @@ scenario('a late step lets the step beside it finish', async () => {
     assert.equal(done.lastIndexOf(100), 0);
 });
 
+scenario('no step begins while another is late', async () => {
+    await resultOf((run) => Promise.all([
+        run.step('late', () => sleep(100).then(() => note('late')), {timeout: 0.01}),
+        run.step('first', () => sleep(30)).then(() => run.step('next', () => note('next')))]));
+    assert.deepEqual(done, ['late', 'next']);
+});
+
 scenario('what a step returns after a cancel is not stored', async () => {
     assert.equal(await resultOf((run) => run.step('a', () =>
         hang(run, done.length === 0 ? 61 : 1).then(() => 'whole', () => 'cut short')),

@@ -131,6 +131,16 @@ class Workflows(WithServer):
         self.assertEqual(sorted(path.read_text().split()),
                          ["charge0", "charge1", "quote", "quote"])
 
+    def test_late_steps_in_pools_repeat_nothing_and_disturb_nobody(self):
+        self.worker("--concurrency", "50", "--processes", "1")
+        paths = [self.folder / str(n) for n in range(12)]
+        for job in [self.job("late_in_pool", str(path)) for path in paths]:
+            self.assertRaisesRegex(stint.TaskFailed, "step quote failed",
+                                   self.result, job)
+        for path in paths:
+            self.assertEqual(sorted(path.read_text().split()),
+                             sorted([*map(str, range(12)), "quote", "quote"]))
+
     def test_a_step_is_stored_before_the_next_can_crash_a_shared_process(self):
         self.worker("--concurrency", "2", "--processes", "1")
         path = self.folder / "notes"

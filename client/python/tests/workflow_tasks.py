@@ -116,6 +116,22 @@ async def late_beside(path):
     await asyncio.gather(run.step("quote", quotes, path), charges())
 
 
+@task
+async def late_in_pool(path):
+    """The others end together, which leaves only the late step under way."""
+    async def sends(n):
+        async with pool:
+            await run.step("send-%d" % n, send, n)
+
+    async def send(n):
+        note(path, n)
+        await asyncio.sleep(0.15)
+
+    run, pool = current_run(), asyncio.Semaphore(2)
+    await asyncio.gather(run.step("quote", quotes, path),
+                         *map(sends, range(12)))
+
+
 @task(timeout=600)
 def until(path, what):
     """Notes that it has begun, and waits until the file has `what`."""

@@ -220,6 +220,7 @@ class Run {
                 const nowMs = performance.now();
                 this.deadline = Math.round(nowMs + this.#clockOffsetMs + ms);
                 restartNote(this, nowMs);
+                return nowMs + ms;
             };
         if (this.isCancelled)
             journal.hangUp(this.signal.reason);

@@ -36,14 +36,17 @@ class Journal {
      * seen when the step began. A requeue keeps these.
      * @type {Map<string, number>} */
     seen = new Map();
-    /** @type {Set<string>} the steps whose work the worker takes to be under way */
-    open = new Set();
+    /** The steps whose work the worker takes to be under way, each with the time from which it
+     * is late. The worker's time is never earlier.
+     * @type {Map<string, number>} */
+    open = new Map();
+    #lateMs = Infinity; // No open step is late before this time.
     isChanged = false; // this run has sent a step, and has not only replayed some
     mustLeave = false; // no new step may begin
     isStopEarly = false; // see Run.stopEarly
-    /** Is told that the run's timeout begins anew, with so many ms or else the task's. Workers of
-     * earlier releases have no such clock.
-     * @type {((ms?: number) => void) | undefined} */
+    /** Is told that the run's timeout begins anew, with so many ms or else the task's, and returns
+     * when it ends. Workers of earlier releases have no such clock.
+     * @type {((ms?: number) => number) | undefined} */
     restartClock;
     #runId;
     #send;
@@ -91,16 +94,25 @@ class Journal {
             throw this.#end;
     }
 
-    /** Tells the worker that the work of a step begins. Throws LEAVES.
+    #isOneLate() {
+        if (this.open.size === 0 || performance.now() < this.#lateMs)
+            return false;
+        this.#lateMs = [...this.open.values()].reduce((a, b) => Math.min(a, b));
+        return performance.now() >= this.#lateMs;
+    }
+
+    /** Tells the worker that the work of a step begins. Throws LEAVES if the run is about to be
+     * cancelled: the worker shuts down, or another step is late.
      * @param {string} name @param {string} op @param {number} [timeoutMs] */
     begin(name, op, detail = '', timeoutMs = undefined) {
         this.check();
-        if (this.mustLeave)
+        if (this.mustLeave || this.#isOneLate())
             throw LEAVES;
         if (this.restartClock === undefined)
             return;
-        this.open.add(name);
-        this.restartClock(timeoutMs);
+        const lateMs = this.restartClock(timeoutMs);
+        this.open.set(name, op === 'begin_call' ? Infinity : lateMs);
+        this.#lateMs = Math.min(this.#lateMs, lateMs);
         this.#send(`{"type":"step","run":${this.#runId},"n":${this.#n++},"op":"${op}","name":${
             JSON.stringify(name)},"detail":"${detail} seen=${this.seen.get(name)}"${
             timeoutMs ? `,"timeout_ms":${timeoutMs}` : ''}}`);

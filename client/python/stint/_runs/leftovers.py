@@ -192,9 +192,11 @@ def is_watched(loop: asyncio.AbstractEventLoop) -> bool:
 
 def is_one_broken(run: Run) -> bool:
     """Tells if an asyncio task that may serve the run has died of an exception
-    that nobody has fetched. Call it on the loop, or while that stands still."""
+    that nobody has fetched. A cancel or a pause is no such death. Call it on
+    the loop, or while that stands still."""
     own = () if run._overlaps else [one() for one in run._started.copy()]
     return any(getattr(task, "_log_traceback", False) and task not in own
+               and isinstance(getattr(task, "_exception", None), Exception)
                for task in list(_tasks))
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import itertools
+import math
 import queue
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
@@ -110,7 +111,8 @@ class Trouble(Exception):
 
 
 class Leaves(Exception):
-    """A step must not begin, because the worker shuts down."""
+    """A step must not begin, because the run is about to be cancelled: the
+    worker shuts down, or another step is late."""
 
 
 def _has_ended(answer: dict[str, Any]) -> bool:
@@ -132,8 +134,9 @@ class Journal:
         #: For each step under way, 1 + the highest index of the failures that
         #: the function had seen when the step began. A requeue keeps these.
         self.seen: dict[str, int] = {}
-        #: The steps whose work the worker takes to be under way.
-        self.open: set[str] = set()
+        #: The steps whose work the worker takes to be under way, each with the
+        #: monotonic time from which it is late. The worker's is never earlier.
+        self.open: dict[str, float] = {}
         #: This run has sent a step, and has not only replayed some.
         self.is_changed = False
         #: testing() hears a stop at once. A worker would hear it only after a
@@ -167,12 +170,15 @@ class Journal:
         Returns True if the caller must first give the event loop a turn, in
         which the frame is written together with those of other runs."""
         run = self._run
-        if run.cancel_reason or run._is_over or run._must_leave:
+        now = time.monotonic()
+        if (run.cancel_reason or run._is_over or run._must_leave
+                or self.open and now >= min(self.open.values())):
             self.check()
             raise Leaves
         if not run._has_step_clock:
             return False
-        self.open.add(name)
+        self.open[name] = math.inf if op == "begin_call" else now + (
+            timeout_ms / 1000 if timeout_ms else run._timeout_s)
         run._restart_clock(timeout_ms)
         own = f',"timeout_ms":{timeout_ms}' if timeout_ms else ""
         frame = {"type": "step", "blocks": False, "awaits": awaits, "json": (
@@ -184,7 +190,7 @@ class Journal:
     def abandon(self, name: str) -> None:
         """Tells the worker that an open step has ended without an outcome."""
         run = self._run
-        self.open.discard(name)
+        self.open.pop(name, None)
         if not run.is_cancelled():
             run._send(run, {"type": "step", "blocks": False, "json": (
                 f'{self._head}0,"op":"abandon",'
@@ -238,7 +244,7 @@ class Journal:
         if not self.is_stop_early:
             self.check()
         self.is_changed = True
-        self.open.discard(name)
+        self.open.pop(name, None)
         # Real work is stored before another step can block the loop or crash.
         return self._exchange(manner, (
             f'"op":"complete","brief":true,"name":{encode_basestring(name)},'
@@ -251,7 +257,7 @@ class Journal:
         JSON of an object. The step may lack that value."""
         self.is_changed = True
         if op in ("complete", "fail", "join"):
-            self.open.discard(name)
+            self.open.pop(name, None)
         if name in self.seen:
             detail = f"{detail} seen={self.seen[name]}"
         members = (f'"op":"{op}","name":{encode_basestring(name)},'
