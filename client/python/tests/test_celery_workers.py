@@ -31,6 +31,14 @@ class Workers(Case):
     def setUp(self):
         flush()
 
+    def test_the_time_limits_of_the_application(self):
+        for name, error in (
+                ("task_soft_time_limit", exceptions.SoftTimeLimitExceeded),
+                ("task_time_limit", exceptions.TimeLimitExceeded)):
+            worker = self.start(settings=repr({name: 1}))
+            self.assertRaises(error, self.get, shop.holds.delay("never"))
+            worker.end()
+
     def test_a_killed_worker(self):
         first = self.start("--concurrency", "2", "--heartbeat", "1")
         early, late = shop.holds.delay("go"), shop.holds_late.delay("go")

@@ -34,6 +34,7 @@ from . import (
 from ._broker import Broker
 from ._running import Delivery, guard
 from ._schedules import Schedules
+from ._time_limits import limit_of
 from ._transport import Transport
 
 _log = logging.getLogger("stint.celery")
@@ -142,7 +143,8 @@ class Node:
         function = _names.function_of(name)
         self.names[function] = name
         _serve(function, type(one).__module__,
-               _sending.timeout_of(one.time_limit) or _sending.NO_TIMEOUT_S,
+               _sending.timeout_of(limit_of(one, "time_limit"))
+               or _sending.NO_TIMEOUT_S,
                lambda: Delivery(self, one, current_run()).perform(),
                runs_once=not (one.acks_late or self.reruns_lost))
 

@@ -17,6 +17,7 @@ from celery.exceptions import TimeLimitExceeded
 from . import _bodies
 from ._message import Message
 from ._outages import patiently
+from ._time_limits import limit_of
 
 if TYPE_CHECKING:
     from ._node import Node
@@ -59,7 +60,8 @@ def tell_failure(request: Any, error: BaseException, *,
 
 
 def hard_limit(request: Any) -> float | None:
-    limit: float | None = request.time_limits[0] or request.task.time_limit
+    limit: float | None = request.time_limits[0] or limit_of(
+        request.task, "time_limit")
     return limit
 
 

@@ -371,7 +371,8 @@ class Delivery:
             signals.task_received.send(sender=self.node, request=request)
         request.on_accepted(os.getpid(), time.monotonic())
         hard = hard_limit(request)
-        soft = request.time_limits[1] or task.soft_time_limit
+        soft = request.time_limits[1] or _time_limits.limit_of(
+            task, "soft_time_limit")
         context = request.request_dict
         context.update(request._payload[2] or {}, is_eager=False)
         with (_time_limits.enforced(soft, hard, self._note_hard_limit,

@@ -9,6 +9,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from types import FrameType
+from typing import Any
 
 from celery.exceptions import SoftTimeLimitExceeded
 
@@ -17,6 +18,13 @@ AGAIN_S = 0.1  # for which a task may clean up after its hard limit
 
 class HardLimit(BaseException):
     """Neither `except Exception` nor Celery's tracer catches it."""
+
+
+def limit_of(task: Any, name: str) -> float | None:
+    """Returns the time_limit or the soft_time_limit of a task. Older releases
+    of Celery do not copy the application's default into the task."""
+    limit: float | None = getattr(task, name) or task.app.conf["task_" + name]
+    return limit
 
 
 def _watch(limits: list[tuple[float, BaseException]], due: list[BaseException],

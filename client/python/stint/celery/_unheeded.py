@@ -15,6 +15,7 @@ from celery.app.defaults import DEFAULTS
 
 from . import _beat, _bootsteps
 from ._names import option_for
+from ._time_limits import limit_of
 
 #: What to know or do instead, and the names for which that holds. They are
 #: settings, entries of broker_transport_options, or signals.
@@ -125,7 +126,7 @@ def _parts(app: Any) -> Iterator[str]:
 
 def _soft_limits(app: Any) -> Iterator[str]:
     options = json.loads(os.environ.get("STINT_CHILD_OPTIONS", "{}"))
-    if options.get("threads") and any(task.soft_time_limit
+    if options.get("threads") and any(limit_of(task, "soft_time_limit")
                                       for task in app.tasks.values()):
         yield ("soft_time_limit: As in Celery, it does not work on threads. "
                "But time_limit does")
