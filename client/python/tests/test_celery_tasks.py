@@ -301,10 +301,10 @@ class Failures(Case):
         self.assertIn("TimeLimitExceeded",
                       self.ends(result.id, "FAILED")["error"])
         self.until(lambda: shop.noted("slow"))
-        # At a hard limit, older releases of Celery call no on_failure, and
-        # their own code calls an errback twice.
-        self.assertIn((shop.noted("handler." + result.id), shop.noted("slow")),
-                      [(["begins", "ends"], [1]), ([], [1]), ([], [1, 1])])
+        self.assertEqual(shop.noted("slow"), [1])
+        # Older releases of Celery call no on_failure at a hard limit.
+        self.assertIn(shop.noted("handler." + result.id),
+                      (["begins", "ends"], []))
 
     def test_a_failure_that_a_crash_overtakes_stays_final(self):
         result = shop.fails_and_crashes.delay()

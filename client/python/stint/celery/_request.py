@@ -69,6 +69,7 @@ def tell_timeout(node: Node, request: Any) -> None:
     """Does what Celery's worker does at a hard time limit."""
     request.on_timeout(False, hard_limit(request))
     if not node.fails_at_timeout:
+        request._context.errbacks = None  # on_timeout has called them
         tell_failure(request, TimeLimitExceeded(hard_limit(request)))
 
 
