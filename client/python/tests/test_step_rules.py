@@ -215,6 +215,16 @@ class Values(Case):
             self.assertIn("step a was not stored: it holds a set", e.error)
             self.assertEqual((e.task["times_failed"], done), (1, []))
 
+    def test_a_generator_is_no_step(self):
+        def sends():
+            yield note("sent")
+
+        job = self.queue(lambda run: [run.step("a", sends), note("on")][1],
+                         retry_failed=3)
+        self.assertIn("step a failed: TypeError: the result is a generator",
+                      self.failure(job).error)
+        self.assertEqual(done, [])
+
     def test_a_value_that_is_no_json_names_the_remedy(self):
         with mock.patch("sys.stderr", io.StringIO()) as said:
             self.failure(self.queue(lambda run: run.step("a", Decimal)))

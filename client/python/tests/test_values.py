@@ -59,6 +59,7 @@ class Patches(pydantic.RootModel[list[Patch]]):
 
 class Open(pydantic.BaseModel, extra="allow"):
     _token: str = ""
+    _page: object = None
 
 
 class Page(pydantic.BaseModel, Generic[T]):
@@ -156,6 +157,33 @@ class Values(unittest.TestCase):
         for value in private, Login(password="p"):  # noqa: B007
             replays.delay().get()
             self.assertRaisesRegex(TypeError, "was not stored", bool, got[-1])
+
+    def test_a_step_keeps_private_attributes_or_warns(self):
+        def annotated() -> dict[str, list[Open]]:
+            return {"all": [value]}
+
+        @task(name="private")
+        def private(is_annotated):
+            run = stint.current_run()
+            got.append(run.step("a", annotated if is_annotated
+                                else lambda: annotated())["all"][0])
+            run.sleep("s", 1)
+
+        value = Open(own=1)
+        value._page = (2, ID)
+        for is_annotated in True, False:
+            got.clear()
+            private.delay(is_annotated).get()
+            self.assertEqual([one._page for one in got], [(2, ID)] * 2)
+        for name, hidden in ("_token", "hush"), ("_page", object()):
+            value = Open(own=1)
+            setattr(value, name, hidden)
+            job = private.delay(True)
+            job.get()
+            self.assertEqual(got[-2:], [Open(own=1)] * 2)
+            self.assertIn("the private attribute %s in" % name,
+                          str(stint.Client().task_status(job.id, runs=True)))
+            self.assertNotIn("hush", str(job.status()))
 
     def test_closures_with_one_code_have_their_own_annotations(self):
         def returning(value):

@@ -2,6 +2,8 @@
 // Checks the arguments of run.step, run.sleep, run.waitFor, run.waitAny, run.call and run.map,
 // and hands each step to the run's Workflow.
 'use strict';
+const {isGeneratorFunction} = require('node:util').types;
+
 const {MAP_CHILDREN_MAX, TEN_YEARS_S} = require('../base/generated.js');
 const {namesCheck} = require('../base/option_names.js');
 const {TIME_MS_MAX, dateRead, timeRead} = require('../base/time.js');
@@ -68,6 +70,9 @@ class Steps {
             if (typeof fn !== 'function')
                 throw new TypeError(`step ${name} needs a function, not its result: ` +
                                     'write run.step(name, () => …)');
+            if (isGeneratorFunction(fn))
+                throw new TypeError(`the function of step ${name} is a generator, whose code ` +
+                                    'runs only when somebody reads it: read it within the step');
             if (options !== undefined && typeof options !== 'object')
                 throw new TypeError(`pass the options as an object. To give step ${name} an ` +
                                     'argument, write run.step(name, () => fn(argument))');

@@ -3,10 +3,13 @@
 calls __init__ or a validator, which could change the fields."""
 from __future__ import annotations
 
+import contextlib
 import dataclasses
+import re
 from typing import Any
 
-from .._base.stored_error import class_of, path_of
+from .._base.stored_error import _SECRET, class_of, path_of
+from .._functions.typed_values import _members
 
 
 def _is_model(kind: type) -> bool:
@@ -22,6 +25,28 @@ def _is_kept(kind: type) -> bool:
     return _is_model(kind) or _is_url(kind) or dataclasses.is_dataclass(kind)
 
 
+def _private_changes(value: Any, read: Any) -> dict[str, Any]:
+    """Returns the private attributes of a model that `read` does not have."""
+    changes = dict(getattr(value, "__pydantic_private__", None) or {})
+    for name in list(changes):
+        with contextlib.suppress(Exception):  # as of == with an array
+            if getattr(read, name) == changes[name]:
+                del changes[name]
+    return changes
+
+
+def private_lost(value: Any, read: Any) -> str | None:
+    """Returns the name of a private attribute of a model within the value, if
+    the value as it was read back has another there."""
+    if changes := _private_changes(value, read):
+        return next(iter(changes))
+    x, y = _members(value), _members(read)
+    pairs = ([(x[key], y[key]) for key in x if key in y]
+             if isinstance(x, dict) and isinstance(y, dict) else zip(x, y)
+             if isinstance(x, list) and isinstance(y, list) else ())
+    return next(filter(None, (private_lost(*pair) for pair in pairs)), None)
+
+
 def built(path: str, given: list[str], fields: dict[str, Any]) -> Any:
     """Returns None if no such class is loaded. `given` has the fields of a
     model that were set, and do not just have their default."""
@@ -31,7 +56,11 @@ def built(path: str, given: list[str], fields: dict[str, Any]) -> Any:
     if _is_url(kind):
         return kind(fields["url"])
     if _is_model(kind):
-        made = kind.model_construct(**fields)
+        private = fields.keys() & kind.__private_attributes__.keys()
+        made = kind.model_construct(
+            **{name: fields[name] for name in fields if name not in private})
+        for name in private:
+            setattr(made, name, fields[name])
         # Some SDKs have a model_construct that takes every field to be set.
         object.__setattr__(made, "__pydantic_fields_set__", set(given))
         return made
@@ -50,7 +79,7 @@ def built(path: str, given: list[str], fields: dict[str, Any]) -> Any:
 
 def parts_of(value: Any) -> tuple[str, list[str], dict[str, Any]] | None:
     """Returns the arguments of `built`, or None if it would not bring the value
-    back, as with a local class or a model that has private state."""
+    back, as with a local class or a model that hides credentials."""
     generic = getattr(type(value), "__pydantic_generic_metadata__", {})
     kind = generic.get("origin") or type(value)  # Page[Item] has no name.
     if not _is_kept(kind) or class_of(path_of(kind), object) is not kind:
@@ -60,6 +89,9 @@ def parts_of(value: Any) -> tuple[str, list[str], dict[str, Any]] | None:
     try:
         if _is_model(kind):
             parts = path_of(kind), sorted(value.model_fields_set), dict(value)
+            parts[2].update(
+                one for one in _private_changes(value, built(*parts)).items()
+                if not re.search(_SECRET, one[0]))
             return parts if built(*parts) == value else None
         parts = path_of(kind), [], {
             **{field.name: getattr(value, field.name)

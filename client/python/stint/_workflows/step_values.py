@@ -3,6 +3,8 @@
 what was read back, too, so that it cannot differ from a replay."""
 from __future__ import annotations
 
+import contextlib
+import inspect
 import typing
 from collections.abc import Callable
 from datetime import datetime
@@ -16,7 +18,7 @@ from .._base.json import Unfit
 from .._base.stored_error import TAG
 from .._client.job import Job
 from .._functions.signature import result_codec
-from .._functions.typed_values import Codec, WouldChange
+from .._functions.typed_values import Codec, WouldChange, _is_same
 from .._runs import outcome
 from .._runs.run import Run
 from . import instances
@@ -93,6 +95,9 @@ def _text(codec: Codec, value: Any) -> tuple[str, str | None]:
         return _json.dumps(value if codec.is_plain
                            else codec.encode_result(value)), None
     except Unfit as why:
+        if inspect.isgenerator(value) or inspect.isasyncgen(value):
+            raise Unfit("is a generator, whose code runs only when somebody "
+                        "reads it: read it within the step") from None
         if codec._adapter is not None and not isinstance(why, WouldChange):
             raise
         try:
@@ -164,6 +169,25 @@ def decoded(codec: Codec, name: str, data: Any) -> Any:
                                 % (name, why))) from None
 
 
+def _with_private(run: Run, name: str, value: Any, text: str,
+                  read: Any) -> tuple[str, Any]:
+    """Returns `text` and `read`, which an annotation has made of the value. If
+    that has dropped a private attribute, it stores the value as one without
+    an annotation."""
+    lost = instances.private_lost(value, read)
+    if lost is None:
+        return text, read
+    with contextlib.suppress(Unfit):
+        whole = _json.dumps(_with_tags(value))
+        if _is_same(value, read) and (
+                len(whole.encode("utf-8")) <= RESULT_BYTES_MAX):
+            return whole, _read(Codec(), name, _json.loads(whole))
+    run.log("stint: warning: the private attribute %s in the value of step %s "
+            "is not stored. The workflow gets it as a new model has it."
+            % (lost, name))
+    return text, read
+
+
 def stored_form(run: Run, codec: Codec, name: str,
                 value: Any) -> tuple[str, Any]:
     """Returns the JSON of a step's value, and the value as a replay gets it."""
@@ -183,7 +207,10 @@ def stored_form(run: Run, codec: Codec, name: str,
             run.log("stint: step %s has returned %r, and the workflow gets "
                     "only its value. Compare with ==, or annotate the result."
                     % (name, member))
-        return text, _read(codec, name, _json.loads(text))
+        read = _read(codec, name, _json.loads(text))
+        if not codec.is_plain and loss is None:
+            return _with_private(run, name, value, text, read)
+        return text, read
     except Unfit as why:  # another try would repeat what the step has done
         loss = str(why)
         raise outcome.final(TypeError("the result " + loss)) from None
