@@ -228,6 +228,8 @@ local function explain_queued(e)
     end
 end
 
+local UNESCAPED = {['%20'] = ' ', ['%25'] = '%'} -- in r.late_step
+
 local function explain_running(e)
     local r, past = e.r, e.t.now - e.r.start
     if r.broadcast then
@@ -240,6 +242,9 @@ local function explain_running(e)
         say(e, 'run_waits_turn')
     elseif r.run_waits then
         say(e, 'run_lingers', {doing = 'doing_' .. r.run_waits})
+    elseif r.late_step then
+        say(e, 'step_is_late', {step = (string.gsub(r.late_step, '%%2[05]', UNESCAPED))})
+        e.has_named_step = true
     end
     if r.stopping then
         say(e, 'stopping')
@@ -289,6 +294,10 @@ local function explain_step(e)
         say(e, 'goes_on_at_step', {step = name_step(e)})
     elseif failed then
         say(e, 'step_has_failed', {step = failed.name, attempts = failed.attempts})
+        if r.status == 'RUNNING' and failed.status == 'FAILED' and last
+            and last.index ~= failed.index then
+            say(e, 'failure_waits')
+        end
     elseif last then
         local name = last.kind == 'part' and string.match(last.name, '^(.*)#') or last.name
         say(e, 'last_step', {step = name})

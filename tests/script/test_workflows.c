@@ -665,6 +665,41 @@ static void assert_why(const char *reason)
         fail_msg("%s lacks %s", all, reason);
 }
 
+static int why_has(const char *reason)
+{
+    return strstr(ASK_ALL("why", "a", "reasons", "1", "1", "9", "0", "0", ""),
+                  reason) != NULL;
+}
+
+static void late_tell(void)
+{
+    EXPECT("OK", "progress", "w1", "a",
+           rules_text("%s late a %%20#2", rules_ticket("a")), "{}");
+}
+
+TEST(test_why_names_a_late_step_until_it_or_its_run_has_ended)
+{
+    flow_start("retry=1");
+    late_tell();
+    assert_why("step_is_late,step,a %20#2");
+    EXPECT("OK", "progress", "w1", "a", rules_ticket("a"), "{}");
+    assert_false(why_has("step_is_late"));
+    late_tell();
+    ENDS("TIMEOUT");
+    assert_string_equal(rules_field("a", "overdue"), "");
+}
+
+TEST(test_why_tells_that_a_failure_waits_for_other_steps)
+{
+    flow_start("");
+    STEP_OK("fail_step", "y", "0 seen=0", "e");
+    assert_false(why_has("failure_waits"));
+    STEP_OK("complete_step", "poll", "0 seen=0", "v");
+    assert_why("failure_waits");
+    STEP_OK("complete_step", "undo", "0 seen=1", "v");
+    assert_false(why_has("failure_waits"));
+}
+
 TEST(test_why_names_the_step_and_what_it_waits_for)
 {
     flow_start("retry=1 delay=5");

@@ -11,6 +11,9 @@
 #include "run/run_progress.h"
 #include "text/json_text.h"
 
+#define TICKET_WAITS_CAP                                                       \
+    (sizeof(((struct held *)NULL)->record.ticket) + 16 + STINT_STEP_NAME_LEN)
+
 static void on_progress(const struct redisReply *reply,
                         const struct stint_err *err, void *arg)
 {
@@ -23,12 +26,13 @@ static void on_progress(const struct redisReply *reply,
 }
 
 /* Returns a task's output and progress as JSON, which the caller frees, or NULL
- * if nothing is new. Sets *waits as in struct run_news. */
-static char *progress_text(struct held *h, const char **waits)
+ * if nothing is new. Writes the ticket, and behind it what the run waits for. */
+static char *progress_text(struct held *h, char ticket[static TICKET_WAITS_CAP])
 {
     struct executor *e = h->config->executors[h->type->runs_on];
     struct buf text;
     struct run_news news = {.output = &text};
+    const char *late = step_clock_late(h, &news.is_wanted);
     char *json = NULL;
     buf_init(&text, 4 * OUTPUT_BYTES_MAX);
     if (h->gathered.in != NULL ? gathering_news(h, &news)
@@ -43,14 +47,20 @@ static char *progress_text(struct held *h, const char **waits)
         json_decref(o);
     }
     buf_close(&text);
-    *waits = news.waits;
+    snprintf(ticket, TICKET_WAITS_CAP, "%s%s%s", h->record.ticket,
+             news.waits != NULL ? " "
+             : late != NULL     ? " late "
+                                : "",
+             news.waits != NULL ? news.waits
+             : late != NULL     ? late
+                                : "");
     return json;
 }
 
 void call_progress(struct worker *w, struct worker_group *g, int64_t now_ms)
 {
     char *texts[CHUNK_TASKS_MAX]; /* The call borrows these and the tickets. */
-    char tickets[CHUNK_TASKS_MAX][sizeof(w->held.spare->record.ticket) + 16];
+    char tickets[CHUNK_TASKS_MAX][TICKET_WAITS_CAP];
     size_t bytes = 0;
     int n = 0;
     struct args a;
@@ -62,13 +72,10 @@ void call_progress(struct worker *w, struct worker_group *g, int64_t now_ms)
         if (h->group != g || h->live_ms == 0 || h->live_mono_ms > now_ms)
             continue;
         h->live_mono_ms = now_ms + h->live_ms;
-        const char *waits;
-        texts[n] = held_seal(w, h, progress_text(h, &waits));
+        texts[n] = held_seal(w, h, progress_text(h, tickets[n]));
         if (texts[n] == NULL)
             continue;
         args_add_str(&a, h->run.id);
-        snprintf(tickets[n], sizeof(tickets[n]), "%s%s%s", h->record.ticket,
-                 waits != NULL ? " " : "", waits != NULL ? waits : "");
         args_add_str(&a, tickets[n]);
         args_add_str(&a, texts[n]);
         bytes += strlen(texts[n++]);

@@ -295,6 +295,7 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
     /* Runs wait for saves and steps, so these go out even in a lull. */
     int64_t next = tick_saves(w, now_ms);
     next = sooner(next, steps_tick(w, now_ms));
+    next = sooner(next, step_clock_tick(w, now_ms));
     int64_t lull_ms = lull_end_ms(w, now_ms);
     if (lull_ms > 0)
         return sooner(next, lull_ms);

@@ -4,6 +4,7 @@
  *
  * A timeout ends the whole run, so the time is up only when all steps under way
  * are late. Otherwise a healthy step would be cut short, and would run again.
+ * Meanwhile the log and Redis are told which step is late.
  *
  * Once the time is up, the clock does not change any more. So it still has the
  * late steps when the run has ended, and held/step_end.c can fail them. */
@@ -23,9 +24,18 @@ static int is_up(const struct step_clock *clock, int64_t now_ms)
     return clock->due_ms != 0 && now_ms >= clock->due_ms;
 }
 
+/* Returns when the first step becomes late beside a healthy one. */
+static int64_t late_due_ms(const struct step_clock *clock)
+{
+    return clock->n_open > 1 && !clock->is_first_late && clock->saving_ms == 0
+               ? clock->first->due_ms
+               : INT64_MAX;
+}
+
 /* Tells the executor when the run times out. */
 static void due_update(struct held *h)
 {
+    struct worker *w = h->step.caller->worker;
     struct step_clock *clock = &h->step.caller->clock;
     struct executor *e = h->config->executors[h->type->runs_on];
     clock->due_ms = clock->saving_ms != 0         ? INT64_MAX
@@ -34,6 +44,10 @@ static void due_update(struct held *h)
                                                   : clock->stretch_due_ms;
     if (e->ops->set_due != NULL)
         e->ops->set_due(e, &h->run, clock->due_ms);
+    if (late_due_ms(clock) < w->steps.late_mono_ms) {
+        w->steps.late_mono_ms = late_due_ms(clock);
+        worker_wake(w);
+    }
 }
 
 /* ---- The steps under way ------------------------------------------------- */
@@ -65,6 +79,10 @@ static void open_remove(struct step_clock *clock, const char *name)
         step = step->next;
     if (step == NULL)
         return;
+    if (step == clock->first && clock->is_first_late) {
+        clock->is_first_late = 0;
+        clock->has_news = 1;
+    }
     *(step->prev != NULL ? &step->prev->next : &clock->first) = step->next;
     *(step->next != NULL ? &step->next->prev : &clock->last) = step->prev;
     clock->n_open--;
@@ -119,4 +137,47 @@ void step_clock_set_saving(const struct worker *w, struct held *h,
     }
     clock->saving_ms = is_saving ? now_ms : 0;
     due_update(h);
+}
+
+/* ---- Steps that are late beside others ----------------------------------- */
+
+static void late_tell(struct worker *w, struct held *h)
+{
+    struct step_clock *clock = &h->step.caller->clock;
+    clock->is_first_late = clock->has_news = 1;
+    log_warn(w->log, log_event("late_step"), log_text("id", h->run.id),
+             log_text("function", h->run.function),
+             log_text("step", clock->first->name),
+             log_s("timeout_s", clock->first->timeout_ms),
+             log_text("text", "it is over its timeout, and is cancelled when "
+                              "the steps beside it have ended"));
+    held_on_progress(&h->run, w);
+}
+
+int64_t step_clock_tick(struct worker *w, int64_t now_ms)
+{
+    int64_t *next_ms = &w->steps.late_mono_ms;
+    if (now_ms < *next_ms)
+        return *next_ms;
+    *next_ms = INT64_MAX;
+    for (struct held *h = w->held.in[HELD_RUNNING].first; h; h = h->next) {
+        if (h->step.caller == NULL || is_up(&h->step.caller->clock, now_ms))
+            continue;
+        int64_t due_ms = late_due_ms(&h->step.caller->clock);
+        if (due_ms <= now_ms)
+            late_tell(w, h);
+        else if (due_ms < *next_ms)
+            *next_ms = due_ms;
+    }
+    return *next_ms;
+}
+
+const char *step_clock_late(struct held *h, int *is_new)
+{
+    if (h->step.caller == NULL)
+        return NULL;
+    struct step_clock *clock = &h->step.caller->clock;
+    *is_new = clock->has_news;
+    clock->has_news = 0;
+    return clock->is_first_late ? clock->first->name : NULL;
 }

@@ -131,6 +131,26 @@ class Workflows(WithServer):
         self.assertEqual(sorted(path.read_text().split()),
                          ["charge0", "charge1", "quote", "quote"])
 
+    def test_a_step_that_is_late_beside_another_is_named(self):
+        self.worker()
+        path, log = self.folder / "notes", self.folder / "log"
+        job = self.job("stands_beside", str(path))
+
+        def why():
+            return self.server.stint("why", job.id)
+
+        self.until(lambda: "Step slow 100% is over its timeout" in why())
+        self.assertRegex(log.read_text(), 'late_step .* step="slow 100%"')
+        workflow_tasks.note(path, "slow")
+        self.until(lambda: "Step quote is over its timeout" in why())
+        self.assertEqual(self.shown(job.id)["progress"]["percent"], 50)
+        workflow_tasks.note(path, "healthy")
+        self.assertRaisesRegex(stint.TaskFailed, "step quote failed",
+                               self.result, job)
+        self.assertIn("status=TIMEOUT step=quote", log.read_text())
+        self.assertEqual(log.read_text().count("event=late_step"), 2)
+        self.server.stint("fsck")
+
     def test_late_steps_in_pools_repeat_nothing_and_disturb_nobody(self):
         self.worker("--concurrency", "50", "--processes", "1")
         paths = [self.folder / str(n) for n in range(12)]

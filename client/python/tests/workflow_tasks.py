@@ -116,6 +116,26 @@ async def late_beside(path):
     await asyncio.gather(run.step("quote", quotes, path), charges())
 
 
+@task(timeout=1)
+async def slow(path, what):
+    await asyncio.to_thread(until, path, what)
+
+
+@task(timeout=1.1)
+async def slower():
+    await asyncio.sleep(600)
+
+
+@task(timeout=600)
+async def stands_beside(path):
+    run = current_run()
+    run.progress(50)
+    await asyncio.gather(
+        run.step("slow 100%", slow, path, "slow"),
+        run.step("quote", slower),
+        run.step("healthy", asyncio.to_thread, until, path, "healthy"))
+
+
 @task
 async def late_in_pool(path):
     """The others end together, which leaves only the late step under way."""

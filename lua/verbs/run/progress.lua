@@ -10,6 +10,8 @@
 --                   - `turn`: the run has not begun, because it waits for a process to itself.
 --                   - `timeout`, `failure`, `cancel`: the run has ended in that way, but is
 --                     reported only when its process has ended.
+--                   - `late NAME`: the step NAME is over its timeout, and waits for the steps
+--                     beside it.
 --   ARGV[6] json    The output so far, as a JSON object.
 -- Reply: <now_us> [<verdict:OK|STALE>]...
 --   verdict  One word for each task. STALE means that the run no longer belongs to the worker.
@@ -26,6 +28,7 @@ local hooks = require 'features.hooks'
 local watch = require 'features.watch'
 
 local WAITS = {turn = true, timeout = true, failure = true, cancel = true}
+local ESCAPED = {[' '] = '%20', ['%'] = '%25'} -- in r.late_step
 
 local PROGRESS = '"progress":{"percent":' -- It is the last member of what a worker sends.
 
@@ -53,14 +56,17 @@ return function(KEYS, ARGV)
     for i, id in ipairs(ids) do
         local ticket, word = string.match(ARGV[2 + 3 * i] or '', '^(%S+ %S+) ?(.*)$')
         local output, waits = ARGV[3 + 3 * i], WAITS[word] and word
+        local late = string.match(word or '', '^late (%C+)$')
+        late = late and string.gsub(late, '[ %%]', ESCAPED)
         local r = states[i] and records.decode(states[i])
         local verdict = 'STALE'
         if r and r.status == 'RUNNING' and r.worker == worker
             and r.fence .. ' ' .. r.token == ticket then
             verdict = 'OK'
             -- Saving the record also wakes the clients that follow the task's output.
-            if not r.has_live_output or r.watch == watch.FOLLOWED or r.run_waits ~= waits then
-                r.has_live_output, r.run_waits = '1', waits
+            if not r.has_live_output or r.watch == watch.FOLLOWED or r.run_waits ~= waits
+                or r.late_step ~= late then
+                r.has_live_output, r.run_waits, r.late_step = '1', waits, late
                 moves.save(w, id, r)
             end
             put(w, 'HSET', base .. keys.RUN, id,
