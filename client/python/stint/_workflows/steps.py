@@ -60,8 +60,10 @@ class Steps:
              **vars: Any) -> Any:
         if not callable(fn):
             raise outcome.final(TypeError(
-                "step %s needs a function, not its result: write "
-                "run.step(name, function, argument, ...)" % (name,)))
+                "step %s needs a function, not %s" % (
+                    name, "options(): give them to its @task, or use run.call"
+                    if hasattr(fn, "delay") else "its result: write "
+                    "run.step(name, function, argument, ...)")))
         flow, caller = self._flow, sys._getframe(1)
         if caller.f_code is _RUN_STEP:
             caller = caller.f_back or caller
