@@ -196,6 +196,10 @@ scenario('a failure that is not caught tells how to catch it', async () => {
     const job = await queue((run) => run.step('pay', () => { throw new Declined(); }));
     await failureOf(job);
     assert.match(await outputOf(job), /To handle \S+, catch StepFailed/);
+    const saga = await queue((run) => run.step('pay', () => { throw new Declined(); })
+        .finally(() => run.step('undo', () => 1)));
+    await failureOf(saga);
+    assert.doesNotMatch(await outputOf(saga), /To handle/);
 });
 
 scenario('giving up names the clock', async () => {
@@ -323,6 +327,41 @@ scenario('a wait that is raced again gets its signal', async () => {
     await t.client.signalTask(job.id, 7, {name: 'go'});
     assert.equal(await job.result(), 7);
     assert.match(await outputOf(job), /If the workflow does not await it again.*\n.*lost a race/);
+});
+
+scenario('a deployment can add signals to a wait, or remove some', async () => {
+    const order = (names) => async (run) => {
+        const wait = () => names.length > 1 ? run.waitAny(names, {timeout: 5})
+            : run.waitFor(names[0], {timeout: 5}).then((data) => data && {name: names[0], data});
+        return [await wait(), await wait(), await wait(), await run.waitFor('shipped'),
+                await run.waitFor('paid')];
+    };
+    for (const [before, after] of [['paid', 'paid void'], ['paid void', 'late void paid'],
+                                   ['late void paid', 'paid void']]) {
+        const job = await queue(order(before.split(' ')));
+        for (const n of [1, 2])
+            await t.client.signalTask(job.id, n, {name: 'paid'});
+        await t.advance(10);
+        await t.client.signalTask(job.id, 3, {name: 'shipped'});
+        await t.advance(1);
+        body = order(after.split(' '));
+        await t.client.signalTask(job.id, 4, {name: 'paid'});
+        assert.deepEqual(await job.result(),
+                         [{name: 'paid', data: 1}, {name: 'paid', data: 2}, null, 3, 4]);
+    }
+});
+
+scenario('a wait does not keep a signal that was removed', async () => {
+    for (const [first, outcome] of [['paid', 'first'], ['void', 'later']]) {
+        const job = await queue((run) => run.waitAny(['paid', 'void'])
+            .then(() => run.waitFor('shipped')));
+        await t.client.signalTask(job.id, 'first', {name: first});
+        await t.advance(1);
+        body = async (run) => [await run.waitFor('paid'), await run.waitFor('shipped')];
+        for (const name of ['paid', 'shipped'])
+            await t.client.signalTask(job.id, 'later', {name});
+        assert.deepEqual(await job.result(), [outcome, 'later']);
+    }
 });
 
 scenario('a later wait gets the signal before the losers of races', async () => {

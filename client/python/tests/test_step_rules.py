@@ -264,6 +264,16 @@ class Values(Case):
         self.assertRegex(self.failure(job).task["output"],
                          r"To handle \S*Declined, catch StepFailed")
 
+        def saga(run):
+            try:
+                run.step("pay", decline)
+            except StepFailed:
+                run.step("undo", int)
+                raise
+
+        self.assertNotIn("To handle",
+                         self.failure(self.queue(saga)).task.get("output", ""))
+
 
 class Timeouts(Case):
     def test_each_step_and_each_stretch_has_the_whole_timeout(self):
@@ -609,6 +619,46 @@ class Races(Case):
         self.t.skip(4000)
         job.get()
         self.assertEqual(done, ["remind"])
+
+    def test_a_deployment_can_add_signals_to_a_wait_or_remove_some(self):
+        def order(run):
+            def wait():
+                if len(names) > 1:
+                    return list(run.wait_any(*names, timeout=5) or [])
+                data = run.wait_for(names[0], timeout=5)
+                return [names[0], data] if data else []
+
+            return [wait(), wait(), wait(), run.wait_for("shipped"),
+                    run.wait_for("paid")]
+
+        for before, after in [("paid", "paid void"),
+                              ("paid void", "late void paid"),
+                              ("late void paid", "paid void")]:
+            names = before.split()
+            job = self.queue(order)
+            for n in 1, 2:
+                self.client.signal_task(job.id, n, name="paid")
+            self.t.advance(10)
+            self.client.signal_task(job.id, 3, name="shipped")
+            self.t.advance(1)
+            names = after.split()
+            self.client.signal_task(job.id, 4, name="paid")
+            self.assertEqual(job.get(), [["paid", 1], ["paid", 2], [], 3, 4])
+
+    def test_a_wait_does_not_keep_a_signal_that_was_removed(self):
+        def order(run):
+            return [run.wait_any("paid", "void")[0] if is_old
+                    else run.wait_for("paid"), run.wait_for("shipped")]
+
+        for first, outcome in ("paid", "first"), ("void", "later"):
+            is_old = True
+            job = self.queue(order)
+            self.client.signal_task(job.id, "first", name=first)
+            self.t.advance(1)
+            is_old = False
+            for name in "paid", "shipped":
+                self.client.signal_task(job.id, "later", name=name)
+            self.assertEqual(job.get(), [outcome, "later"])
 
     def test_a_later_wait_gets_the_signal_before_the_losers_of_races(self):
         async def again(run):

@@ -13,6 +13,7 @@ const {registry} = require('../functions/registry.js');
 const {argsWrite} = require('../functions/typed_values.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
 const {inside, outcomeNote, timersOf} = require('./branches.js');
+const {ChangedWaits} = require('./changed_waits.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
 const {Overlaps} = require('./racing_waits.js');
@@ -130,6 +131,9 @@ class Workflow {
     /** @type {import('./journal.js').Step | undefined} the last wait that has ended in this run */
     #lastWait;
     #seen = 0; // see Journal.seen
+    #hasHandled = false; // a step has begun after a failure
+    /** @type {ChangedWaits | undefined} */
+    #changedWaits;
 
     /** @param {import('../worker/run.js').Run} run @param {import('./journal.js').Journal} journal
      * @param {(outcome: Outcome) => void} end ends the run */
@@ -257,6 +261,7 @@ class Workflow {
             if (kind === 'signal' || kind === 'call')
                 this.#pause.timers.set(name, timersOf(this.run));
             this.journal.seen.set(name, this.#seen);
+            this.#hasHandled ||= this.#seen > 0;
             this.#nBusy++;
             this.#do(kind, name, work).then((value) => leave(resolve, value), (err) => {
                 if (err === WAITS)
@@ -303,7 +308,8 @@ class Workflow {
         if (this.replay !== undefined)
             await (this.#loading ??= this.journal.load());
         this.journal.check();
-        const stored = this.journal.steps.get(name);
+        const stored = this.journal.steps.get(name) ??
+            (kind === 'signal' ? this.#changedWait(name) : undefined);
         if (stored !== undefined && stored.kind !== kind)
             throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
                 METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
@@ -312,6 +318,16 @@ class Workflow {
         if (stored === undefined || stored.status === 'RETRYING')
             this.replay?.stepNote(name, this.journal.steps);
         return kind === 'call' ? inside.run({flow: this, name}, work, name) : work(name);
+    }
+
+    /** Gives a wait the outcome that it has under an earlier name, if there is one.
+     * @param {string} name */
+    #changedWait(name) {
+        const {steps} = this.journal;
+        const earlier = (this.#changedWaits ??= new ChangedWaits(steps)).take(name, this.#counts);
+        if (earlier !== undefined)
+            steps.set(name, earlier);
+        return earlier;
     }
 
     /** Returns true if this run has come to the step.
@@ -416,7 +432,7 @@ class Workflow {
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});
         const outcome = this.#stop ?? this.#withFailures(this.#outcome);
-        if (outcome?.error instanceof StepFailed && outcome.error.errorClass &&
+        if (outcome?.error instanceof StepFailed && outcome.error.errorClass && !this.#hasHandled &&
             !outcome.error.error.includes('the result '))
             this.run.log('stint: a workflow gets the error of a step only as StepFailed. To ' +
                 `handle ${outcome.error.errorClass}, catch StepFailed and test its cause.\n`);

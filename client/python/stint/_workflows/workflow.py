@@ -26,6 +26,7 @@ from .._functions.registry import handlers
 from .._runs import hooks, outcome
 from .._runs.run import Again, Run
 from .branches import POLL_S, Branches
+from .changed_waits import ChangedWaits
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Manner, Step,
                       Trouble, deliver, finish)
 from .pause import Pause, Paused
@@ -101,6 +102,7 @@ class Workflow:
         self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
         self._turns: dict[asyncio.AbstractEventLoop, Turns] = {}
         self._seen = 0  # see Journal.seen
+        self._has_handled = False  # A step has begun after a failure.
         self._has_noted_transaction = False
         self._has_ended = self._has_returned = False  # the function
 
@@ -173,6 +175,8 @@ class Workflow:
         self.journal.check()
         if self._pause is None:
             self.journal.seen[name] = self._seen
+            if self._seen:
+                self._has_handled = True
             try:
                 if kind == "step":
                     self._working.add(name)
@@ -348,6 +352,10 @@ class Workflow:
         if not self.run._has_step_clock:
             raise self._too_old()
 
+    @cached_property
+    def _changed_waits(self) -> ChangedWaits:
+        return ChangedWaits(self.journal.steps)
+
     async def _prepare(self, manner: Manner, kind: str, name: str) -> None:
         if not self.run._has_workflows:
             raise self._too_old()
@@ -363,6 +371,10 @@ class Workflow:
                 self._is_loading = False
                 self._tell()
         stored = self.journal.steps.get(name)
+        if stored is None and kind == "signal":
+            with self._lock:
+                if earlier := self._changed_waits.take(name, self._counts):
+                    self.journal.steps[name] = earlier
         if stored is not None and stored["kind"] != kind:
             raise Trouble(Error(
                 "step %s was stored by %s, and is used by %s: give it another "
@@ -485,6 +497,7 @@ class Workflow:
             failure.__cause__ = cause
         self.enforce_pause(raised)
         if (isinstance(raised, StepFailed) and raised.error_class
+                and not self._has_handled
                 and "the result " not in raised.error):
             self.run.log("stint: a workflow gets the error of a step only as "
                          "StepFailed. To handle %s, catch StepFailed and test "
