@@ -153,6 +153,28 @@ for signal in TERM INT; do
     given_back "${languages[@]}"
     clear "${languages[@]}"
 done
+
+# Runs that share a process have not disturbed each other.
+if have node; then
+    rm -f "$tmp"/*.pid
+    for id in one other; do
+        "$STINT" queue-task node --id $id --timeout 900 \
+            --args "[\"$tmp/$id.pid\"]" >/dev/null || fail "queueing"
+    done
+    echo "{\"tasks\": {\"node\": {\"child\": [\"node\", \"$tmp/tasks.mjs\"],
+      \"processes\": 1, \"concurrency\": 2}}}" >"$tmp/worker.json"
+    worker shared --concurrency 2
+    runs one other
+    equal "they share a process" "$(pid_of one)" "$(pid_of other)"
+    kill -TERM "$worker_pid"
+    until_true 10 "the worker shuts down" grep -q TERMINATING "$tmp/shared.log"
+    kill -TERM "$(pid_of one)"
+    ended "$worker_pid" 10
+    given_back one other
+    equal "the log names the remedy" 2 "$(grep -c KillMode "$tmp/shared.log")"
+    equal "and blames neither" 0 "$(grep -c "runs alone" "$tmp/shared.log")"
+    clear one other
+fi
 cp "$tmp/programs.json" "$tmp/worker.json"
 
 # ---- Another worker runs them

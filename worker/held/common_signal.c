@@ -57,7 +57,8 @@ static void release_log(const struct worker *w, const struct held *h,
              log_text("group", h->group->shown),
              log_n_if(number > 0, "signal", number),
              log_text("text", "it ended by a signal to its worker, and runs "
-                              "again"));
+                              "again. Signal the worker alone, as systemd does "
+                              "with KillMode=mixed"));
 }
 
 static void doubt_begin(struct worker *w, struct held *h,
@@ -82,6 +83,12 @@ static void doubt_end(struct worker *w, struct held *h)
     free(h->doubt);
     h->doubt = NULL;
     w->held.n_doubted--;
+}
+
+int common_signal_is_certain(const struct worker *w, const struct run_result *r)
+{
+    return r->outcome == RUN_FAILED && w->stop.n_asked > 0 &&
+           (signal_of(r) == SIGTERM || signal_of(r) == SIGINT);
 }
 
 int common_signal_judge(struct worker *w, struct held *h,

@@ -254,7 +254,8 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
         held_free(w, h);
     } else {
         char told[RESULT_UNRUN_CAP];
-        if (result->disturbance != NULL && !h->is_released)
+        if (result->disturbance != NULL && !h->is_released &&
+            !common_signal_is_certain(w, result))
             held_try_alone(w, h, result->disturbance);
         if (result->is_unrun && !h->is_released)
             log_warn(

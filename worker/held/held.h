@@ -199,6 +199,10 @@ int64_t zones_tick(struct worker *w, int64_t now_ms);
 
 /* ---- common_signal.c ----------------------------------------------------- */
 
+/* Returns 1 if the run has died by the signal that shuts its worker down. Then
+ * no other run of its process is to blame. */
+int common_signal_is_certain(const struct worker *w,
+                             const struct run_result *r);
 /* Returns 1 if the task must be released, because one Unix signal has hit both
  * the run and the worker. Returns 0 if the run is to be reported. If that is
  * not certain yet, it sets h->doubt, and the report waits. */
