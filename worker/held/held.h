@@ -181,6 +181,9 @@ const struct run_result *step_end_amend(const struct worker *w,
  * knows of them. Redis keeps these open for a later run. */
 void step_end_blame(struct worker *w, struct held *h,
                     const struct run_result *r);
+/* Returns the name of the step by which the run has ended, or NULL if there is
+ * none, or if it may be one of several. */
+const char *step_end_culprit(const struct held *h, const struct run_result *r);
 /* Publishes the last progress of a workflow that may go on. */
 void step_end_keep_progress(struct worker *w, struct held *h,
                             const struct run_result *r);

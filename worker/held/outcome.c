@@ -265,14 +265,12 @@ void held_note_end(struct worker *w, const struct held *h,
     /* The estimate of Redis's clock may have gone back during a short run. */
     int64_t run_ms =
         worker_redis_ms(w) - (h->run.deadline_wall_ms - h->run.timeout_ms);
-    const struct open_step *step =
-        h->step.caller != NULL ? h->step.caller->clock.first : NULL;
     log_at(w->log, is_well ? STINT_LOG_DEBUG : STINT_LOG_INFO,
            log_event("report"), log_text("id", h->run.id),
            log_text("function", h->run.function),
            log_text("group", h->group->shown),
            log_text("status", outcome_word(r->outcome)),
-           log_text("step", step != NULL ? step->name : NULL),
+           log_text("step", step_end_culprit(h, r)),
            log_s("run_s", run_ms > 0 ? run_ms : 0),
            log_n("attempt", h->run.attempt),
            log_n_if(r->has_exit == 1, "exit_status", r->exit_status),

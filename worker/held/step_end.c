@@ -129,6 +129,17 @@ static void call_add(struct worker *w, struct held *h, struct step_ask *ask,
     json_decref(value);
 }
 
+const char *step_end_culprit(const struct held *h, const struct run_result *r)
+{
+    if (h->step.caller == NULL)
+        return NULL;
+    const struct step_clock *clock = &h->step.caller->clock;
+    return clock->n_open == 1 ||
+                   (clock->n_open > 1 && r->outcome == RUN_TIMEOUT)
+               ? clock->first->name
+               : NULL;
+}
+
 static void step_fail(struct worker *w, struct held *h,
                       const struct open_step *step, const struct run_result *r)
 {
@@ -142,9 +153,11 @@ static void step_fail(struct worker *w, struct held *h,
              STEP_DETAIL_LEN - 40, step->detail);
     timeout_describe(error, step->timeout_ms);
     json_t *text =
-        json_string(is_timeout                  ? error
-                    : r->outcome == RUN_STOPPED ? "it was stopped while it ran"
-                                                : r->error);
+        is_timeout                  ? json_string(error)
+        : r->outcome == RUN_STOPPED ? json_string("it was stopped while it ran")
+        : r->error != NULL && step_end_culprit(h, r) == NULL
+            ? json_sprintf("it or a step beside it has crashed: %s", r->error)
+            : json_string(r->error);
     call_add(w, h, &ask,
              json_pack("{s:o, s:s*, s:o*}", "error",
                        text != NULL ? text : json_string("it has crashed"),

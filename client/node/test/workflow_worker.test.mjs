@@ -13,6 +13,7 @@ import {deliver} from '../lib/queueing/parents.js';
 import {libraries, Server, STINT} from './server.mjs';
 
 const TASKS = `
+import {execSync, spawnSync} from 'node:child_process';
 import {appendFileSync, readFileSync} from 'node:fs';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {task} from '${new URL('../index.js', import.meta.url)}';
@@ -45,6 +46,11 @@ task('saga', async (run, how) => {
         : sleep(1e6, null, {signal: run.signal}), how === 'crash' ? {} : {timeout: 0.2})
         .catch((err) => run.step('undo', () => err.status));
 });
+task('blocks', (run, throws) => run.step('convert', () => throws
+    ? execSync('sleep 600') : spawnSync('sleep', ['600']).pid, {timeout: 0.5})
+    .catch((err) => err.status));
+task('crashesBeside', (run) => Promise.all([run.step('a', () => sleep(1e6)),
+    run.step('b', () => process.kill(process.pid, 9))]).catch((err) => err.error));
 task('strays', (run, waits) => run.step('hotel', async () => {
     Promise.reject(new Error('audit is down'));
     if (waits)
@@ -93,6 +99,11 @@ test('workflows through a worker', async (context) => {
         await client.signalTask(id, 1, {name});
         assert.equal((await end(id)).result, status);
     }
+    // A step whose program the timeout has ended has timed out, whatever it makes of that.
+    for (const throws of [true, false])
+        assert.equal((await end(await client.queueTask('blocks', [throws]))).result, 'TIMEOUT');
+    assert.match((await end(await client.queueTask('crashesBeside'))).result,
+                 /^it or a step beside it has crashed: .*signal 9/);
     // A rejection that nobody handles fails its step, unless that has ended.
     assert.equal((await end(await client.queueTask('strays', [true]))).result, 'Error: audit is down');
     assert.equal((await end(await client.queueTask('strays', [false]))).result, 'booked');

@@ -7,6 +7,21 @@
 #include "pools.h"
 #include "run/step_ask.h"
 
+/* Refuses the outcome of a step if the run's cancel has ended programs. A step
+ * that blocks on one goes on before its process can read of the cancel. */
+static int is_cut_short(struct pool_run *e, const struct step_ask *ask)
+{
+    struct stint_err why = {0};
+    if (!e->has_programs ||
+        (ask->op != STEP_OP_COMPLETE && ask->op != STEP_OP_FAIL))
+        return 0;
+    err_set(&why, STINT_STATE, "the run is cancelled");
+    char *answer = step_error_write(&why);
+    pools_stepped(NULL, e->run, ask->n, answer);
+    free(answer);
+    return 1;
+}
+
 void pool_run_take_step(struct pool_run *e, const char *json,
                         const struct json_members *plain)
 {
@@ -14,7 +29,8 @@ void pool_run_take_step(struct pool_run *e, const char *json,
     struct stint_err why = {0};
     struct step_ask ask;
     if (step_ask_read(&ask, json, plain, &why) == 0) {
-        o->on_step(e->run, &ask, o->arg);
+        if (!is_cut_short(e, &ask))
+            o->on_step(e->run, &ask, o->arg);
         free(ask.children);
     } else if (ask.n < 0) {
         resident_break(&e->place->resident, why.text);
