@@ -162,6 +162,21 @@ scenario('a step completes although its value is lost, and any use of that fails
     }
 });
 
+scenario('a step keeps numbers and texts that JSON lacks', async () => {
+    const odd = {id: 7, mean: NaN, rows: [-Infinity, '😀'.slice(0, 1), 'a\0'], n: 2n ** 70n,
+                 fits: 2n ** 60n, none: null};
+    for (const value of [NaN, odd]) {
+        done.length = 0;
+        await resultOf(async (run) => {
+            note(await run.step('a', () => value));
+            await run.sleep('s', 1);
+        });
+        assert.deepEqual(done, [value, value]);
+    }
+    const job = await queue(async (run) => (await run.step('a', () => [NaN, new Map()]))[0]);
+    assert.match((await failureOf(job)).error, /was not stored/);
+});
+
 scenario('a response may be returned, but is never read as an empty object', async () => {
     const circle = {ok: true};
     circle.request = circle;

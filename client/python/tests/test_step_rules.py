@@ -215,6 +215,18 @@ class Values(Case):
             self.assertIn("step a was not stored: it holds a set", e.error)
             self.assertEqual((e.task["times_failed"], done), (1, []))
 
+    def test_a_step_keeps_numbers_texts_and_keys_that_json_lacks(self):
+        def keeps(run):
+            done.append(repr(run.step("a", lambda: value)))
+            run.sleep("s", 1)
+
+        for value in float("nan"), {
+                "id": 7, "rows": [-float("inf"), "\ud83d", "a\0", 2**70],
+                "by": {1: [Decimal(1)], (2, "b"): {None: 1}, "\0": 2}}:
+            done.clear()
+            self.queue(keeps).get()
+            self.assertEqual(done, [repr(value)] * 2)
+
     def test_a_generator_is_no_step(self):
         def sends():
             yield note("sent")

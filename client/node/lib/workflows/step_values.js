@@ -2,7 +2,7 @@
 // Writes the value of a step as JSON, and reads it back. The first run gets what was read back,
 // too, so that it cannot differ from a replay.
 'use strict';
-const {isCircular, jsonWrite} = require('../base/json.js');
+const {isCircular, jsonWrite, lossOf} = require('../base/json.js');
 const {warnOnce} = require('../base/warn.js');
 const {Job} = require('../client/job.js');
 const {valueRead, valueWrite} = require('../functions/typed_values.js');
@@ -11,7 +11,14 @@ const {Trouble} = require('./journal.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
 
-const TAG = '$stint'; // {[TAG]: ['lost', why, json?]} stands for a value that could not be stored
+// {[TAG]: ['lost', why, json?]} stands for a value that could not be stored, and
+// {[TAG]: ['value', json]} for one that holds the tags of SCALARS.
+const TAG = '$stint';
+// By its type, how to write and to read what Stint's JSON lacks: NaN, a NUL or half a pair of
+// surrogates in a text, and a huge integer.
+/** @type {Record<string, [(one: any) => string, (text: string) => unknown]>} */
+const SCALARS = {number: [String, Number], string: [JSON.stringify, JSON.parse],
+                 bigint: [String, BigInt]};
 const HOLLOW = /^(?:null|[[\]{},]+)$/; // JSON without any content
 const warnedRuns = new WeakSet();
 
@@ -32,11 +39,39 @@ function lostValue(name, why, json) {
         has: refuse, set: refuse, ownKeys: refuse});
 }
 
+/** Returns a value as JSON has it, but with a tag for each scalar that JSON lacks. What is
+ * wrong with an object, such as a Map, stays wrong.
+ * @param {any} given that does not refer to itself @returns {unknown} */
+function withTags(given) {
+    const one = typeof given?.toJSON === 'function' ? given.toJSON() : given;
+    if (typeof one in SCALARS && refusalOf(one) !== undefined)
+        return {[TAG]: [typeof one, SCALARS[typeof one][0](one)]};
+    if (one === null || typeof one !== 'object' || lossOf(one) !== undefined)
+        return one;
+    return eachMember(one, withTags);
+}
+
+/** @param {any} json @returns {unknown} */
+function withoutTags(json) {
+    if (json === null || typeof json !== 'object')
+        return json;
+    return Object.hasOwn(SCALARS, json[TAG]?.[0]) ? SCALARS[json[TAG][0]][1](json[TAG][1])
+                                                  : eachMember(json, withoutTags);
+}
+
+/** @param {object} whole @param {(member: unknown) => unknown} change */
+function eachMember(whole, change) {
+    return Array.isArray(whole) ? whole.map(change)
+        : Object.fromEntries(Object.entries(whole).map(([key, one]) => [key, change(one)]));
+}
+
 /** Returns a stored value as the handler gets it.
  * @param {Schema | undefined} schema @param {string} name @param {any} json */
 function decoded(schema, name, json) {
     if (json?.[TAG]?.[0] === 'lost')
         return lostValue(name, json[TAG][1], json[TAG][2]);
+    if (json?.[TAG]?.[0] === 'value')
+        return withoutTags(json[TAG][1]);
     return schema === undefined ? json
         : valueRead(schema, `the stored value of step ${name}`, json).catch((err) => {
             throw new Trouble(markFinal(new TypeError(err.message)));
@@ -114,13 +149,25 @@ function changeWarn(run, changed) {
     warnOnce(text);
 }
 
+/** Returns the JSON of a value, with tags if it needs them.
+ * @param {unknown} value @param {(loss: string) => void} warn */
+function taggedText(value, warn) {
+    try {
+        return storedText(value, warn);
+    } catch (err) {
+        if (refusalOf(value) === undefined) // It is too large.
+            throw err;
+        return storedText({[TAG]: ['value', withTags(value)]}, warn);
+    }
+}
+
 /** Returns the JSON that is stored for a step without a schema.
  * @param {import('../worker/run.js').Run} run @param {string} name @param {unknown} value */
 function plainText(run, name, value) {
     const warn = lossWarner(run, name);
     try {
         let loss;
-        const text = storedText(value, (found) => warn(loss = found));
+        const text = taggedText(value, (found) => warn(loss = found));
         if (loss !== undefined && HOLLOW.test(text)) // such as a response
             return jsonWrite({[TAG]: ['lost', loss, JSON.parse(text) ?? {}]});
         const changed = text !== 'null' && changedIn(value);

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import inspect
+import json
 import typing
 from collections.abc import Callable
 from datetime import datetime
@@ -29,6 +30,18 @@ from .journal import Trouble
 _TAGGED, _LOST = "value", "lost"
 # Within an instance these are kept, too, because its methods rely on them.
 _COLLECTIONS = {kind.__name__: kind for kind in (tuple, set, frozenset)}
+# These read what JSON lacks for some values of its own types: NaN, a NUL or
+# half a surrogate pair in a text, a huge integer, and a key that is no text.
+_ODD: dict[str, Callable[[Any], Any]] = {
+    "scalar": json.loads, "pairs": dict}
+
+
+def _is_odd(scalar: Any) -> bool:
+    try:
+        _json.check(scalar)
+        return False
+    except Unfit:
+        return True
 
 
 def _names_job(kind: Any) -> bool:
@@ -57,11 +70,17 @@ def _with_tags(value: Any) -> Any:
             return {TAG: [type(one).__name__, write(list(one), room, True)]}
         if isinstance(one, (list, tuple)):
             return [write(item, room - 1, is_field) for item in one]
-        if isinstance(one, dict) and TAG not in one:
-            return {key: write(item, room - 1, is_field)
-                    for key, item in one.items()}
         tag = stored_error.tag_of(one)
-        if isinstance(one, Enum) and (
+        if isinstance(one, dict) and TAG not in one:
+            if all(isinstance(key, str) and not _is_odd(key) for key in one):
+                return {key: write(item, room - 1, is_field)
+                        for key, item in one.items()}
+            tag = {TAG: ["pairs", [
+                [write(key, room - 1, True), write(item, room - 1, is_field)]
+                for key, item in one.items()]]}
+        elif isinstance(one, (str, int, float)) and _is_odd(one):
+            tag = {TAG: ["scalar", json.dumps(one)]}
+        elif isinstance(one, Enum) and (
                 is_field or not isinstance(one, (str, int, float))):
             tag = stored_error.enum_tag(one, write(one.value, room - 1, False))
             if stored_error.untagged(tag) is not one:  # a local class
@@ -156,8 +175,8 @@ def _read(codec: Codec, name: str, data: Any) -> Any:
     if type(tag) is list and tag[:1] == [_LOST]:
         return _lost(name, tag[-1])
     if type(tag) is list and tag[:1] == [_TAGGED]:
-        return stored_error.untagged(
-            tag[-1], {**_COLLECTIONS, "instance": partial(_instance, name)})
+        return stored_error.untagged(tag[-1], {
+            **_COLLECTIONS, **_ODD, "instance": partial(_instance, name)})
     return codec.decode(data)
 
 
