@@ -76,7 +76,7 @@ export interface Run {
     waitFor<Data = any>(name: string,
         options?: {timeout?: number | string | Date}): Promise<Data | null>;
     /** Waits for the first signal with one of these names, and resolves to its name and its
-     * data, or to null after `timeout` seconds. */
+     * data, or to null after `timeout` seconds. The step is named after the first name. */
     waitAny<Name extends string, Data = any>(names: readonly Name[],
         options?: {timeout?: number | string | Date}): Promise<{name: Name; data: Data} | null>;
     /** Ends the run, so the promise never settles. The workflow begins again under the same

@@ -18,7 +18,7 @@
 --   RETRYING        "FENCE.REQUEUES.TRIES": the run that last failed it, and how often it has
 --                   failed since the last requeue
 --   WAITING (call)  "REQUEUES". So one addition to r.requeues makes all open calls REQUEUED
---   WAITING (signal) "1" if the step's name is a list of names (features/signals.lua)
+--   WAITING (signal) "|NAME|NAME": further signals that end the wait (features/signals.lua)
 --   FAILED          "REQUEUES.ROUND". So the same addition opens all failures of the current round
 --                   again (features/workflows.lua)
 local bounds = require 'base.bounds'
@@ -45,7 +45,7 @@ end
 -- Returns the step whose field =NAME has this text, or nil if the text is missing or malformed.
 local function decode(r, name, text)
     local index, kind, status, attempts, start, stop, deadline, mark = match(
-        text or '', '^(%d+) (%l+) (%u+) (%d+) (%d+) (%d+) (%d+) ?([%d.]*)$')
+        text or '', '^(%d+) (%l+) (%u+) (%d+) (%d+) (%d+) (%d+) ?(.*)$')
     if not index then
         return nil
     end

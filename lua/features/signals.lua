@@ -6,7 +6,8 @@
 --
 -- Fields of a record: named_sent gives each signal its number, and named_kept counts the lines.
 --
--- A step with the mark ANY waits for the first of several signals. Its name lists them: "done|error".
+-- A step waits for the signal with its name. If it has a mark, such as "|error|cancel", it waits
+-- for these signals, too.
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local put = require('base.writer').put
@@ -18,22 +19,20 @@ local NAME_MAX = 100
 
 local signals = {}
 
-signals.ANY = '1'
-
 -- Returns true if `name` may be the name of a signal. Users choose the names of steps by the same
 -- rule.
 function signals.is_name(name)
     return #name > 0 and #name <= NAME_MAX and not find(name, '[%c#]')
 end
 
--- Returns the name of the signal for which a step waits: the step's name without its count.
+-- Returns the signals for which a WAITING step waits, as a text such as "done|error".
 function signals.name_for(step)
-    return string.match(step.name, '^[^#]*')
+    return string.match(step.name, '^[^#]*') .. (step.mark or '')
 end
 
--- Returns the set of the names of the signals that end a WAITING step.
+-- Returns the set of the names of these signals.
 function signals.names_for(step)
-    local names, pattern = {}, step.mark == signals.ANY and '[^|]+' or '.+'
+    local names, pattern = {}, step.mark and '[^|]+' or '.+'
     for name in string.gmatch(signals.name_for(step), pattern) do
         names[name] = true
     end
@@ -118,7 +117,7 @@ function signals.take(w, id, r, step)
             put(w, 'HSET', key, 'named', sub(lines, 1, signal.from - 1) .. sub(lines, signal.after))
             r.named_kept = #all > 1 and num(#all - 1) or nil
             local data = redis.call('HGET', key, signal.field)
-            return data and step.mark == signals.ANY
+            return data and step.mark
                 and payloads.with_member(data, 'signal_name', signal.name) or data or nil
         end
     end

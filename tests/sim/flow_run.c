@@ -110,7 +110,7 @@ static struct source source_draw(const struct sim *s, const struct sim_task *t)
             dice_chance(&dice, 300) ? (int)dice_random(&dice, 3) : -1;
         l->is_any = l->kind == LINE_SIGNAL && dice_chance(&dice, 400);
         if (l->is_any)
-            snprintf(l->name, sizeof(l->name), "%c|" FLOW_SIGNAL,
+            snprintf(l->name, sizeof(l->name), "%c",
                      (int)('a' + (l - fn.lines)));
     }
     return fn;
@@ -195,7 +195,8 @@ static json_t *step_send(struct flow *f, enum step_op op, const char *name,
 {
     struct step_ask ask = {.op = op, .children = children};
     char text[40];
-    snprintf(ask.name, sizeof(ask.name), "%s", name);
+    snprintf(ask.name, sizeof(ask.name), "%s%s", name,
+             strstr(detail, " any") != NULL ? "|" FLOW_SIGNAL : "");
     snprintf(ask.detail, sizeof(ask.detail),
              f->branch != NULL ? "%s seen=%d" : "%s", detail,
              f->branch != NULL ? f->branch->seen : 0);

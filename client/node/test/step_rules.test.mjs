@@ -344,38 +344,47 @@ scenario('a wait that is raced again gets its signal', async () => {
     assert.match(await outputOf(job), /If the workflow does not await it again.*\n.*lost a race/);
 });
 
-scenario('a deployment can add signals to a wait, or remove some', async () => {
-    const order = (names) => async (run) => {
-        const wait = () => names.length > 1 ? run.waitAny(names, {timeout: 5})
-            : run.waitFor(names[0], {timeout: 5}).then((data) => data && {name: names[0], data});
-        return [await wait(), await wait(), await wait(), await run.waitFor('shipped'),
-                await run.waitFor('paid')];
+scenario('deployments can change the later signals of a wait', async () => {
+    const order = (others) => async (run) => {
+        const wait = () => others.length > 0 ? run.waitAny(['paid', ...others], {timeout: 9})
+            : run.waitFor('paid', {timeout: 9}).then((data) => data && {name: 'paid', data});
+        return [await wait(), await wait(), await wait(), await run.waitAny(['paid', 'void'])];
     };
-    for (const [before, after] of [['paid', 'paid void'], ['paid void', 'late void paid'],
-                                   ['late void paid', 'paid void']]) {
-        const job = await queue(order(before.split(' ')));
-        for (const n of [1, 2])
-            await t.client.signalTask(job.id, n, {name: 'paid'});
-        await t.advance(10);
-        await t.client.signalTask(job.id, 3, {name: 'shipped'});
-        await t.advance(1);
-        body = order(after.split(' '));
-        await t.client.signalTask(job.id, 4, {name: 'paid'});
-        assert.deepEqual(await job.result(),
-                         [{name: 'paid', data: 1}, {name: 'paid', data: 2}, null, 3, 4]);
+    const versions = [[], ['void'], ['late', 'void']].map(order);
+    for (const old of versions) {
+        for (const changed of versions.filter((one) => one !== old)) {
+            const job = await queue(old);
+            for (const [n, version] of [[1, old], [2, changed]]) {
+                body = version;
+                await t.client.signalTask(job.id, n, {name: 'paid'});
+                await t.advance(1);
+            }
+            body = old; // The third wait has a deadline, and keeps it.
+            await t.advance(9);
+            body = changed;
+            await t.client.signalTask(job.id, 3, {name: 'void'});
+            assert.deepEqual(await job.result(), [
+                {name: 'paid', data: 1}, {name: 'paid', data: 2}, null, {name: 'void', data: 3}]);
+        }
     }
 });
 
-scenario('a wait does not keep a signal that was removed', async () => {
-    for (const [first, outcome] of [['paid', 'first'], ['void', 'later']]) {
-        const job = await queue((run) => run.waitAny(['paid', 'void'])
-            .then(() => run.waitFor('shipped')));
-        await t.client.signalTask(job.id, 'first', {name: first});
+scenario('a wait that does not fit what is stored fails until it does', async () => {
+    const order = (names) => async (run) => [
+        await (names.length > 1 ? run.waitAny(names) : run.waitFor(names[0])),
+        await run.waitFor('shipped')];
+    for (const [changed, error] of [[['paid'], /has got the signal void/],
+                                    [['paid', 'late'], /has got the signal void/],
+                                    [['void', 'paid'], /put paid first/]]) {
+        const job = await queue(order(['paid', 'void']));
+        await t.client.signalTask(job.id, 1, {name: 'void'});
         await t.advance(1);
-        body = async (run) => [await run.waitFor('paid'), await run.waitFor('shipped')];
-        for (const name of ['paid', 'shipped'])
-            await t.client.signalTask(job.id, 'later', {name});
-        assert.deepEqual(await job.result(), [outcome, 'later']);
+        body = order(changed);
+        await t.client.signalTask(job.id, 2, {name: 'shipped'});
+        assert.match((await failureOf(job)).error, error);
+        body = order(['paid', 'late', 'void']);
+        await t.client.requeueTask(job.id);
+        assert.deepEqual(await job.result(), [{name: 'void', data: 1}, 2]);
     }
 });
 
@@ -521,6 +530,8 @@ scenario('waitAny takes the oldest signal, or times out', async () => {
     assert.deepEqual(await job.result(),
                      [{name: 'error', data: false}, {name: 'done', data: 2}, null]);
     assert.match((await failureOf(await queue((run) => run.waitAny('done')))).error, /an array/);
+    assert.match((await failureOf(await queue((run) => run.waitAny(['a', 'b#2'])))).error,
+                 /without #/);
 });
 
 scenario('signals that were never read are reported', async () => {

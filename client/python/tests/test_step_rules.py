@@ -6,6 +6,7 @@ import asyncio
 import enum
 import errno
 import io
+import itertools
 import pickle
 import traceback
 import unittest
@@ -632,45 +633,47 @@ class Races(Case):
         job.get()
         self.assertEqual(done, ["remind"])
 
-    def test_a_deployment_can_add_signals_to_a_wait_or_remove_some(self):
+    def test_deployments_can_change_the_later_signals_of_a_wait(self):
         def order(run):
             def wait():
-                if len(names) > 1:
-                    return list(run.wait_any(*names, timeout=5) or [])
-                data = run.wait_for(names[0], timeout=5)
-                return [names[0], data] if data else []
+                if others:
+                    return run.wait_any("paid", *others, timeout=9)
+                data = run.wait_for("paid", timeout=9)
+                return data and ("paid", data)
 
-            return [wait(), wait(), wait(), run.wait_for("shipped"),
-                    run.wait_for("paid")]
+            return [wait(), wait(), wait(), run.wait_any("paid", "void")]
 
-        for before, after in [("paid", "paid void"),
-                              ("paid void", "late void paid"),
-                              ("late void paid", "paid void")]:
-            names = before.split()
+        versions = [], ["void"], ["late", "void"]
+        for old, new in itertools.permutations(versions, 2):
             job = self.queue(order)
-            for n in 1, 2:
+            for n, others in enumerate([old, new], 1):  # noqa: B007
                 self.client.signal_task(job.id, n, name="paid")
-            self.t.advance(10)
-            self.client.signal_task(job.id, 3, name="shipped")
-            self.t.advance(1)
-            names = after.split()
-            self.client.signal_task(job.id, 4, name="paid")
-            self.assertEqual(job.get(), [["paid", 1], ["paid", 2], [], 3, 4])
+                self.t.advance(1)
+            others = old  # The third wait has a deadline, and keeps it.
+            self.t.advance(9)
+            others = new
+            self.client.signal_task(job.id, 3, name="void")
+            self.assertEqual(job.get(),
+                             [["paid", 1], ["paid", 2], None, ["void", 3]])
 
-    def test_a_wait_does_not_keep_a_signal_that_was_removed(self):
+    def test_a_wait_that_does_not_fit_what_is_stored_fails_until_it_does(self):
         def order(run):
-            return [run.wait_any("paid", "void")[0] if is_old
-                    else run.wait_for("paid"), run.wait_for("shipped")]
+            return [run.wait_any(*names) if len(names) > 1
+                    else run.wait_for(*names), run.wait_for("shipped")]
 
-        for first, outcome in ("paid", "first"), ("void", "later"):
-            is_old = True
+        for changed, error in [(["paid"], "has got the signal void"),
+                               (["paid", "late"], "has got the signal void"),
+                               (["void", "paid"], "put paid first")]:
+            names = ["paid", "void"]
             job = self.queue(order)
-            self.client.signal_task(job.id, "first", name=first)
+            self.client.signal_task(job.id, 1, name="void")
             self.t.advance(1)
-            is_old = False
-            for name in "paid", "shipped":
-                self.client.signal_task(job.id, "later", name=name)
-            self.assertEqual(job.get(), [outcome, "later"])
+            names = changed
+            self.client.signal_task(job.id, 2, name="shipped")
+            self.assertIn(error, self.failure(job).error)
+            names = ["paid", "late", "void"]
+            self.client.requeue_task(job.id)
+            self.assertEqual(job.get(), [["void", 1], 2])
 
     def test_a_later_wait_gets_the_signal_before_the_losers_of_races(self):
         async def again(run):
@@ -762,6 +765,8 @@ class Signals(Case):
         self.assertEqual(self.passed(), 65)
         self.assertIn("without |", self.failure(self.queue(
             lambda run: run.wait_any("a|b"))).error)
+        self.assertIn("without #", self.failure(self.queue(
+            lambda run: run.wait_any("a", "b#2"))).error)
 
     def test_signals_that_were_never_read_are_reported(self):
         def cart(run):

@@ -8,9 +8,10 @@
 --   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
 --                   in the record that the worker was given.
 --   ARGV[5] name    The name of the step. `#2`, `#3` and so on follow if a run uses a name again.
---   ARGV[6] detail  The deadline, as for `sleep_step`. Empty means that there is none. If ` any`
---                   follows, the step's name lists several names with `|` between them, and its
---                   value gets the member `signal_name`. Only the first call counts.
+--   ARGV[6] detail  The deadline, as for `sleep_step`. Empty means that there is none. Only that
+--                   of the first call counts. If ` any` follows, `name` lists several signals
+--                   with `|` between them. The step is named after the first, and its value gets
+--                   the member `signal_name`.
 --   ARGV[7] value   Empty.
 -- Reply: <now_us> OK <head> <stored> <children> <caller>
 --    or: <now_us> STALE
@@ -33,27 +34,37 @@ local workflows = require 'features.workflows'
 
 local verb = {name = 'await_signal', kind = 'signal'}
 
--- Returns the deadline, which is 0 if there is none, and the mark of the step.
+-- Returns the deadline, which is 0 if there is none, and whether the name lists signals.
 function verb.read(detail, now)
     local listed = string.match(detail, '^(.*) any$')
     local text = listed or detail
     local time = read_time(text, now)
     return (text == '' or time)
-        and {deadline = time and math.max(time + 0, 1) or 0, mark = listed and signals.ANY} or nil
+        and {deadline = time and math.max(time + 0, 1) or 0, is_any = listed} or nil
+end
+
+-- A wait is named after its first signal, so that a deployment can change the others.
+function verb.rename(c)
+    if c.detail.is_any then
+        local first, others, count = string.match(c.name, '^(.[^|#]*)([^#]*)(.*)$')
+        c.name = string.format('%s%s', first, count)
+        c.others = others ~= '' and others or nil
+    end
 end
 
 function verb.apply(c)
     local is_new, step = not c.step, step_verbs.step_of(c, 'signal', c.now)
     if is_new then
         step.status, step.attempts, step.deadline = 'WAITING', 1, c.detail.deadline
-        step.mark = c.detail.mark
     end
+    local is_changed = is_new or step.mark ~= c.others
+    step.mark = c.others
     local data = signals.take(c.w, c.id, c.r, step)
     local due = step.deadline > 0 and step.deadline or c.now + workflows.NO_DEADLINE_MS
     if data or due <= c.now then
         step_verbs.finish(c, 'COMPLETED', data or '')
         return
-    elseif is_new then
+    elseif is_changed then
         journal.save(c.w, c.id, step)
     end
     workflows.note_wait(c.w, c.id, c.r, step, due)

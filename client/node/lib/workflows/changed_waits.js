@@ -1,50 +1,42 @@
 // SPDX-License-Identifier: MIT
-// A wait is named after its signals, so a deployment that adds or removes a signal renames it.
-// This finds the outcome that it has under its old name.
+// A wait is named after its first signal, so a deployment can change the others. This refuses the
+// changes that a stored wait does not fit.
 'use strict';
+const {StintError} = require('../base/errors.js');
+const {Trouble} = require('./journal.js');
 
 /** @typedef {import('./journal.js').Step} Step */
 
-/** @param {string[]} some @param {string[]} all */
-const isPart = (some, all) => some.length < all.length && some.every((one) => all.includes(one));
+/** Returns the name of the signal that a wait has got.
+ * @param {string} name @param {Step} step @returns {string} */
+function signalOf(name, step) {
+    return step.signal_name ?? name.split('#')[0];
+}
 
-class ChangedWaits {
-    #steps;
-    /** For each signal, the names of the stored waits, without their counts.
-     * @type {Map<string, Set<string>>} */
-    #waits = new Map();
+/** Throws Trouble if a wait has got a signal that it does not have any more. A retry may find a
+ * worker with the other version. Returns the step.
+ * @param {string} name @param {string[]} others @param {Step} step */
+function signalCheck(name, others, step) {
+    const signal = signalOf(name, step);
+    if (signal !== name.split('#')[0] && !others.includes(signal))
+        throw new Trouble(new StintError('INVALID', `step ${name} has got the signal ${signal}, ` +
+            'for which this version does not wait. Deploy one that does, or requeue with ' +
+            `--from-step ${name} to wait again`));
+    return step;
+}
 
-    /** @param {Map<string, Step>} steps */
-    constructor(steps) {
-        this.#steps = steps;
-        for (const [name, {kind}] of steps) {
-            const [given] = name.split('#');
-            for (const signal of kind === 'signal' ? given.split('|') : [])
-                this.#waits.set(signal, (this.#waits.get(signal) ?? new Set()).add(given));
-        }
-    }
-
-    /** Returns the first wait that has ended, that this run has not come to, and that has only
-     * more or only fewer signals. It counts that wait.
-     * @param {string} name @param {Map<string, number>} counts @returns {Step | undefined} */
-    take(name, counts) {
-        const signals = name.split('#')[0].split('|');
-        let first;
-        for (const given of signals.flatMap((one) => [...this.#waits.get(one) ?? []])) {
-            const count = (counts.get(given) ?? 0) + 1, old = given.split('|');
-            const step = this.#steps.get(count === 1 ? given : `${given}#${count}`);
-            if (step?.kind === 'signal' && step.status === 'COMPLETED' &&
-                (isPart(old, signals) || isPart(signals, old)) &&
-                (!('result' in step) || signals.includes(step.signal_name ?? given)) &&
-                !(first?.step.index < step.index))
-                first = {given, count, step};
-        }
-        if (first === undefined)
-            return undefined;
-        counts.set(first.given, first.count);
-        first.step.signal_name ??= first.given;
-        return first.step;
+/** Throws Trouble if a new wait is stored under another of its signals.
+ * @param {string} name @param {string[]} others @param {Map<string, Step>} steps
+ * @param {Map<string, number>} counts */
+function orderCheck(name, others, steps, counts) {
+    for (const other of others) {
+        const count = (counts.get(other) ?? 0) + 1;
+        const stored = count === 1 ? other : `${other}#${count}`;
+        if (steps.get(stored)?.kind === 'signal')
+            throw new Trouble(new StintError('INVALID', `step ${name} is new, but the workflow ` +
+                `has a stored wait ${stored}. A wait is named after its first signal, so put ${
+                    other} first, and requeue`));
     }
 }
 
-module.exports = {ChangedWaits};
+module.exports = {orderCheck, signalCheck, signalOf};

@@ -108,9 +108,7 @@ class Steps {
             if (!Array.isArray(names) || names.length === 0 ||
                 !names.every((one) => typeof one === 'string' && /^[^|]+$/.test(one)))
                 throw new TypeError('waitAny takes an array of one or more names without |');
-            const detail = deadlineWrite(options);
-            return this.flow.begin('signal', [...new Set(names)].sort().join('|'),
-                                   (counted) => this.flow.waitAny(counted, detail));
+            return this.flow.waitAny([...new Set(names)], deadlineWrite(options));
         });
     }
 

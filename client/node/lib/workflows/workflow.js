@@ -13,7 +13,7 @@ const {registry} = require('../functions/registry.js');
 const {argsWrite} = require('../functions/typed_values.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
 const {inside, outcomeNote, timersOf} = require('./branches.js');
-const {ChangedWaits} = require('./changed_waits.js');
+const {orderCheck, signalCheck, signalOf} = require('./changed_waits.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
 const {Overlaps} = require('./racing_waits.js');
@@ -38,6 +38,15 @@ function stepKey(task, name) {
         `${task.group_name ?? 'main'}/${task.id} ${task.queued_time ?? ''} ${
             scheduled} ${task.workflow?.generation ?? 0} ${name}`)
         .digest('hex').slice(0, 32);
+}
+
+/** @param {unknown} name of a step */
+function nameCheck(name) {
+    if (!(typeof name === 'string' && /^[ -"$-~\x80-\uffff]+$/.test(name) &&
+          name.search(HALVES) < 0 && Buffer.byteLength(name) <= STEP_NAME_BYTES_MAX))
+        throw markFinal(new TypeError(`the name of a step must be 1 to ${
+            STEP_NAME_BYTES_MAX} bytes of text without # and control characters, not ${
+            String(name).slice(0, 120)}`));
 }
 
 /** Returns the frame with which a run starts over. Its named arguments stay.
@@ -132,8 +141,6 @@ class Workflow {
     #lastWait;
     #seen = 0; // see Journal.seen
     #hasHandled = false; // a step has begun after a failure
-    /** @type {ChangedWaits | undefined} */
-    #changedWaits;
 
     /** @param {import('../worker/run.js').Run} run @param {import('./journal.js').Journal} journal
      * @param {(outcome: Outcome) => void} end ends the run */
@@ -154,12 +161,8 @@ class Workflow {
      * @param {string} name */
     counted(name) {
         const count = (this.#counts.get(name) ?? 0) + 1;
-        if (count === 1 && !(typeof name === 'string' && /^[ -"$-~\x80-\uffff]+$/.test(name) &&
-                             name.search(HALVES) < 0 &&
-                             Buffer.byteLength(name) <= STEP_NAME_BYTES_MAX))
-            throw markFinal(new TypeError(`the name of a step must be 1 to ${
-                STEP_NAME_BYTES_MAX} bytes of text without # and control characters, not ${
-                String(name).slice(0, 120)}`));
+        if (count === 1)
+            nameCheck(name);
         this.#outsideCheck(name);
         this.#counts.set(name, count);
         return count === 1 ? name : `${name}#${count}`;
@@ -308,8 +311,7 @@ class Workflow {
         if (this.replay !== undefined)
             await (this.#loading ??= this.journal.load());
         this.journal.check();
-        const stored = this.journal.steps.get(name) ??
-            (kind === 'signal' ? this.#changedWait(name) : undefined);
+        const stored = this.journal.steps.get(name);
         if (stored !== undefined && stored.kind !== kind)
             throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
                 METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
@@ -318,16 +320,6 @@ class Workflow {
         if (stored === undefined || stored.status === 'RETRYING')
             this.replay?.stepNote(name, this.journal.steps);
         return kind === 'call' ? inside.run({flow: this, name}, work, name) : work(name);
-    }
-
-    /** Gives a wait the outcome that it has under an earlier name, if there is one.
-     * @param {string} name */
-    #changedWait(name) {
-        const {steps} = this.journal;
-        const earlier = (this.#changedWaits ??= new ChangedWaits(steps)).take(name, this.#counts);
-        if (earlier !== undefined)
-            steps.set(name, earlier);
-        return earlier;
     }
 
     /** Returns true if this run has come to the step.
@@ -501,24 +493,27 @@ class Workflow {
         return 'error' in step ? step : {...value, ...step};
     }
 
-    /** @param {string} name @param {string} op @param {string} detail */
-    async #waited(name, op, detail) {
+    /** @param {string} name @param {string} op @param {string} detail
+     * @param {string[]} others the further signals of a wait */
+    async #waited(name, op, detail, others = []) {
         let step = this.journal.steps.get(name);
         if (step?.status === 'COMPLETED')
-            return step;
+            return signalCheck(name, others, step);
         if (this.journal.steps.size > 0) // The stored outcomes tell which waits have lost.
             await this.#turns.next(step);
+        if (step === undefined)
+            orderCheck(name, others, this.journal.steps, this.#counts);
         const yields = this.#overlaps.yielding.has(name);
         if (yields)
             await this.#turns.next();
         const last = step && this.journal.restartClock && this.#lastWait;
         const answer = this.journal.ask(op, name, !last ? detail
-            : `${detail} after=${last.stop + Number(last.index > step.index)}`);
+            : `${detail} after=${last.stop + Number(last.index > step.index)}`, '', undefined, others);
         step = await (step?.until && !yields && this.#pause.wait === undefined
             ? this.#turns.hold(answer) : answer);
         if (step.status !== 'COMPLETED')
             throw WAITS;
-        return this.#lastWait = step;
+        return this.#lastWait = signalCheck(name, others, step);
     }
 
     /** Does a sleep, or a wait for a signal.
@@ -528,12 +523,14 @@ class Workflow {
         return op === 'sleep' ? undefined : result;
     }
 
-    /** @param {string} name @param {string} detail */
-    async waitAny(name, detail) {
-        this.workerCheck();
-        const step = await this.#waited(name, 'signal', `${detail} any`);
-        return 'result' in step ? {name: step.signal_name ?? name.split('#')[0], data: step.result}
-                                : null;
+    /** @param {string[]} names @param {string} detail */
+    waitAny(names, detail) {
+        nameCheck(names.join('|'));
+        return this.begin('signal', names[0], async (name) => {
+            this.workerCheck();
+            const step = await this.#waited(name, 'signal', `${detail} any`, names.slice(1));
+            return 'result' in step ? {name: signalOf(name, step), data: step.result} : null;
+        });
     }
 }
 

@@ -322,7 +322,8 @@ class Run:
                  timeout: float | str | timedelta | datetime | None = None
                  ) -> Any:
         """Waits for the first signal with one of these names, and returns its
-        name and its data. Returns None after `timeout` seconds."""
+        name and its data. Returns None after `timeout` seconds. The step is
+        named after the first name."""
         return self._steps.wait_any(*names, timeout=timeout)
 
     @overload

@@ -1,40 +1,38 @@
 # SPDX-License-Identifier: MIT
-"""A wait is named after its signals, so a deployment that adds or removes a
-signal renames it. This finds the outcome that it has under its old name."""
+"""A wait is named after its first signal, so a deployment can change the
+others. This refuses the changes that a stored wait does not fit."""
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
-from .journal import Step
+from .._base.errors import Error
+from .journal import Step, Trouble
 
 
-class ChangedWaits:
-    def __init__(self, steps: Mapping[str, Step]) -> None:
-        self._steps = steps
-        # For each signal, the names of the stored waits, without their counts.
-        self._waits: dict[str, set[str]] = {}
-        for name, step in steps.items():
-            if step.get("kind") == "signal":
-                given = name.partition("#")[0]
-                for signal in given.split("|"):
-                    self._waits.setdefault(signal, set()).add(given)
+def signal_of(name: str, step: Step) -> str:
+    """Returns the name of the signal that a wait has got."""
+    return str(step.get("signal_name", name.partition("#")[0]))
 
-    def take(self, name: str, counts: dict[str, int]) -> Step | None:
-        """Returns the first wait that has ended, that this run has not come to,
-        and that has only more or only fewer signals. It counts that wait."""
-        signals = set(name.partition("#")[0].split("|"))
-        found = []
-        for given in {old for one in signals
-                      for old in self._waits.get(one, ())}:
-            count, old = counts.get(given, 0) + 1, set(given.split("|"))
-            step = self._steps.get(given if count == 1 else f"{given}#{count}")
-            if (step and (step["kind"], step["status"])
-                    == ("signal", "COMPLETED")
-                    and (old < signals or old > signals)
-                    and ("result" not in step
-                         or step.get("signal_name", given) in signals)):
-                found.append((step["index"], given, count, step))
-        if not found:
-            return None
-        _, given, counts[given], step = min(found, key=lambda one: one[0])
-        return {"signal_name": given, **step}
+
+def check_signal(name: str, others: Sequence[str], step: Step) -> None:
+    """Raises Trouble if a wait has got a signal that it does not have any more.
+    A retry may find a worker with the other version."""
+    signal = signal_of(name, step)
+    if signal != name.partition("#")[0] and signal not in others:
+        raise Trouble(Error(
+            "step %s has got the signal %s, for which this version does not "
+            "wait. Deploy one that does, or requeue with --from-step %s to "
+            "wait again" % (name, signal, name), "INVALID"), is_final=False)
+
+
+def check_order(name: str, others: Sequence[str], steps: Mapping[str, Step],
+                counts: Mapping[str, int]) -> None:
+    """Raises Trouble if a new wait is stored under another of its signals."""
+    for other in others:
+        count = counts.get(other, 0) + 1
+        stored = other if count == 1 else f"{other}#{count}"
+        if steps.get(stored, {}).get("kind") == "signal":
+            raise Trouble(Error(
+                "step %s is new, but the workflow has a stored wait %s. A wait "
+                "is named after its first signal, so put %s first, and requeue"
+                % (name, stored, other), "INVALID"), is_final=False)

@@ -94,10 +94,8 @@ class Steps:
                 "wait_any takes one or more names without |, not %.120r"
                 % (names,)))
         detail = "" if timeout is None else _end(timeout, "the timeout")
-        return self._flow.begin(
-            "signal", "|".join(sorted(set(names))),
-            lambda manner, counted: self._flow.wait_any(
-                manner, counted, detail), self._is_async)
+        return self._flow.wait_any(list(dict.fromkeys(names)), detail,
+                                   self._is_async)
 
     def _children(self, name: str, task: Any, calls: list[Call],
                   is_map: bool) -> Any:

@@ -26,7 +26,7 @@ from .._functions.registry import handlers
 from .._runs import hooks, outcome
 from .._runs.run import Again, Run
 from .branches import POLL_S, Branches
-from .changed_waits import ChangedWaits
+from .changed_waits import check_order, check_signal, signal_of
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Manner, Step,
                       Trouble, deliver, finish)
 from .pause import Pause, Paused
@@ -68,6 +68,12 @@ def step_key(task: Mapping[str, Any], name: str) -> str:
 def _is_name(name: str) -> bool:
     return bool(_NAME.fullmatch(name)
                 and len(name.encode("utf-8")) <= STEP_NAME_BYTES_MAX)
+
+
+def _wrong_name(given: object) -> BaseException:
+    return outcome.final(ValueError(
+        "the name of a step must be 1 to %d bytes of text without # and "
+        "control characters, not %.120r" % (STEP_NAME_BYTES_MAX, given)))
 
 
 def _may_be_cancelled() -> bool:
@@ -115,10 +121,7 @@ class Workflow:
         if self._pause is not None:
             self._pause.note_step()
         if not (isinstance(given, str) and _is_name(given)):
-            raise outcome.final(ValueError(
-                "the name of a step must be 1 to %d bytes of text without # "
-                "and control characters, not %.120r"
-                % (STEP_NAME_BYTES_MAX, given)))
+            raise _wrong_name(given)
         if _inside.get() is not None:
             self._check_outside(given)
         with self._lock:
@@ -352,10 +355,6 @@ class Workflow:
         if not self.run._has_step_clock:
             raise self._too_old()
 
-    @cached_property
-    def _changed_waits(self) -> ChangedWaits:
-        return ChangedWaits(self.journal.steps)
-
     async def _prepare(self, manner: Manner, kind: str, name: str) -> None:
         if not self.run._has_workflows:
             raise self._too_old()
@@ -371,10 +370,6 @@ class Workflow:
                 self._is_loading = False
                 self._tell()
         stored = self.journal.steps.get(name)
-        if stored is None and kind == "signal":
-            with self._lock:
-                if earlier := self._changed_waits.take(name, self._counts):
-                    self.journal.steps[name] = earlier
         if stored is not None and stored["kind"] != kind:
             raise Trouble(Error(
                 "step %s was stored by %s, and is used by %s: give it another "
@@ -639,18 +634,24 @@ class Workflow:
         return step if "error" in step else {**value, **step}
 
     async def _waited(self, manner: Manner, name: str, op: str,
-                      detail: str) -> Step:
+                      detail: str, others: Sequence[str] = ()) -> Step:
+        """`others` are the further signals of a wait."""
         step = self.journal.steps.get(name)
+        if step is None:
+            check_order(name, others, self.journal.steps, self._counts)
         if step is None or step["status"] != "COMPLETED":
             last = self._last_wait
             if step and last and self.run._has_step_clock:
                 detail += " after=%d" % (
                     last["stop"] + (last["index"] > step["index"]))
-            step = await self.journal.ask(manner, op, name, detail)
+            step = await self.journal.ask(manner, op, name, detail,
+                                          others=others)
             if step["status"] != "COMPLETED":
                 self._has_waited = True
                 raise Waits
             self._last_wait = step
+        if "result" in step:
+            check_signal(name, others, step)
         return step
 
     async def wait(self, manner: Manner, name: str, op: str,
@@ -658,10 +659,17 @@ class Workflow:
         """Does a sleep, or a wait for a signal."""
         return (await self._waited(manner, name, op, detail)).get("result")
 
-    async def wait_any(self, manner: Manner, name: str,
-                       detail: str) -> tuple[str, Any] | None:
+    def wait_any(self, names: Sequence[str], detail: str,
+                 is_async: bool | None) -> Any:
+        if not _is_name("|".join(names)):
+            raise _wrong_name("|".join(names))
+        return self.begin("signal", names[0], partial(
+            self._first_of, names[1:], detail + " any"), is_async)
+
+    async def _first_of(self, others: Sequence[str], detail: str,
+                        manner: Manner, name: str) -> tuple[str, Any] | None:
         self._check_worker()
-        step = await self._waited(manner, name, "signal", detail + " any")
+        step = await self._waited(manner, name, "signal", detail, others)
         if "result" not in step:
             return None
-        return step.get("signal_name", name.partition("#")[0]), step["result"]
+        return signal_of(name, step), step["result"]
