@@ -12,6 +12,7 @@ import traceback
 import unittest
 import urllib.error
 import warnings
+from collections import Counter, defaultdict, namedtuple
 from dataclasses import dataclass, field, make_dataclass
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
@@ -137,6 +138,14 @@ class Values(Case):
         self.assertEqual(job.get(), {"status": [200]})
         self.assertIn("step get has returned <HTTPStatus.OK: 200>",
                       self.runs(job)[0]["output"])
+
+    def test_a_collection_that_comes_back_plain_warns(self):
+        for value, plain in [(namedtuple("Point", "x")(1), [1]),
+                             (Counter("a"), {"a": 1}), (defaultdict(list), {})]:
+            job = self.queue(lambda run, v=value: run.step("get", lambda: [v]))
+            self.assertEqual(job.get(), [plain])
+            self.assertIn("get has returned a %s, and" % type(value).__name__,
+                          self.runs(job)[0]["output"])
 
     def kept(self, fn):
         """Returns the value of a step in the first run and in a replay."""

@@ -7,6 +7,7 @@ import contextlib
 import inspect
 import json
 import typing
+from collections import Counter, defaultdict
 from collections.abc import Callable
 from datetime import datetime
 from enum import Enum
@@ -94,15 +95,22 @@ def _with_tags(value: Any) -> Any:
     return {TAG: [_TAGGED, data]} if n_tags else data
 
 
-def _plain_enum_in(value: Any) -> Enum | None:
-    """Returns the first member of an enum that is also a str or a number."""
+def _change_in(value: Any) -> str | None:
+    """Describes the first part of a value that comes back as its plain base
+    class, and so behaves differently."""
     if isinstance(value, (dict, list, tuple)):
+        if isinstance(value, (Counter, defaultdict)) or hasattr(
+                type(value), "_fields"):
+            return "a %s, and the workflow gets a plain %s. Convert it" % (
+                type(value).__name__,
+                "dict" if isinstance(value, dict) else "list")
         for one in value.values() if isinstance(value, dict) else value:
-            if type(one) not in (str, int) and (
-                    found := _plain_enum_in(one)) is not None:
+            if type(one) not in (str, int) and (found := _change_in(one)):
                 return found
-    is_plain = isinstance(value, (str, int, float))
-    return value if is_plain and isinstance(value, Enum) else None
+    elif isinstance(value, Enum) and isinstance(value, (str, int, float)):
+        return ("%r, and the workflow gets only its value. Compare with =="
+                % (value,))
+    return None
 
 
 def _text(codec: Codec, value: Any) -> tuple[str, str | None]:
@@ -221,11 +229,9 @@ def stored_form(run: Run, codec: Codec, name: str,
         if size > RESULT_BYTES_MAX:
             raise Unfit("has %d bytes of JSON, more than %d"
                         % (size, RESULT_BYTES_MAX))
-        if codec.is_plain and loss is None and (
-                member := _plain_enum_in(value)) is not None:
-            run.log("stint: step %s has returned %r, and the workflow gets "
-                    "only its value. Compare with ==, or annotate the result."
-                    % (name, member))
+        if codec.is_plain and loss is None and (change := _change_in(value)):
+            run.log("stint: step %s has returned %s, or annotate the result."
+                    % (name, change))
         read = _read(codec, name, _json.loads(text))
         if not codec.is_plain and loss is None:
             return _with_private(run, name, value, text, read)
