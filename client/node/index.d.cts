@@ -72,13 +72,16 @@ export interface Run {
      * or at that time. Meanwhile it occupies no worker. */
     sleep(name: string, until: number | string | Date): Promise<void>;
     /** Waits for a signal with this name, and resolves to its data, or to null after
-     * `timeout`, which is seconds, a span or a time. Meanwhile the workflow occupies no worker. */
+     * `timeout`, which is seconds, a span or a time. Meanwhile the workflow occupies no worker.
+     * The step is named after the signal, unless you pass `step`. */
     waitFor<Data = any>(name: string,
-        options?: {timeout?: number | string | Date}): Promise<Data | null>;
+        options?: {timeout?: number | string | Date; step?: string}): Promise<Data | null>;
     /** Waits for the first signal with one of these names, and resolves to its name and its
-     * data, or to null after `timeout` seconds. The step is named after the first name. */
+     * data, or to null after `timeout` seconds. The step is named after the signals, unless you
+     * pass `step`. */
     waitAny<Name extends string, Data = any>(names: readonly Name[],
-        options?: {timeout?: number | string | Date}): Promise<{name: Name; data: Data} | null>;
+        options?: {timeout?: number | string | Date; step?: string}
+    ): Promise<{name: Name; data: Data} | null>;
     /** Ends the run, so the promise never settles. The workflow begins again under the same
      * id, with these arguments, and without steps or a saved state. It keeps its `vars`, and
      * the signals that it has not read. */

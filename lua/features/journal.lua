@@ -18,7 +18,8 @@
 --   RETRYING        "FENCE.REQUEUES.TRIES": the run that last failed it, and how often it has
 --                   failed since the last requeue
 --   WAITING (call)  "REQUEUES". So one addition to r.requeues makes all open calls REQUEUED
---   WAITING (signal) "|NAME|NAME": further signals that end the wait (features/signals.lua)
+--   WAITING (signal) "NAME|NAME": its signals, unless it waits for the one with its name
+--                   (features/signals.lua)
 --   FAILED          "REQUEUES.ROUND". So the same addition opens all failures of the current round
 --                   again (features/workflows.lua)
 local bounds = require 'base.bounds'

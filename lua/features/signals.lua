@@ -6,8 +6,7 @@
 --
 -- Fields of a record: named_sent gives each signal its number, and named_kept counts the lines.
 --
--- A step waits for the signal with its name. If it has a mark, such as "|error|cancel", it waits
--- for these signals, too.
+-- A step waits for the signal with its name, or else for those that its mark lists: "done|error".
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local put = require('base.writer').put
@@ -27,7 +26,7 @@ end
 
 -- Returns the signals for which a WAITING step waits, as a text such as "done|error".
 function signals.name_for(step)
-    return string.match(step.name, '^[^#]*') .. (step.mark or '')
+    return step.mark or string.match(step.name, '^[^#]*')
 end
 
 -- Returns the set of the names of these signals.
@@ -106,7 +105,7 @@ function signals.unread(base, id, r)
 end
 
 -- Removes the oldest signal that is for the step and came by the step's deadline. Returns its data,
--- or nil if there is no such signal. For a step with several names, the data gets the member
+-- or nil if there is no such signal. For a step that lists its signals, the data gets the member
 -- signal_name.
 function signals.take(w, id, r, step)
     local key, names = steps.key(w.base, id), signals.names_for(step)

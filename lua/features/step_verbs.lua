@@ -5,7 +5,6 @@
 --   read   a function that takes the argument `detail` and the time. It returns what the argument
 --          means, or nil if it is malformed
 --   apply  a function that changes the step, and may return an error reply
---   rename may be nil. A function of `c` that changes c.name to the name of the step
 --   revisits  may be nil. A function of `c` that returns a true value if apply() is to be called
 --          although the step has ended
 --
@@ -159,9 +158,6 @@ function step_verbs.run(verb, base, argv, now, now_us)
     local refusal = check_arguments(c, verb)
     if refusal then
         return refusal
-    end
-    if verb.rename then
-        verb.rename(c)
     end
     c.r = steps.held_with(base, c.id, argv[4])
     if not c.r then

@@ -218,31 +218,32 @@ TEST(test_nor_if_that_time_was_declared_during_its_run)
 TEST(test_the_first_of_several_names)
 {
     flow_start("");
-    STEP_IS("0 signal WAITING 1 +0 0 0 no", "await_signal", "no|\"ok", " any",
+    STEP_IS("0 signal WAITING 1 +0 0 0 s", "await_signal", "s", " any=no|\"ok#",
             "");
     PAUSES();
     EXPECT("KEPT no|\"ok", "signal_task", "a", "1", "{\"signal\":1}",
            "no|\"ok");
+    EXPECT("KEPT no|\"ok", "signal_task", "a", "4", "{\"signal\":4}", "s");
     EXPECT("WOKEN", "signal_task", "a", "2", "{\"signal\":2} ", "\"ok");
     EXPECT("KEPT", "signal_task", "a", "3", "{\"signal\":3}", "no");
     TAKES("a");
-    STEP_IS("0 signal COMPLETED 1 +0 +0 0 no "
+    STEP_IS("0 signal COMPLETED 1 +0 +0 0 s "
             "{\"signal\":2,\"signal_name\":\"\\\"ok\"}",
-            "await_signal", "no|\"ok", " any", "");
-    /* Without "any", the bar is a part of the name. */
+            "await_signal", "s", " any=no|\"ok#", "");
+    /* Without a list, the bar is a part of the name. */
     STEP_IS("1 signal COMPLETED 1 +0 +0 0 no|\"ok#2 {\"signal\":1}",
             "await_signal", "no|\"ok#2", "", "");
 }
 
-TEST(test_a_wait_keeps_its_deadline_when_its_other_names_change)
+TEST(test_a_wait_keeps_its_deadline_when_its_signals_change)
 {
     flow_start("");
     STEP_IS("0 signal WAITING 1 +0 0 +9 go#2", "await_signal", "go#2", "+9",
             "");
-    STEP_IS("0 signal WAITING 1 +0 0 +9 go#2", "await_signal", "go|a b|c#2",
-            "+50 any", "");
+    STEP_IS("0 signal WAITING 1 +0 0 +9 go#2", "await_signal", "go#2",
+            "+50 any=go|c|a seen=1# seen=0", "");
     PAUSES();
-    EXPECT("WOKEN", "signal_task", "a", "1", "{\"signal\":1}", "a b");
+    EXPECT("WOKEN", "signal_task", "a", "1", "{\"signal\":1}", "a seen=1");
     TAKES("a");
     STEP_IS("0 signal WAITING 1 +0 0 +9 go#2", "await_signal", "go#2", "+9",
             "");

@@ -27,7 +27,6 @@ struct ask {
     struct flow_step *step;
     int is_new, had_ended;
     char detail[60]; /* without seen= and any */
-    char name[FLOW_NAME_CAP];
     int64_t value, now_ms;
 };
 
@@ -204,7 +203,7 @@ static struct flow_step *step_add(struct ask *a, const char *kind)
     check(j->n < (int)(sizeof(j->steps) / sizeof(*j->steps)));
     struct flow_step *step = &j->steps[j->n++];
     *step = (struct flow_step){0};
-    memcpy(step->name, a->name, sizeof(step->name));
+    snprintf(step->name, sizeof(step->name), "%s", a->c->argv[2]);
     snprintf(step->kind, sizeof(step->kind), "%s", kind);
     j->key = a->t->flow.last_key = a->r->flow.key;
     if (strcmp(kind, "part") != 0)
@@ -254,9 +253,7 @@ static void step_follow(struct sim *s, const struct sim_call_view *c,
         *strstr(a.detail, " any") = '\0';
     a.value = *c->argv[4] != '\0' ? sim_steps_value(c->argv[4]) : 0;
     a.now_ms = sim_redis_ms(s);
-    snprintf(a.name, sizeof(a.name), "%.*s", (int)strcspn(c->argv[2], "|"),
-             c->argv[2]);
-    a.step = flow_step_find(a.t, a.name);
+    a.step = flow_step_find(a.t, c->argv[2]);
     a.is_new = a.step == NULL;
     if (a.is_new)
         a.step = step_add(&a, verb->kind);

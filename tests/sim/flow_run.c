@@ -195,8 +195,7 @@ static json_t *step_send(struct flow *f, enum step_op op, const char *name,
 {
     struct step_ask ask = {.op = op, .children = children};
     char text[40];
-    snprintf(ask.name, sizeof(ask.name), "%s%s", name,
-             strstr(detail, " any") != NULL ? "|" FLOW_SIGNAL : "");
+    snprintf(ask.name, sizeof(ask.name), "%s", name);
     snprintf(ask.detail, sizeof(ask.detail),
              f->branch != NULL ? "%s seen=%d" : "%s", detail,
              f->branch != NULL ? f->branch->seen : 0);
@@ -294,11 +293,11 @@ static json_t *step_do(struct flow *f, const struct line *l)
 
 static json_t *wait_do(struct flow *f, const struct line *l)
 {
-    char detail[24] = "";
+    char detail[40] = "";
     if (l->ms >= 0)
         snprintf(detail, sizeof(detail), "+%" PRId64, l->ms);
     if (l->is_any)
-        strcat(detail, " any");
+        strcat(detail, " any=x|" FLOW_SIGNAL "#");
     json_t *step =
         step_send(f, l->kind == LINE_SLEEP ? STEP_OP_SLEEP : STEP_OP_SIGNAL,
                   l->name, detail, 0, NULL);

@@ -10,7 +10,7 @@
 
 struct json_members;
 
-#define STEP_DETAIL_LEN 140
+#define STEP_DETAIL_LEN 180
 
 enum step_op {
     STEP_OP_COMPLETE,

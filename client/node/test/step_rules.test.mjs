@@ -344,9 +344,10 @@ scenario('a wait that is raced again gets its signal', async () => {
     assert.match(await outputOf(job), /If the workflow does not await it again.*\n.*lost a race/);
 });
 
-scenario('deployments can change the later signals of a wait', async () => {
+scenario('deployments can change the signals of a wait with a name', async () => {
     const order = (others) => async (run) => {
-        const wait = () => others.length > 0 ? run.waitAny(['paid', ...others], {timeout: 9})
+        const wait = () => others.length > 0
+            ? run.waitAny([...others, 'paid'], {timeout: 9, step: 'paid'})
             : run.waitFor('paid', {timeout: 9}).then((data) => data && {name: 'paid', data});
         return [await wait(), await wait(), await wait(), await run.waitAny(['paid', 'void'])];
     };
@@ -370,22 +371,46 @@ scenario('deployments can change the later signals of a wait', async () => {
 });
 
 scenario('a wait that does not fit what is stored fails until it does', async () => {
-    const order = (names) => async (run) => [
-        await (names.length > 1 ? run.waitAny(names) : run.waitFor(names[0])),
+    const order = (names, step) => async (run) => [
+        await (names.length > 1 ? run.waitAny(names, {step}) : run.waitFor(names[0], {step})),
         await run.waitFor('shipped')];
-    for (const [changed, error] of [[['paid'], /has got the signal void/],
-                                    [['paid', 'late'], /has got the signal void/],
-                                    [['void', 'paid'], /put paid first/]]) {
-        const job = await queue(order(['paid', 'void']));
+    for (const [changed, error] of [[order(['void']), /pass \{step: 'paid\|void'/],
+                                    [order(['late', 'void', 'paid']), /pass \{step: 'paid\|void'/],
+                                    [order(['paid'], 'paid|void'), /has got the signal void/]]) {
+        const job = await queue(order(['void', 'paid']));
         await t.client.signalTask(job.id, 1, {name: 'void'});
         await t.advance(1);
-        body = order(changed);
+        body = changed;
         await t.client.signalTask(job.id, 2, {name: 'shipped'});
         assert.match((await failureOf(job)).error, error);
-        body = order(['paid', 'late', 'void']);
+        body = order(['"late"', 'void'], 'paid|void');
         await t.client.requeueTask(job.id);
         assert.deepEqual(await job.result(), [{name: 'void', data: 1}, 2]);
     }
+});
+
+scenario('a deployment can add and remove waits with their own names', async () => {
+    for (const wait of [(run, step) => run.waitFor('ok', {step}),
+                        async (run, step) => (await run.waitAny(['no', 'ok'], {step})).data,
+                        async (run, stage) => (await run.waitAny(['ok', stage])).data]) {
+        const stages = (first) => async (run) => [
+            await wait(run, first), await wait(run, 'team'), await wait(run, 'finance')];
+        const job = await queue(stages('boss'));
+        for (const n of [1, 2])
+            await t.client.signalTask(job.id, n, {name: 'ok'});
+        await t.advance(1);
+        body = stages('legal');
+        for (const n of [3, 4])
+            await t.client.signalTask(job.id, n, {name: 'ok'});
+        assert.deepEqual(await job.result(), [3, 2, 4]);
+    }
+});
+
+scenario('waits at once that share a signal are warned of', async () => {
+    const job = await queue((run) => Promise.all(
+        ['a', 'b'].map((one) => run.waitAny([one, 'cancel'], {timeout: 1}))));
+    await job.result();
+    assert.match(await outputOf(job), /both wait for the signal cancel/);
 });
 
 scenario('a later wait gets the signal before the losers of races', async () => {

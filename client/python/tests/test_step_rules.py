@@ -5,8 +5,10 @@ test_workflow_worker.py those that need a real worker."""
 import asyncio
 import enum
 import errno
+import gc
 import io
 import itertools
+import logging
 import pickle
 import traceback
 import unittest
@@ -642,11 +644,11 @@ class Races(Case):
         job.get()
         self.assertEqual(done, ["remind"])
 
-    def test_deployments_can_change_the_later_signals_of_a_wait(self):
+    def test_deployments_can_change_the_signals_of_a_wait_with_a_name(self):
         def order(run):
             def wait():
                 if others:
-                    return run.wait_any("paid", *others, timeout=9)
+                    return run.wait_any(*others, "paid", timeout=9, step="paid")
                 data = run.wait_for("paid", timeout=9)
                 return data and ("paid", data)
 
@@ -667,22 +669,60 @@ class Races(Case):
 
     def test_a_wait_that_does_not_fit_what_is_stored_fails_until_it_does(self):
         def order(run):
-            return [run.wait_any(*names) if len(names) > 1
-                    else run.wait_for(*names), run.wait_for("shipped")]
+            wait = run.wait_any if len(names) > 1 else run.wait_for
+            return [wait(*names, step=step), run.wait_for("shipped")]
 
-        for changed, error in [(["paid"], "has got the signal void"),
-                               (["paid", "late"], "has got the signal void"),
-                               (["void", "paid"], "put paid first")]:
-            names = ["paid", "void"]
+        for changed, own, error in [
+                (["void"], None, 'pass step="paid|void"'),
+                (["late", "void", "paid"], None, 'pass step="paid|void"'),
+                (["paid"], "paid|void", "has got the signal void")]:
+            names, step = ["void", "paid"], None
             job = self.queue(order)
             self.client.signal_task(job.id, 1, name="void")
             self.t.advance(1)
-            names = changed
+            names, step = changed, own
             self.client.signal_task(job.id, 2, name="shipped")
             self.assertIn(error, self.failure(job).error)
-            names = ["paid", "late", "void"]
+            names, step = ['"late"', "void"], "paid|void"
             self.client.requeue_task(job.id)
             self.assertEqual(job.get(), [["void", 1], 2])
+
+    def test_a_deployment_can_add_and_remove_waits_with_their_own_names(self):
+        for wait in (lambda run, s: run.wait_for("ok", step=s),
+                     lambda run, s: run.wait_any("no", "ok", step=s)[1],
+                     lambda run, s: run.wait_any("ok", s)[1]):
+            stages = ["boss", "team", "finance"]
+            job = self.queue(lambda run, wait=wait, stages=stages: [
+                wait(run, stage) for stage in stages])
+            for n in 1, 2:
+                self.client.signal_task(job.id, n, name="ok")
+            self.t.advance(1)
+            stages[:] = "legal", "team", "finance"
+            for n in 3, 4:
+                self.client.signal_task(job.id, n, name="ok")
+            self.assertEqual(job.get(), [3, 2, 4])
+
+    def test_waits_at_once_that_share_a_signal_are_warned_of(self):
+        async def branches(run):
+            await asyncio.gather(*(run.wait_any(one, "cancel", timeout=1)
+                                   for one in "ab"))
+
+        with self.assertWarnsRegex(Warning, "both wait for the signal cancel"):
+            self.queue(branches).get()
+
+    def test_asyncio_does_not_log_a_pause_that_nobody_awaits(self):
+        async def race(run):
+            await asyncio.wait(
+                [asyncio.gather(run.wait_for("a"), run.wait_for("b")),
+                 asyncio.ensure_future(run.wait_for("cancel"))],
+                return_when=asyncio.FIRST_COMPLETED)
+
+        with self.assertLogs("asyncio") as logs:
+            self.queue(race)
+            self.t.run()
+            gc.collect()
+            logging.getLogger("asyncio").error("another")
+        self.assertEqual(logs.output, ["ERROR:asyncio:another"])
 
     def test_a_later_wait_gets_the_signal_before_the_losers_of_races(self):
         async def again(run):

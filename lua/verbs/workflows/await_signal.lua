@@ -9,9 +9,9 @@
 --                   in the record that the worker was given.
 --   ARGV[5] name    The name of the step. `#2`, `#3` and so on follow if a run uses a name again.
 --   ARGV[6] detail  The deadline, as for `sleep_step`. Empty means that there is none. Only that
---                   of the first call counts. If ` any` follows, `name` lists several signals
---                   with `|` between them. The step is named after the first, and its value gets
---                   the member `signal_name`.
+--                   of the first call counts. If ` any=NAMES#` follows, the step waits for these
+--                   signals, which have `|` between them, and its value gets the member
+--                   `signal_name`.
 --   ARGV[7] value   Empty.
 -- Reply: <now_us> OK <head> <stored> <children> <caller>
 --    or: <now_us> STALE
@@ -34,22 +34,12 @@ local workflows = require 'features.workflows'
 
 local verb = {name = 'await_signal', kind = 'signal'}
 
--- Returns the deadline, which is 0 if there is none, and whether the name lists signals.
+-- Returns the deadline, which is 0 if there is none, and the list of the signals, if there is one.
 function verb.read(detail, now)
-    local listed = string.match(detail, '^(.*) any$')
-    local text = listed or detail
-    local time = read_time(text, now)
-    return (text == '' or time)
-        and {deadline = time and math.max(time + 0, 1) or 0, is_any = listed} or nil
-end
-
--- A wait is named after its first signal, so that a deployment can change the others.
-function verb.rename(c)
-    if c.detail.is_any then
-        local first, others, count = string.match(c.name, '^(.[^|#]*)([^#]*)(.*)$')
-        c.name = string.format('%s%s', first, count)
-        c.others = others ~= '' and others or nil
-    end
+    local text, listed = string.match(detail, '^(%S*) any=(.*)#$')
+    local time = read_time(text or detail, now)
+    return ((text or detail) == '' or time) and (not listed or signals.is_name(listed))
+        and {deadline = time and math.max(time + 0, 1) or 0, listed = listed} or nil
 end
 
 function verb.apply(c)
@@ -57,8 +47,8 @@ function verb.apply(c)
     if is_new then
         step.status, step.attempts, step.deadline = 'WAITING', 1, c.detail.deadline
     end
-    local is_changed = is_new or step.mark ~= c.others
-    step.mark = c.others
+    local is_changed = is_new or step.mark ~= c.detail.listed
+    step.mark = c.detail.listed
     local data = signals.take(c.w, c.id, c.r, step)
     local due = step.deadline > 0 and step.deadline or c.now + workflows.NO_DEADLINE_MS
     if data or due <= c.now then

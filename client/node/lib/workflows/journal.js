@@ -157,16 +157,14 @@ class Journal {
     /** Returns the step as it stands after the operation. It may lack the value just sent.
      * @param {string} op @param {string} name @param {string} detail
      * @param {string} value the JSON of an object, or nothing
-     * @param {string[]} [children] @param {string[]} others the further signals of a wait
-     * @returns {Promise<Step>} */
-    async ask(op, name, detail = '', value = '', children = undefined, others = []) {
+     * @param {string[]} [children] @returns {Promise<Step>} */
+    async ask(op, name, detail = '', value = '', children = undefined) {
         this.isChanged = true;
         if (op === 'complete' || op === 'fail' || op === 'join')
             this.open.delete(name);
         const seen = this.seen.has(name) ? ` seen=${this.seen.get(name)}` : '';
-        const listed = name.replace(/^[^#]*/, (given) => [given, ...others].join('|'));
         const {step, caller} = await this.#exchange(
-            `"op":"${op}","name":${JSON.stringify(listed)},"detail":"${detail}${seen}"${
+            `"op":"${op}","name":${JSON.stringify(name)},"detail":${JSON.stringify(detail + seen)}${
                 value && `,"value":${value}`}${
                 children ? `,"children":${JSON.stringify(children)}` : ''}`);
         if (op === 'call')

@@ -31,6 +31,9 @@ class Overlaps {
     #unread;
     /** @type {Set<string>} the losers whose signal a later wait wants. It asks first. */
     yielding = new Set();
+    /** @type {Map<string, string>} for each signal, its last wait */
+    #latest = new Map();
+    #hasNotedSharing = false;
 
     /** @param {import('../worker/run.js').Run} run */
     constructor(run) {
@@ -47,6 +50,22 @@ class Overlaps {
                 this.yielding.add(loser);
         }
         this.#signals.add(name);
+        this.#sharingNote(name);
+    }
+
+    /** @param {string} name */
+    #sharingNote(name) {
+        for (const signal of givenOf(name).split('|')) {
+            const other = this.#latest.get(signal) ?? name;
+            this.#latest.set(signal, name);
+            if (this.#hasNotedSharing || !this.#level.has(other) ||
+                givenOf(other) === givenOf(name))
+                continue;
+            this.#hasNotedSharing = true;
+            warn(this.#run, `steps ${other} and ${name} both wait for the signal ${signal}, but ` +
+                'a signal ends only one wait. To end all branches, race them against one ' +
+                'run.waitFor.');
+        }
     }
 
     /** Is told that the handler gets the outcome of a wait.

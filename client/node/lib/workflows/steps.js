@@ -37,10 +37,20 @@ function endWrite(until, what) {
     return String(ms);
 }
 
+/** @typedef {{timeout?: number | string | Date, step?: string}} WaitOptions */
+
+/** @param {unknown} names of signals */
+function listCheck(names) {
+    if (!Array.isArray(names) || names.length === 0 ||
+        !names.every((one) => typeof one === 'string' && /^[^|]+$/.test(one)))
+        throw new TypeError('waitAny takes an array of one or more names. They cannot contain |, ' +
+                            'nor can that of a waitFor with the option step');
+}
+
 /** Returns the detail of a wait for a signal.
- * @param {{timeout?: number | string | Date}} options */
+ * @param {WaitOptions} options */
 function deadlineWrite(options) {
-    namesCheck(options, ['timeout']);
+    namesCheck(options, ['timeout', 'step']);
     return (options.timeout ?? Infinity) === Infinity ? ''
         : endWrite(options.timeout, 'the timeout');
 }
@@ -87,28 +97,30 @@ class Steps {
         });
     }
 
-    /** @param {string} kind @param {string} name @param {string} detail */
-    #wait(kind, name, detail) {
-        return this.flow.begin(kind, name, (counted) => this.flow.wait(counted, kind, detail));
-    }
-
     /** @param {string} name @param {number | string | Date} until */
     sleep(name, until) {
-        return checked(() => this.#wait('sleep', name, endWrite(until, 'a sleep')));
+        return checked(() => {
+            const detail = endWrite(until, 'a sleep');
+            return this.flow.begin('sleep', name, (counted) => this.flow.sleep(counted, detail));
+        });
     }
 
-    /** @param {string} name @param {{timeout?: number | string | Date}} options */
+    /** @param {string} name @param {WaitOptions} options */
     waitFor(name, options = {}) {
-        return checked(() => this.#wait('signal', name, deadlineWrite(options)));
+        return checked(() => {
+            const detail = deadlineWrite(options);
+            if (options.step !== undefined)
+                listCheck([name]);
+            return this.flow.wait([name], options.step, detail, false);
+        });
     }
 
-    /** @param {string[]} names @param {{timeout?: number | string | Date}} options */
+    /** @param {string[]} names @param {WaitOptions} options */
     waitAny(names, options = {}) {
         return checked(() => {
-            if (!Array.isArray(names) || names.length === 0 ||
-                !names.every((one) => typeof one === 'string' && /^[^|]+$/.test(one)))
-                throw new TypeError('waitAny takes an array of one or more names without |');
-            return this.flow.waitAny([...new Set(names)], deadlineWrite(options));
+            listCheck(names);
+            const detail = deadlineWrite(options);
+            return this.flow.wait([...new Set(names)].sort(), options.step, detail, true);
         });
     }
 

@@ -13,12 +13,12 @@ const {registry} = require('../functions/registry.js');
 const {argsWrite} = require('../functions/typed_values.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
 const {inside, outcomeNote, timersOf} = require('./branches.js');
-const {orderCheck, signalCheck, signalOf} = require('./changed_waits.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
 const {Overlaps} = require('./racing_waits.js');
 const {Turns} = require('./replay.js');
 const {decoded, encoded, lossWarner, plainText, storedText} = require('./step_values.js');
+const {StoredWaits, signalOf} = require('./wait_signals.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
 /** @typedef {{error?: unknown, value?: unknown, again?: string}} Outcome of a handler, or the
@@ -140,6 +140,8 @@ class Workflow {
     /** @type {import('./journal.js').Step | undefined} the last wait that has ended in this run */
     #lastWait;
     #seen = 0; // see Journal.seen
+    /** @type {StoredWaits | undefined} */
+    #storedWaits;
     #hasHandled = false; // a step has begun after a failure
 
     /** @param {import('../worker/run.js').Run} run @param {import('./journal.js').Journal} journal
@@ -494,42 +496,51 @@ class Workflow {
     }
 
     /** @param {string} name @param {string} op @param {string} detail
-     * @param {string[]} others the further signals of a wait */
-    async #waited(name, op, detail, others = []) {
+     * @param {boolean} isChecked it is a wait that is named after its signals */
+    async #waited(name, op, detail, isChecked) {
         let step = this.journal.steps.get(name);
         if (step?.status === 'COMPLETED')
-            return signalCheck(name, others, step);
+            return step;
         if (this.journal.steps.size > 0) // The stored outcomes tell which waits have lost.
             await this.#turns.next(step);
-        if (step === undefined)
-            orderCheck(name, others, this.journal.steps, this.#counts);
+        if (step === undefined && isChecked)
+            (this.#storedWaits ??= new StoredWaits(this.journal.steps))
+                .newCheck(name, this.#counts);
         const yields = this.#overlaps.yielding.has(name);
         if (yields)
             await this.#turns.next();
         const last = step && this.journal.restartClock && this.#lastWait;
         const answer = this.journal.ask(op, name, !last ? detail
-            : `${detail} after=${last.stop + Number(last.index > step.index)}`, '', undefined, others);
+            : `${detail} after=${last.stop + Number(last.index > step.index)}`);
         step = await (step?.until && !yields && this.#pause.wait === undefined
             ? this.#turns.hold(answer) : answer);
         if (step.status !== 'COMPLETED')
             throw WAITS;
-        return this.#lastWait = signalCheck(name, others, step);
+        return this.#lastWait = step;
     }
 
-    /** Does a sleep, or a wait for a signal.
-     * @param {string} name @param {string} op @param {string} detail */
-    async wait(name, op, detail) {
-        const {result = null} = await this.#waited(name, op, detail);
-        return op === 'sleep' ? undefined : result;
+    /** @param {string} name @param {string} detail */
+    async sleep(name, detail) {
+        await this.#waited(name, 'sleep', detail, false);
     }
 
-    /** @param {string[]} names @param {string} detail */
-    waitAny(names, detail) {
-        nameCheck(names.join('|'));
-        return this.begin('signal', names[0], async (name) => {
-            this.workerCheck();
-            const step = await this.#waited(name, 'signal', `${detail} any`, names.slice(1));
-            return 'result' in step ? {name: signalOf(name, step), data: step.result} : null;
+    /** Waits for a signal. With isAny, the name of the signal comes with its data.
+     * @param {string[]} signals @param {string | undefined} own the user's name for the step
+     * @param {string} detail @param {boolean} isAny */
+    wait(signals, own, detail, isAny) {
+        const listed = isAny ? signals.join('|') : signals[0];
+        const isListed = isAny || own !== undefined;
+        if (isListed)
+            nameCheck(listed);
+        return this.begin('signal', own ?? listed, async (name) => {
+            if (isListed)
+                this.workerCheck();
+            const step = await this.#waited(
+                name, 'signal', isListed ? `${detail} any=${listed}#` : detail, own === undefined);
+            if (!('result' in step))
+                return null;
+            const signal = signalOf(name, step, signals);
+            return isAny ? {name: signal, data: step.result} : step.result;
         });
     }
 }

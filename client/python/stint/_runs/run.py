@@ -311,20 +311,21 @@ class Run:
         return self._steps.sleep(name, until)
 
     def wait_for(self, name: str,
-                 timeout: float | str | timedelta | datetime | None = None
-                 ) -> Any:
+                 timeout: float | str | timedelta | datetime | None = None,
+                 *, step: str | None = None) -> Any:
         """Waits for a signal with this name, and returns its data. Returns None
         after `timeout`, which is seconds, a span or a time. Meanwhile the
-        workflow occupies no worker."""
-        return self._steps.wait_for(name, timeout)
+        workflow occupies no worker. The step is named after the signal, unless
+        you pass `step`."""
+        return self._steps.wait_for(name, timeout, step=step)
 
     def wait_any(self, *names: str,
-                 timeout: float | str | timedelta | datetime | None = None
-                 ) -> Any:
+                 timeout: float | str | timedelta | datetime | None = None,
+                 step: str | None = None) -> Any:
         """Waits for the first signal with one of these names, and returns its
         name and its data. Returns None after `timeout` seconds. The step is
-        named after the first name."""
-        return self._steps.wait_any(*names, timeout=timeout)
+        named after the signals, unless you pass `step`."""
+        return self._steps.wait_any(*names, timeout=timeout, step=step)
 
     @overload
     def call(self, name: str, task: Child[P, T], /, *args: P.args,

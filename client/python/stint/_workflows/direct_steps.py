@@ -30,8 +30,7 @@ class _Forgetful(Journal):
         return {"stored": True}
 
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",
-                  value: str = "", children: Sequence[str] = (),
-                  others: Sequence[str] = ()) -> Step:
+                  value: str = "", children: Sequence[str] = ()) -> Step:
         if op in ("sleep", "signal"):
             raise _needs_worker(name, "sleep" if op == "sleep" else "wait")
         return {"status": "COMPLETED" if op == "complete" else "FAILED"}

@@ -252,20 +252,16 @@ class Journal:
             f'"value":{{"result":{result}}}'), is_urgent=ms > 0)
 
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",
-                  value: str = "", children: Sequence[str] = (),
-                  others: Sequence[str] = ()) -> Step:
+                  value: str = "", children: Sequence[str] = ()) -> Step:
         """Returns the step as it stands after the operation. `value` is the
-        JSON of an object. The step may lack that value. `others` are the
-        further signals of a wait."""
+        JSON of an object. The step may lack that value."""
         self.is_changed = True
         if op in ("complete", "fail", "join"):
             self.open.pop(name, None)
         if name in self.seen:
             detail = f"{detail} seen={self.seen[name]}"
-        given, mark, count = name.partition("#")
-        listed = "|".join((given, *others)) + mark + count
-        members = (f'"op":"{op}","name":{encode_basestring(listed)},'
-                   f'"detail":"{detail}"')
+        members = (f'"op":"{op}","name":{encode_basestring(name)},'
+                   f'"detail":{encode_basestring(detail)}')
         if value:
             members += ',"value":' + value
         if children:

@@ -35,6 +35,11 @@ def _is_pause(e: BaseException | None) -> bool:
         map(_is_pause, getattr(e, "exceptions", ())))
 
 
+def _is_no_pause(record: logging.LogRecord) -> bool:
+    """asyncio logs the exception of each future that nobody has awaited."""
+    return not (record.exc_info and _is_pause(record.exc_info[1]))
+
+
 def _strand() -> object:
     """Returns the asyncio task or the thread of the caller."""
     return (asyncio._get_running_loop() and asyncio.current_task()
@@ -46,6 +51,7 @@ class Pause:
 
     def __init__(self, run: Run, name: str) -> None:
         self._run, self.name = run, name
+        logging.getLogger("asyncio").addFilter(_is_no_pause)  # only once
         #: What the run fails with. None: it is CONTINUED.
         self.error: BaseException | None = None
         #: Further members of its frame "again", unless it waits.

@@ -36,6 +36,8 @@ class Overlaps:
         self._unread: str | None = None  # is due unless the function acts
         #: The losers whose signal a later wait wants. It asks first.
         self.yielding: set[str] = set()
+        self._latest: dict[str, str] = {}  # for each signal, its last wait
+        self._has_noted_sharing = False
 
     def begin(self, kind: str, name: str) -> None:
         self.level[name] = None
@@ -43,6 +45,18 @@ class Overlaps:
             self.yielding.update(loser for loser in list(self._winners)
                                  if _given(loser) == _given(name))
             self.signals.add(name)
+            self._note_sharing(name)
+
+    def _note_sharing(self, name: str) -> None:
+        for signal in _given(name).split("|"):
+            other, self._latest[signal] = self._latest.get(signal, name), name
+            if (other in self.level and _given(other) != _given(name)
+                    and not self._has_noted_sharing):
+                self._has_noted_sharing = True
+                warn(self._run,
+                     "steps %s and %s both wait for the signal %s, but a "
+                     "signal ends only one wait. To end all branches, race "
+                     "them against one run.wait_for." % (other, name, signal))
 
     def forget(self, name: str) -> None:
         self.level.pop(name, None)

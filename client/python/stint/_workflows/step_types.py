@@ -43,12 +43,12 @@ class AwaitedSteps(Protocol):
                     until: float | str | timedelta | datetime) -> None: ...
 
     async def wait_for(self, name: str,
-                       timeout: float | str | timedelta | None = None
-                       ) -> Any: ...
+                       timeout: float | str | timedelta | None = None,
+                       *, step: str | None = None) -> Any: ...
 
     async def wait_any(self, *names: str,
-                       timeout: float | str | timedelta | None = None
-                       ) -> tuple[str, Any] | None: ...
+                       timeout: float | str | timedelta | None = None,
+                       step: str | None = None) -> tuple[str, Any] | None: ...
 
     @overload
     async def call(self, name: str, task: Child[P, T], /, *args: P.args,

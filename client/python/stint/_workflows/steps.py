@@ -4,7 +4,7 @@ run.call and run.map, and hands each step to the run's Workflow."""
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime, timedelta
 from functools import partial
 from typing import Any
@@ -49,6 +49,18 @@ def _end(until: Any, what: str) -> str:
             what, str(why) or "needs a time zone"))) from None
 
 
+def _deadline(timeout: Any) -> str:
+    return "" if timeout is None else _end(timeout, "the timeout")
+
+
+def _check_listed(names: Sequence[str]) -> None:
+    if not names or not all(isinstance(one, str) and one and "|" not in one
+                            for one in names):
+        raise outcome.final(ValueError(
+            "the wait takes one or more names without |, each as an argument, "
+            "not %.120r" % (names,)))
+
+
 class Steps:
     """is_async True: the methods return coroutines. None: they do so only where
     an event loop runs."""
@@ -70,32 +82,26 @@ class Steps:
         return flow.begin("step", name, partial(flow.step, fn, args, vars),
                           self._is_async, (caller.f_code, caller.f_lineno))
 
-    def _wait(self, kind: str, name: str, detail: str) -> Any:
-        return self._flow.begin(
-            kind, name, lambda manner, counted: self._flow.wait(
-                manner, counted, kind, detail), self._is_async)
-
     def sleep(self, name: str,
               until: float | str | timedelta | datetime) -> Any:
-        return self._wait("sleep", name, _end(until, "a sleep"))
+        return self._flow.begin(
+            "sleep", name, partial(self._flow.sleep, _end(until, "a sleep")),
+            self._is_async)
 
     def wait_for(self, name: str,
-                 timeout: float | str | timedelta | datetime | None = None
-                 ) -> Any:
-        return self._wait("signal", name, "" if timeout is None
-                          else _end(timeout, "the timeout"))
+                 timeout: float | str | timedelta | datetime | None = None,
+                 *, step: str | None = None) -> Any:
+        if step is not None:
+            _check_listed([name])
+        return self._flow.wait([name], step, _deadline(timeout), self._is_async,
+                               is_any=False)
 
     def wait_any(self, *names: str,
-                 timeout: float | str | timedelta | datetime | None = None
-                 ) -> Any:
-        if not names or not all(isinstance(one, str) and one and "|" not in one
-                                for one in names):
-            raise outcome.final(ValueError(
-                "wait_any takes one or more names without |, not %.120r"
-                % (names,)))
-        detail = "" if timeout is None else _end(timeout, "the timeout")
-        return self._flow.wait_any(list(dict.fromkeys(names)), detail,
-                                   self._is_async)
+                 timeout: float | str | timedelta | datetime | None = None,
+                 step: str | None = None) -> Any:
+        _check_listed(names)
+        return self._flow.wait(sorted(set(names)), step, _deadline(timeout),
+                               self._is_async, is_any=True)
 
     def _children(self, name: str, task: Any, calls: list[Call],
                   is_map: bool) -> Any:

@@ -26,7 +26,6 @@ from .._functions.registry import handlers
 from .._runs import hooks, outcome
 from .._runs.run import Again, Run
 from .branches import POLL_S, Branches
-from .changed_waits import check_order, check_signal, signal_of
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Manner, Step,
                       Trouble, deliver, finish)
 from .pause import Pause, Paused
@@ -34,6 +33,7 @@ from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
 from .step_retries import NONE, Rules, rules_of
 from .step_values import codec_of, decoded, stored_form
+from .wait_signals import StoredWaits, signal_of
 
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
 _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
@@ -634,42 +634,50 @@ class Workflow:
         return step if "error" in step else {**value, **step}
 
     async def _waited(self, manner: Manner, name: str, op: str,
-                      detail: str, others: Sequence[str] = ()) -> Step:
-        """`others` are the further signals of a wait."""
+                      detail: str) -> Step:
         step = self.journal.steps.get(name)
-        if step is None:
-            check_order(name, others, self.journal.steps, self._counts)
         if step is None or step["status"] != "COMPLETED":
             last = self._last_wait
             if step and last and self.run._has_step_clock:
                 detail += " after=%d" % (
                     last["stop"] + (last["index"] > step["index"]))
-            step = await self.journal.ask(manner, op, name, detail,
-                                          others=others)
+            step = await self.journal.ask(manner, op, name, detail)
             if step["status"] != "COMPLETED":
                 self._has_waited = True
                 raise Waits
             self._last_wait = step
-        if "result" in step:
-            check_signal(name, others, step)
         return step
 
-    async def wait(self, manner: Manner, name: str, op: str,
-                   detail: str) -> Any:
-        """Does a sleep, or a wait for a signal."""
-        return (await self._waited(manner, name, op, detail)).get("result")
+    async def sleep(self, detail: str, manner: Manner, name: str) -> None:
+        await self._waited(manner, name, "sleep", detail)
 
-    def wait_any(self, names: Sequence[str], detail: str,
-                 is_async: bool | None) -> Any:
-        if not _is_name("|".join(names)):
-            raise _wrong_name("|".join(names))
-        return self.begin("signal", names[0], partial(
-            self._first_of, names[1:], detail + " any"), is_async)
+    @cached_property
+    def _stored_waits(self) -> StoredWaits:
+        return StoredWaits(self.journal.steps)
 
-    async def _first_of(self, others: Sequence[str], detail: str,
-                        manner: Manner, name: str) -> tuple[str, Any] | None:
-        self._check_worker()
-        step = await self._waited(manner, name, "signal", detail, others)
-        if "result" not in step:
-            return None
-        return signal_of(name, step), step["result"]
+    def wait(self, signals: Sequence[str], own: str | None, detail: str,
+             is_async: bool | None, *, is_any: bool) -> Any:
+        """Waits for a signal. `own` is the name that the user has given to the
+        step. With is_any, the name of the signal comes with its data."""
+
+        async def work(manner: Manner, name: str) -> Any:
+            if is_listed:
+                self._check_worker()
+            if own is None and name not in self.journal.steps:
+                self._stored_waits.check_new(name, self._counts)
+            step = await self._waited(manner, name, "signal", detail)
+            if "result" not in step:
+                return None
+            signal = signal_of(name, step, signals)
+            return (signal, step["result"]) if is_any else step["result"]
+
+        for one in signals:
+            if not isinstance(one, str):
+                raise _wrong_name(one)
+        listed, is_listed = "|".join(signals), is_any or own is not None
+        if not _is_name(listed):
+            raise _wrong_name(listed)
+        if is_listed:
+            detail += " any=%s#" % listed
+        return self.begin("signal", listed if own is None else own, work,
+                          is_async)
