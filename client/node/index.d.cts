@@ -1136,8 +1136,9 @@ export class Client {
     disableTask(id: Id, options?: OfGroup): Promise<void>;
     /** Makes a QUEUED task due now. The times of a cronline and the grid of prevent_drift
      * stay as they are, so this run is an extra one. The task still waits for its limits.
-     * It is an error if the task is disabled or waits for other tasks, but not if it is
-     * due already. */
+     * A workflow's sleep ends, and so does its wait for a signal, as if none had come. It
+     * is an error if the task is disabled or waits for other tasks, but not if it is due
+     * already. */
     runNow(id: Id, options?: OfGroup): Promise<void>;
     // end generated: actions
     /** Sets the priority of a task that has not ended, from -100 to 100. */

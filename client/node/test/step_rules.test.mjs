@@ -376,6 +376,7 @@ scenario('a wait that does not fit what is stored fails until it does', async ()
         await run.waitFor('shipped')];
     for (const [changed, error] of [[order(['void']), /pass \{step: 'paid\|void'/],
                                     [order(['late', 'void', 'paid']), /pass \{step: 'paid\|void'/],
+                                    [order(['late', 'void']), /pass \{step: 'paid\|void'/],
                                     [order(['paid'], 'paid|void'), /has got the signal void/]]) {
         const job = await queue(order(['void', 'paid']));
         await t.client.signalTask(job.id, 1, {name: 'void'});
@@ -392,7 +393,7 @@ scenario('a wait that does not fit what is stored fails until it does', async ()
 scenario('a deployment can add and remove waits with their own names', async () => {
     for (const wait of [(run, step) => run.waitFor('ok', {step}),
                         async (run, step) => (await run.waitAny(['no', 'ok'], {step})).data,
-                        async (run, stage) => (await run.waitAny(['ok', stage])).data]) {
+                        async (run, step) => (await run.waitAny(['ok', step], {step})).data]) {
         const stages = (first) => async (run) => [
             await wait(run, first), await wait(run, 'team'), await wait(run, 'finance')];
         const job = await queue(stages('boss'));
@@ -404,6 +405,49 @@ scenario('a deployment can add and remove waits with their own names', async () 
             await t.client.signalTask(job.id, n, {name: 'ok'});
         assert.deepEqual(await job.result(), [3, 2, 4]);
     }
+});
+
+scenario('a wait that gets a name keeps what is stored', async () => {
+    const order = (names) => async (run) => {
+        const got = [];
+        for (const step of names)
+            got.push((await run.waitAny(['ok', 'no'], {timeout: 9, step}))?.data ?? null);
+        return [...got, await run.waitFor('shipped')];
+    };
+    for (const names of [['a', 'b', 'c'], ['ok', 'ok', 'ok']]) {
+        const job = await queue(order([undefined, undefined, undefined]));
+        await t.client.signalTask(job.id, 1, {name: 'ok'});
+        await t.advance(5);
+        body = order(names);
+        await t.client.signalTask(job.id, 2, {name: 'no'});
+        await t.advance(1);
+        await t.client.signalTask(job.id, 3, {name: 'shipped'});
+        assert.deepEqual(await job.result(), [1, 2, null, 3]);
+    }
+});
+
+scenario('a new wait with a name does not take that of a later one', async () => {
+    const order = (isNew) => async (run) => {
+        const early = isNew && await run.waitFor('cancel', {timeout: 0, step: 'early'});
+        await run.step('ship', () => 1);
+        return [early, await run.waitFor('cancel'), await run.sleep('s', 9)];
+    };
+    const job = await queue(order(false));
+    await t.client.signalTask(job.id, 1, {name: 'cancel'});
+    await t.advance(1);
+    body = order(true);
+    assert.deepEqual(await job.result(), [null, 1, null]);
+});
+
+scenario('a wait that has lost against a step reports its signal', async () => {
+    const job = await queue(async (run) => {
+        await Promise.race([run.waitFor('cancel').then(() => 0), run.step('ship', () => 1)]);
+        await run.sleep('more', 60);
+    });
+    await t.advance(5);
+    await t.client.signalTask(job.id, true, {name: 'cancel'});
+    await job.result();
+    assert.match(await outputOf(job), /step cancel has taken a signal after a race/);
 });
 
 scenario('waits at once that share a signal are warned of', async () => {

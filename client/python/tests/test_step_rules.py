@@ -675,6 +675,7 @@ class Races(Case):
         for changed, own, error in [
                 (["void"], None, 'pass step="paid|void"'),
                 (["late", "void", "paid"], None, 'pass step="paid|void"'),
+                (["late", "void"], None, 'pass step="paid|void"'),
                 (["paid"], "paid|void", "has got the signal void")]:
             names, step = ["void", "paid"], None
             job = self.queue(order)
@@ -690,7 +691,7 @@ class Races(Case):
     def test_a_deployment_can_add_and_remove_waits_with_their_own_names(self):
         for wait in (lambda run, s: run.wait_for("ok", step=s),
                      lambda run, s: run.wait_any("no", "ok", step=s)[1],
-                     lambda run, s: run.wait_any("ok", s)[1]):
+                     lambda run, s: run.wait_any("ok", s, step=s)[1]):
             stages = ["boss", "team", "finance"]
             job = self.queue(lambda run, wait=wait, stages=stages: [
                 wait(run, stage) for stage in stages])
@@ -701,6 +702,56 @@ class Races(Case):
             for n in 3, 4:
                 self.client.signal_task(job.id, n, name="ok")
             self.assertEqual(job.get(), [3, 2, 4])
+
+    def test_a_wait_that_gets_a_name_keeps_what_is_stored(self):
+        def order(run):
+            return [*(run.wait_any("ok", "no", timeout=9, step=name)
+                      for name in names), run.wait_for("shipped")]
+
+        for named in ["a", "b", "c"], ["ok"] * 3:
+            names = [None] * 3
+            job = self.queue(order)
+            self.client.signal_task(job.id, 1, name="ok")
+            self.t.advance(5)
+            names = named
+            self.client.signal_task(job.id, 2, name="no")
+            self.t.advance(1)
+            self.client.signal_task(job.id, 3, name="shipped")
+            self.assertEqual(job.get(), [["ok", 1], ["no", 2], None, 3])
+
+    def test_a_new_wait_with_a_name_does_not_take_that_of_a_later_one(self):
+        def order(run):
+            early = is_new and run.wait_for("cancel", 0, step="early")
+            run.step("ship", int)
+            return [early, run.wait_for("cancel"), run.sleep("s", 9)]
+
+        is_new = False
+        job = self.queue(order)
+        self.client.signal_task(job.id, 1, name="cancel")
+        self.t.advance(1)
+        is_new = True
+        self.assertEqual(job.get(), [None, 1, None])
+
+    def test_a_wait_that_has_lost_against_a_step_reports_its_signal(self):
+        async def goes_on(run):
+            await asyncio.wait(map(asyncio.ensure_future, (
+                run.wait_for("cancel"), run.step("ship", int))),
+                return_when=asyncio.FIRST_COMPLETED)
+            await run.sleep("more", 60)
+
+        job = self.queue(goes_on)
+        self.t.advance(5)
+        self.client.signal_task(job.id, name="cancel")
+        job.get()
+        self.assertIn("step cancel has taken a signal after a race",
+                      job.status()["output"])
+
+    def test_a_wait_without_time_finds_a_signal_between_steps(self):
+        def order(run):
+            run.step("pick", lambda: self.client.signal_task(run.id, name="no"))
+            return [run.wait_for("no", timeout=0) for _ in range(2)]
+
+        self.assertEqual(self.queue(order).get(), [True, None])
 
     def test_waits_at_once_that_share_a_signal_are_warned_of(self):
         async def branches(run):

@@ -11,6 +11,7 @@ const {objectRead, stateRead, stepRead} = require('../control/status.js');
 const {keysLoad, seal} = require('../queueing/encryption.js');
 const {answerFrame} = require('../worker/invoke.js');
 const {Run} = require('../worker/run.js');
+const {racesWatch} = require('../workflows/racing_waits.js');
 
 const STATUSES = {done: 'COMPLETED', failed: 'FAILED', again: 'CONTINUED',
                   timeout: 'TIMEOUT', stopped: 'STOPPED'};
@@ -28,6 +29,7 @@ class Held {
      * @param {boolean} steps */
     constructor(call, taken, steps) {
         const [name, group, id, record, fn, text, state, signal] = taken;
+        racesWatch();
         this.#call = call;
         this.#name = name;
         const {fence, next, start, rules} = stateRead(record);

@@ -12,6 +12,7 @@ const {current} = require('../runs/current.js');
 const {programsEnd, programsGone, programsMark} = require('../runs/leftovers.js');
 const {failureFrame, traceback} = require('../runs/outcome.js');
 const {sharedUseForget, sharedWatch} = require('../runs/shared_callbacks.js');
+const {racesWatch} = require('../workflows/racing_waits.js');
 const {FrameReader, FrameWriter} = require('./frames.js');
 const {answerFrame, bareFrame, failedFrame, invoke, invokeBare, Outcomes} = require('./invoke.js');
 const {flushed, outputFlushed, outputTap, outputUntap, outputWatch} = require('./output.js');
@@ -107,6 +108,7 @@ class Child {
         programsMark(host.isGuest);
         sharedWatch(socket);
         siblingsWatch();
+        racesWatch();
         socket.on('data', (chunk) => this.#hear(chunk));
         socket.on('end', () => this.end(this.#reader.rest.length > 0
             ? 'the socket ended within a frame' : undefined));

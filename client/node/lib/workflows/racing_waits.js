@@ -5,6 +5,25 @@
 'use strict';
 const {warnOnce} = require('../base/warn.js');
 const {memory} = require('../connection/testing_switch.js');
+const {currentRun} = require('../runs/current.js');
+const {inside} = require('./branches.js');
+
+/** @type {WeakMap<object, Overlaps>} of each run that has waited for a signal */
+const overlapsOf = new WeakMap();
+let isWrapped = false;
+
+// Only Promise.race itself tells that a wait has lost against steps.
+function racesWatch() {
+    if (isWrapped)
+        return;
+    isWrapped = true;
+    Promise.race = new Proxy(Promise.race, {apply(plain, self, args) {
+        const race = Reflect.apply(plain, self, args);
+        if (inside.getStore() === undefined)
+            overlapsOf.get(currentRun())?.raceNote(race);
+        return race;
+    }});
+}
 
 /** A test shows nobody the output of a run.
  * @param {import('../worker/run.js').Run} run @param {string} text */
@@ -23,7 +42,7 @@ class Overlaps {
     #level = new Set();
     /** @type {Set<string>} the waits for signals that have not ended */
     #signals = new Set();
-    /** @type {Map<string, string>} those that were outrun, each with the wait that has ended */
+    /** @type {Map<string, string>} those that were outrun, each with what has ended */
     #winners = new Map();
     /** @type {Set<string>} those without which the handler has gone on since */
     #left = new Set();
@@ -51,6 +70,17 @@ class Overlaps {
         }
         this.#signals.add(name);
         this.#sharingNote(name);
+        overlapsOf.set(this.#run, this);
+    }
+
+    /** The waits for signals that are open during a whole race have lost it.
+     * @param {Promise<unknown>} race */
+    raceNote(race) {
+        const open = [...this.#level].filter((name) => this.#signals.has(name));
+        const note = () => open.filter((name) => this.#level.delete(name))
+            .forEach((name) => this.#winners.set(name, 'a race'));
+        if (open.length > 0)
+            race.then(note, note);
     }
 
     /** @param {string} name */
@@ -72,7 +102,7 @@ class Overlaps {
      * @param {string} kind @param {string} name @param {unknown} value */
     end(kind, name, value) {
         if (this.#left.has(name) && value !== null)
-            this.#unread = `step ${name} has taken a signal after step ${this.#winners.get(name)
+            this.#unread = `step ${name} has taken a signal after ${this.#winners.get(name)
                 } had ended. If the workflow does not await it again, that signal is lost. ` +
                 'Instead of a race, give run.waitFor a timeout, or use run.waitAny.';
         for (const names of [this.#level, this.#signals, this.#winners, this.#left])
@@ -83,7 +113,7 @@ class Overlaps {
                 continue;
             this.#level.delete(other);
             if (isSignal)
-                this.#winners.set(other, name);
+                this.#winners.set(other, `step ${name}`);
         }
     }
 
@@ -107,4 +137,4 @@ class Overlaps {
     }
 }
 
-module.exports = {Overlaps, warn};
+module.exports = {Overlaps, racesWatch, warn};

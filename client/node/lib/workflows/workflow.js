@@ -495,6 +495,10 @@ class Workflow {
         return 'error' in step ? step : {...value, ...step};
     }
 
+    get #stored() {
+        return this.#storedWaits ??= new StoredWaits(this.journal.steps);
+    }
+
     /** @param {string} name @param {string} op @param {string} detail
      * @param {boolean} isChecked it is a wait that is named after its signals */
     async #waited(name, op, detail, isChecked) {
@@ -504,8 +508,7 @@ class Workflow {
         if (this.journal.steps.size > 0) // The stored outcomes tell which waits have lost.
             await this.#turns.next(step);
         if (step === undefined && isChecked)
-            (this.#storedWaits ??= new StoredWaits(this.journal.steps))
-                .newCheck(name, this.#counts);
+            this.#stored.newCheck(name, this.#counts);
         const yields = this.#overlaps.yielding.has(name);
         if (yields)
             await this.#turns.next();
@@ -532,9 +535,11 @@ class Workflow {
         const isListed = isAny || own !== undefined;
         if (isListed)
             nameCheck(listed);
-        return this.begin('signal', own ?? listed, async (name) => {
+        return this.begin('signal', own ?? listed, async (counted) => {
             if (isListed)
                 this.workerCheck();
+            const isNamedAnew = (own ?? listed) !== listed && !this.journal.steps.has(counted);
+            const name = (isNamedAnew && this.#stored.unnamed(listed, this.#counts)) || counted;
             const step = await this.#waited(
                 name, 'signal', isListed ? `${detail} any=${listed}#` : detail, own === undefined);
             if (!('result' in step))

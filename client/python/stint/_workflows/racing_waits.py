@@ -5,6 +5,8 @@ has gone on without that wait, and does nothing when the wait ends. Every replay
 sees the same, so the last run reports it, too."""
 from __future__ import annotations
 
+import asyncio
+
 from .._connection import testing_switch
 from .._runs.run import Run
 
@@ -20,6 +22,16 @@ def _given(name: str) -> str:
     return name.partition("#")[0]
 
 
+def _is_left_behind() -> bool:
+    """Is the caller a wait in an asyncio task of its own that nobody awaits, as
+    after asyncio.wait? Only a warning may depend on these private names."""
+    task = asyncio.current_task() if asyncio._get_running_loop() else None
+    frame = task and getattr(task.get_coro(), "cr_frame", None)
+    return bool(frame and frame.f_code.co_name == "_do") and all(
+        str(getattr(fn, "__module__", "")).startswith("stint.")
+        for fn, _ in getattr(task, "_callbacks", None) or ())
+
+
 class Overlaps:
     def __init__(self, run: Run) -> None:
         self._run = run
@@ -27,7 +39,7 @@ class Overlaps:
         self.level: dict[str, None] = {}
         #: The waits for signals that have not ended.
         self.signals: set[str] = set()
-        # Those that were outrun, each with the wait that has ended.
+        # Those that were outrun, each with what has ended.
         self._winners: dict[str, str] = {}
         # Those without which the function has gone on since.
         self._left: set[str] = set()
@@ -66,20 +78,22 @@ class Overlaps:
 
     def end(self, kind: str, name: str, value: object) -> None:
         """Is told that the function gets the outcome of a wait."""
-        if name in self._left and value is not None:
+        if value is not None and (
+                name in self._left or kind == "signal" and _is_left_behind()):
+            self.has_lost = True
             self._unread = (
-                "step %s has taken a signal after step %s had ended. If the "
+                "step %s has taken a signal after %s had ended. If the "
                 "workflow does not await it again, that signal is lost. "
                 "Instead of a race, give run.wait_for a timeout, or use "
                 "run.wait_any."
-                % (name, self._winners.get(name)))
+                % (name, self._winners.get(name, "a race")))
         self.forget(name)
         for other in [] if kind == "call" else list(self.level):
             if other not in self.signals:
                 self.level.pop(other, None)
             elif _given(other) != _given(name):
                 self.level.pop(other, None)
-                self._winners[other], self.has_lost = name, True
+                self._winners[other], self.has_lost = "step " + name, True
 
     def note_action(self) -> None:
         """Is told that the function begins a step, or ends."""
