@@ -377,6 +377,8 @@ scenario('a wait that does not fit what is stored fails until it does', async ()
     for (const [changed, error] of [[order(['void']), /pass \{step: 'paid\|void'/],
                                     [order(['late', 'void', 'paid']), /pass \{step: 'paid\|void'/],
                                     [order(['late', 'void']), /pass \{step: 'paid\|void'/],
+                                    [order(['late', 'paid']), /pass \{step: 'paid\|void'/],
+                                    [order(['late', 'paid'], 'mine'), /pass \{step: 'paid\|void'/],
                                     [order(['paid'], 'paid|void'), /has got the signal void/]]) {
         const job = await queue(order(['void', 'paid']));
         await t.client.signalTask(job.id, 1, {name: 'void'});

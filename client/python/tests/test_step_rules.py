@@ -676,6 +676,8 @@ class Races(Case):
                 (["void"], None, 'pass step="paid|void"'),
                 (["late", "void", "paid"], None, 'pass step="paid|void"'),
                 (["late", "void"], None, 'pass step="paid|void"'),
+                (["late", "paid"], None, 'pass step="paid|void"'),
+                (["late", "paid", "void"], "mine", 'pass step="paid|void"'),
                 (["paid"], "paid|void", "has got the signal void")]:
             names, step = ["void", "paid"], None
             job = self.queue(order)
@@ -752,6 +754,17 @@ class Races(Case):
             return [run.wait_for("no", timeout=0) for _ in range(2)]
 
         self.assertEqual(self.queue(order).get(), [True, None])
+
+    def test_a_step_in_a_finally_around_start_over_is_warned_of(self):
+        def rounds(run):
+            try:
+                if note("round") and len(done) == 1:
+                    run.start_over()
+            finally:
+                run.step("release", int)
+
+        self.queue(rounds).get()
+        self.assertIn("after start_over does not", str(self.shown[0].message))
 
     def test_waits_at_once_that_share_a_signal_are_warned_of(self):
         async def branches(run):

@@ -10,9 +10,6 @@ const {Trouble} = require('./journal.js');
 /** @param {string[]} some @param {string[]} all */
 const isPart = (some, all) => some.length < all.length && some.every((one) => all.includes(one));
 
-/** @param {string} name @param {Step} step @returns {string | undefined} */
-const gotOf = (name, step) => 'result' in step ? step.signal_name ?? name.split('#')[0] : undefined;
-
 /** Returns the name that the next step gets, with its count.
  * @param {string} given @param {Map<string, number>} counts */
 const nextOf = (given, counts) => counts.has(given) ? `${given}#${counts.get(given) + 1}` : given;
@@ -20,7 +17,7 @@ const nextOf = (given, counts) => counts.has(given) ? `${given}#${counts.get(giv
 /** Returns the signal that a wait has got. Throws Trouble if the wait does not have that any more.
  * @param {string} name @param {Step} step @param {string[]} signals @returns {string} */
 function signalOf(name, step, signals) {
-    const signal = gotOf(name, step);
+    const signal = step.signal_name ?? name.split('#')[0];
     if (!signals.includes(signal))
         throw new Trouble(new StintError('INVALID', `step ${name} has got the signal ${signal}, ` +
             'for which it does not wait any more. Let it wait for that again, and requeue'));
@@ -28,7 +25,6 @@ function signalOf(name, step, signals) {
 }
 
 class StoredWaits {
-    #steps;
     /** For each signal, the names of the stored waits, without their counts.
      * @type {Map<string, Set<string>>} */
     #names = new Map();
@@ -37,7 +33,6 @@ class StoredWaits {
 
     /** @param {Map<string, Step>} steps */
     constructor(steps) {
-        this.#steps = steps;
         let last = '';
         for (const [name, {kind = 'part'}] of steps) {
             const [given] = name.split('#');
@@ -49,32 +44,37 @@ class StoredWaits {
         }
     }
 
-    /** Returns the name of the next stored step if that is a wait which is named after just these
-     * signals, and counts it.
-     * @param {string} listed @param {Map<string, number>} counts */
-    unnamed(listed, counts) {
-        const name = nextOf(listed, counts);
-        const [given, count = 1] = (this.#before.get(name) ?? '').split('#');
-        if (!this.#before.has(name) || (given && (counts.get(given) ?? 0) < Number(count)))
-            return undefined;
-        counts.set(listed, (counts.get(listed) ?? 0) + 1);
-        return name;
+    /** Returns true if the run has come to the step before this stored wait.
+     * @param {string} name @param {Map<string, number>} counts */
+    #isNext(name, counts) {
+        const [given, count = 1] = this.#before.get(name).split('#');
+        return given === '' || (counts.get(given) ?? 0) >= Number(count);
     }
 
-    /** Throws Trouble if this run has skipped a stored wait that the new wait `name` may have been.
-     * @param {string} name @param {Map<string, number>} counts */
-    newCheck(name, counts) {
-        const [given] = name.split('#'), signals = given.split('|');
-        for (const old of signals.flatMap((one) => [...this.#names.get(one) ?? []])) {
-            const skipped = nextOf(old, counts), theirs = old.split('|');
-            if (old !== given && this.#before.has(skipped) &&
-                (isPart(theirs, signals) || isPart(signals, theirs) ||
-                 signals.includes(gotOf(skipped, this.#steps.get(skipped)))))
-                throw new Trouble(new StintError('INVALID', `step ${name} is new, and the run ` +
-                    `has skipped the stored wait ${old}. If you have changed its signals, pass ` +
-                    `{step: '${old}'}. If this is another wait, pass {step: '${given}'}. Then ` +
-                    'requeue'));
+    /** Returns the name for a wait that is not stored as `name`. That is the next stored step if it
+     * is named after just these signals. Throws Trouble if another stored wait may have been this
+     * one.
+     * @param {string} name @param {string} listed @param {string | undefined} own
+     * @param {Map<string, number>} counts */
+    nameOf(name, listed, own, counts) {
+        if (own === listed) // The user says that it is another wait.
+            return name;
+        const same = nextOf(listed, counts), signals = listed.split('|');
+        if (own && this.#before.has(same) && this.#isNext(same, counts)) {
+            counts.set(listed, (counts.get(listed) ?? 0) + 1);
+            return same;
         }
+        for (const old of signals.flatMap((one) => [...this.#names.get(one) ?? []])) {
+            const stored = nextOf(old, counts), theirs = old.split('|');
+            if (old !== listed && old !== own && this.#before.has(stored) &&
+                (this.#isNext(stored, counts) ||
+                 (!own && (isPart(theirs, signals) || isPart(signals, theirs)))))
+                throw new Trouble(new StintError('INVALID', `step ${name} is new, and the run ` +
+                    `has not come to the stored wait ${old}, which shares a signal with it. If ` +
+                    `you have added or removed a wait, pass {step: '${listed}'}. If you have ` +
+                    `changed the signals of that one, pass {step: '${old}'}. Then requeue`));
+        }
+        return name;
     }
 }
 

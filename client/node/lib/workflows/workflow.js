@@ -495,20 +495,15 @@ class Workflow {
         return 'error' in step ? step : {...value, ...step};
     }
 
-    get #stored() {
-        return this.#storedWaits ??= new StoredWaits(this.journal.steps);
-    }
-
     /** @param {string} name @param {string} op @param {string} detail
-     * @param {boolean} isChecked it is a wait that is named after its signals */
-    async #waited(name, op, detail, isChecked) {
+     * @param {boolean} hasTurn if the step is new */
+    async #waited(name, op, detail, hasTurn = false) {
         let step = this.journal.steps.get(name);
         if (step?.status === 'COMPLETED')
             return step;
-        if (this.journal.steps.size > 0) // The stored outcomes tell which waits have lost.
+        // The stored outcomes tell which waits have lost.
+        if (this.journal.steps.size > 0 && (step !== undefined || !hasTurn))
             await this.#turns.next(step);
-        if (step === undefined && isChecked)
-            this.#stored.newCheck(name, this.#counts);
         const yields = this.#overlaps.yielding.has(name);
         if (yields)
             await this.#turns.next();
@@ -524,7 +519,7 @@ class Workflow {
 
     /** @param {string} name @param {string} detail */
     async sleep(name, detail) {
-        await this.#waited(name, 'sleep', detail, false);
+        await this.#waited(name, 'sleep', detail);
     }
 
     /** Waits for a signal. With isAny, the name of the signal comes with its data.
@@ -538,10 +533,15 @@ class Workflow {
         return this.begin('signal', own ?? listed, async (counted) => {
             if (isListed)
                 this.workerCheck();
-            const isNamedAnew = (own ?? listed) !== listed && !this.journal.steps.has(counted);
-            const name = (isNamedAnew && this.#stored.unnamed(listed, this.#counts)) || counted;
-            const step = await this.#waited(
-                name, 'signal', isListed ? `${detail} any=${listed}#` : detail, own === undefined);
+            const {steps} = this.journal;
+            let name = counted;
+            if (steps.size > 0 && !steps.has(name)) {
+                await this.#turns.next(); // The other branches come to their stored waits first.
+                name = (this.#storedWaits ??= new StoredWaits(steps))
+                    .nameOf(name, listed, own, this.#counts);
+            }
+            const step = await this.#waited(name, 'signal',
+                                            isListed ? `${detail} any=${listed}#` : detail, true);
             if (!('result' in step))
                 return null;
             const signal = signalOf(name, step, signals);

@@ -16,6 +16,7 @@ from typing import Any, NoReturn
 
 from .._base.errors import StepFailed
 from .._runs.run import Again, Run
+from .racing_waits import warn
 from .replay import SETTLE_TURNS
 
 CATCHES_MAX = 20  # then the pause is raised in the handler that catches it
@@ -101,6 +102,10 @@ class Pause:
         strand = _strand()
         if strand in self._catches:
             self._catches[strand] += 1
+            if "start_over" in self.ending and not self._has_warned:
+                self._has_warned = True
+                warn(self._run, "a step after start_over does not run, not "
+                     "even in a finally. Call start_over behind that block.")
             if not _is_pause(sys.exc_info()[1]):
                 self._warn()
                 if self._catches[strand] >= CATCHES_MAX:

@@ -14,15 +14,10 @@ def _trouble(text: str) -> Trouble:
     return Trouble(Error(text, "INVALID"), is_final=False)
 
 
-def _got(name: str, step: Step) -> str | None:
-    return (step.get("signal_name", name.partition("#")[0])
-            if "result" in step else None)
-
-
 def signal_of(name: str, step: Step, signals: Sequence[str]) -> str:
     """Returns the signal that a wait has got. Raises Trouble if the wait does
     not have that any more."""
-    signal = str(_got(name, step))
+    signal = str(step.get("signal_name", name.partition("#")[0]))
     if signal not in signals:
         raise _trouble(
             "step %s has got the signal %s, for which it does not wait any "
@@ -37,7 +32,6 @@ def _next_of(given: str, counts: Mapping[str, int]) -> str:
 
 class StoredWaits:
     def __init__(self, steps: Mapping[str, Step]) -> None:
-        self._steps = steps
         # For each signal, the names of the stored waits, without their counts.
         self._names: dict[str, set[str]] = {}
         self._before: dict[str, str] = {}  # the step before each stored wait
@@ -49,29 +43,31 @@ class StoredWaits:
                     self._names.setdefault(signal, set()).add(given)
             last = last if step.get("kind", "part") == "part" else name
 
-    def unnamed(self, listed: str, counts: dict[str, int]) -> str | None:
-        """Returns the name of the next stored step if that is a wait which is
-        named after just these signals, and counts it."""
-        name = _next_of(listed, counts)
-        given, _, count = self._before.get(name, "").partition("#")
-        if name not in self._before or (
-                given and counts.get(given, 0) < int(count or 1)):
-            return None
-        counts[listed] = counts.get(listed, 0) + 1
-        return name
+    def _is_next(self, name: str, counts: Mapping[str, int]) -> bool:
+        """Has the run come to the step before this stored wait?"""
+        given, _, count = self._before[name].partition("#")
+        return not given or counts.get(given, 0) >= int(count or 1)
 
-    def check_new(self, name: str, counts: Mapping[str, int]) -> None:
-        """Raises Trouble if this run has skipped a stored wait that the new
-        wait `name` may have been."""
-        given = name.partition("#")[0]
-        signals = set(given.split("|"))
+    def name_of(self, name: str, listed: str, own: str | None,
+                counts: dict[str, int]) -> str:
+        """Returns the name for a wait that is not stored as `name`. That is the
+        next stored step if it is named after just these signals. Raises Trouble
+        if another stored wait may have been this one."""
+        if own == listed:  # The user says that it is another wait.
+            return name
+        stored, signals = _next_of(listed, counts), set(listed.split("|"))
+        if own and stored in self._before and self._is_next(stored, counts):
+            counts[listed] = counts.get(listed, 0) + 1
+            return stored
         for old in {old for one in signals for old in self._names.get(one, ())}:
-            skipped, theirs = _next_of(old, counts), set(old.split("|"))
-            if theirs != signals and skipped in self._before and (
-                    theirs < signals or theirs > signals
-                    or _got(skipped, self._steps[skipped]) in signals):
+            stored, theirs = _next_of(old, counts), set(old.split("|"))
+            if old not in (listed, own) and stored in self._before and (
+                    self._is_next(stored, counts)
+                    or not own and (theirs < signals or theirs > signals)):
                 raise _trouble(
-                    "step %s is new, and the run has skipped the stored wait "
-                    '%s. If you have changed its signals, pass step="%s". If '
-                    'this is another wait, pass step="%s". Then requeue'
-                    % (name, old, old, given))
+                    "step %s is new, and the run has not come to the stored "
+                    "wait %s, which shares a signal with it. If you have added "
+                    'or removed a wait, pass step="%s". If you have changed '
+                    'the signals of that one, pass step="%s". Then requeue'
+                    % (name, old, listed, old))
+        return name

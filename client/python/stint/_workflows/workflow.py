@@ -663,10 +663,9 @@ class Workflow:
         async def work(manner: Manner, name: str) -> Any:
             if is_listed:
                 self._check_worker()
-            if own is None and name not in self.journal.steps:
-                self._stored_waits.check_new(name, self._counts)
-            elif own != listed and name not in self.journal.steps:
-                name = self._stored_waits.unnamed(listed, self._counts) or name
+            if name not in self.journal.steps:
+                name = self._stored_waits.name_of(name, listed, own,
+                                                  self._counts)
             step = await self._waited(manner, name, "signal", detail)
             if "result" not in step:
                 return None
