@@ -40,6 +40,15 @@ TEST(test_a_timeout_uses_up_a_retry_of_the_step)
     STEP_IS("0 step FAILED 1 +0 +0 0 x", "fail_step", "x", "0", "e");
 }
 
+TEST(test_progress_of_an_earlier_step_gives_a_later_one_no_more_retries)
+{
+    flow_start("retry=1 delay=0");
+    STEP_OK("fail_step", "flaky", "0", "e");
+    fail_and_retry("x");
+    STEP_OK("complete_step", "flaky", "0", "v");
+    STEP_IS("1 step FAILED 2 +0 +0 0 x", "fail_step", "x", "0", "e");
+}
+
 TEST(test_never_and_without_end)
 {
     flow_start("retry=-1 delay=0");

@@ -77,14 +77,14 @@ static int open_failure(const struct flow_journal *j)
 static int has_retry(const struct ask *a)
 {
     const struct sim_task *t = a->t;
-    const struct flow_journal *j = &t->steps.journal;
     int64_t retries = t->options.retry_failed;
     const char *own = strstr(a->detail, "retry=");
     if (own != NULL)
         return a->step->n_tries < atoi(own + strlen("retry="));
-    int is_alone = place_of(a) == j->n && open_failure(j) < 0;
+    const char *spared = strstr(t->text, " spared=");
+    int n_spared = spared != NULL ? atoi(spared + strlen(" spared=")) : 0;
     return retries < 0 || (t->n_failed - t->n_past < retries &&
-                           (is_alone || a->step->n_tries < retries));
+                           a->step->n_tries < retries + n_spared);
 }
 
 static void on_fail(struct ask *a)

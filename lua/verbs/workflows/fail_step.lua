@@ -81,18 +81,17 @@ end
 
 -- Returns true if the step has a retry left after so many tries. The task's count of failures is
 -- not enough for a step that runs beside others, because their progress resets that count.
-local function has_retry(r, step, tries, own)
-    local is_alone = step.index + 1 == tonumber(r.step_count) and not r.open_failure
+local function has_retry(r, tries, own)
     local retries = own and own.retry_failed or tonumber(r.retry_failed or 0)
     if own then
         return retries < 0 or tries <= retries
     end
-    return series.has_retry(r) and (is_alone or retries < 0 or tries <= retries)
+    return series.has_retry(r) and (retries < 0 or tries <= retries + (r.free_failures or 0))
 end
 
 -- Returns true if a later run is to repeat the step. A stop may itself have caused the error.
 local function is_retried(c, tries)
-    return c.r.stopping or not c.detail.is_final and (has_retry(c.r, c.step, tries, c.detail.own)
+    return c.r.stopping or not c.detail.is_final and (has_retry(c.r, tries, c.detail.own)
                                                       or breaker.would_spare(c.w, c.id, c.r, c.now))
 end
 
