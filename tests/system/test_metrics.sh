@@ -137,6 +137,7 @@ equal "and stays ready" "200 application/json" "$status"
 # ---- Without Redis ---------------------------------------------------------------
 
 kill_hard "$redis"
+sleep 1.1 # After so many requests, the broker repeats its last answer for a second.
 equal "not ready" 503 "$(get /readyz | cut -d' ' -f1)"
 contains "and why" "Redis" "$(cat "$tmp/body")"
 equal "but alive" 200 "$(get /healthz | cut -d' ' -f1)"
