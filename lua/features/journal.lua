@@ -47,7 +47,7 @@ end
 local function decode(r, name, text)
     local index, kind, status, attempts, start, stop, deadline, mark = match(
         text or '', '^(%d+) (%l+) (%u+) (%d+) (%d+) (%d+) (%d+) ?(.*)$')
-    if not index then
+    if not index or kind ~= 'signal' and mark ~= '' and not match(mark, '^[%d.]+$') then
         return nil
     end
     local step = {index = index, name = name, kind = kind, status = status, attempts = attempts + 0,
