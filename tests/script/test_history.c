@@ -278,6 +278,15 @@ static int declined_count(const struct stint_trouble *t, void *arg)
     return 0;
 }
 
+static int gone_count(const struct stint_trouble *t, void *arg)
+{
+    *(int *)arg +=
+        strcmp(t->code, "runs_failing") == 0 &&
+        strstr(t->remedy, "so some may not have ended: see `stint list "
+                          "--group main --function pay`") != NULL;
+    return 0;
+}
+
 /* A function's runs count for longer than the window of its group. */
 TEST(an_error_is_shown_for_as_long_as_its_runs_count)
 {
@@ -309,6 +318,12 @@ TEST(an_error_is_shown_for_as_long_as_its_runs_count)
     of_troubles.window_s = (double)(redis_ms() - from_ms) / 1000;
     assert_int_equal(
         stint_troubles(handle, &of_troubles, declined_count, &n, &err), 0);
+    assert_int_equal(n, 1);
+    /* Without a task that has the error, it does not guess why. */
+    say("DEL {stint:main}:state {stint:main}:task");
+    n = 0;
+    assert_int_equal(stint_troubles(handle, &of_troubles, gone_count, &n, &err),
+                     0);
     assert_int_equal(n, 1);
 }
 

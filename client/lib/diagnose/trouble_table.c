@@ -210,8 +210,8 @@ const struct trouble_words trouble_beat_unserved = {NULL,
     "start your usual worker: each `stint worker --celery APP` serves the group of its schedules. If you have gone back to `celery beat`, "
     "remove them: run `stint worker --celery APP --drain` without broker_transport. Without Celery, name the group with `--group`"};
 const struct trouble_words trouble_errors_gone = {NULL,
-    "no task was found that still has one of these errors, so the tasks have probably succeeded in a retry or were "
-    "deleted. If no more runs fail, this trouble ends by itself"};
+    "no task was found that still has one of these errors. A task drops its error when a retry succeeds, and a workflow as soon as it gets past "
+    "the step, so some may not have ended: see `stint list --group {group} --function {word}`. If no more runs fail, this trouble ends by itself"};
 /* clang-format on */
 
 enum { WORD_CAP = 200 };
