@@ -40,6 +40,15 @@ TEST(test_a_signal_before_the_first_run_is_kept)
             "+0", "");
 }
 
+TEST(test_the_report_names_a_workflow_that_completes_with_unread_signals)
+{
+    flow_start("");
+    STEP_IS("0 signal COMPLETED 1 +0 +0 +0 go", "await_signal", "go", "+0", "");
+    SENDS("KEPT", "go", "late");
+    EXPECT_ALL("OK [a]", "report", "w1", "a", rules_ticket("a"), "COMPLETED",
+               "");
+}
+
 TEST(test_a_signal_between_the_step_and_the_pause_is_not_missed)
 {
     flow_start("");

@@ -41,19 +41,40 @@ static struct chunk *chunk_new(struct worker *w, struct worker_group *g,
 
 /* ---- The reply ----------------------------------------------------------- */
 
+/* Warns of the workflows that have completed with unread signals. Nobody looks
+ * at the status of a task that has succeeded. */
+static void unread_log(const struct chunk *b, const struct redisReply *ids)
+{
+    size_t len, n = 0;
+    for (int i = 0; i < b->n && n < reply_n(ids); i++) {
+        const struct held *h = b->held[i];
+        if (strcmp(reply_str(ids, n, &len), h->run.id) != 0)
+            continue;
+        n++;
+        log_warn(b->worker->log, log_event("unread_signals"),
+                 log_text("id", h->run.id),
+                 log_text("function", h->run.function),
+                 log_text("group", h->group->shown),
+                 log_text("text", "it has completed, and has not read all its "
+                                  "signals: see stint task-status --output"));
+    }
+}
+
 static void on_chunk(const struct redisReply *reply,
                      const struct stint_err *err, void *arg)
 {
     struct chunk *b = arg;
     struct worker *w = b->worker;
     int is_start = b->script == SCRIPT_START;
+    size_t len;
     w->redis.sending--;
     b->group->sending--;
     if (reply != NULL)
         call_heard(w, b->group, reply);
+    if (reply_n(reply) > (size_t)b->n + 1)
+        unread_log(b, reply_at(reply, reply_n(reply) - 1));
     for (int i = 0; i < b->n; i++) {
         struct held *h = b->held[i];
-        size_t len;
         if (reply != NULL && b->script == SCRIPT_REPORT &&
             strcmp(reply_str(reply, (size_t)i + 1, &len), "STALE") == 0) {
             w->record.run_lost_ms = reply_i64(reply, 0) / 1000;
@@ -70,7 +91,7 @@ static void on_chunk(const struct redisReply *reply,
         else
             held_free(w, h);
     }
-    if (reply_n(reply) > (size_t)b->n + 1)
+    if (strcmp(reply_str(reply, (size_t)b->n + 1, &len), "MORE") == 0)
         /* There are messages to deliver, or children to settle. */
         reaper_look(&w->reaper, b->group->name);
     if (reply == NULL)

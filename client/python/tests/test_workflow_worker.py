@@ -116,6 +116,8 @@ class Workflows(WithServer):
             told = self.result(job)
             self.assertEqual(told[0], status)
             self.assertIn(error, told[1])
+            self.until(lambda job=job: "event=unread_signals id=" + job.id
+                       in (self.folder / "log").read_text())
             for key in "unread_signals", "output":
                 self.assertEqual(self.shown(job.id)[key], job.status()[key])
             self.assertRaisesRegex(

@@ -27,10 +27,12 @@
 --                    - FUNCTION is the task's function. Older workers leave it out.
 --   ARGV[7] outcome  The result, error and output of the run as a JSON object. It may be empty.
 --                    With CONTINUED, `LENGTH:` and a state of that many bytes come first.
--- Reply: <now_us> [<verdict:OK|AGAIN|STALE>]... [MORE]
+-- Reply: <now_us> [<verdict:OK|AGAIN|STALE>]... [MORE] [<unread>]
 --   verdict  One word for each task. AGAIN means that the report was counted before, and STALE
---            that the run no longer belongs to the worker. MORE at the end says that `messages`
+--            that the run no longer belongs to the worker. MORE behind them says that `messages`
 --            or `settle` has work to do.
+--   unread   The ids of the workflows that have completed with signals that they have not read,
+--            if there are any.
 -- Refuses: INVALID
 -- end generated: call
 local keys = require 'base.keys'
@@ -172,6 +174,10 @@ local function end_run(c, id, r, result, outcome)
     local ended, due = series.judge(r, status, now, result.next_match, result.advice)
     r.start = math.max(r.start, math.min(r.start + (result.late or 0), now))
     measures.tally(result, r.start, now)
+    if ended == 'COMPLETED' and (r.named_kept or r.step_count and steps.unheard(r) > 0) then
+        c.unread = c.unread or {}
+        c.unread[#c.unread + 1] = id
+    end
     if (r.has_state or r.woken or r.step_count)
         and (status == 'COMPLETED' or not ended and r.earlier_failures == r.times_failed) then
         -- This run of the series is over, so the next one begins at the first step, without the
@@ -340,6 +346,7 @@ local function report_all(base, worker, argv, now, now_us)
     if c.w.posted or c.w.must_settle and redis.call('EXISTS', base .. keys.ENDINGS) == 1 then
         c.reply[#c.reply + 1] = 'MORE'
     end
+    c.reply[#c.reply + 1] = c.unread
     return c.reply
 end
 
