@@ -666,3 +666,44 @@ scenario('one name for two functions warns', async () => {
     await job.result();
     assert.match(await outputOf(job), /^[^\n]*the name mail[^\n]*\n$/);
 });
+
+// Runs `before` until it waits for the signal go, and then `after`. Returns the output of the end.
+async function deployed(before, after) {
+    const job = await queue(before);
+    await t.run();
+    body = after;
+    await t.client.signalTask(job.id, true, {name: 'go'});
+    await job.result();
+    return (await runsOf(job)).at(-1).output ?? '';
+}
+
+scenario('a step that takes the name of a removed one warns', async () => {
+    assert.match(await deployed(async (run) => {
+        await run.step('mail', () => 'welcome');
+        await run.waitFor('go');
+    }, async (run) => {
+        await run.waitFor('go');
+        await run.step('new', () => 1).then(() => run.waitFor('x', {timeout: 1}));
+        await run.step('mail', () => 'bye');
+    }), /step mail was stored before step x, and now comes after it/);
+    const naps = (n) => async (run) => {
+        for (let i = 0; i < n; i++)
+            await run.sleep('nap', 0);
+        await run.waitFor('go');
+    };
+    assert.match(await deployed(naps(2), naps(1)), /has not come to the stored step nap#2/);
+});
+
+scenario('an added step, a removed step and a slow branch do not warn of names', async () => {
+    const steps = (...names) => async (run) => {
+        for (const name of names)
+            await run.step(name, () => 1);
+        await run.waitFor('go');
+        await run.sleep('nap', 1);
+    };
+    assert.equal(await deployed(steps('a', 'b'), steps('new', 'b')), '');
+    const slow = (ms) => (run) => Promise.all([
+        sleep(ms).then(() => run.step('a', () => 1)),
+        sleep(20 - ms).then(() => run.waitFor('go')).then(() => run.step('b', () => sleep(30)))]);
+    assert.equal(await deployed(slow(0), slow(20)), '');
+});

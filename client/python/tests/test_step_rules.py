@@ -256,16 +256,6 @@ class Values(Case):
         job = self.queue(lambda run: run.start_over(Decimal()))
         self.assertIn("annotation of the parameter", self.failure(job).error)
 
-    def test_steps_with_one_name_at_once_are_warned_of(self):
-        async def both(run):
-            async def one():
-                await run.step("get", asyncio.sleep, 0.01)
-            await asyncio.gather(one(), one())
-
-        job = self.queue(both)
-        job.get()
-        self.assertIn("get run at the same time", self.runs(job)[0]["output"])
-
     def test_a_wait_ends_at_a_time_and_a_far_one_names_the_clock(self):
         end = datetime(2027, 1, 1, tzinfo=timezone.utc)
         job = self.queue(lambda run: run.wait_for("upgrade", timeout=end))
@@ -966,17 +956,6 @@ class SmallerThings(Case):
         job = self.queue(lambda run: run.sleep("s", self.t.now.replace(2026)))
         self.assertRaisesRegex(stint.WaitTimeout,
                                r"at 2000-01-01.*testing\(now=", job.get)
-
-    def test_one_name_at_two_places_warns(self):
-        def twice(run):
-            for _ in range(2):
-                run.step("loop", int)
-            run.step("mail", int)
-            run.step("mail", int)
-
-        job = self.queue(twice)
-        job.get()
-        self.assertRegex(self.output(job), r"^[^\n]*the name mail[^\n]*\n$")
 
     def test_a_rate_counts_no_wake_up(self):
         def pauses(run):

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Does the steps of one run of a workflow (docs/guides/workflows.md). Redis decides what
-// becomes of a step. This file counts names and replays what is stored, and pause.js ends the
-// run when a step has to wait. A run gets its Workflow at its first step.
+// becomes of a step. This file replays what is stored, and pause.js ends the run when a step has
+// to wait. A run gets its Workflow at its first step.
 'use strict';
 const {createHash} = require('node:crypto');
 
@@ -17,6 +17,7 @@ const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
 const {Overlaps} = require('./racing_waits.js');
 const {Turns} = require('./replay.js');
+const {StepNames} = require('./step_names.js');
 const {decoded, encoded, lossWarner, plainText, storedText} = require('./step_values.js');
 const {StoredWaits, signalOf} = require('./wait_signals.js');
 
@@ -27,7 +28,6 @@ const {StoredWaits, signalOf} = require('./wait_signals.js');
 
 const METHODS = {step: 'run.step', sleep: 'run.sleep', signal: 'run.waitFor',
                  call: 'run.call or run.map'};
-const STRAYS_MIN = 3;
 const LEFT = '{"type":"again","workflow":true,"left":true}';
 
 /** tests/vectors/step_keys.json has examples.
@@ -107,8 +107,6 @@ class StepPromise extends Promise {
 }
 
 class Workflow {
-    /** @type {Map<string, number>} */
-    #counts = new Map();
     #nBusy = 0; // steps under way
     /** @type {Promise<void> | undefined} */
     #loading;
@@ -125,9 +123,6 @@ class Workflow {
     #ending;
     /** @type {import('./replay.js').Replay | undefined} if earlier runs have stored steps */
     replay;
-    /** @type {Map<string, Function | null>} the first of each name; null after a warning */
-    #functions = new Map();
-    #hasWarnedOfTwins = false;
     /** @type {Map<StepFailed, unknown>} what the functions of FAILED steps have thrown */
     #thrown = new Map();
     /** @type {Outcome | undefined} how the handler has ended */
@@ -150,6 +145,7 @@ class Workflow {
         this.run = run;
         this.journal = journal;
         this.#end = end;
+        this.names = new StepNames(run);
         this.#overlaps = new Overlaps(run);
         this.#pause = new Pause(this, {
             isIdle: () => this.#nBusy === 0 && !this.#isOver,
@@ -162,12 +158,10 @@ class Workflow {
     /** Checks a name, and returns it with its count.
      * @param {string} name */
     counted(name) {
-        const count = (this.#counts.get(name) ?? 0) + 1;
-        if (count === 1)
+        if (!this.names.counts.has(name))
             nameCheck(name);
         this.#outsideCheck(name);
-        this.#counts.set(name, count);
-        return count === 1 ? name : `${name}#${count}`;
+        return this.names.count(name, this.#working);
     }
 
     /** @param {string} name */
@@ -176,31 +170,6 @@ class Workflow {
         if (outer?.flow === this)
             throw markFinal(new Error(`step ${name} is inside step ${outer.name}: a replay ` +
                 'would skip it. Move it out, or make the outer one a task for run.call'));
-    }
-
-    /** @param {string} name of a run.step @param {Function} fn */
-    functionNote(name, fn) {
-        const first = this.#functions.get(name);
-        if (first === undefined) {
-            this.#functions.set(name, fn);
-        } else if (first !== null && String(first) !== String(fn)) {
-            this.#functions.set(name, null);
-            this.run.log(`stint: steps at two places have the name ${name}. If a deployment ` +
-                'removes the first, workflows under way skip the second. Give each a name of ' +
-                'its own.\n');
-        }
-    }
-
-    /** Warns if a step begins while the one before it with the same name is under way.
-     * @param {string} given */
-    #twinNote(given) {
-        const count = this.#counts.get(given) - 1;
-        if (this.#hasWarnedOfTwins || !this.#working.has(count > 1 ? `${given}#${count}` : given))
-            return;
-        this.#hasWarnedOfTwins = true;
-        this.run.log(`stint: steps with the name ${given} run at the same time. If their ` +
-            'branches await anything but steps, a replay can swap their values. Give each a ' +
-            'name of its own.\n');
     }
 
     // For what the first workers with workflows do not know.
@@ -226,14 +195,18 @@ class Workflow {
             if (this.#stop !== undefined || this.#isOver)
                 return this.#pause.lateNote();
             this.#overlaps.actionNote();
-            if (name !== given)
-                this.#twinNote(given);
+            const passed = this.names.turn?.wait;
             const give = (how, what) => {
                 this.#nBusy--;
                 this.journal.seen.delete(name);
                 this.#outcomeNote(name);
                 if (this.#stop === undefined) {
                     this.replay?.stepNote(name, this.journal.steps);
+                    const stored = this.journal.steps.get(name);
+                    if (stored !== undefined && stored.status !== 'RETRYING')
+                        this.names.storedNote(stored, passed);
+                    else
+                        this.names.turn = undefined;
                     outcomeNote(this.run);
                     this.#overlaps.report();
                     if (how !== undefined && kind !== 'step') {
@@ -324,19 +297,13 @@ class Workflow {
         return kind === 'call' ? inside.run({flow: this, name}, work, name) : work(name);
     }
 
-    /** Returns true if this run has come to the step.
-     * @param {string} name with its count */
-    #hasComeTo(name) {
-        const [given, count = 1] = name.split('#');
-        return (this.#counts.get(given) ?? 0) >= Number(count);
-    }
-
     /** Warns if a try goes on without the step that ran last. Call it when the stored steps have
      * had their turns, because that step may be in another branch.
      * @param {string} name of the first new step */
     #passNote(name) {
         const last = this.replay?.last;
-        if (last?.kind === 'step' && last.status === 'COMPLETED' && !this.#hasComeTo(last.name))
+        if (last?.kind === 'step' && last.status === 'COMPLETED' &&
+            !this.names.hasComeTo(last.name))
             this.run.log(`stint: step ${name} begins, although this run has not come to step ${
                 last.name}, which ran last. If that step has undone work after an error ` +
                 'outside the steps, the workflow now relies on that work. Undo work only after ' +
@@ -403,25 +370,12 @@ class Workflow {
         return outcome;
     }
 
-    // Warns if the run has begun new steps instead of the stored ones. A deployment may have
-    // removed one or two.
-    #straysNote() {
-        if (this.journal.steps.size < STRAYS_MIN || this.#stop !== undefined)
-            return;
-        const stored = [...this.journal.steps.values()].filter(({kind}) => kind in METHODS);
-        const strays = stored.filter(({name}) => !this.#hasComeTo(name));
-        const nBegun = [...this.#counts.values()].reduce((sum, n) => sum + n, 0);
-        if (strays.length >= STRAYS_MIN && nBegun > stored.length - strays.length)
-            this.run.log(`stint: this run has begun a new step, and has not come to ${
-                strays.length} stored steps, such as ${
-                strays.at(-1).name}. Does a name differ from run to run?\n`);
-    }
-
     #endNow() {
         if (this.#isOver)
             return;
         this.#isOver = true;
-        this.#straysNote();
+        if (this.journal.steps.size > 0 && this.#stop === undefined)
+            this.names.endNote(this.journal.steps, 'value' in (this.#outcome ?? {}));
         this.#overlaps.report();
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});
@@ -538,7 +492,7 @@ class Workflow {
             if (steps.size > 0 && !steps.has(name)) {
                 await this.#turns.next(); // The other branches come to their stored waits first.
                 name = (this.#storedWaits ??= new StoredWaits(steps))
-                    .nameOf(name, listed, own, this.#counts);
+                    .nameOf(name, listed, own, this.names.counts);
             }
             const step = await this.#waited(name, 'signal',
                                             isListed ? `${detail} any=${listed}#` : detail, true);

@@ -25,8 +25,8 @@ def _needs_worker(name: str, what: str) -> Trouble:
 
 
 class _Forgetful(Journal):
-    async def complete(self, manner: Manner, name: str, ms: int,
-                       result: str) -> dict[str, Any]:
+    async def complete(self, manner: Manner, name: str, ms: int, result: str,
+                       change: str | None) -> dict[str, Any]:
         return {"stored": True}
 
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",

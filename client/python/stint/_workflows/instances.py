@@ -21,7 +21,7 @@ def _is_url(kind: type) -> bool:
     return hasattr(kind, "unicode_string")
 
 
-def _is_kept(kind: type) -> bool:
+def is_kept(kind: type) -> bool:
     return _is_model(kind) or _is_url(kind) or dataclasses.is_dataclass(kind)
 
 
@@ -51,7 +51,7 @@ def built(path: str, given: list[str], fields: dict[str, Any]) -> Any:
     """Returns None if no such class is loaded. `given` has the fields of a
     model that were set, and do not just have their default."""
     kind = class_of(path, object)
-    if kind is None or not _is_kept(kind):
+    if kind is None or not is_kept(kind):
         return None
     if _is_url(kind):
         return kind(fields["url"])
@@ -82,7 +82,7 @@ def parts_of(value: Any) -> tuple[str, list[str], dict[str, Any]] | None:
     back, as with a local class or a model that hides credentials."""
     generic = getattr(type(value), "__pydantic_generic_metadata__", {})
     kind = generic.get("origin") or type(value)  # Page[Item] has no name.
-    if not _is_kept(kind) or class_of(path_of(kind), object) is not kind:
+    if not is_kept(kind) or class_of(path_of(kind), object) is not kind:
         return None
     if _is_url(kind):
         return path_of(kind), [], {"url": str(value)}

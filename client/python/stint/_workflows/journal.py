@@ -235,16 +235,19 @@ class Journal:
                            if step["status"] == "FAILED")
         self.is_loaded = True
 
-    def complete(self, manner: Manner, name: str, ms: int,
-                 result: str) -> Awaitable[dict[str, Any]]:
-        """Stores the JSON of a step's result. The answer has "stored" if the
-        step has that result now. Otherwise pass the answer to `step_of`.
+    def complete(self, manner: Manner, name: str, ms: int, result: str,
+                 change: str | None) -> Awaitable[dict[str, Any]]:
+        """Stores the JSON of a step's result, and what the step has changed of
+        its inputs. The answer has "stored" if the step has that result now.
+        Otherwise pass the answer to `step_of`.
         Raises Cancelled if the run is cancelled, because that may have cut the
         step short."""
         if not self.is_stop_early:
             self.check()
         self.is_changed = True
         self.open.pop(name, None)
+        if change:
+            result += ',"changed":' + encode_basestring(change)
         # Real work is stored before another step can block the loop or crash.
         return self._exchange(manner, (
             f'"op":"complete","brief":true,"name":{encode_basestring(name)},'

@@ -79,8 +79,10 @@ class Steps:
         flow, caller = self._flow, sys._getframe(1)
         if caller.f_code is _RUN_STEP:
             caller = caller.f_back or caller
-        return flow.begin("step", name, partial(flow.step, fn, args, vars),
-                          self._is_async, (caller.f_code, caller.f_lineno))
+        code = caller.f_code
+        return flow.begin("step", name,
+                          partial(flow.step, fn, args, vars, code),
+                          self._is_async, (code, caller.f_lineno))
 
     def sleep(self, name: str,
               until: float | str | timedelta | datetime) -> Any:

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Does the steps of one run of a workflow (docs/guides/workflows.md). Redis
-decides what becomes of a step. This file counts names, replays what is stored,
-and ends the run when a step has to wait. A run gets its Workflow at its first
-step."""
+decides what becomes of a step. This file replays what is stored, and ends the
+run when a step has to wait. A run gets its Workflow at its first step."""
 from __future__ import annotations
 
 import asyncio
@@ -31,6 +30,8 @@ from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Manner, Step,
 from .pause import Pause, Paused
 from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
+from .step_inputs import Inputs
+from .step_names import Place, StepNames
 from .step_retries import NONE, Rules, rules_of
 from .step_values import codec_of, decoded, stored_form
 from .wait_signals import StoredWaits, signal_of
@@ -38,12 +39,9 @@ from .wait_signals import StoredWaits, signal_of
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
 _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
             "call": "run.call or run.map"}
-_STRAYS_MIN = 3
 
 # Does a step. It gets its manner, and its name with the count.
 Work = Callable[[Manner, str], Awaitable[Any]]
-# The code and the line of a call of run.step.
-Place = tuple[CodeType, int]
 
 # The workflow and the name of the step whose function this code belongs to.
 _inside: ContextVar[tuple[Workflow, str] | None] = ContextVar(
@@ -89,9 +87,7 @@ class Workflow:
         self._lock = threading.Lock()
         # No earlier run has stored a step, so there is nothing to replay.
         self._is_fresh = run._has_workflows and self.journal.is_loaded
-        self._counts: dict[str, int] = {}
-        self._places: dict[str, Place] = {}  # the first with each name
-        self._warnings: set[str] = set()
+        self._names = StepNames(run)
         # Each StepFailed of this run, with the exception as it was raised.
         self._raised: list[tuple[StepFailed, Exception]] = []
         self._is_loading = False
@@ -125,19 +121,7 @@ class Workflow:
         if _inside.get() is not None:
             self._check_outside(given)
         with self._lock:
-            count = self._counts[given] = self._counts.get(given, 0) + 1
-        name = given if count == 1 else f"{given}#{count}"
-        if place and self._places.setdefault(given, place) != place:
-            self._warn_once(
-                "steps at two places have the name %s. If a deployment removes "
-                "the first, workflows under way skip the second. Give each a "
-                "name of its own." % given)
-        if count > 1 and (f"{given}#{count - 1}" if count > 2
-                          else given) in self._working:
-            self._warn_once(
-                "steps with the name %s run at the same time. If their "
-                "branches await anything but steps, a replay can swap their "
-                "values. Give each a name of its own." % given)
+            name = self._names.count(given, place, self._working)
         if self._overlaps.has_lost:
             self._overlaps.note_action()
         if hooks.transaction_checks and not self._has_noted_transaction:
@@ -146,11 +130,6 @@ class Workflow:
             return finish(self._do(BLOCKING, kind, name, work))
         made = self._unbegun[name] = self._do(AWAITING, kind, name, work)
         return made
-
-    def _warn_once(self, text: str) -> None:
-        if text not in self._warnings:
-            self._warnings.add(text)
-            self.run.log("stint: " + text)
 
     def _note_transaction(self, name: str) -> None:
         if any(is_open() for is_open in hooks.transaction_checks):
@@ -328,7 +307,7 @@ class Workflow:
                 if self._pause or self._has_ended or self.run.is_cancelled():
                     return None
                 self._note_timer(name)
-                if not branches.may_go_on(sum(self._counts.values())):
+                if not branches.may_go_on(self._names.n_begun):
                     return None
                 await asyncio.sleep(POLL_S)
         finally:
@@ -370,11 +349,15 @@ class Workflow:
                 self._is_loading = False
                 self._tell()
         stored = self.journal.steps.get(name)
-        if stored is not None and stored["kind"] != kind:
+        if stored is None:
+            return
+        if stored["kind"] != kind:
             raise Trouble(Error(
                 "step %s was stored by %s, and is used by %s: give it another "
                 "name" % (name, _METHODS[stored["kind"]], _METHODS[kind]),
                 "INVALID"))
+        if stored["status"] != "RETRYING":
+            self._names.note_stored(stored)
 
     def has_ended(self) -> bool:
         return self._has_ended
@@ -449,23 +432,6 @@ class Workflow:
             self._branches.note_pause()
         return self._stop("start_over").exception()
 
-    def _note_strays(self) -> None:
-        """Warns if the run has begun new steps instead of the stored ones. A
-        deployment may have removed one or two."""
-        steps = self.journal.steps
-        if len(steps) < _STRAYS_MIN or self._pause and (
-                self._pause.error or self._pause.ending):
-            return
-        names = [(name, *name.partition("#")) for name, step in steps.items()
-                 if step.get("kind", "part") != "part"]
-        strays = [name for name, given, _, count in names
-                  if self._counts.get(given, 0) < int(count or 1)]
-        if len(strays) >= _STRAYS_MIN and (
-                sum(self._counts.values()) > len(names) - len(strays)):
-            self.run.log("stint: this run has begun a new step, and has not "
-                         "come to %d stored steps, such as %s. Does a name "
-                         "differ from run to run?" % (len(strays), strays[-1]))
-
     def enforce_pause(self, raised: BaseException | None) -> None:
         """Raises what ends the run, if a step has decided that it ends."""
         if self._pause is not None:
@@ -487,7 +453,9 @@ class Workflow:
         self._overlaps.report()
         for made in self._unbegun.values():
             made.close()
-        self._note_strays()
+        if self.journal.steps and not (
+                self._pause and (self._pause.error or self._pause.ending)):
+            self._names.note_end(self.journal.steps, self._has_returned)
         for failure, cause in self._raised:  # for the traceback
             failure.__cause__ = cause
         self.enforce_pause(raised)
@@ -552,7 +520,8 @@ class Workflow:
             _inside.reset(token)
 
     async def step(self, fn: Callable[..., Any], args: Sequence[Any],
-                   vars: Mapping[str, Any], manner: Manner, name: str) -> Any:
+                   vars: Mapping[str, Any], caller: CodeType, manner: Manner,
+                   name: str) -> Any:
         journal, cause = self.journal, None
         codec, step = codec_of(fn), journal.steps.get(name)
         rules = rules_of(fn) if hasattr(fn, "options") else NONE
@@ -565,6 +534,10 @@ class Workflow:
             if rules is not NONE:
                 self._apply(name, rules, step)
             start, is_last_try = time.monotonic(), self.run._is_last
+            # Beside other steps, another branch may make the change.
+            inputs = (Inputs(fn, args, vars, caller)
+                      if len(journal.seen) <= 1 else None)
+            n_begun = self._names.n_begun
             try:
                 text, value = stored_form(
                     self.run, codec, name,
@@ -582,7 +555,11 @@ class Workflow:
                 step = await self._fail(manner, name, str(ms), cause, rules,
                                         is_last_try)
             else:
-                answer = await journal.complete(manner, name, ms, text)
+                change = (inputs.change() if inputs
+                          and n_begun == self._names.n_begun else None)
+                if change:
+                    self._note_change(name, change)
+                answer = await journal.complete(manner, name, ms, text, change)
                 if "stored" in answer:
                     return value
                 step = journal.step_of(name, answer)
@@ -595,7 +572,15 @@ class Workflow:
             if cause is not None:
                 self._raised.append((failure, cause))
             raise failure
+        if "changed" in step:
+            self._note_change(name, step["changed"])
         return decoded(codec, name, step.get("result"))
+
+    def _note_change(self, name: str, change: str) -> None:
+        self._names.warn_once(
+            "step %s has changed %s. A replay does not call the step, and so "
+            "lacks that change. Let the step return it."
+            % (name.partition("#")[0], change))
 
     def _apply(self, name: str, rules: Rules, stored: Step | None) -> None:
         if rules.retries is not None:
@@ -604,7 +589,7 @@ class Workflow:
                 self.run.task.get("attempt", 1) - 1)
             self.run.is_last_attempt = 0 <= rules.retries <= n_failed
         if rules.unused:
-            self._warn_once(
+            self._names.warn_once(
                 "step %s runs within its workflow, and so without its options "
                 "%s. Use run.call to queue it as a task."
                 % (name.partition("#")[0], ", ".join(rules.unused)))
@@ -665,7 +650,7 @@ class Workflow:
                 self._check_worker()
             if name not in self.journal.steps:
                 name = self._stored_waits.name_of(name, listed, own,
-                                                  self._counts)
+                                                  self._names.counts)
             step = await self._waited(manner, name, "signal", detail)
             if "result" not in step:
                 return None

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: MIT
+// Counts the names of a run's steps, and warns where a count may give a step the value of another.
+// None of this is refused, because a deployment may move a step, and a replay cannot tell that from
+// a step that has taken another's name.
+'use strict';
+const {nextTick} = require('../base/real_timers.js');
+const {warn} = require('./racing_waits.js');
+
+/** @typedef {import('./journal.js').Step} Step */
+
+const STRAYS_MIN = 3;
+
+/** @param {string} given @param {number} count */
+const counted = (given, count) => count === 1 ? given : `${given}#${count}`;
+
+class StepNames {
+    #run;
+    /** @type {Map<string, number>} how many steps have begun with each name */
+    counts = new Map();
+    /** @type {Map<string, Function | null>} the first of each name; null after a warning */
+    #functions = new Map();
+    #hasWarnedOfTwins = false;
+    #hasWarnedOfOrder = false;
+    /** @type {{wait: Step} | undefined} the last stored wait that the branch has passed whose turn
+     * it is */
+    turn;
+
+    /** @param {import('../worker/run.js').Run} run */
+    constructor(run) {
+        this.#run = run;
+    }
+
+    /** Returns the name with its count.
+     * @param {string} given @param {Set<string>} working the names of the steps under way */
+    count(given, working) {
+        const count = (this.counts.get(given) ?? 0) + 1;
+        this.counts.set(given, count);
+        if (count > 1 && !this.#hasWarnedOfTwins && working.has(counted(given, count - 1))) {
+            this.#hasWarnedOfTwins = true;
+            warn(this.#run, `steps with the name ${given} run at the same time. If their ` +
+                'branches await anything but steps, a replay can swap their values. Give each a ' +
+                'name of its own.');
+        }
+        return counted(given, count);
+    }
+
+    /** @param {string} name of a run.step @param {Function} fn */
+    functionNote(name, fn) {
+        const first = this.#functions.get(name);
+        if (first === undefined) {
+            this.#functions.set(name, fn);
+        } else if (first !== null && String(first) !== String(fn)) {
+            this.#functions.set(name, null);
+            warn(this.#run, `steps at two places have the name ${name}. If a deployment removes ` +
+                'the first, workflows under way skip the second. Give each a name of its own.');
+        }
+    }
+
+    /** Is told that a branch gets the outcome of a stored step. Warns if that was stored before a
+     * wait that the branch has passed.
+     * @param {Step} step @param {Step | undefined} wait that of the turn in which the step began */
+    storedNote(step, wait) {
+        const isEarlier = wait !== undefined && step.index < wait.index;
+        if (isEarlier && !this.#hasWarnedOfOrder) {
+            this.#hasWarnedOfOrder = true;
+            warn(this.#run, `step ${step.name} was stored before step ${wait.name}, and now ` +
+                'comes after it. It returns what is stored. If a deployment has removed an ' +
+                'earlier step with that name, this one has been skipped.');
+        }
+        const last = isEarlier || step.kind === 'step' ? wait : step;
+        const turn = this.turn = last && {wait: last};
+        if (turn !== undefined)
+            Promise.resolve().then(() => nextTick(() => {
+                if (this.turn === turn)
+                    this.turn = undefined;
+            }));
+    }
+
+    /** Returns true if this run has come to the step.
+     * @param {string} name with its count */
+    hasComeTo(name) {
+        const [given, count = 1] = name.split('#');
+        return (this.counts.get(given) ?? 0) >= Number(count);
+    }
+
+    /** Warns of the stored steps to which the run has not come. A deployment may have removed one
+     * or two that have names of their own.
+     * @param {Map<string, Step>} steps @param {boolean} hasReturned */
+    endNote(steps, hasReturned) {
+        const stored = [...steps.values()].filter(({kind}) => (kind ?? 'part') !== 'part');
+        const strays = stored.map(({name}) => name).filter((name) => !this.hasComeTo(name));
+        const nBegun = [...this.counts.values()].reduce((sum, n) => sum + n, 0);
+        const hasNew = nBegun > stored.length - strays.length;
+        const shared = strays.filter((name) => this.counts.has(name.split('#')[0])).at(-1);
+        if (shared !== undefined && (hasNew || hasReturned))
+            warn(this.#run, `this run has not come to the stored step ${shared}. If a deployment ` +
+                `has removed an earlier step with the name ${shared.split('#')[0]}, each later ` +
+                'one has got the value of the one before it.');
+        else if (strays.length >= STRAYS_MIN && hasNew)
+            this.#run.log(`stint: this run has begun a new step, and has not come to ${
+                strays.length} stored steps, such as ${
+                strays.at(-1)}. Does a name differ from run to run?\n`);
+    }
+}
+
+module.exports = {StepNames};

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: MIT
+"""Finds out whether a step changes the data of its workflow. A replay does not
+call the step, so it would lack that change. Only a warning depends on this."""
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import chain, islice
+from operator import is_
+from types import CellType, CodeType, FunctionType
+from typing import Any
+
+from .instances import is_kept
+
+_SEEN_MAX = 200  # members of one input
+_SCALARS = frozenset((str, int, float, bool, type(None)))
+
+
+def _members(value: Any) -> tuple[int, Iterator[Any]]:
+    """Returns how many members plain data has, and the members. It calls no
+    code of the user's, which could load a lazy object."""
+    kind = type(value)
+    if kind is CellType:
+        with contextlib.suppress(ValueError):  # it is empty
+            return 1, iter([value.cell_contents])
+    elif issubclass(kind, dict):
+        return dict.__len__(value), iter(dict.values(value))
+    elif kind in (list, tuple, set):
+        return len(value), iter(value)
+    elif is_kept(kind) and kind.__dictoffset__:
+        return _members(vars(value))
+    return 0, iter(())
+
+
+def _snapshot(value: Any) -> tuple[list[int], list[Any]]:
+    """Returns the first parts of a value, level by level, and their sizes."""
+    sizes, parts = [], [value]
+    for part in parts:  # which grows
+        if type(part) not in _SCALARS:
+            size, members = _members(part)
+            sizes.append(size)
+            parts.extend(islice(members, _SEEN_MAX - len(parts)))
+    return sizes, parts
+
+
+def _inputs(fn: Callable[..., Any], args: Sequence[Any],
+            vars: Mapping[str, Any],
+            caller: CodeType) -> Iterator[tuple[str, Any]]:
+    """Yields what the workflow shares with the step, and what it is called."""
+    for value in chain(args, vars.values()):
+        if type(value) not in _SCALARS:
+            yield "a %s among its arguments" % type(value).__name__, value
+    if type(fn) is FunctionType:
+        for name, cell in zip(fn.__code__.co_freevars, fn.__closure__ or ()):
+            if name in caller.co_cellvars:
+                yield "the variable " + name, cell
+    elif (owner := getattr(fn, "__self__", None)) is not None:
+        yield "its " + type(owner).__name__, owner
+
+
+class Inputs:
+    """What the workflow shares with a step, as it is before the step runs."""
+
+    def __init__(self, fn: Callable[..., Any], args: Sequence[Any],
+                 vars: Mapping[str, Any], caller: CodeType) -> None:
+        self._before: list[tuple[str, Any, tuple[list[int], list[Any]]]] = []
+        with contextlib.suppress(RuntimeError):  # another thread changes it
+            self._before = [(words, value, _snapshot(value)) for words, value
+                            in _inputs(fn, args, vars, caller)]
+
+    def change(self) -> str | None:
+        """Returns what has changed since, in words."""
+        with contextlib.suppress(RuntimeError):
+            for words, value, (sizes, parts) in self._before:
+                sizes_now, parts_now = _snapshot(value)
+                if sizes != sizes_now or not all(map(is_, parts, parts_now)):
+                    return words
+        return None

@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: MIT
+"""Counts the names of a run's steps, and warns where a count may give a step
+the value of another. None of this is refused, because a deployment may move a
+step, and a replay cannot tell that from a step that has taken another's name.
+"""
+from __future__ import annotations
+
+from collections.abc import Container, Mapping
+from contextvars import ContextVar
+from types import CodeType
+
+from .._runs.run import Run
+from .journal import Step
+from .racing_waits import warn
+
+_STRAYS_MIN = 3
+
+# The code and the line of a call of run.step.
+Place = tuple[CodeType, int]
+
+# The key of a run, and the last stored wait that this branch has passed in it.
+_passed: ContextVar[tuple[object, Step] | None] = ContextVar(
+    "stint.passed", default=None)
+
+
+def _counted(given: str, count: int) -> str:
+    return given if count == 1 else f"{given}#{count}"
+
+
+class StepNames:
+    def __init__(self, run: Run) -> None:
+        self._run, self._key = run, object()
+        #: How many steps have begun with each name.
+        self.counts: dict[str, int] = {}
+        self.n_begun = 0
+        self._places: dict[str, Place] = {}  # the first with each name
+        self._warnings: set[str] = set()
+        self._has_noted_order = False
+
+    def warn_once(self, text: str) -> None:
+        if text not in self._warnings:
+            self._warnings.add(text)
+            warn(self._run, text)
+
+    def count(self, given: str, place: Place | None,
+              working: Container[str]) -> str:
+        """Returns the name with its count. `working` has the names of the
+        steps that are under way."""
+        self.n_begun += 1
+        count = self.counts[given] = self.counts.get(given, 0) + 1
+        if place and self._places.setdefault(given, place) != place:
+            self.warn_once(
+                "steps at two places have the name %s. If a deployment removes "
+                "the first, workflows under way skip the second. Give each a "
+                "name of its own." % given)
+        if count == 1:
+            return given
+        if _counted(given, count - 1) in working:
+            self.warn_once(
+                "steps with the name %s run at the same time. If their "
+                "branches await anything but steps, a replay can swap their "
+                "values. Give each a name of its own." % given)
+        return _counted(given, count)
+
+    def note_stored(self, step: Step) -> None:
+        """Is told that the calling branch has come to a stored step. Warns if
+        that was stored before a wait that the branch has passed."""
+        key, wait = _passed.get() or (None, step)
+        if key is not self._key or wait["index"] <= step["index"]:
+            if step["kind"] != "step":
+                _passed.set((self._key, step))
+        elif not self._has_noted_order:
+            self._has_noted_order = True
+            warn(self._run,
+                 "step %s was stored before step %s, and now comes after it. "
+                 "It returns what is stored. If a deployment has removed an "
+                 "earlier step with that name, this one has been skipped."
+                 % (step["name"], wait["name"]))
+
+    def note_end(self, steps: Mapping[str, Step], has_returned: bool) -> None:
+        """Warns of the stored steps to which the run has not come. A deployment
+        may have removed one or two that have names of their own."""
+        names = [(name, *name.partition("#")) for name, step in steps.items()
+                 if step.get("kind", "part") != "part"]
+        strays = [(name, given) for name, given, _, count in names
+                  if self.counts.get(given, 0) < int(count or 1)]
+        has_new = sum(self.counts.values()) > len(names) - len(strays)
+        shared = [(name, given) for name, given in strays
+                  if given in self.counts]
+        if shared and (has_new or has_returned):
+            warn(self._run,
+                 "this run has not come to the stored step %s. If a deployment "
+                 "has removed an earlier step with the name %s, each later one "
+                 "has got the value of the one before it." % shared[-1])
+        elif len(strays) >= _STRAYS_MIN and has_new:
+            self._run.log(
+                "stint: this run has begun a new step, and has not come to %d "
+                "stored steps, such as %s. Does a name differ from run to run?"
+                % (len(strays), strays[-1][0]))

@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: MIT
+"""The warning of a step that changes the data of its workflow."""
+import asyncio
+import unittest
+from dataclasses import dataclass, field
+
+from test_workflows import Case
+
+
+@dataclass
+class Agent:
+    messages: list = field(default_factory=list)
+
+    def think(self):
+        self.messages.append("hm")
+
+
+def rebinds(run):
+    total = 0
+
+    def add():
+        nonlocal total
+        total += 1
+    run.step("s", add)
+
+
+def appends(run):
+    messages = []
+    run.step("s", lambda: messages.append("hm"))
+
+
+def pay(order):
+    order["lines"][0]["paid"] = True
+
+
+class Changes(Case):
+    def outputs(self, fn):
+        """Returns those of the first run and of a replay."""
+        job = self.queue(lambda run: [fn(run), run.sleep("nap", 1)])
+        job.get()
+        self.assertNotIn("changed", self.client.task_steps(job.id)[0])
+        return [run["output"] or "" for run in self.runs(job)]
+
+    def test_a_change_warns_in_the_first_run_and_in_a_replay(self):
+        for words, fn in [
+                ("the variable total", rebinds),
+                ("the variable messages", appends),
+                ("its Agent", lambda run: run.step("s", Agent().think)),
+                ("its list", lambda run: run.step("s", [].append, 1)),
+                ("a dict among its arguments", lambda run: run.step(
+                    "s", pay, order={"lines": [{"paid": False}]}))]:
+            with self.subTest(words):
+                first, replay = self.outputs(fn)
+                self.assertIn("step s has changed %s." % words, first)
+                self.assertEqual(replay, first)
+
+    def test_reading_and_the_variables_of_others_do_not_warn(self):
+        calls, circle = [], [list(range(100_000))]
+        circle.append(circle)
+
+        def reads(run):
+            agent = Agent(["hello"])
+            run.step("a", lambda: calls.append(len(agent.messages)))
+            run.step("b", len, circle)
+
+        self.assertEqual(self.outputs(reads), ["", ""])
+
+    def test_a_step_is_not_blamed_for_the_change_of_another_branch(self):
+        async def both(run):
+            found = {}
+
+            async def one(key, seconds):
+                found[key] = await run.step(
+                    key, lambda given: asyncio.sleep(seconds), found)
+            await asyncio.gather(one("a", 0.03), one("b", 0))
+
+        job = self.queue(both)
+        job.get()
+        self.assertEqual(self.output(job), "")
+
+
+if __name__ == "__main__":
+    unittest.main()

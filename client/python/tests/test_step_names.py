@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: MIT
+"""The warnings of steps that share a name.
+client/node/test/step_rules.test.mjs has the same cases."""
+import asyncio
+import unittest
+
+from test_workflows import Case, body
+
+
+class Names(Case):
+    def deployed(self, before, after):
+        """Runs `before` until it waits for the signal go, and then `after`.
+        Returns the output of the last run."""
+        job = self.queue(before)
+        self.t.run()
+        body.side_effect = after
+        self.client.signal_task(job.id, True, name="go")
+        job.get()
+        return self.runs(job)[-1]["output"] or ""
+
+    def test_one_name_at_two_places_warns(self):
+        def twice(run):
+            for _ in range(2):
+                run.step("loop", int)
+            run.step("mail", int)
+            run.step("mail", int)
+
+        job = self.queue(twice)
+        job.get()
+        self.assertRegex(self.output(job), r"^[^\n]*the name mail[^\n]*\n$")
+
+    def test_steps_with_one_name_at_once_are_warned_of(self):
+        async def both(run):
+            async def one():
+                await run.step("get", asyncio.sleep, 0.01)
+            await asyncio.gather(one(), one())
+
+        job = self.queue(both)
+        job.get()
+        self.assertIn("get run at the same time", self.runs(job)[0]["output"])
+
+    def test_a_step_that_takes_the_name_of_a_removed_one_warns(self):
+        def before(run):
+            run.step("mail", str, "welcome")
+            run.wait_for("go")
+
+        def after(run):
+            run.wait_for("go")
+            run.step("new", int)
+            run.wait_for("x", timeout=1)
+            run.step("mail", str, "bye")
+
+        self.assertIn("step mail was stored before step x, and now comes after",
+                      self.deployed(before, after))
+
+    def test_fewer_steps_with_a_name_than_are_stored_warn(self):
+        def naps(n):
+            return lambda run: [*(run.sleep("nap", 0) for _ in range(n)),
+                                run.wait_for("go")]
+
+        self.assertIn("has not come to the stored step nap#2",
+                      self.deployed(naps(2), naps(1)))
+
+    def test_an_added_and_a_removed_step_do_not_warn(self):
+        def steps(*names):
+            return lambda run: [*(run.step(name, int) for name in names),
+                                run.wait_for("go"), run.sleep("nap", 1)]
+
+        self.assertEqual(self.deployed(steps("a", "b"), steps("new", "b")), "")
+
+    def test_a_slow_branch_does_not_warn(self):
+        def slow(seconds):
+            async def both(run):
+                async def one():
+                    await asyncio.sleep(seconds)
+                    await run.step("a", int)
+
+                async def other():
+                    await asyncio.sleep(0.02 - seconds)
+                    await run.wait_for("go")
+                await asyncio.gather(one(), other())
+            return both
+
+        self.assertEqual(self.deployed(slow(0), slow(0.02)), "")
+
+
+if __name__ == "__main__":
+    unittest.main()
