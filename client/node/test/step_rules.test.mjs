@@ -188,10 +188,16 @@ scenario('a response may be returned, but is never read as an empty object', asy
     }
 });
 
-scenario('steps with one name at once are warned of', async () => {
-    const job = await queue((run) => Promise.all([1, 2].map((n) => run.step('get', () => n))));
+scenario('steps with one name at once are warned of, unless they begin together', async () => {
+    const job = await queue((run) => Promise.all([0, 5].map(async (ms) => {
+        await sleep(ms);
+        await run.step('get', () => sleep(100));
+    })));
     await job.result();
     assert.match(await outputOf(job), /get run at the same time/);
+    const together = await queue((run) => Promise.all([1, 2].map((n) => run.step('get', () => n))));
+    await together.result();
+    assert.equal(await outputOf(together), '');
 });
 
 scenario('a wait ends at a time, and a Buffer warns', async () => {
@@ -694,14 +700,31 @@ scenario('a step that takes the name of a removed one warns', async () => {
     assert.match(await deployed(naps(2), naps(1)), /has not come to the stored step nap#2/);
 });
 
-scenario('an added step, a removed step and a slow branch do not warn of names', async () => {
-    const steps = (...names) => async (run) => {
-        for (const name of names)
-            await run.step(name, () => 1);
-        await run.waitFor('go');
-        await run.sleep('nap', 1);
-    };
-    assert.equal(await deployed(steps('a', 'b'), steps('new', 'b')), '');
+const inTurn = (...names) => async (run) => {
+    for (const name of names)
+        await run.step(name, () => 1);
+    await run.waitFor('go');
+    await run.sleep('nap', 1);
+};
+
+scenario('a renamed step warns, and so does a new branch before a stored step', async () => {
+    assert.match(await deployed(inTurn('a', 'b'), inTurn('new', 'b')),
+                 /has not come to the stored step a\./);
+    assert.match(await deployed(inTurn('a', 'ship'), (run) => run.step('a', () => 1)),
+                 /has not come to the stored step ship\./);
+});
+
+scenario('a map over more items warns', async () => {
+    const double = task('double', (run, n) => 2 * n);
+    const doubles = (...items) => (run) => run.map('all', double, items)
+        .then(() => run.waitFor('go'));
+    assert.match(await deployed(doubles(1, 2), doubles(1, 2, 3)),
+                 /step all was stored with 2 items, and now has 3/);
+    assert.equal(await deployed(doubles(1, 2), doubles(1, 2)), '');
+});
+
+scenario('an added step, a moved step and a slow branch do not warn of names', async () => {
+    assert.equal(await deployed(inTurn('a', 'b'), inTurn('new', 'b', 'a')), '');
     const slow = (ms) => (run) => Promise.all([
         sleep(ms).then(() => run.step('a', () => 1)),
         sleep(20 - ms).then(() => run.waitFor('go')).then(() => run.step('b', () => sleep(30)))]);

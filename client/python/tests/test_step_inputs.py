@@ -65,6 +65,19 @@ class Changes(Case):
 
         self.assertEqual(self.outputs(reads), ["", ""])
 
+    def test_a_step_may_change_what_it_returns(self):
+        def enrich(order):
+            order["paid"] = True
+            return order
+
+        def returns(run):
+            order = run.step("a", enrich, {})
+            other = {}
+            run.step("b", lambda: enrich(other))
+            return order
+
+        self.assertEqual(self.outputs(returns), ["", ""])
+
     def test_a_step_is_not_blamed_for_the_change_of_another_branch(self):
         async def both(run):
             found = {}

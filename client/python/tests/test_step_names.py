@@ -1,10 +1,16 @@
 # SPDX-License-Identifier: MIT
-"""The warnings of steps that share a name.
+"""The warnings of steps that share a name, or that a deployment has changed.
 client/node/test/step_rules.test.mjs has the same cases."""
 import asyncio
 import unittest
 
-from test_workflows import Case, body
+from stint import Again
+from test_workflows import Case, body, double
+
+
+def steps(*names):
+    return lambda run: [*(run.step(name, int) for name in names),
+                        run.wait_for("go"), run.sleep("nap", 1)]
 
 
 class Names(Case):
@@ -61,12 +67,49 @@ class Names(Case):
         self.assertIn("has not come to the stored step nap#2",
                       self.deployed(naps(2), naps(1)))
 
-    def test_an_added_and_a_removed_step_do_not_warn(self):
-        def steps(*names):
-            return lambda run: [*(run.step(name, int) for name in names),
-                                run.wait_for("go"), run.sleep("nap", 1)]
+    def test_an_added_and_a_moved_step_do_not_warn(self):
+        self.assertEqual(
+            self.deployed(steps("a", "b"), steps("new", "b", "a")), "")
 
-        self.assertEqual(self.deployed(steps("a", "b"), steps("new", "b")), "")
+    def test_a_renamed_step_warns(self):
+        self.assertIn("has not come to the stored step a.",
+                      self.deployed(steps("a", "b"), steps("new", "b")))
+
+    def test_a_new_branch_before_a_stored_step_warns(self):
+        self.assertIn("has not come to the stored step ship.", self.deployed(
+            steps("a", "ship"), lambda run: run.step("a", int)))
+
+    def test_a_step_that_the_saved_state_skips_does_not_warn(self):
+        def twice(run):
+            if run.state is None:
+                run.step("first", int)
+                raise Again(state=1)
+            run.step("second", int)
+
+        job = self.queue(twice)
+        job.get()
+        self.assertEqual(self.output(job), "")
+
+    def test_a_loop_over_other_items_warns(self):
+        def mails(*items):
+            return lambda run: [*(run.step("mail", len, one) for one in items),
+                                run.wait_for("go")]
+
+        self.assertIn("step mail#2 was stored with other arguments",
+                      self.deployed(mails("a", "c"), mails("a", "b", "c")))
+        self.assertIn("step mail was stored with other arguments",
+                      self.deployed(mails("b"), mails("a", "b")))
+        for before, after in ("a", "b"), ("ab", "abc"), ("a\ud800",) * 2:
+            self.assertEqual(self.deployed(mails(*before), mails(*after)), "")
+
+    def test_a_map_over_more_items_warns(self):
+        def doubles(*items):
+            return lambda run: [run.map("all", double, items),
+                                run.wait_for("go")]
+
+        self.assertIn("step all was stored with 2 items, and now has 3",
+                      self.deployed(doubles(1, 2), doubles(1, 2, 3)))
+        self.assertEqual(self.deployed(doubles(1, 2), doubles(1, 2)), "")
 
     def test_a_slow_branch_does_not_warn(self):
         def slow(seconds):

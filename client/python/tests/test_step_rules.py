@@ -274,8 +274,13 @@ class Values(Case):
         self.assertEqual(job.status()["status"], "COMPLETED")
 
     def test_a_failure_that_is_not_caught_tells_how_to_catch_it(self):
-        job = self.queue(lambda run: run.step("pay", decline))
-        self.assertRegex(self.failure(job).task["output"],
+        def misses(run):
+            try:
+                run.step("pay", decline)
+            except Declined:
+                run.step("undo", int)
+
+        self.assertRegex(self.failure(self.queue(misses)).task["output"],
                          r"To handle \S*Declined, catch StepFailed")
 
         def saga(run):
@@ -285,8 +290,9 @@ class Values(Case):
                 run.step("undo", int)
                 raise
 
-        self.assertNotIn("To handle",
-                         self.failure(self.queue(saga)).task.get("output", ""))
+        for fn in saga, lambda run: run.step("pay", decline):
+            self.assertNotIn("To handle", self.failure(
+                self.queue(fn)).task.get("output", ""))
 
 
 class Timeouts(Case):

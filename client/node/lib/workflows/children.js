@@ -145,6 +145,9 @@ class Children {
         const outcomes = step.parts
             ? Array.from({length: step.parts}, (_, k) => this.#part('results', k).outcomes).flat()
             : (this.#isMap ? step.result : [step.result]).map((one) => [one]);
+        if (outcomes.length !== this.#calls.length)
+            warn(this.#run, `step ${this.#name} was stored with ${outcomes.length} items, and ` +
+                `now has ${this.#calls.length}. It returns what is stored.`);
         return returned(this.#name, this.#callee, outcomes, this.#isMap);
     }
 

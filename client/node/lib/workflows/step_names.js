@@ -19,6 +19,8 @@ class StepNames {
     counts = new Map();
     /** @type {Map<string, Function | null>} the first of each name; null after a warning */
     #functions = new Map();
+    /** @type {Set<string>} the names of the steps that have begun since the last await */
+    #together = new Set();
     #hasWarnedOfTwins = false;
     #hasWarnedOfOrder = false;
     /** @type {{wait: Step} | undefined} the last stored wait that the branch has passed whose turn
@@ -35,12 +37,16 @@ class StepNames {
     count(given, working) {
         const count = (this.counts.get(given) ?? 0) + 1;
         this.counts.set(given, count);
-        if (count > 1 && !this.#hasWarnedOfTwins && working.has(counted(given, count - 1))) {
+        if (count > 1 && !this.#hasWarnedOfTwins && !this.#together.has(given) &&
+            working.has(counted(given, count - 1))) {
             this.#hasWarnedOfTwins = true;
             warn(this.#run, `steps with the name ${given} run at the same time. If their ` +
                 'branches await anything but steps, a replay can swap their values. Give each a ' +
                 'name of its own.');
         }
+        if (this.#together.size === 0)
+            Promise.resolve().then(() => this.#together.clear());
+        this.#together.add(given);
         return counted(given, count);
     }
 
@@ -83,23 +89,24 @@ class StepNames {
         return (this.counts.get(given) ?? 0) >= Number(count);
     }
 
-    /** Warns of the stored steps to which the run has not come. A deployment may have removed one
-     * or two that have names of their own.
+    /** Warns of the stored steps to which the run has not come.
      * @param {Map<string, Step>} steps @param {boolean} hasReturned */
     endNote(steps, hasReturned) {
         const stored = [...steps.values()].filter(({kind}) => (kind ?? 'part') !== 'part');
         const strays = stored.map(({name}) => name).filter((name) => !this.hasComeTo(name));
         const nBegun = [...this.counts.values()].reduce((sum, n) => sum + n, 0);
         const hasNew = nBegun > stored.length - strays.length;
-        const shared = strays.filter((name) => this.counts.has(name.split('#')[0])).at(-1);
-        if (shared !== undefined && (hasNew || hasReturned))
-            warn(this.#run, `this run has not come to the stored step ${shared}. If a deployment ` +
-                `has removed an earlier step with the name ${shared.split('#')[0]}, each later ` +
-                'one has got the value of the one before it.');
-        else if (strays.length >= STRAYS_MIN && hasNew)
+        const hasState = (this.#run.task.step?.state ?? null) !== null; // it may skip steps by that
+        const stray = strays.find((name) => !hasState || this.counts.has(name.split('#')[0]));
+        if (strays.length >= STRAYS_MIN && hasNew)
             this.#run.log(`stint: this run has begun a new step, and has not come to ${
                 strays.length} stored steps, such as ${
                 strays.at(-1)}. Does a name differ from run to run?\n`);
+        else if (stray !== undefined && (hasNew || hasReturned))
+            warn(this.#run, `this run has not come to the stored step ${stray}. That is ` +
+                'harmless if a deployment has removed just that step. After a rename, a new ' +
+                'branch, or the removal of another step with that name, the run may repeat, ' +
+                'undo or skip work.');
     }
 }
 

@@ -36,6 +36,7 @@ from .._queueing.parents import deliver
 from .._queueing.record import unique_key
 from .._runs import outcome
 from .journal import Manner, Step, Trouble
+from .racing_waits import warn
 from .step_values import decoded
 from .workflow import Waits, Workflow, step_key
 
@@ -290,6 +291,10 @@ class Children:
             outcomes = [[one] for one in step["result"]]
         else:
             outcomes = [[step["result"]]]
+        if len(outcomes) != len(self._calls):
+            warn(self._run, "step %s was stored with %d items, and now has %d. "
+                 "It returns what is stored."
+                 % (self._name, len(outcomes), len(self._calls)))
         return returned(self._name, self._callee, outcomes, self._is_map)
 
     async def _give_up(self, why: Error) -> NoReturn:

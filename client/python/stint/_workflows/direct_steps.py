@@ -26,7 +26,7 @@ def _needs_worker(name: str, what: str) -> Trouble:
 
 class _Forgetful(Journal):
     async def complete(self, manner: Manner, name: str, ms: int, result: str,
-                       change: str | None) -> dict[str, Any]:
+                       digest: int, change: str | None) -> dict[str, Any]:
         return {"stored": True}
 
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",

@@ -236,9 +236,9 @@ class Journal:
         self.is_loaded = True
 
     def complete(self, manner: Manner, name: str, ms: int, result: str,
-                 change: str | None) -> Awaitable[dict[str, Any]]:
-        """Stores the JSON of a step's result, and what the step has changed of
-        its inputs. The answer has "stored" if the step has that result now.
+                 digest: int, change: str | None) -> Awaitable[dict[str, Any]]:
+        """Stores the JSON of a step's result, and what step_inputs.py has
+        found. The answer has "stored" if the step has that result now.
         Otherwise pass the answer to `step_of`.
         Raises Cancelled if the run is cancelled, because that may have cut the
         step short."""
@@ -246,6 +246,8 @@ class Journal:
             self.check()
         self.is_changed = True
         self.open.pop(name, None)
+        if digest:
+            result += f',"digest":{digest}'
         if change:
             result += ',"changed":' + encode_basestring(change)
         # Real work is stored before another step can block the loop or crash.

@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: MIT
-"""Finds out whether a step changes the data of its workflow. A replay does not
-call the step, so it would lack that change. Only a warning depends on this."""
+"""Looks at what a workflow gives to a step. A replay does not call the step, so
+it lacks what the step has changed there, and ignores other arguments. Only
+warnings depend on this."""
 from __future__ import annotations
 
 import contextlib
+import marshal
+import zlib
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import chain, islice
 from operator import is_
@@ -14,6 +17,14 @@ from .instances import is_kept
 
 _SEEN_MAX = 200  # members of one input
 _SCALARS = frozenset((str, int, float, bool, type(None)))
+
+
+def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
+    """Returns a checksum of the texts and numbers among the arguments, or 0."""
+    scalars = [value for value in (*args, *vars.values())
+               if type(value) in _SCALARS]
+    # In version 2, the bytes do not depend on how the values were made.
+    return zlib.crc32(marshal.dumps(scalars, 2)) if scalars else 0
 
 
 def _members(value: Any) -> tuple[int, Iterator[Any]]:
@@ -68,11 +79,15 @@ class Inputs:
             self._before = [(words, value, _snapshot(value)) for words, value
                             in _inputs(fn, args, vars, caller)]
 
-    def change(self) -> str | None:
-        """Returns what has changed since, in words."""
+    def change(self, returned: Any) -> str | None:
+        """Returns what has changed since, in words. The step may change what
+        it returns."""
         with contextlib.suppress(RuntimeError):
             for words, value, (sizes, parts) in self._before:
                 sizes_now, parts_now = _snapshot(value)
+                if value is returned or (type(value) is CellType and parts_now[
+                        1:] and parts_now[1] is returned):
+                    continue
                 if sizes != sizes_now or not all(map(is_, parts, parts_now)):
                     return words
         return None

@@ -33,6 +33,8 @@ class StepNames:
         #: How many steps have begun with each name.
         self.counts: dict[str, int] = {}
         self.n_begun = 0
+        #: The stored steps that this run has called with other arguments.
+        self.with_other_arguments: list[str] = []
         self._places: dict[str, Place] = {}  # the first with each name
         self._warnings: set[str] = set()
         self._has_noted_order = False
@@ -78,22 +80,34 @@ class StepNames:
                  % (step["name"], wait["name"]))
 
     def note_end(self, steps: Mapping[str, Step], has_returned: bool) -> None:
-        """Warns of the stored steps to which the run has not come. A deployment
-        may have removed one or two that have names of their own."""
+        """Warns of the stored steps to which the run has not come, and of a
+        step in a loop that was stored with other arguments."""
+        for name in self.with_other_arguments:
+            if self.counts.get(name.partition("#")[0], 0) > 1:
+                warn(self._run,
+                     "step %s was stored with other arguments, and returns "
+                     "what is stored. If the items of its loop have changed, "
+                     "one has been skipped or repeated." % name)
+                break
         names = [(name, *name.partition("#")) for name, step in steps.items()
                  if step.get("kind", "part") != "part"]
-        strays = [(name, given) for name, given, _, count in names
+        strays = [name for name, given, _, count in names
                   if self.counts.get(given, 0) < int(count or 1)]
         has_new = sum(self.counts.values()) > len(names) - len(strays)
-        shared = [(name, given) for name, given in strays
-                  if given in self.counts]
-        if shared and (has_new or has_returned):
-            warn(self._run,
-                 "this run has not come to the stored step %s. If a deployment "
-                 "has removed an earlier step with the name %s, each later one "
-                 "has got the value of the one before it." % shared[-1])
-        elif len(strays) >= _STRAYS_MIN and has_new:
+        if len(strays) >= _STRAYS_MIN and has_new:
             self._run.log(
                 "stint: this run has begun a new step, and has not come to %d "
                 "stored steps, such as %s. Does a name differ from run to run?"
-                % (len(strays), strays[-1][0]))
+                % (len(strays), strays[-1]))
+            return
+        if self._run.task.get("step", {}).get("state") is not None:
+            # The function may skip steps because of its state.
+            strays = [name for name in strays
+                      if name.partition("#")[0] in self.counts]
+        if strays and (has_new or has_returned):
+            warn(self._run,
+                 "this run has not come to the stored step %s. That is "
+                 "harmless if a deployment has removed just that step. After a "
+                 "rename, a new branch, or the removal of another step with "
+                 "that name, the run may repeat, undo or skip work."
+                 % strays[0])

@@ -12,6 +12,7 @@ import queue
 import re
 import threading
 import time
+import traceback
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextvars import ContextVar
 from functools import cached_property, lru_cache, partial
@@ -30,7 +31,7 @@ from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Manner, Step,
 from .pause import Pause, Paused
 from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
-from .step_inputs import Inputs
+from .step_inputs import Inputs, digest_of
 from .step_names import Place, StepNames
 from .step_retries import NONE, Rules, rules_of
 from .step_values import codec_of, decoded, stored_form
@@ -78,6 +79,15 @@ def _may_be_cancelled() -> bool:
     """Has somebody cancelled the current task? Python 3.10 does not tell."""
     cancelling = getattr(asyncio.current_task(), "cancelling", None)
     return cancelling is None or cancelling() > 0
+
+
+def _may_be_expected(failure: StepFailed) -> bool:
+    """Does a function that the failure has left name the class of its cause, as
+    in `except CardDeclined`?"""
+    names = {kind.__name__ for kind in type(failure.cause).__mro__[:-3]}
+    return any(not names.isdisjoint(frame.f_code.co_names)
+               and frame.f_globals.get("__name__", "").split(".")[0] != "stint"
+               for frame, _ in traceback.walk_tb(failure.__traceback__))
 
 
 class Workflow:
@@ -460,7 +470,7 @@ class Workflow:
             failure.__cause__ = cause
         self.enforce_pause(raised)
         if (isinstance(raised, StepFailed) and raised.error_class
-                and not self._has_handled
+                and not self._has_handled and _may_be_expected(raised)
                 and "the result " not in raised.error):
             self.run.log("stint: a workflow gets the error of a step only as "
                          "StepFailed. To handle %s, catch StepFailed and test "
@@ -525,6 +535,7 @@ class Workflow:
         journal, cause = self.journal, None
         codec, step = codec_of(fn), journal.steps.get(name)
         rules = rules_of(fn) if hasattr(fn, "options") else NONE
+        digest = digest_of(args, vars) if args or vars else 0
         if step is None or step["status"] == "RETRYING":
             if journal.begin(name, "begin", rules.detail, rules.timeout_ms,
                              awaits=manner.is_async):
@@ -539,9 +550,8 @@ class Workflow:
                       if len(journal.seen) <= 1 else None)
             n_begun = self._names.n_begun
             try:
-                text, value = stored_form(
-                    self.run, codec, name,
-                    await self._call(manner, name, fn, args, vars))
+                returned = await self._call(manner, name, fn, args, vars)
+                text, value = stored_form(self.run, codec, name, returned)
             except Exception as e:
                 cause = e
             except asyncio.CancelledError:
@@ -555,11 +565,12 @@ class Workflow:
                 step = await self._fail(manner, name, str(ms), cause, rules,
                                         is_last_try)
             else:
-                change = (inputs.change() if inputs
+                change = (inputs.change(returned) if inputs
                           and n_begun == self._names.n_begun else None)
                 if change:
                     self._note_change(name, change)
-                answer = await journal.complete(manner, name, ms, text, change)
+                answer = await journal.complete(manner, name, ms, text, digest,
+                                                change)
                 if "stored" in answer:
                     return value
                 step = journal.step_of(name, answer)
@@ -572,6 +583,8 @@ class Workflow:
             if cause is not None:
                 self._raised.append((failure, cause))
             raise failure
+        if step.get("digest", digest) != digest:
+            self._names.with_other_arguments.append(name)
         if "changed" in step:
             self._note_change(name, step["changed"])
         return decoded(codec, name, step.get("result"))
