@@ -214,13 +214,18 @@ scenario('a wait ends at a time, and a Buffer warns', async () => {
 });
 
 scenario('a failure that is not caught tells how to catch it', async () => {
-    const job = await queue((run) => run.step('pay', () => { throw new Declined(); }));
-    await failureOf(job);
-    assert.match(await outputOf(job), /To handle \S+, catch StepFailed/);
-    const saga = await queue((run) => run.step('pay', () => { throw new Declined(); })
-        .finally(() => run.step('undo', () => 1)));
-    await failureOf(saga);
-    assert.doesNotMatch(await outputOf(saga), /To handle/);
+    const pay = (run) => run.step('pay', () => { throw new Declined(); });
+    const handlers = {
+        misses: (run) => pay(run).catch((err) => err instanceof Declined || Promise.reject(err)),
+        knows: (run) => pay(run).catch((err) => err.name !== 'StepFailed' || Promise.reject(err)),
+        undoes: (run) => pay(run).catch((err) => run.step('undo', () => 1)
+            .then(() => Promise.reject(err))),
+        ignores: (run) => pay(run)};
+    for (const [name, handler] of Object.entries(handlers)) {
+        const job = await task(name, handler).delay();
+        await failureOf(job);
+        assert.equal(/To handle \S+, catch StepFailed/.test(await outputOf(job)), name === 'misses');
+    }
 });
 
 scenario('giving up names the clock', async () => {
@@ -586,6 +591,21 @@ scenario('a save before a new step counts although others are skipped', async ()
         return run.step('second', async () => (await job.status({output: true})).state);
     });
     assert.deepEqual([await job.result(), await outputOf(job)], [2, '']);
+});
+
+scenario('a replay that builds on the saved state warns', async () => {
+    for (const reads of [true, false]) {
+        const job = await queue(async (run) => {
+            const seen = reads && run.state || [];
+            for (const i of [1, 2]) {
+                seen.push(i);
+                await run.save(seen);
+                await run.sleep('s', 1);
+            }
+        });
+        await job.result();
+        assert.equal((await outputOf(job)).split('has read run.state').length - 1, reads ? 2 : 0);
+    }
 });
 
 scenario('again() without a new step warns', async () => {

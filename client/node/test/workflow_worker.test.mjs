@@ -65,6 +65,11 @@ task('relay', async (run, file) => {
     });
     await run.step('second', () => note(file, 'second'));
 });
+task('saves', (run) => Promise.race([run.waitFor('cancel'), (async () => {
+    for (let i = 0; i < 20; i++)
+        await run.save(await run.step('page', () => i));
+    return 'done';
+})()]));
 task('far', (run) => run.call('c', double.options({group: 'far'}), 3));
 task('many', async (run, nSteps, nChildren) => {
     const numbers = (length) => Array.from({length}, (_, i) => i);
@@ -85,6 +90,10 @@ test('workflows through a worker', async (context) => {
         await client.wait(id, {timeout: 500});
         return client.taskStatus(id, {output: true});
     };
+    // The pause at a wait lets another branch get the answer to its save.
+    const saves = await client.queueTask('saves');
+    await client.wait(saves, {timeout: 30});
+    assert.equal((await end(saves)).result, 'done');
     for (const name of ['every', 'alone']) {
         const id = await client.queueTask(name, [file(name)], {retry_failed: 1, retry_delay: 0});
         await client.signalTask(id, {n: 1}, {name: 'go'});

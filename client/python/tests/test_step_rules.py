@@ -5,6 +5,7 @@ test_workflow_worker.py those that need a real worker."""
 import asyncio
 import enum
 import errno
+import functools
 import gc
 import io
 import itertools
@@ -527,6 +528,34 @@ class Replays(Case):
         job = self.queue(machine)
         self.assertEqual(job.get(), 2)
         self.assertNotIn("Again", self.output(job))
+
+    def test_a_replay_that_builds_on_the_saved_state_warns(self):
+        def chat(reads, run):
+            seen = reads and run.state or []
+            for i in 1, 2:
+                seen.append(i)
+                run.save(seen)
+                run.sleep("s", 1)
+
+        for reads, n_warnings in (True, 2), (False, 0):
+            job = self.queue(functools.partial(chat, reads))
+            job.get()
+            self.assertEqual(self.output(job).count("has read run.state"),
+                             n_warnings)
+
+    def test_a_finally_at_a_pause_reports_no_progress_and_warns_of_a_save(self):
+        def tidy(run):
+            try:
+                run.progress(10)
+                run.wait_for("go")
+            finally:
+                run.progress(100)
+                run.save("finished")
+
+        job = self.queue(tidy)
+        self.t.run()
+        self.assertEqual(job.status()["progress"]["percent"], 10)
+        self.assertIn("A finally runs at each pause", self.output(job))
 
     def test_again_without_a_new_step_warns(self):
         def spins(run):

@@ -79,10 +79,10 @@ class Run {
         if (frame.step_clock === true)
             this.#clockOffsetMs = frame.deadline - frame.timeout * 1000 - performance.now();
         this.#mustLeave = frame.leave === true;
-        if (task.workflow?.steps > 0)
-            this.#replay = new Replay();
         this.#clientGet = clientGet;
         this.state = task.step?.state ?? null;
+        if (task.workflow?.steps > 0)
+            this.#replay = new Replay(this);
         this.signalData = task.step?.signal ?? null;
         this.parents = task.parents ?? {};
         if (typeof this.parents === 'string') // why there are no results
@@ -214,6 +214,7 @@ class Run {
             this.runId, (text, mayWait) => this.#isOver || this.#send(text, mayWait));
         const flow = new Workflow(this, journal, (outcome) => this.#end(outcome));
         flow.replay = this.#replay;
+        flow.isSaving = () => this.#saves.length > 0;
         journal.mustLeave = this.#mustLeave;
         if (this.#clockOffsetMs !== undefined)
             journal.restartClock = (ms = this.timeout * 1000) => {

@@ -87,6 +87,8 @@ class Pause {
      * @param {number} nLooks */
     #mayGoOn(nLooks) {
         const run = this.#run;
+        if (this.#flow.isSaving())
+            return true;
         if (!isOutside(run))
             return nLooks < FILE_LOOKS && isFileBusy();
         if (nLooks * LOOK_MS < PATIENCE_MS && hasTime(run))

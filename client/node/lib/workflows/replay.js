@@ -5,6 +5,7 @@
 // and state are held back. They are dropped if a stored step follows, and sent if something new does.
 'use strict';
 const {nextTick} = require('../base/real_timers.js');
+const {warn} = require('./racing_waits.js');
 
 /** @typedef {import('./journal.js').Step} Step */
 
@@ -25,6 +26,22 @@ class Replay {
     #held = new Map();
     /** @type {Step | undefined} the step that earlier runs have dealt with last */
     last;
+    #run;
+    #hasReadState = false;
+    #hasNotedState = false;
+
+    /** @param {import('../worker/run.js').Run} run */
+    constructor(run) {
+        this.#run = run;
+        let {state} = run;
+        if (state !== null)
+            Object.defineProperty(run, 'state', {
+                get: () => {
+                    this.#hasReadState = true;
+                    return state;
+                },
+                set: (given) => { state = given; }});
+    }
 
     /** Takes what would send a frame "progress" or "save", unless the replay is over.
      * @param {string} type @param {() => void} send */
@@ -41,10 +58,22 @@ class Replay {
             return;
         const stored = steps.get(name);
         this.last ??= lastOf(steps);
-        if (stored !== undefined)
+        if (stored !== undefined) {
+            if (this.#held.has('save'))
+                this.#oldSaveNote();
             this.#held.clear();
+        }
         if (stored === this.last || !['COMPLETED', 'FAILED'].includes(stored?.status))
             this.end();
+    }
+
+    #oldSaveNote() {
+        if (this.#hasReadState && !this.#hasNotedState) {
+            this.#hasNotedState = true;
+            warn(this.#run, 'this replay has read run.state, and then repeats code that has ' +
+                'saved. The state has those changes already, so they may count twice. Build the ' +
+                'state from the arguments and the steps alone.');
+        }
     }
 
     end() {

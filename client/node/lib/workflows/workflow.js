@@ -106,6 +106,13 @@ class StepPromise extends Promise {
     }
 }
 
+/** Tells whether the handler catches errors, and does not know of StepFailed.
+ * @param {import('../worker/run.js').Run} run */
+function catchesOthers(run) {
+    const source = String(registry.tasks.get(run.function)?.source);
+    return /\bcatch\b/.test(source) && !source.includes('StepFailed');
+}
+
 class Workflow {
     #nBusy = 0; // steps under way
     /** @type {Promise<void> | undefined} */
@@ -123,6 +130,7 @@ class Workflow {
     #ending;
     /** @type {import('./replay.js').Replay | undefined} if earlier runs have stored steps */
     replay;
+    isSaving = () => false; // a run.save waits for Redis
     /** @type {Map<StepFailed, unknown>} what the functions of FAILED steps have thrown */
     #thrown = new Map();
     /** @type {Outcome | undefined} how the handler has ended */
@@ -381,7 +389,7 @@ class Workflow {
             Object.defineProperty(failure, 'cause', {value: cause});
         const outcome = this.#stop ?? this.#withFailures(this.#outcome);
         if (outcome?.error instanceof StepFailed && outcome.error.errorClass && !this.#hasHandled &&
-            !outcome.error.error.includes('the result '))
+            !outcome.error.error.includes('the result ') && catchesOthers(this.run))
             this.run.log('stint: a workflow gets the error of a step only as StepFailed. To ' +
                 `handle ${outcome.error.errorClass}, catch StepFailed and test its cause.\n`);
         if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome &&

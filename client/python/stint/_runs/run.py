@@ -129,8 +129,6 @@ class Run:
             if scheduled else None)
         #: What the on_queue hooks have added to the task.
         self.context: dict[str, Any] = task.get("context") or {}
-        #: The state that an earlier run has saved, or None.
-        self.state: Any = task.get("step", {}).get("state")
         #: The data of the signal that began this step, or None.
         self.signal_data: Any = task.get("step", {}).get("signal")
         self._has_steps = frame.get("steps") is True
@@ -161,6 +159,11 @@ class Run:
         self._started: set[weakref.ref[Any]] = set()  # see leftovers.py
         #: With `collect`, the runs of all tasks in this call.
         self.runs = [Run(one, send, steps_of) for one in frame.get("runs", ())]
+
+    @functools.cached_property
+    def state(self) -> Any:
+        """The state that an earlier run has saved, or None."""
+        return self.task.get("step", {}).get("state")
 
     @functools.cached_property
     def parents(self) -> dict[str, Any]:
@@ -225,13 +228,14 @@ class Run:
                  text: str | None = None) -> None:
         """Reports how far the run is, for the dashboard and `task_status`. Any
         thread may call it. It does nothing once the run is over, or while a
-        workflow replays."""
+        workflow replays or pauses."""
         frame: dict[str, Any] = {"type": "progress"}
         if percent is not None:
             frame["percent"] = percent
         if text is not None:
             frame["text"] = str(text)
-        if not self._is_replayed(frame):
+        if not (self._flow is not None and self._flow.is_unwinding()
+                or self._is_replayed(frame)):
             self._send(self, frame)
 
     def save(self, state: Any) -> bool:
@@ -241,6 +245,8 @@ class Run:
         if not self._has_steps:
             raise RuntimeError(NO_STEPS)
         frame = {"type": "save", "state": state_copy(state)}
+        if self._flow is not None:
+            self._flow.note_save()
         if self._is_replayed(frame):
             return not (self.is_cancelled() or self._is_over)
         with self._saving:

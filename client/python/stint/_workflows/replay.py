@@ -14,6 +14,7 @@ from typing import Any
 
 from .._runs.run import Run
 from .journal import Step
+from .racing_waits import warn
 
 SETTLE_TURNS = 8  # of the loop, for an outcome to pass through gather and such
 _OPEN = 10**15  # later than any step has ended, in ms
@@ -110,6 +111,7 @@ class Replay:
         self.goes_on = bool(run.task.get("workflow", {}).get("steps"))
         self._held: dict[str, dict[str, Any]] = {}  # frames, by their type
         self._last: str | None = None
+        self._has_noted_state = False
 
     def holds(self, frame: dict[str, Any]) -> bool:
         """Takes a frame "progress" or "save", unless the replay is over."""
@@ -122,6 +124,8 @@ class Replay:
         self._last = self._last or _last_of(steps)
         last = steps.get(self._last, {})
         if name in steps:
+            if "save" in self._held:
+                self._note_old_save()
             self._held.clear()
         elif self._run.task.get("times_failed") and (
                 last.get("kind"), last.get("status")) == ("step", "COMPLETED"):
@@ -133,6 +137,17 @@ class Replay:
         if name == self._last or steps.get(name, {}).get("status") not in (
                 "COMPLETED", "FAILED"):
             self.end()
+
+    def _note_old_save(self) -> None:
+        # Run.state is a cached property, so it is there once it has been read.
+        if not self._has_noted_state and vars(self._run).get(
+                "state") is not None:
+            self._has_noted_state = True
+            warn(self._run,
+                 "this replay has read run.state, and then repeats code that "
+                 "has saved. The state has those changes already, so they may "
+                 "count twice. Build the state from the arguments and the "
+                 "steps alone.")
 
     def end(self) -> None:
         self.goes_on = False

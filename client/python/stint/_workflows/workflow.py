@@ -442,6 +442,17 @@ class Workflow:
             self._branches.note_pause()
         return self._stop("start_over").exception()
 
+    def is_unwinding(self) -> bool:
+        """Tells whether the caller goes on after the pause, as a `finally`
+        does."""
+        return self._pause is not None and _inside.get() is None
+
+    def note_save(self) -> None:
+        if self.is_unwinding():
+            self._names.warn_once(
+                "run.save is called after a step has ended the run. A finally "
+                "runs at each pause, so save within a step there.")
+
     def enforce_pause(self, raised: BaseException | None) -> None:
         """Raises what ends the run, if a step has decided that it ends."""
         if self._pause is not None:
