@@ -21,6 +21,7 @@ const done = [];
 let t, body;
 
 const note = (what) => done.push(what) && what;
+const double = task('double', (run, n) => 2 * n);
 const flow = task('flow', {retry_delay: 10}, (run, ...args) => body(run, ...args));
 const failureOf = (job) => job.result().then(() => assert.fail('it completed'), (err) => err);
 const runsOf = async (job) => (await job.status({runs: true})).runs.reverse();
@@ -608,6 +609,27 @@ scenario('a replay that builds on the saved state warns', async () => {
     }
 });
 
+scenario('a delay() that a replay repeats warns', async () => {
+    for (const [callee, nWarnings] of [[double, 2], [double.options({unique: 'once'}), 0]]) {
+        const job = await queue(async (run) => {
+            await callee.delay(1);
+            await run.sleep('s', 1);
+            await run.step('send', () => double.delay(2));
+            await run.sleep('t', 1);
+            await double.delay(3);
+        });
+        await job.result();
+        assert.equal((await outputOf(job)).split('delay() stands outside').length - 1, nWarnings);
+    }
+});
+
+scenario('a failure beside an open child warns', async () => {
+    const job = await queue((run) => Promise.all([
+        run.call('book', double, 1), run.step('pay', () => { throw new Declined(); })]));
+    await failureOf(job);
+    assert.match(await outputOf(job), /while the children of step book go on/);
+});
+
 scenario('again() without a new step warns', async () => {
     const job = await queue((run) => run.step('poll', () => 0).then(() => run.again({after: 10})));
     await t.advance(5);
@@ -734,8 +756,23 @@ scenario('a renamed step warns, and so does a new branch before a stored step', 
                  /has not come to the stored step ship\./);
 });
 
+scenario('a stored step is missed at the end or at startOver, and not at a pause', async () => {
+    const outputAfter = async (after) => {
+        const job = await queue(inTurn('a'));
+        await t.run();
+        body = after;
+        await t.client.signalTask(job.id, true, {name: 'go'});
+        await job.result();
+        return [await outputOf(job), job.id];
+    };
+    const [output, id] = await outputAfter(
+        (run, isLast) => isLast || inTurn('new')(run).then(() => run.startOver(true)));
+    assert.match(output, new RegExp(`^[^\\n]*has not come to the stored step a\\..*${id}\\)\\n$`));
+    assert.doesNotMatch((await outputAfter(
+        (run) => run.sleep('new', 1).then(() => inTurn('a')(run))))[0], /has not come to/);
+});
+
 scenario('a map over more items warns', async () => {
-    const double = task('double', (run, n) => 2 * n);
     const doubles = (...items) => (run) => run.map('all', double, items)
         .then(() => run.waitFor('go'));
     assert.match(await deployed(doubles(1, 2), doubles(1, 2, 3)),

@@ -75,6 +75,31 @@ class Names(Case):
         self.assertIn("has not come to the stored step a.",
                       self.deployed(steps("a", "b"), steps("new", "b")))
 
+    def test_a_renamed_step_warns_before_the_workflow_starts_over(self):
+        def month(name):
+            def bill(run, is_last=False):
+                if not is_last:
+                    run.step(name, int)
+                    run.wait_for("go")
+                    run.start_over(True)
+            return bill
+
+        job = self.queue(month("a"))
+        self.t.run()
+        body.side_effect = month("new")
+        self.client.signal_task(job.id, True, name="go")
+        job.get()
+        self.assertRegex(self.output(job),
+                         r"has not come to the stored step a\..*%s" % job.id)
+
+    def test_a_pause_before_a_stored_step_does_not_warn_of_that_step(self):
+        job = self.queue(steps("a"))
+        self.t.run()
+        body.side_effect = lambda run: [run.sleep("new", 1), steps("a")(run)]
+        self.client.signal_task(job.id, True, name="go")
+        job.get()
+        self.assertNotIn("has not come to", self.output(job))
+
     def test_a_new_branch_before_a_stored_step_warns(self):
         self.assertIn("has not come to the stored step ship.", self.deployed(
             steps("a", "ship"), lambda run: run.step("a", int)))

@@ -543,6 +543,32 @@ class Replays(Case):
             self.assertEqual(self.output(job).count("has read run.state"),
                              n_warnings)
 
+    def test_a_delay_that_a_replay_repeats_warns(self):
+        def mails(run):
+            double.delay(1)
+            run.sleep("s", 1)
+            run.step("send", double.delay, 3)
+            run.sleep("t", 1)
+
+        job = self.queue(mails)
+        job.get()
+        self.assertEqual(self.output(job).count("delay() stands outside"), 2)
+        job = self.queue(lambda run: [
+            double.options(unique="once").delay(2), run.sleep("s", 1),
+            run.step("send", double.delay, 3), run.sleep("t", 1),
+            double.delay(4)] and None)
+        job.get()
+        self.assertEqual(self.output(job), "")
+
+    def test_a_failure_beside_an_open_child_warns(self):
+        async def saga(run):
+            await asyncio.gather(
+                run.call("book", double, 1),
+                run.step("pay", decline))
+
+        self.assertIn("while the children of step book go on",
+                      self.failure(self.queue(saga)).task["output"])
+
     def test_a_finally_at_a_pause_reports_no_progress_and_warns_of_a_save(self):
         def tidy(run):
             try:

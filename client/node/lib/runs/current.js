@@ -9,6 +9,9 @@ const {AsyncLocalStorage} = require('node:async_hooks');
 const current = globalThis[Symbol.for('stint.current.1')] ??=
     {storage: new AsyncLocalStorage(), sole: null};
 
+// The method that tells a run that it queues a task without a key of its own.
+const DELAY_NOTE = Symbol.for('stint.delayNote.1');
+
 // Returns the run that the calling code belongs to, or undefined.
 function currentRun() {
     return current.storage.getStore() ?? current.sole ?? undefined;
@@ -20,4 +23,4 @@ function logFields() {
     return run ? {stint_task_id: run.id, stint_attempt: run.attempt} : {};
 }
 
-module.exports = {current, currentRun, logFields};
+module.exports = {DELAY_NOTE, current, currentRun, logFields};

@@ -9,6 +9,7 @@ const {CALLEE, GROUPS, QUEUE_AWAITED, UNIQUE_ARGS, snakeName} = require('../base
 const {warnOnce} = require('../base/warn.js');
 const {Job, YOUNG_MS} = require('../client/job.js');
 const {argsRead, argsShorten, argsWrite, Mismatch} = require('../functions/typed_values.js');
+const {DELAY_NOTE, currentRun} = require('../runs/current.js');
 const {directRun} = require('./direct_call.js');
 const {optionsJoin} = require('./settings.js');
 
@@ -81,6 +82,8 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
             const client = clientGet();
             if (given.length >= handler.length && given.length > 1 && !collect)
                 warnOfOptions(name, given.at(-1));
+            if (!(options.id || options.unique || options.unique_for))
+                currentRun()?.[DELAY_NOTE]?.(name);
             const [args, keyed] = schemas || checking ? await inOrder(prepared(given))
                                                       : [argsTrim(given), options];
             const all = isScheduled ? await singleRun(client, definition, keyed, chosen) : keyed;

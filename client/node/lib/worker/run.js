@@ -4,6 +4,7 @@
 const {Cancelled} = require('../base/errors.js');
 const {textClean} = require('../base/json.js');
 const {stateFrame} = require('../control/state_and_signals.js');
+const {DELAY_NOTE} = require('../runs/current.js');
 const {markFinal, markUnrun} = require('../runs/outcome.js');
 const {endNote, restartNote, workflowNote} = require('../workflows/branches.js');
 const {Journal} = require('../workflows/journal.js');
@@ -173,6 +174,11 @@ class Run {
     }
 
     // ---- Workflows: see index.d.cts -----------------------------------------
+
+    /** @param {string} name of a function */
+    [DELAY_NOTE](name) {
+        this.#replay?.delayNote(name);
+    }
 
     step(name, fn, options) {
         return this.#stepsGet().step(name, fn, options);

@@ -28,7 +28,7 @@ function racesWatch() {
 /** A test shows nobody the output of a run.
  * @param {import('../worker/run.js').Run} run @param {string} text */
 function warn(run, text) {
-    run.log(`stint: ${text}\n`);
+    run.log(`stint: ${text} (task ${run.id})\n`);
     if (memory.active)
         warnOnce(`${run.function}: ${text}`);
 }

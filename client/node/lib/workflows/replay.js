@@ -26,6 +26,8 @@ class Replay {
     #held = new Map();
     /** @type {Step | undefined} the step that earlier runs have dealt with last */
     last;
+    /** @type {Set<string>} the functions whose delay() was called since the last step */
+    #delayed = new Set();
     #run;
     #hasReadState = false;
     #hasNotedState = false;
@@ -51,6 +53,12 @@ class Replay {
         return this.goesOn;
     }
 
+    /** @param {string} name of a function */
+    delayNote(name) {
+        if (this.goesOn)
+            this.#delayed.add(name);
+    }
+
     /** Is told that a step begins its work, or that the handler gets its outcome.
      * @param {string} name @param {Map<string, Step>} steps */
     stepNote(name, steps) {
@@ -62,6 +70,10 @@ class Replay {
             if (this.#held.has('save'))
                 this.#oldSaveNote();
             this.#held.clear();
+            for (const fn of this.#delayed)
+                warn(this.#run, `${fn}.delay() stands outside a step, so each replay queues it ` +
+                    'again. Put it into a step, or use run.call.');
+            this.#delayed.clear();
         }
         if (stored === this.last || !['COMPLETED', 'FAILED'].includes(stored?.status))
             this.end();

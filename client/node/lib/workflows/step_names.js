@@ -90,8 +90,8 @@ class StepNames {
     }
 
     /** Warns of the stored steps to which the run has not come.
-     * @param {Map<string, Step>} steps @param {boolean} hasReturned */
-    endNote(steps, hasReturned) {
+     * @param {Map<string, Step>} steps @param {boolean} isOver no later run comes to them */
+    endNote(steps, isOver) {
         const stored = [...steps.values()].filter(({kind}) => (kind ?? 'part') !== 'part');
         const strays = stored.map(({name}) => name).filter((name) => !this.hasComeTo(name));
         const nBegun = [...this.counts.values()].reduce((sum, n) => sum + n, 0);
@@ -102,7 +102,7 @@ class StepNames {
             this.#run.log(`stint: this run has begun a new step, and has not come to ${
                 strays.length} stored steps, such as ${
                 strays.at(-1)}. Does a name differ from run to run?\n`);
-        else if (stray !== undefined && (hasNew || hasReturned))
+        else if (stray !== undefined && isOver)
             warn(this.#run, `this run has not come to the stored step ${stray}. That is ` +
                 'harmless if a deployment has removed just that step. After a rename, a new ' +
                 'branch, or the removal of another step with that name, the run may repeat, ' +

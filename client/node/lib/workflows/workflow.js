@@ -15,7 +15,7 @@ const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.j
 const {inside, outcomeNote, timersOf} = require('./branches.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
-const {Overlaps} = require('./racing_waits.js');
+const {Overlaps, warn} = require('./racing_waits.js');
 const {Turns} = require('./replay.js');
 const {StepNames} = require('./step_names.js');
 const {decoded, encoded, lossWarner, plainText, storedText} = require('./step_values.js');
@@ -145,6 +145,8 @@ class Workflow {
     #seen = 0; // see Journal.seen
     /** @type {StoredWaits | undefined} */
     #storedWaits;
+    /** @type {string | undefined} a call whose children go on */
+    #openCall;
     #hasHandled = false; // a step has begun after a failure
 
     /** @param {import('../worker/run.js').Run} run @param {import('./journal.js').Journal} journal
@@ -250,6 +252,8 @@ class Workflow {
             this.#hasHandled ||= this.#seen > 0;
             this.#nBusy++;
             this.#do(kind, name, work).then((value) => leave(resolve, value), (err) => {
+                if (err === WAITS && kind === 'call')
+                    this.#openCall = name;
                 if (err === WAITS)
                     this.#pause.wait ??= name;
                 else if (err === LEAVES)
@@ -382,8 +386,9 @@ class Workflow {
         if (this.#isOver)
             return;
         this.#isOver = true;
-        if (this.journal.steps.size > 0 && this.#stop === undefined)
-            this.names.endNote(this.journal.steps, 'value' in (this.#outcome ?? {}));
+        if (this.journal.steps.size > 0 && !this.#trouble && this.#ending?.again !== LEFT)
+            this.names.endNote(this.journal.steps,
+                               this.#ending !== undefined || 'value' in (this.#outcome ?? {}));
         this.#overlaps.report();
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});
@@ -392,6 +397,9 @@ class Workflow {
             !outcome.error.error.includes('the result ') && catchesOthers(this.run))
             this.run.log('stint: a workflow gets the error of a step only as StepFailed. To ' +
                 `handle ${outcome.error.errorClass}, catch StepFailed and test its cause.\n`);
+        if (outcome?.error instanceof StepFailed && this.#openCall !== undefined)
+            warn(this.run, `the workflow fails while the children of step ${this.#openCall} go ` +
+                'on, and nothing undoes their work.');
         if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome &&
             !this.#overlaps.isOutrun(this.#pause.wait))
             this.run.log(`stint: ${this.run.function} has returned while step ${

@@ -224,6 +224,11 @@ class Run:
         return bool(self.task.get("workflow", {}).get("steps")
                     and self._steps._flow.replay.holds(frame))
 
+    def _note_delay(self, function: str) -> None:
+        """Is told that the run queues a task that has no key of its own."""
+        if self.task.get("workflow", {}).get("steps"):
+            self._steps._flow.replay.note_delay(function)
+
     def progress(self, percent: float | None = None,
                  text: str | None = None) -> None:
         """Reports how far the run is, for the dashboard and `task_status`. Any

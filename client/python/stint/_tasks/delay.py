@@ -23,6 +23,7 @@ from .._functions.registry import Handler
 from .._functions.signature import Arguments
 from .._queueing.option_types import Options
 from .._queueing.options import defaults_read
+from .._runs.run import _running
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec, Unpack
@@ -73,6 +74,8 @@ class Call(Generic[P, R]):
 
     def _job(self, client: Client, id: str,
              watch: Watch | None = None) -> Job[R]:
+        if self._is_new and (run := _running()) is not None:
+            run._note_delay(self._handler.name)
         job: Job[R] = Job(id, group=self._group, client=client)
         job._origin = Origin(self._handler.name, time.monotonic(), self._habit,
                              self._is_new, watch)

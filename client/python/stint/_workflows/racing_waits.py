@@ -12,8 +12,8 @@ from .._runs.run import Run
 
 
 def warn(run: Run, text: str) -> None:
-    """A test shows nobody the output of a run."""
-    run.log("stint: " + text)
+    """The worker's log mixes the output of all tasks, and a test shows none."""
+    run.log("stint: %s (task %s)" % (text, run.id))
     if testing_switch.active is not None:
         testing_switch.active._warn(run.function, text)
 

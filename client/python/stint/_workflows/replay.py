@@ -112,12 +112,17 @@ class Replay:
         self._held: dict[str, dict[str, Any]] = {}  # frames, by their type
         self._last: str | None = None
         self._has_noted_state = False
+        self._delayed: set[str] = set()  # functions, since the last step
 
     def holds(self, frame: dict[str, Any]) -> bool:
         """Takes a frame "progress" or "save", unless the replay is over."""
         if self.goes_on:
             self._held[frame["type"]] = frame
         return self.goes_on
+
+    def note_delay(self, function: str) -> None:
+        if self.goes_on:
+            self._delayed.add(function)
 
     def note_step(self, name: str, steps: Mapping[str, Step]) -> None:
         """Is told that a step has its turn."""
@@ -127,6 +132,10 @@ class Replay:
             if "save" in self._held:
                 self._note_old_save()
             self._held.clear()
+            while self._delayed:
+                warn(self._run, "%s.delay() stands outside a step, so each "
+                     "replay queues it again. Put it into a step, or use "
+                     "run.call." % self._delayed.pop())
         elif self._run.task.get("times_failed") and (
                 last.get("kind"), last.get("status")) == ("step", "COMPLETED"):
             self._run.log(
@@ -151,6 +160,7 @@ class Replay:
 
     def end(self) -> None:
         self.goes_on = False
+        self._delayed.clear()
         while self._held:
             frame = self._held.popitem()[1]
             self._run._n_unawaited += frame["type"] == "save"

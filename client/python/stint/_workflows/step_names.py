@@ -79,9 +79,10 @@ class StepNames:
                  "earlier step with that name, this one has been skipped."
                  % (step["name"], wait["name"]))
 
-    def note_end(self, steps: Mapping[str, Step], has_returned: bool) -> None:
+    def note_end(self, steps: Mapping[str, Step], is_over: bool) -> None:
         """Warns of the stored steps to which the run has not come, and of a
-        step in a loop that was stored with other arguments."""
+        step in a loop that was stored with other arguments. With is_over, no
+        later run will come to them."""
         for name in self.with_other_arguments:
             if self.counts.get(name.partition("#")[0], 0) > 1:
                 warn(self._run,
@@ -104,7 +105,7 @@ class StepNames:
             # The function may skip steps because of its state.
             strays = [name for name in strays
                       if name.partition("#")[0] in self.counts]
-        if strays and (has_new or has_returned):
+        if strays and is_over:
             warn(self._run,
                  "this run has not come to the stored step %s. That is "
                  "harmless if a deployment has removed just that step. After a "

@@ -110,6 +110,7 @@ class Workflow:
         # Until a wait is told WAITING, the others ask one by one.
         self._has_waited = False
         self._last_wait: Step | None = None  # that has ended in this run
+        self._open_call: str | None = None  # one whose children go on
         self._has_noted_timer = False
         self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
         self._turns: dict[asyncio.AbstractEventLoop, Turns] = {}
@@ -198,7 +199,8 @@ class Workflow:
                 self._overlaps.forget(name)
                 raise
             except Waits:
-                pass
+                if kind == "call":
+                    self._open_call = name
             except Leaves:
                 self._stop(name, ending={"left": True})
             except Trouble as why:
@@ -474,9 +476,11 @@ class Workflow:
         self._overlaps.report()
         for made in self._unbegun.values():
             made.close()
+        pause = self._pause
         if self.journal.steps and not (
-                self._pause and (self._pause.error or self._pause.ending)):
-            self._names.note_end(self.journal.steps, self._has_returned)
+                pause and (pause.error or "left" in pause.ending)):
+            self._names.note_end(self.journal.steps, (
+                "start_over" in pause.ending if pause else raised is None))
         for failure, cause in self._raised:  # for the traceback
             failure.__cause__ = cause
         self.enforce_pause(raised)
@@ -486,6 +490,9 @@ class Workflow:
             self.run.log("stint: a workflow gets the error of a step only as "
                          "StepFailed. To handle %s, catch StepFailed and test "
                          "its cause." % raised.error_class)
+        if isinstance(raised, StepFailed) and self._open_call:
+            warn(self.run, "the workflow fails while the children of step %s "
+                 "go on, and nothing undoes their work." % self._open_call)
         is_again = isinstance(raised, Again) and not isinstance(raised, Paused)
         if raised is None or is_again:
             self.replay.end()
