@@ -20,11 +20,12 @@ _SCALARS = frozenset((str, int, float, bool, type(None)))
 
 
 def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
-    """Returns a checksum of the texts and numbers among the arguments, or 0."""
+    """Returns a checksum of the texts and numbers among the arguments, or 0. It
+    is short, because it is stored, and an argument may be a secret."""
     scalars = [value for value in (*args, *vars.values())
                if type(value) in _SCALARS]
     # In version 2, the bytes do not depend on how the values were made.
-    return zlib.crc32(marshal.dumps(scalars, 2)) if scalars else 0
+    return zlib.crc32(marshal.dumps(scalars, 2)) >> 16 if scalars else 0
 
 
 def _members(value: Any) -> tuple[int, Iterator[Any]]:
@@ -47,10 +48,17 @@ def _snapshot(value: Any) -> tuple[list[int], list[Any]]:
     """Returns the first parts of a value, level by level, and their sizes."""
     sizes, parts = [], [value]
     for part in parts:  # which grows
-        if type(part) not in _SCALARS:
+        kind = type(part)
+        if kind in _SCALARS:
+            continue
+        room = _SEEN_MAX - len(parts)
+        if (kind is dict or kind is list) and len(part) <= room:  # for speed
+            sizes.append(len(part))
+            parts += part.values() if kind is dict else part
+        else:
             size, members = _members(part)
             sizes.append(size)
-            parts.extend(islice(members, _SEEN_MAX - len(parts)))
+            parts.extend(islice(members, room))
     return sizes, parts
 
 
