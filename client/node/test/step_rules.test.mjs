@@ -756,7 +756,7 @@ scenario('a renamed step warns, and so does a new branch before a stored step', 
                  /has not come to the stored step ship\./);
 });
 
-scenario('a stored step is missed at the end or at startOver, and not at a pause', async () => {
+scenario('a stored step is missed at startOver, and a new wait before it warns once', async () => {
     const outputAfter = async (after) => {
         const job = await queue(inTurn('a'));
         await t.run();
@@ -768,8 +768,9 @@ scenario('a stored step is missed at the end or at startOver, and not at a pause
     const [output, id] = await outputAfter(
         (run, isLast) => isLast || inTurn('new')(run).then(() => run.startOver(true)));
     assert.match(output, new RegExp(`^[^\\n]*has not come to the stored step a\\..*${id}\\)\\n$`));
-    assert.doesNotMatch((await outputAfter(
-        (run) => run.sleep('new', 1).then(() => inTurn('a')(run))))[0], /has not come to/);
+    const [paused] = await outputAfter((run) => run.sleep('new', 1).then(() => inTurn('a')(run)));
+    assert.doesNotMatch(paused, /has not come to/);
+    assert.equal(paused.split('new step, before the stored step a.').length - 1, 1);
 });
 
 scenario('a map over more items warns', async () => {

@@ -92,13 +92,15 @@ class Names(Case):
         self.assertRegex(self.output(job),
                          r"has not come to the stored step a\..*%s" % job.id)
 
-    def test_a_pause_before_a_stored_step_does_not_warn_of_that_step(self):
+    def test_a_new_wait_before_a_stored_step_warns_once(self):
         job = self.queue(steps("a"))
         self.t.run()
         body.side_effect = lambda run: [run.sleep("new", 1), steps("a")(run)]
         self.client.signal_task(job.id, True, name="go")
         job.get()
         self.assertNotIn("has not come to", self.output(job))
+        self.assertEqual(
+            self.output(job).count("new step, before the stored step a."), 1)
 
     def test_a_new_branch_before_a_stored_step_warns(self):
         self.assertIn("has not come to the stored step ship.", self.deployed(

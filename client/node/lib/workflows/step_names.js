@@ -97,16 +97,20 @@ class StepNames {
         const nBegun = [...this.counts.values()].reduce((sum, n) => sum + n, 0);
         const hasNew = nBegun > stored.length - strays.length;
         const hasState = (this.#run.task.step?.state ?? null) !== null; // it may skip steps by that
-        const stray = strays.find((name) => !hasState || this.counts.has(name.split('#')[0]));
+        const missed = strays.filter((name) => !hasState || this.counts.has(name.split('#')[0]));
         if (strays.length >= STRAYS_MIN && hasNew)
             this.#run.log(`stint: this run has begun a new step, and has not come to ${
                 strays.length} stored steps, such as ${
                 strays.at(-1)}. Does a name differ from run to run?\n`);
-        else if (stray !== undefined && isOver)
-            warn(this.#run, `this run has not come to the stored step ${stray}. That is ` +
+        else if (missed.length > 0 && isOver)
+            warn(this.#run, `this run has not come to the stored step ${missed[0]}. That is ` +
                 'harmless if a deployment has removed just that step. After a rename, a new ' +
                 'branch, or the removal of another step with that name, the run may repeat, ' +
                 'undo or skip work.');
+        else if (missed.length > 0 && hasNew &&
+                 missed.includes(stored.reduce((a, b) => a.index > b.index ? a : b).name))
+            warn(this.#run, `this run ends at a new step, before the stored step ${missed[0]}. ` +
+                'A new step or branch also acts on the workflows that have passed its place.');
     }
 }
 

@@ -112,3 +112,9 @@ class StepNames:
                  "rename, a new branch, or the removal of another step with "
                  "that name, the run may repeat, undo or skip work."
                  % strays[0])
+        elif strays and has_new and max(
+                names, key=lambda one: steps[one[0]]["index"])[0] in strays:
+            warn(self._run,
+                 "this run ends at a new step, before the stored step %s. A "
+                 "new step or branch also acts on the workflows that have "
+                 "passed its place." % strays[0])
