@@ -773,6 +773,11 @@ scenario('a stored step is missed at startOver, and a new wait before it warns o
     assert.equal(paused.split('new step, before the stored step a.').length - 1, 1);
 });
 
+scenario('a renamed step warns although the workflow saves a state', async () => {
+    const saving = (name) => (run) => run.save(1).then(() => inTurn(name)(run));
+    assert.match(await deployed(saving('a'), saving('new')), /has not come to the stored step a\./);
+});
+
 scenario('a map over more items warns', async () => {
     const doubles = (...items) => (run) => run.map('all', double, items)
         .then(() => run.waitFor('go'));

@@ -75,6 +75,13 @@ class Names(Case):
         self.assertIn("has not come to the stored step a.",
                       self.deployed(steps("a", "b"), steps("new", "b")))
 
+    def test_a_renamed_step_warns_although_the_workflow_saves_a_state(self):
+        def saving(name):
+            return lambda run: [run.save(1), steps(name)(run)]
+
+        self.assertIn("has not come to the stored step a.",
+                      self.deployed(saving("a"), saving("new")))
+
     def test_a_renamed_step_warns_before_the_workflow_starts_over(self):
         def month(name):
             def bill(run, is_last=False):

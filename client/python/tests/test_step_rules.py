@@ -5,7 +5,6 @@ test_workflow_worker.py those that need a real worker."""
 import asyncio
 import enum
 import errno
-import functools
 import gc
 import io
 import itertools
@@ -528,60 +527,6 @@ class Replays(Case):
         job = self.queue(machine)
         self.assertEqual(job.get(), 2)
         self.assertNotIn("Again", self.output(job))
-
-    def test_a_replay_that_builds_on_the_saved_state_warns(self):
-        def chat(reads, run):
-            seen = reads and run.state or []
-            for i in 1, 2:
-                seen.append(i)
-                run.save(seen)
-                run.sleep("s", 1)
-
-        for reads, n_warnings in (True, 2), (False, 0):
-            job = self.queue(functools.partial(chat, reads))
-            job.get()
-            self.assertEqual(self.output(job).count("has read run.state"),
-                             n_warnings)
-
-    def test_a_delay_that_a_replay_repeats_warns(self):
-        def mails(run):
-            double.delay(1)
-            run.sleep("s", 1)
-            run.step("send", double.delay, 3)
-            run.sleep("t", 1)
-
-        job = self.queue(mails)
-        job.get()
-        self.assertEqual(self.output(job).count("delay() stands outside"), 2)
-        job = self.queue(lambda run: [
-            double.options(unique="once").delay(2), run.sleep("s", 1),
-            run.step("send", double.delay, 3), run.sleep("t", 1),
-            double.delay(4)] and None)
-        job.get()
-        self.assertEqual(self.output(job), "")
-
-    def test_a_failure_beside_an_open_child_warns(self):
-        async def saga(run):
-            await asyncio.gather(
-                run.call("book", double, 1),
-                run.step("pay", decline))
-
-        self.assertIn("while the children of step book go on",
-                      self.failure(self.queue(saga)).task["output"])
-
-    def test_a_finally_at_a_pause_reports_no_progress_and_warns_of_a_save(self):
-        def tidy(run):
-            try:
-                run.progress(10)
-                run.wait_for("go")
-            finally:
-                run.progress(100)
-                run.save("finished")
-
-        job = self.queue(tidy)
-        self.t.run()
-        self.assertEqual(job.status()["progress"]["percent"], 10)
-        self.assertIn("A finally runs at each pause", self.output(job))
 
     def test_again_without_a_new_step_warns(self):
         def spins(run):

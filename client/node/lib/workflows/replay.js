@@ -28,8 +28,8 @@ class Replay {
     last;
     /** @type {Set<string>} the functions whose delay() was called since the last step */
     #delayed = new Set();
+    hasReadState = false;
     #run;
-    #hasReadState = false;
     #hasNotedState = false;
 
     /** @param {import('../worker/run.js').Run} run */
@@ -39,7 +39,7 @@ class Replay {
         if (state !== null)
             Object.defineProperty(run, 'state', {
                 get: () => {
-                    this.#hasReadState = true;
+                    this.hasReadState = true;
                     return state;
                 },
                 set: (given) => { state = given; }});
@@ -80,7 +80,7 @@ class Replay {
     }
 
     #oldSaveNote() {
-        if (this.#hasReadState && !this.#hasNotedState) {
+        if (this.hasReadState && !this.#hasNotedState) {
             this.#hasNotedState = true;
             warn(this.#run, 'this replay has read run.state, and then repeats code that has ' +
                 'saved. The state has those changes already, so they may count twice. Build the ' +

@@ -90,14 +90,15 @@ class StepNames {
     }
 
     /** Warns of the stored steps to which the run has not come.
-     * @param {Map<string, Step>} steps @param {boolean} isOver no later run comes to them */
-    endNote(steps, isOver) {
+     * @param {Map<string, Step>} steps @param {import('./replay.js').Replay | undefined} replay
+     * @param {boolean} isOver no later run comes to them */
+    endNote(steps, replay, isOver) {
         const stored = [...steps.values()].filter(({kind}) => (kind ?? 'part') !== 'part');
         const strays = stored.map(({name}) => name).filter((name) => !this.hasComeTo(name));
         const nBegun = [...this.counts.values()].reduce((sum, n) => sum + n, 0);
         const hasNew = nBegun > stored.length - strays.length;
-        const hasState = (this.#run.task.step?.state ?? null) !== null; // it may skip steps by that
-        const missed = strays.filter((name) => !hasState || this.counts.has(name.split('#')[0]));
+        const missed = replay?.hasReadState // The handler may skip steps because of that.
+            ? strays.filter((name) => this.counts.has(name.split('#')[0])) : strays;
         if (strays.length >= STRAYS_MIN && hasNew)
             this.#run.log(`stint: this run has begun a new step, and has not come to ${
                 strays.length} stored steps, such as ${
@@ -107,8 +108,7 @@ class StepNames {
                 'harmless if a deployment has removed just that step. After a rename, a new ' +
                 'branch, or the removal of another step with that name, the run may repeat, ' +
                 'undo or skip work.');
-        else if (missed.length > 0 && hasNew &&
-                 missed.includes(stored.reduce((a, b) => a.index > b.index ? a : b).name))
+        else if (hasNew && missed.includes(replay?.last?.name))
             warn(this.#run, `this run ends at a new step, before the stored step ${missed[0]}. ` +
                 'A new step or branch also acts on the workflows that have passed its place.');
     }

@@ -387,7 +387,7 @@ class Workflow {
             return;
         this.#isOver = true;
         if (this.journal.steps.size > 0 && !this.#trouble && this.#ending?.again !== LEFT)
-            this.names.endNote(this.journal.steps,
+            this.names.endNote(this.journal.steps, this.replay,
                                this.#ending !== undefined || 'value' in (this.#outcome ?? {}));
         this.#overlaps.report();
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack

@@ -32,14 +32,14 @@ class Turns:
         self._waiting: list[tuple[float, int, asyncio.Future[None]]] = []
         self._numbers = itertools.count()
         self._is_giving = self._is_held = False
-        self._last: object = None  # the asyncio task that had the last turn
+        self.last: object = None  # the asyncio task that had the last turn
 
     def is_mine(self) -> bool:
         """Tells whether the caller may go on without waiting for a turn."""
         task = asyncio.current_task(self._loop)
         if self._is_fresh:
-            self._is_fresh, self._last = False, task
-        return not (self._waiting or self._is_held) and task is self._last
+            self._is_fresh, self.last = False, task
+        return not (self._waiting or self._is_held) and task is self.last
 
     async def take(self, ended: Step | None) -> None:
         """Waits for the turn of a step that an earlier run has `ended`. With
@@ -73,7 +73,7 @@ class Turns:
         heapq.heappush(self._waiting, (time, index, turn))
         self._give_soon()
         await turn
-        self._last = asyncio.current_task()
+        self.last = asyncio.current_task()
 
     def _give_soon(self) -> None:
         if self._waiting and not self._is_giving:
@@ -110,7 +110,8 @@ class Replay:
         self._run = run
         self.goes_on = bool(run.task.get("workflow", {}).get("steps"))
         self._held: dict[str, dict[str, Any]] = {}  # frames, by their type
-        self._last: str | None = None
+        #: The step that earlier runs have dealt with last.
+        self.last: str | None = None
         self._has_noted_state = False
         self._delayed: set[str] = set()  # functions, since the last step
 
@@ -126,8 +127,8 @@ class Replay:
 
     def note_step(self, name: str, steps: Mapping[str, Step]) -> None:
         """Is told that a step has its turn."""
-        self._last = self._last or _last_of(steps)
-        last = steps.get(self._last, {})
+        self.last = self.last or _last_of(steps)
+        last = steps.get(self.last, {})
         if name in steps:
             if "save" in self._held:
                 self._note_old_save()
@@ -142,15 +143,17 @@ class Replay:
                 "stint: step %s begins, although this run has not come to step "
                 "%s, which ran last. If that step has undone work after an "
                 "error outside the steps, the workflow now relies on that work."
-                " Undo work only after StepFailed." % (name, self._last))
-        if name == self._last or steps.get(name, {}).get("status") not in (
+                " Undo work only after StepFailed." % (name, self.last))
+        if name == self.last or steps.get(name, {}).get("status") not in (
                 "COMPLETED", "FAILED"):
             self.end()
 
-    def _note_old_save(self) -> None:
+    def has_read_state(self) -> bool:
         # Run.state is a cached property, so it is there once it has been read.
-        if not self._has_noted_state and vars(self._run).get(
-                "state") is not None:
+        return vars(self._run).get("state") is not None
+
+    def _note_old_save(self) -> None:
+        if not self._has_noted_state and self.has_read_state():
             self._has_noted_state = True
             warn(self._run,
                  "this replay has read run.state, and then repeats code that "

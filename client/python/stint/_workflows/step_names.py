@@ -12,6 +12,7 @@ from types import CodeType
 from .._runs.run import Run
 from .journal import Step
 from .racing_waits import warn
+from .replay import Replay
 
 _STRAYS_MIN = 3
 
@@ -79,7 +80,8 @@ class StepNames:
                  "earlier step with that name, this one has been skipped."
                  % (step["name"], wait["name"]))
 
-    def note_end(self, steps: Mapping[str, Step], is_over: bool) -> None:
+    def note_end(self, steps: Mapping[str, Step], replay: Replay,
+                 is_over: bool) -> None:
         """Warns of the stored steps to which the run has not come, and of a
         step in a loop that was stored with other arguments. With is_over, no
         later run will come to them."""
@@ -101,8 +103,7 @@ class StepNames:
                 "stored steps, such as %s. Does a name differ from run to run?"
                 % (len(strays), strays[-1]))
             return
-        if self._run.task.get("step", {}).get("state") is not None:
-            # The function may skip steps because of its state.
+        if replay.has_read_state():  # It may skip steps because of that.
             strays = [name for name in strays
                       if name.partition("#")[0] in self.counts]
         if strays and is_over:
@@ -112,8 +113,7 @@ class StepNames:
                  "rename, a new branch, or the removal of another step with "
                  "that name, the run may repeat, undo or skip work."
                  % strays[0])
-        elif strays and has_new and max(
-                names, key=lambda one: steps[one[0]]["index"])[0] in strays:
+        elif has_new and replay.last in strays:
             warn(self._run,
                  "this run ends at a new step, before the stored step %s. A "
                  "new step or branch also acts on the workflows that have "

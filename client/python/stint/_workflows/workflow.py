@@ -84,7 +84,8 @@ def _may_be_cancelled() -> bool:
 def _may_be_expected(failure: StepFailed) -> bool:
     """Does a function that the failure has left name the class of its cause, as
     in `except CardDeclined`?"""
-    names = {kind.__name__ for kind in type(failure.cause).__mro__[:-3]}
+    names = {kind.__name__ for kind in type(failure.cause).__mro__
+             if kind not in Exception.__mro__}
     return any(not names.isdisjoint(frame.f_code.co_names)
                and frame.f_globals.get("__name__", "").split(".")[0] != "stint"
                for frame, _ in traceback.walk_tb(failure.__traceback__))
@@ -479,7 +480,7 @@ class Workflow:
         pause = self._pause
         if self.journal.steps and not (
                 pause and (pause.error or "left" in pause.ending)):
-            self._names.note_end(self.journal.steps, (
+            self._names.note_end(self.journal.steps, self.replay, (
                 "start_over" in pause.ending if pause else raised is None))
         for failure, cause in self._raised:  # for the traceback
             failure.__cause__ = cause
