@@ -149,7 +149,7 @@ test('a worker that shuts down begins no step', async (context) => {
     const worker = server.worker('--node', path.join(server.folder, 'tasks.mjs'),
                                  '--group', 'relay', '--concurrency', '1');
     const id = await client.queueTask('relay', [file], {group: 'relay'});
-    while (!existsSync(file))
+    while (!existsSync(file) || !readFileSync(file, 'utf8').includes('begun'))
         await sleep(10);
     worker.kill('SIGTERM');
     while (!worker.log.includes('TERMINATING'))

@@ -177,7 +177,7 @@ class Workflows(WithServer):
         """Returns a workflow that is in its first step, and its file."""
         path = self.folder / "relay"
         job = self.job("relay", str(path), **options)
-        self.until(path.exists)
+        self.until(lambda: path.exists() and "begun" in path.read_text())
         return job, path
 
     def test_a_worker_that_shuts_down_begins_no_step(self):
