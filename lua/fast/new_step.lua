@@ -12,34 +12,37 @@ local seal_of = require('base.payloads').seal_of
 local callers = require 'features.callers'
 local step_verbs = require 'features.step_verbs'
 
-local find, format, gsub = string.find, string.format, string.gsub
+local find, format = string.find, string.format
 local match, sub = string.match, string.sub
 
 -- The keys that a record may have besides the simple ones (schema/record.toml).
-local ALLOWED = {steps = true, bytes = true, life = true, named = true, kept = true, watch = true,
-                 live = true, shown = true}
+local ALLOWED = {life = true, named = true, kept = true, watch = true, live = true, shown = true}
 
 local new_step = {}
 
--- Takes the keys of a record, each with a blank before it. Returns nil if one of them needs the
--- general path. Otherwise it returns the set of those keys, in which `follower` is the text that
--- begins the first pair after the place of steps=.
+local follows_steps = memo.of(function(wanted)
+    for _, key in ipairs(fields.KEYS) do
+        if key == 'steps' or key == wanted then
+            return key == 'steps'
+        end
+    end
+end)
+
+-- Takes the pairs of a record but begin=, steps= and bytes=. Many tasks have the same. Returns nil
+-- if one of them needs the general path. Otherwise it returns `before` and `after`, the pairs
+-- around the place of steps=, and the value of life=.
 local shape_of = memo.of(function(text)
-    local shape, is_after = {}, false
-    for key in string.gmatch(text, '%S+') do
-        if not fields.SIMPLE[key] and not ALLOWED[key] then
+    local place, life = nil, nil
+    for at, key, value in string.gmatch(text, '() ([^ =]*)=?(%S*)') do
+        -- Among several waiters, one may want to hear of every change (features/watch.lua).
+        if not fields.SIMPLE[key] and not ALLOWED[key]
+            or key == 'watch' and not find(value, '^%d%d') then
             return nil
         end
-        shape[key] = true
+        place, life = place or follows_steps(key) and at, key == 'life' and value or life
     end
-    for _, key in ipairs(fields.KEYS) do
-        if is_after and shape[key] then
-            shape.follower = format(' %s=', key)
-            break
-        end
-        is_after = is_after or key == 'steps'
-    end
-    return shape
+    place = place or #text + 1
+    return {before = sub(text, 1, place - 1), after = sub(text, place), life = life}
 end)
 
 local is_name = memo.of(function(name)
@@ -52,34 +55,27 @@ local read_detail = memo.of(function(detail)
     return ms and #ms <= 15 and ms
 end)
 
--- Splits the pairs of a record. Returns those before steps=, the values of steps= and bytes=, and
--- the pairs after them. Returns nil if the record has only one of the two.
-local function around_counts(text, shape)
-    if shape.steps then
-        local at = find(text, ' steps=', 1, true)
-        return sub(text, 1, at - 1), match(text, '^ steps=(%d+) bytes=(%d+)(.*)$', at)
-    elseif not shape.bytes then
-        local at = shape.follower and find(text, shape.follower, 1, true) or #text + 1
-        return sub(text, 1, at - 1), '0', '0', sub(text, at)
-    end
-end
-
--- Reads the record of a task that is RUNNING with that ticket. Returns its seven words, its shape,
--- and what around_counts() returns. Returns nil if the task needs the general path.
+-- Reads the record of a task that is RUNNING with that ticket. Returns its text up to the value of
+-- begin=, its shape, and the values of steps= and bytes=. The shape is a false value if the task
+-- needs the general path.
 local function read_running(text, ticket)
     local prefix = 'RUNNING ' .. ticket .. ' '
     if not text or find(text, prefix, 1, true) ~= 1 then
         return nil
     end
-    local due, at = match(text, '^%S+ (%d+) %d+ %d+()', #prefix + 1)
-    local rest = at and sub(text, at)
-    local shape = rest and shape_of((gsub(rest, '=%S+', '')))
-    -- Among several waiters, one may want to hear of every change (features/watch.lua).
-    if not shape or shape.watch and not find(rest, ' watch=%d%d') then
-        return nil
+    local _, begin = find(text, ' begin=', #prefix, true)
+    if not begin then
+        local due, at = match(text, '^%S+ (%d+) %d+ %d+()', #prefix + 1)
+        return at and sub(text, 1, at - 1) .. ' begin=' .. due, at and shape_of(sub(text, at)),
+            '0', '0'
     end
-    return sub(text, 1, at - 1), shape,
-        around_counts(shape.begin and rest or ' begin=' .. due .. rest, shape)
+    local at = find(text, ' ', begin, true) or #text + 1
+    local place = find(text, ' steps=', at, true)
+    if not place then
+        return sub(text, 1, at - 1), shape_of(sub(text, at)), '0', '0'
+    end
+    local index, offset, after = match(text, '^(%d+) bytes=(%d+)(.*)', place + 7)
+    return sub(text, 1, at - 1), index and shape_of(sub(text, at, place - 1) .. after), index, offset
 end
 
 -- Adds a COMPLETED step whose value is not encrypted. Returns the reply of complete_step.
@@ -90,9 +86,8 @@ function new_step.complete(base, argv, now, now_us)
         return nil
     end
     local states, key, field = base .. keys.STATE, base .. keys.JOURNAL_OF .. id, '=' .. name
-    local head, shape, before, index, offset, after = read_running(
-        redis.call('HGET', states, id), argv[4])
-    local bytes = index and offset + #name + #value
+    local head, shape, index, offset = read_running(redis.call('HGET', states, id), argv[4])
+    local bytes = shape and offset + #name + #value
     if not bytes or bytes > bounds.JOURNAL_MAX or index + 1 > bounds.STEPS_MAX then
         return nil
     end
@@ -103,10 +98,11 @@ function new_step.complete(base, argv, now, now_us)
     local text = index .. ' step COMPLETED 1 ' .. num(math.max(now - ms, 0)) .. ' ' .. num(now)
         .. ' 0'
     redis.call('HSET', key, index, offset .. ' ' .. name, 'v' .. index, value, field, text)
+    local before, after = shape.before, shape.after
     redis.call('HSET', states, id, head .. before .. ' steps=' .. num(index + 1) .. ' bytes='
                .. format('%d', bytes) .. after)
     return {format('%d', now_us), 'OK', text .. ' ' .. name, '', '',
-            shape.life and callers.word(base, id, {life = match(after, ' life=(%S+)')}) or ''}
+            shape.life and callers.word(base, id, {life = shape.life}) or ''}
 end
 
 return new_step
