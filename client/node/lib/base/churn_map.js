@@ -21,6 +21,11 @@ class ChurnMap {
         return this.#map.get(key);
     }
 
+    /** @param {K} key */
+    has(key) {
+        return this.#map.has(key);
+    }
+
     /** @param {K} key @param {V} value */
     set(key, value) {
         this.#map.set(key, value);

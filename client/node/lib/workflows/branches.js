@@ -9,6 +9,7 @@
 const {AsyncLocalStorage, createHook} = require('node:async_hooks');
 const {Socket} = require('node:net');
 
+const {ChurnMap} = require('../base/churn_map.js');
 const {current} = require('../runs/current.js');
 const {isOwnSocket} = require('../runs/shared_callbacks.js');
 
@@ -32,8 +33,8 @@ const inside = new AsyncLocalStorage();
 const hasSteps = new Map();
 /** The watched runs, since when their timeouts count, and what they have started.
  * `timers` are those since the handler last got the outcome of a step.
- * @type {Map<Run, {sinceMs: number, probes: Map<object, Probe>, timers?: any[]}>} */
-const watched = new Map();
+ * @type {ChurnMap<Run, {sinceMs: number, probes: Map<object, Probe>, timers?: any[]}>} */
+const watched = new ChurnMap();
 /** @type {WeakMap<object, Probe>} for each socket, its last request */
 const requests = new WeakMap();
 let isWrapped = false;
@@ -125,8 +126,9 @@ function restartNote(run, nowMs) {
 /** Is told that a run is over.
  * @param {Run} run */
 function endNote(run) {
-    if (watched.size === 0 || !watched.delete(run))
+    if (watched.size === 0 || !watched.has(run))
         return;
+    watched.delete(run);
     if (!hasSteps.has(run.function))
         hasSteps.set(run.function, false);
     if (watched.size === 0)

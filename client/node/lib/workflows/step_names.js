@@ -9,6 +9,7 @@ const {warn} = require('./racing_waits.js');
 /** @typedef {import('./journal.js').Step} Step */
 
 const STRAYS_MIN = 3;
+const RESOLVED = Promise.resolve();
 
 /** @param {string} given @param {number} count */
 const counted = (given, count) => count === 1 ? given : `${given}#${count}`;
@@ -45,7 +46,7 @@ class StepNames {
                 'name of its own.');
         }
         if (this.#together.size === 0)
-            Promise.resolve().then(() => this.#together.clear());
+            RESOLVED.then(() => this.#together.clear());
         this.#together.add(given);
         return counted(given, count);
     }

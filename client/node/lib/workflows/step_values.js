@@ -164,6 +164,8 @@ function taggedText(value, warn) {
 /** Returns the JSON that is stored for a step without a schema.
  * @param {import('../worker/run.js').Run} run @param {string} name @param {unknown} value */
 function plainText(run, name, value) {
+    if (value === undefined)
+        return 'null';
     const warn = lossWarner(run, name);
     try {
         let loss;
