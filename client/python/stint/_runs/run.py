@@ -7,6 +7,7 @@ import functools
 import logging
 import math
 import queue
+import sys
 import threading
 import time
 import weakref
@@ -95,7 +96,7 @@ class Run:
     _client: Callable[[], Client] | None = None
 
     def __init__(self, frame: dict[str, Any],
-                 send: Callable[[Run, dict[str, Any]], None],
+                 send: Callable[[Run, dict[str, Any]], dict[str, Any] | None],
                  steps_of: Callable[[Run, bool | None], Any] | None = None
                  ) -> None:
         task = frame["task"]
@@ -148,7 +149,7 @@ class Run:
         ms = frame.get("deadline")
         self._deadline: tuple[float | None, float | None] = (
             ms / 1000 if isinstance(ms, (int, float)) else None, self._until)
-        self._send = send
+        self._send = send  # It may return the answer to a frame "step".
         self._steps_of = steps_of  # makes what does the methods of workflows
         self._overlaps = False  # with other work of its process
         self._is_guest = False  # its process is an application's
@@ -312,7 +313,7 @@ class Run:
         allows. After the last try it raises StepFailed. A function under @task
         has its own timeout and retries. In an `async def`, await this method
         and the next five."""
-        value: T = self._steps.step(name, fn, *args, **vars)
+        value: T = self._steps.step_from(sys._getframe(1), name, fn, args, vars)
         return value
 
     def sleep(self, name: str,

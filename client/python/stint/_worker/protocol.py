@@ -46,8 +46,9 @@ from .threads import Threads
 NAG_S = 0.1     # repeats the signal: one just before a system call is missed
 GRACE_S = 5.0   # unless the worker names its own
 SETTLE_S = 1.0  # for what a failed run has left to end by itself
+BRIEF_MS = 1    # An event loop with only one step waits so long for Redis.
 _SAVED = b'{"type":"saved","run":"%s",'  # as the worker writes it
-_STEPPED = b'{"type":"stepped",'
+_STEPPED = b'{"type":"stepped","run":"%s","n":%d,'
 
 
 class Lost(Exception):
@@ -162,25 +163,36 @@ class Session:
         if self._unsent:
             self._send_data(b"", None)
 
-    def _send_of_run(self, run: Run, o: Frame) -> None:
+    def _send_step(self, run: Run, o: Frame) -> Frame | None:
+        """Returns the answer if this thread has read it. Getting it from the
+        reader takes longer than an empty step."""
+        data, blocks = frame(o["json"]), o["blocks"]
+        if (self._is_served_here(run) if blocks
+                else o.get("is_only") and self._has_one_run()):
+            head = _STEPPED % (run.run_id.encode(), o["n"])
+            answer = self._ask_here(run, data, head,
+                                    None if blocks else BRIEF_MS)
+            if answer == head + b'"stored":true}':
+                return {"stored": True}
+            return decode(answer) if answer else None
+        if not blocks and o.get("awaits") and len(self._active) > 1:
+            self._send_soon(data, run)
+            o["is_unsent"] = True  # for Journal.begin
+        else:
+            self._send_data(data, run)
+        return None
+
+    def _send_of_run(self, run: Run, o: Frame) -> Frame | None:
         if os.getpid() != self._pid:
             raise RuntimeError("a forked process is not part of the run")
         if o["type"] == "step":
-            data = frame(o["json"])
-            if o.get("awaits") and len(self._active) > 1:
-                self._send_soon(data, run)
-                o["is_unsent"] = True  # for Journal.begin
-            elif not (o["blocks"] and self._is_served_here(run)):
-                self._send_data(data, run)
-            elif answer := self._ask_here(run, data, _STEPPED):
-                self._on_stepped([decode(answer)])
-            return
+            return self._send_step(run, o)
         if o["type"] == "answer":
             o = outcome.answered(o["value"], run, handlers[run.function])
             active = self._active.get(run.run_id)
             if active is not None and active.run is run:
                 active.early = active.early or o  # it would free the slot
-                return
+                return None
         if "text" in o:
             o["text"] = outcome.clean(o["text"], outcome.TEXT_BYTES_MAX)
         if o["type"] != "save" or not self._is_served_here(run):
@@ -188,12 +200,18 @@ class Session:
         elif self._ask_here(run, _data_of(o, run),
                             _SAVED % run.run_id.encode()):
             run._saved.put(True)
+        return None
+
+    def _has_one_run(self) -> bool:
+        """Tells whether the event loop has nobody else to serve."""
+        return self._has_epoll and not self.is_guest and len(self._active) == 1
 
     def _is_served_here(self, run: Run) -> bool:
         return (self._has_epoll and self._threads is None and not run._overlaps
                 and threading.get_ident() == self._server)
 
-    def _ask_here(self, run: Run, asked: bytes, head: bytes) -> bytes | None:
+    def _ask_here(self, run: Run, asked: bytes, head: bytes,
+                  within_ms: int | None = None) -> bytes | None:
         """Sends a frame, and takes an answer that begins with `head` without
         waking the reader. Any other frame stays in the socket, for the reader.
         """
@@ -206,7 +224,8 @@ class Session:
                 try:
                     # Linux wakes a thread that waits in recv whenever the
                     # worker reads a frame of ours. It does not do so in poll.
-                    self._poll.poll()
+                    if not self._poll.poll(within_ms):
+                        return None
                     data = self._sock.recv(1024, socket.MSG_PEEK)
                     size = 4 + int.from_bytes(data[:4], "big")
                     if len(data) >= size and data.startswith(head, 4):

@@ -204,12 +204,14 @@ class Journal:
         self.asked[n] = box
         try:
             # A cancelled run still stores its children, but does not wait.
-            run._send(run, {"type": "step", "blocks": not manner.is_async,
-                            "awaits": manner.is_async and not is_urgent,
-                            "json": f"{self._head}{n},{members}}}"})
-            answer: dict[str, Any] | None = (
-                None if run.cancel_reason or run._is_over
-                else await box if manner.is_async else box.get())
+            answer = run._send(run, {
+                "type": "step", "n": n, "blocks": not manner.is_async,
+                "awaits": not is_urgent, "is_only": len(self.seen) == 1,
+                "json": f"{self._head}{n},{members}}}"})
+            if answer is None and not (run.cancel_reason or run._is_over):
+                answer = await box if manner.is_async else box.get()
+            elif answer is not None and manner.is_async:
+                await asyncio.sleep(0)  # The other branches get their turns.
         finally:
             del self.asked[n]
         if answer is None:

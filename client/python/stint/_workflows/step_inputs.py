@@ -8,7 +8,7 @@ import contextlib
 import marshal
 import zlib
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from itertools import chain, islice
+from itertools import islice
 from operator import is_
 from types import CellType, CodeType, FunctionType
 from typing import Any
@@ -17,6 +17,9 @@ from .instances import is_kept
 
 _SEEN_MAX = 200  # members of one input
 _SCALARS = frozenset((str, int, float, bool, type(None)))
+
+# What an input is called, the input itself, and its snapshot.
+Input = tuple[str, Any, tuple[list[int], list[Any]]]
 
 
 def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
@@ -62,40 +65,40 @@ def _snapshot(value: Any) -> tuple[list[int], list[Any]]:
     return sizes, parts
 
 
-def _inputs(fn: Callable[..., Any], args: Sequence[Any],
-            vars: Mapping[str, Any],
-            caller: CodeType) -> Iterator[tuple[str, Any]]:
-    """Yields what the workflow shares with the step, and what it is called."""
-    for value in chain(args, vars.values()):
-        if type(value) not in _SCALARS:
-            yield "a %s among its arguments" % type(value).__name__, value
-    if type(fn) is FunctionType:
-        for name, cell in zip(fn.__code__.co_freevars, fn.__closure__ or ()):
-            if name in caller.co_cellvars:
-                yield "the variable " + name, cell
-    elif (owner := getattr(fn, "__self__", None)) is not None:
-        yield "its " + type(owner).__name__, owner
+def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
+              vars: Mapping[str, Any], caller: CodeType) -> list[Input]:
+    """Returns what the workflow shares with a step, before the step runs."""
+    found = []
+    try:
+        for value in (*args, *vars.values()) if vars else args:
+            if type(value) not in _SCALARS:
+                found.append(("a %s among its arguments" % type(value).__name__,
+                              value, _snapshot(value)))
+        if type(fn) is not FunctionType:
+            if (owner := getattr(fn, "__self__", None)) is not None:
+                found.append(("its " + type(owner).__name__, owner,
+                              _snapshot(owner)))
+        elif fn.__closure__:
+            for name, cell in zip(fn.__code__.co_freevars, fn.__closure__):
+                if name in caller.co_cellvars:
+                    found.append(("the variable " + name, cell,
+                                  _snapshot(cell)))
+    except RuntimeError:  # Another thread changes it.
+        return []
+    return found
 
 
-class Inputs:
-    """What the workflow shares with a step, as it is before the step runs."""
-
-    def __init__(self, fn: Callable[..., Any], args: Sequence[Any],
-                 vars: Mapping[str, Any], caller: CodeType) -> None:
-        self._before: list[tuple[str, Any, tuple[list[int], list[Any]]]] = []
-        with contextlib.suppress(RuntimeError):  # another thread changes it
-            self._before = [(words, value, _snapshot(value)) for words, value
-                            in _inputs(fn, args, vars, caller)]
-
-    def change(self, returned: Any) -> str | None:
-        """Returns what has changed since, in words. The step may change what
-        it returns."""
-        with contextlib.suppress(RuntimeError):
-            for words, value, (sizes, parts) in self._before:
-                sizes_now, parts_now = _snapshot(value)
-                if value is returned or (type(value) is CellType and parts_now[
-                        1:] and parts_now[1] is returned):
-                    continue
-                if sizes != sizes_now or not all(map(is_, parts, parts_now)):
-                    return words
-        return None
+def change_of(inputs: list[Input], returned: Any) -> str | None:
+    """Returns what has changed since, in words. The step may change what it
+    returns."""
+    for words, value, (sizes, parts) in inputs:
+        try:
+            sizes_now, parts_now = _snapshot(value)
+        except RuntimeError:
+            return None
+        if value is returned or (type(value) is CellType and parts_now[1:]
+                                 and parts_now[1] is returned):
+            continue
+        if sizes != sizes_now or not all(map(is_, parts, parts_now)):
+            return words
+    return None

@@ -4,9 +4,10 @@ run.call and run.map, and hands each step to the run's Workflow."""
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 from functools import partial
+from types import FrameType
 from typing import Any
 
 from .._base.generated import MAP_CHILDREN_MAX, TEN_YEARS_S
@@ -17,8 +18,6 @@ from .._runs.run import Run
 from .children import Call, Callee, Children
 from .journal import Manner
 from .workflow import Workflow
-
-_RUN_STEP = Run.step.__code__
 
 
 def _span(seconds: Any, what: str) -> str:
@@ -70,16 +69,17 @@ class Steps:
 
     def step(self, name: str, fn: Callable[..., Any], /, *args: Any,
              **vars: Any) -> Any:
+        return self.step_from(sys._getframe(1), name, fn, args, vars)
+
+    def step_from(self, caller: FrameType, name: str, fn: Callable[..., Any],
+                  args: Sequence[Any], vars: Mapping[str, Any]) -> Any:
         if not callable(fn):
             raise outcome.final(TypeError(
                 "step %s needs a function, not %s" % (
                     name, "options(): give them to its @task, or use run.call"
                     if hasattr(fn, "delay") else "its result: write "
                     "run.step(name, function, argument, ...)")))
-        flow, caller = self._flow, sys._getframe(1)
-        if caller.f_code is _RUN_STEP:
-            caller = caller.f_back or caller
-        code = caller.f_code
+        flow, code = self._flow, caller.f_code
         return flow.begin("step", name,
                           partial(flow.step, fn, args, vars, code),
                           self._is_async, (code, caller.f_lineno))

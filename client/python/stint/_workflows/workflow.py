@@ -31,7 +31,7 @@ from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Manner, Step,
 from .pause import Pause, Paused
 from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
-from .step_inputs import Inputs, digest_of
+from .step_inputs import change_of, digest_of, inputs_of
 from .step_names import Place, StepNames
 from .step_retries import NONE, Rules, rules_of
 from .step_values import codec_of, decoded, stored_form
@@ -526,7 +526,7 @@ class Workflow:
         token = _inside.set((self, name))
         try:
             value = fn(*args, **vars)
-            while issubclass(type(value), Awaitable):
+            while value is not None and issubclass(type(value), Awaitable):
                 if not manner.is_async:
                     getattr(value, "close", lambda: None)()
                     raise outcome.final(TypeError(
@@ -565,7 +565,7 @@ class Workflow:
                 self._apply(name, rules, step)
             start, is_last_try = time.monotonic(), self.run._is_last
             # Beside other steps, another branch may make the change.
-            inputs = (Inputs(fn, args, vars, caller)
+            inputs = (inputs_of(fn, args, vars, caller)
                       if len(journal.seen) <= 1 else None)
             n_begun = self._names.n_begun
             try:
@@ -584,7 +584,7 @@ class Workflow:
                 step = await self._fail(manner, name, str(ms), cause, rules,
                                         is_last_try)
             else:
-                change = (inputs.change(returned) if inputs
+                change = (change_of(inputs, returned) if inputs
                           and n_begun == self._names.n_begun else None)
                 if change:
                     self._note_change(name, change)
