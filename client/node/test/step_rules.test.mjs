@@ -584,6 +584,55 @@ scenario('progress and state stay, and never go back', async () => {
     assert.equal((await job.status({output: true})).state, 3);
 });
 
+for (const kind of ['step', 'sleep']) {
+    scenario(`a deployment that adds a ${kind} sets neither progress nor state back`, async () => {
+        let isAdded = false;
+        const show = async () => {
+            const {progress, state} = await job.status({output: true});
+            note(`${progress?.percent} ${state}`);
+        };
+        const job = await queue(async (run) => {
+            for (const i of [1, 2, 3, 4]) {
+                run.progress(i);
+                await run.save(i);
+                await show();
+                if (i === 1 && isAdded)
+                    await run[kind]('added', kind === 'step' ? show : 1);
+                await run.sleep('s', 10);
+            }
+        });
+        await t.advance(25);
+        isAdded = true;
+        await job.result();
+        assert.deepEqual([done, done.at(-1)], [[...done].sort(), '4 4']);
+    });
+}
+
+scenario('an added step shows its own progress, and a removed one hides none', async () => {
+    const percent = async () => (await job.status()).progress.percent;
+    const job = await queue((run) => run.step('old', () => 1).then(() => run.sleep('s', 10)));
+    await t.advance(5);
+    body = async (run) => {
+        const own = await run.step('added', () => run.progress(5) ?? percent());
+        await run.sleep('s', 10);
+        await run.save('behind');
+        return run.step('next', async () => [own, (await job.status({output: true})).state]);
+    };
+    assert.deepEqual(await job.result(), [5, 'behind']);
+});
+
+scenario('a step in a finally around startOver warns', async () => {
+    const job = await queue(async (run, isLast) => {
+        try {
+            return isLast ? 'end' : run.startOver(true);
+        } finally {
+            await run.step('tidy', () => note('tidy'));
+        }
+    });
+    assert.deepEqual([await job.result(), done], ['end', ['tidy']]);
+    assert.match(await outputOf(job), /step tidy comes after startOver/);
+});
+
 scenario('a save before a new step counts although others are skipped', async () => {
     const job = await queue(async (run) => {
         if (run.state === null)

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: MIT
 // Keeps a replay from reporting an old progress, and from saving an old state.
 //
-// Code that stands before a stored step has run before. So while a run replays, its last progress
-// and state are held back. They are dropped if a stored step follows, and sent if something new does.
+// Code that stands before a stored step has run before. So while a run replays, the last progress
+// and state of its code between steps are held back. They are dropped if a stored step follows, and
+// sent if the handler returns, or begins a new step behind the place where it has stopped.
 'use strict';
 const {nextTick} = require('../base/real_timers.js');
+const {inside} = require('./branches.js');
 const {warn} = require('./racing_waits.js');
 
 /** @typedef {import('./journal.js').Step} Step */
+
+/** @param {Step | undefined} step */
+const hasEnded = (step) => ['COMPLETED', 'FAILED'].includes(step?.status);
 
 /** Returns the step that the earlier runs have dealt with last.
  * @param {Map<string, Step>} steps */
@@ -26,6 +31,9 @@ class Replay {
     #held = new Map();
     /** @type {Step | undefined} the step that earlier runs have dealt with last */
     last;
+    /** @type {Set<Step> | undefined} the ended steps to which the run has not come */
+    #ahead;
+    #isPast = false; // It has come to `last`, or to an open step.
     /** @type {Set<string>} the functions whose delay() was called since the last step */
     #delayed = new Set();
     hasReadState = false;
@@ -36,26 +44,32 @@ class Replay {
     constructor(run) {
         this.#run = run;
         let {state} = run;
-        if (state !== null)
-            Object.defineProperty(run, 'state', {
-                get: () => {
-                    this.hasReadState = true;
-                    return state;
-                },
-                set: (given) => { state = given; }});
+        Object.defineProperty(run, 'state', {
+            get: () => {
+                this.hasReadState = true;
+                return state;
+            },
+            set: (given) => { state = given; }});
     }
 
-    /** Takes what would send a frame "progress" or "save", unless the replay is over.
+    // Tells whether the calling code may have run before.
+    #mayBeOld() {
+        return this.goesOn && inside.getStore()?.flow.run !== this.#run;
+    }
+
+    /** Takes what would send a frame "progress" or "save", unless that is certainly new.
      * @param {string} type @param {() => void} send */
     holds(type, send) {
-        if (this.goesOn)
+        if (this.#mayBeOld())
             this.#held.set(type, send);
-        return this.goesOn;
+        else
+            this.#held.delete(type);
+        return this.#held.has(type);
     }
 
     /** @param {string} name of a function */
     delayNote(name) {
-        if (this.goesOn)
+        if (this.#mayBeOld())
             this.#delayed.add(name);
     }
 
@@ -66,7 +80,11 @@ class Replay {
             return;
         const stored = steps.get(name);
         this.last ??= lastOf(steps);
+        this.#ahead ??= new Set([...steps.values()].filter(
+            (step) => (step.kind ?? 'part') !== 'part' && hasEnded(step)));
+        this.#isPast ||= stored === this.last || (stored !== undefined && !hasEnded(stored));
         if (stored !== undefined) {
+            this.#ahead.delete(stored);
             if (this.#held.has('save'))
                 this.#oldSaveNote();
             this.#held.clear();
@@ -75,7 +93,9 @@ class Replay {
                     'again. Put it into a step, or use run.call.');
             this.#delayed.clear();
         }
-        if (stored === this.last || !['COMPLETED', 'FAILED'].includes(stored?.status))
+        // A handler that reads its state may skip stored steps on purpose.
+        if (this.hasReadState ? this.#isPast || !stored
+                              : this.#isPast && !(stored && this.#ahead.size > 0))
             this.end();
     }
 
@@ -113,8 +133,7 @@ class Turns {
      * @param {import('./journal.js').Step | undefined} stored the step as the run has loaded it
      * @param {() => void} give */
     take(stored, give) {
-        const {stop, index} = ['COMPLETED', 'FAILED'].includes(stored?.status) ? stored
-            : {stop: Infinity, index: this.#n++};
+        const {stop, index} = hasEnded(stored) ? stored : {stop: Infinity, index: this.#n++};
         this.#add(stop, index, give);
     }
 

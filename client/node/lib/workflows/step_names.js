@@ -111,7 +111,8 @@ class StepNames {
                 'undo or skip work.');
         else if (hasNew && missed.includes(replay?.last?.name))
             warn(this.#run, `this run ends at a new step, before the stored step ${missed[0]}. ` +
-                'A new step or branch also acts on the workflows that have passed its place.');
+                'A new step or branch also acts on the workflows that have passed its place. ' +
+                'The progress and the saved state stay as they were.');
     }
 }
 

@@ -117,6 +117,7 @@ class Workflow {
     #nBusy = 0; // steps under way
     /** @type {Promise<void> | undefined} */
     #loading;
+    #hasNotedPass = false;
     #pause;
     #overlaps;
     /** @type {Set<string>} each run.step whose turn has not come */
@@ -202,6 +203,9 @@ class Workflow {
     begin(kind, given, work) {
         const promise = new StepPromise((resolve, reject) => {
             const name = this.counted(given);
+            if (this.#ending !== undefined && this.#ending.again !== LEFT && !this.#isOver)
+                warn(this.run, `step ${name} comes after startOver, and does not run, not even in ` +
+                    'a finally. Call startOver behind that block.');
             if (this.#stop !== undefined || this.#isOver)
                 return this.#pause.lateNote();
             this.#overlaps.actionNote();
@@ -313,6 +317,9 @@ class Workflow {
      * had their turns, because that step may be in another branch.
      * @param {string} name of the first new step */
     #passNote(name) {
+        if (this.#hasNotedPass)
+            return;
+        this.#hasNotedPass = true;
         const last = this.replay?.last;
         if (last?.kind === 'step' && last.status === 'COMPLETED' &&
             !this.names.hasComeTo(last.name))

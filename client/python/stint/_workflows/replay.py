@@ -9,7 +9,7 @@ import contextlib
 import heapq
 import itertools
 import math
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from .._runs.run import Run
@@ -17,6 +17,7 @@ from .journal import Step
 from .racing_waits import warn
 
 SETTLE_TURNS = 8  # of the loop, for an outcome to pass through gather and such
+_ENDED = "COMPLETED", "FAILED"
 _OPEN = 10**15  # later than any step has ended, in ms
 
 
@@ -103,33 +104,45 @@ class Replay:
     state.
 
     Code that stands before a stored step has run before. So while a run
-    replays, its last progress and state are held back. They are dropped if a
-    stored step follows, and sent if something new does."""
+    replays, the last progress and state of its code between steps are held
+    back. They are dropped if a stored step follows, and sent if the function
+    returns, or begins a new step behind the place where it has stopped."""
 
-    def __init__(self, run: Run) -> None:
-        self._run = run
+    def __init__(self, run: Run, is_in_step: Callable[[], bool]) -> None:
+        self._run, self._is_in_step = run, is_in_step
         self.goes_on = bool(run.task.get("workflow", {}).get("steps"))
         self._held: dict[str, dict[str, Any]] = {}  # frames, by their type
         #: The step that earlier runs have dealt with last.
         self.last: str | None = None
-        self._has_noted_state = False
+        self._ahead: set[str] = set()  # ended steps that have had no turn
+        self._is_past = False  # It has come to `last`, or to an open step.
+        self._has_noted_state = self._has_noted_pass = False
         self._delayed: set[str] = set()  # functions, since the last step
 
     def holds(self, frame: dict[str, Any]) -> bool:
-        """Takes a frame "progress" or "save", unless the replay is over."""
-        if self.goes_on:
-            self._held[frame["type"]] = frame
-        return self.goes_on
+        """Takes a frame "progress" or "save", unless it is certainly new."""
+        if not self.goes_on or self._is_in_step():
+            self._held.pop(frame["type"], None)
+            return False
+        self._held[frame["type"]] = frame
+        return True
 
     def note_delay(self, function: str) -> None:
-        if self.goes_on:
+        if self.goes_on and not self._is_in_step():
             self._delayed.add(function)
 
     def note_step(self, name: str, steps: Mapping[str, Step]) -> None:
         """Is told that a step has its turn."""
-        self.last = self.last or _last_of(steps)
-        last = steps.get(self.last, {})
+        if self.last is None:
+            self.last = _last_of(steps)
+            self._is_past = not self.last
+            self._ahead = {one for one, step in steps.items()
+                           if step.get("kind", "part") != "part"
+                           and step["status"] in _ENDED}
         if name in steps:
+            self._ahead.discard(name)
+            if name == self.last or steps[name]["status"] not in _ENDED:
+                self._is_past = True
             if "save" in self._held:
                 self._note_old_save()
             self._held.clear()
@@ -137,20 +150,28 @@ class Replay:
                 warn(self._run, "%s.delay() stands outside a step, so each "
                      "replay queues it again. Put it into a step, or use "
                      "run.call." % self._delayed.pop())
-        elif self._run.task.get("times_failed") and (
-                last.get("kind"), last.get("status")) == ("step", "COMPLETED"):
+        elif not self._is_past:
+            self._note_pass(name, steps[self.last])
+        if self.has_read_state():  # It may skip stored steps on purpose.
+            is_over = self._is_past or name not in steps
+        else:
+            is_over = self._is_past and not (self._ahead and name in steps)
+        if is_over:
+            self.end()
+
+    def _note_pass(self, name: str, last: Step) -> None:
+        if (self._run.task.get("times_failed") and not self._has_noted_pass
+                and (last["kind"], last["status"]) == ("step", "COMPLETED")):
+            self._has_noted_pass = True
             self._run.log(
                 "stint: step %s begins, although this run has not come to step "
                 "%s, which ran last. If that step has undone work after an "
                 "error outside the steps, the workflow now relies on that work."
                 " Undo work only after StepFailed." % (name, self.last))
-        if name == self.last or steps.get(name, {}).get("status") not in (
-                "COMPLETED", "FAILED"):
-            self.end()
 
     def has_read_state(self) -> bool:
         # Run.state is a cached property, so it is there once it has been read.
-        return vars(self._run).get("state") is not None
+        return "state" in vars(self._run)
 
     def _note_old_save(self) -> None:
         if not self._has_noted_state and self.has_read_state():

@@ -117,4 +117,5 @@ class StepNames:
             warn(self._run,
                  "this run ends at a new step, before the stored step %s. A "
                  "new step or branch also acts on the workflows that have "
-                 "passed its place." % strays[0])
+                 "passed its place. The progress and the saved state stay as "
+                 "they were." % strays[0])

@@ -49,6 +49,10 @@ _inside: ContextVar[tuple[Workflow, str] | None] = ContextVar(
     "stint.step", default=None)
 
 
+def _is_in_step() -> bool:
+    return _inside.get() is not None
+
+
 class Waits(Exception):
     """A step cannot end in this run."""
 
@@ -94,7 +98,7 @@ def _may_be_expected(failure: StepFailed) -> bool:
 class Workflow:
     def __init__(self, run: Run) -> None:
         self.run, self.journal = run, Journal(run)
-        self.replay = Replay(run)
+        self.replay = Replay(run, _is_in_step)
         self._lock = threading.Lock()
         # No earlier run has stored a step, so there is nothing to replay.
         self._is_fresh = run._has_workflows and self.journal.is_loaded
