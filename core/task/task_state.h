@@ -74,7 +74,8 @@ struct task_state {
      * it a call of its own. */
     int apart;
     /* A run of the task went back from a disturbed process, so workers give it
-     * a process to itself. */
+     * a process to itself. A workflow loses this flag when one of its steps
+     * ends. */
     int unshared;
     /* The task's place among those that were queued in the same millisecond. A
      * task with limits keeps it for a later requeue. */

@@ -75,6 +75,7 @@ function step_verbs.finish(c, status, value)
     journal.set_value(c.w, c.id, c.r, step, value)
     journal.save(c.w, c.id, step)
     series.note_progress(c.r)
+    r.runs_unshared = nil
 end
 
 -- Returns a true value if a step of that kind may have this name, which includes its count.

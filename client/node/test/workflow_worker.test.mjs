@@ -70,6 +70,15 @@ task('saves', (run) => Promise.race([run.waitFor('cancel'), (async () => {
         await run.save(await run.step('page', () => i));
     return 'done';
 })()]));
+task('polls', async (run, file) => {
+    while (!await run.step('poll', async ({key}) => {
+        note(file, key);
+        await sleep(200);
+        return readFileSync(file, 'utf8').includes('go');
+    }));
+});
+task('harms', (run, how) => run.step('harm', () => how === 'crash'
+    ? process.kill(process.pid, 9) : sleep(1e6), {timeout: 0.5}).catch((err) => err.status));
 task('far', (run) => run.call('c', double.options({group: 'far'}), 3));
 task('many', async (run, nSteps, nChildren) => {
     const numbers = (length) => Array.from({length}, (_, i) => i);
@@ -160,6 +169,36 @@ test('a worker that shuts down begins no step', async (context) => {
     assert.deepEqual([(await client.taskStatus(id)).status, readFileSync(file, 'utf8')],
                      ['QUEUED', 'begun go ']);
 });
+
+for (const [how, status] of [['hang', 'TIMEOUT'], ['crash', 'FAILED']]) {
+    test(`after a ${how}, workflows wait only for the steps of their neighbours`, async (context) => {
+        const client = new Client(server.url), options = {group: how};
+        context.after(() => client.close());
+        server.worker('--node', path.join(server.folder, 'tasks.mjs'), '--group', how,
+                      '--concurrency', '4', '--processes', '1', '--grace', '1');
+        const files = [1, 2].map((i) => path.join(server.folder, how + i));
+        const keysIn = (file) => readFileSync(file, 'utf8').match(/\w{32}/g);
+        const ids = await Promise.all(files.map((file) => client.queueTask('polls', [file], options)));
+        while (!files.every(existsSync))
+            await sleep(10);
+        const {result} = await client.queueAndWait('harms', [how], options, {timeout: 60});
+        assert.equal(result, status);
+        // Both go on, and a plain task joins them. Neither keeps the only process to itself.
+        for (const file of files) {
+            for (const due = keysIn(file).length + 4; keysIn(file).length < due;)
+                await sleep(10);
+        }
+        assert.equal((await client.queueAndWait('double', [1], options, {timeout: 60})).result, 2);
+        for (const [i, file] of files.entries()) {
+            writeFileSync(file, 'go ', {flag: 'a'});
+            await client.wait(ids[i], {timeout: 60});
+            const {status: end, runs} = await client.taskStatus(ids[i], {runs: true});
+            assert.equal(end, 'COMPLETED');
+            assert.ok(runs.filter((run) => run.status === 'CONTINUED').length <= 2);
+            assert.ok(keysIn(file).length - new Set(keysIn(file)).size <= Number(how === 'crash'));
+        }
+    });
+}
 
 test('a worker inside the application queues in its own Redis', async (context) => {
     const half = task('half', {group: 'guest'}, (run, x) => x / 2);

@@ -7,7 +7,8 @@
  *   have kept them for other runs, so that disturbs it, and it is retired.
  * - What cannot be ended by itself lingers: a run that ignores its cancel, a
  *   thread, a program that may be a neighbour's. The process is retired, its
- *   other runs finish, it ends, and then the run is reported.
+ *   other runs finish, it ends, and then the run is reported. Workflows finish
+ *   only the steps that are under way.
  * - An attached process is never ended. Such a run overstays there. */
 #include <jansson.h>
 #include <signal.h>
@@ -105,8 +106,11 @@ static void linger_tell(struct pool_run *e)
 
 static void run_linger(struct pool_run *e, const char *why)
 {
-    if (e->waits == NULL)
+    if (e->waits == NULL) {
         linger_tell(e);
+        for (struct pool_run *o = e->place->run; o != NULL; o = o->next)
+            pools_leave(NULL, o->run);
+    }
     e->lingers = 1;
     e->due_ms = INT64_MAX;
     place_retire(e->place, why);

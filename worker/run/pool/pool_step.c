@@ -29,6 +29,9 @@ void pool_run_take_step(struct pool_run *e, const char *json,
     struct stint_err why = {0};
     struct step_ask ask;
     if (step_ask_read(&ask, json, plain, &why) == 0) {
+        /* Only the step that was disturbed has to be alone. */
+        if (ask.op == STEP_OP_COMPLETE && e->run->is_alone && e->is_concurrent)
+            pools_leave(NULL, e->run);
         if (!is_cut_short(e, &ask))
             o->on_step(e->run, &ask, o->arg);
         free(ask.children);
