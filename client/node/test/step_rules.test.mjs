@@ -621,6 +621,21 @@ scenario('an added step shows its own progress, and a removed one hides none', a
     assert.deepEqual(await job.result(), [5, 'behind']);
 });
 
+scenario('a step that is added to a loop warns once', async () => {
+    const names = ['bill'];
+    const job = await queue(async (run) => {
+        for (let i = 0; i < 5; i++) {
+            for (const name of names)
+                await run.step(name, () => 0);
+            await run.sleep('month', 10);
+        }
+    });
+    await t.advance(25);
+    names.push('receipt');
+    await job.result();
+    assert.equal((await outputOf(job)).match(/step receipt is new/g).length, 1);
+});
+
 scenario('a step in a finally around startOver warns', async () => {
     const job = await queue(async (run, isLast) => {
         try {

@@ -40,6 +40,46 @@ class Warnings(Case):
         job.get()
         self.assertEqual(self.output(job), "")
 
+    def test_a_step_that_is_added_to_a_loop_warns_once(self):
+        names = ["bill"]
+
+        def months(run):
+            for _ in range(5):
+                for name in names:
+                    run.step(name, int)
+                run.sleep("month", 10)
+
+        job = self.queue(months)
+        self.t.advance(25)
+        names.append("receipt")
+        job.get()
+        self.assertEqual(self.output(job).count("step receipt is new"), 1)
+
+    def test_no_step_follows_a_wait_that_lacks_its_await(self):
+        paid = []
+
+        async def pay(run):
+            if run.wait_for("approval"):
+                await run.step("pay", paid.append, 1)
+
+        self.assertIn("step approval has not run",
+                      str(self.failure(self.queue(pay))))
+        self.assertEqual(paid, [])
+
+    def test_a_step_that_a_pause_or_a_failure_drops_hinders_no_other(self):
+        undone = []
+
+        async def saga(run):
+            try:
+                for step in (run.sleep("s", 1), run.step("pay", int, "x"),
+                             run.step("ship", int)):
+                    await step
+            finally:
+                await run.step("undo", undone.append, 1)
+
+        self.assertIn("pay", str(self.failure(self.queue(saga))))
+        self.assertEqual(undone, [1])
+
     def test_a_failure_beside_an_open_child_warns(self):
         async def saga(run):
             await asyncio.gather(

@@ -36,6 +36,8 @@ class Replay {
     #isPast = false; // It has come to `last`, or to an open step.
     /** @type {Set<string>} the functions whose delay() was called since the last step */
     #delayed = new Set();
+    /** @type {string | undefined} a new step that has run twice */
+    #repeated;
     hasReadState = false;
     #run;
     #hasNotedState = false;
@@ -75,7 +77,7 @@ class Replay {
 
     /** Is told that a step begins its work, or that the handler gets its outcome.
      * @param {string} name @param {Map<string, Step>} steps */
-    stepNote(name, steps) {
+    stepNote(name, steps, isOutcome = false) {
         if (!this.goesOn)
             return;
         const stored = steps.get(name);
@@ -83,6 +85,14 @@ class Replay {
         this.#ahead ??= new Set([...steps.values()].filter(
             (step) => (step.kind ?? 'part') !== 'part' && hasEnded(step)));
         this.#isPast ||= stored === this.last || (stored !== undefined && !hasEnded(stored));
+        if (isOutcome && !this.#isPast && name.endsWith('#2') && !steps.has(name.slice(0, -2)))
+            this.#repeated = name.slice(0, -2);
+        if (stored !== undefined && this.#repeated !== undefined) {
+            warn(this.#run, `step ${this.#repeated} is new, and runs once for each round that ` +
+                'its loop has passed. To spare the workflows under way, deploy the function ' +
+                'under another name.');
+            this.#repeated = undefined;
+        }
         if (stored !== undefined) {
             this.#ahead.delete(stored);
             if (this.#held.has('save'))

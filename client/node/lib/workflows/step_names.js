@@ -103,7 +103,9 @@ class StepNames {
         if (strays.length >= STRAYS_MIN && hasNew)
             this.#run.log(`stint: this run has begun a new step, and has not come to ${
                 strays.length} stored steps, such as ${
-                strays.at(-1)}. Does a name differ from run to run?\n`);
+                strays.at(-1)}. Does a name differ from run to run? Otherwise a deployment has ` +
+                'sent it into another branch, and it may rely on work that those steps have ' +
+                'undone.\n');
         else if (missed.length > 0 && isOver)
             warn(this.#run, `this run has not come to the stored step ${missed[0]}. That is ` +
                 'harmless if a deployment has removed just that step. After a rename, a new ' +

@@ -215,7 +215,7 @@ class Workflow {
                 this.journal.seen.delete(name);
                 this.#outcomeNote(name);
                 if (this.#stop === undefined) {
-                    this.replay?.stepNote(name, this.journal.steps);
+                    this.replay?.stepNote(name, this.journal.steps, true);
                     const stored = this.journal.steps.get(name);
                     if (stored !== undefined && stored.status !== 'RETRYING')
                         this.names.storedNote(stored, passed);

@@ -45,6 +45,12 @@ class PlainWorkflow(Workflow):
         """An async program may call a workflow that is a `def`."""
         return self._awaits and super()._is_async()
 
+    def _stop(self, name: str, error: BaseException | None = None,
+              ending: dict[str, Any] | None = None) -> NoReturn:
+        """A plain call has no run to end."""
+        assert error is not None
+        raise error
+
     def _check_worker(self) -> None:
         pass
 

@@ -116,6 +116,7 @@ class Replay:
         self.last: str | None = None
         self._ahead: set[str] = set()  # ended steps that have had no turn
         self._is_past = False  # It has come to `last`, or to an open step.
+        self._repeated: str | None = None  # a new step that has run twice
         self._has_noted_state = self._has_noted_pass = False
         self._delayed: set[str] = set()  # functions, since the last step
 
@@ -139,6 +140,11 @@ class Replay:
             self._ahead = {one for one, step in steps.items()
                            if step.get("kind", "part") != "part"
                            and step["status"] in _ENDED}
+        if name in steps and self._repeated:
+            warn(self._run, "step %s is new, and runs once for each round that "
+                 "its loop has passed. To spare the workflows under way, "
+                 "deploy the function under another name." % self._repeated)
+            self._repeated = None
         if name in steps:
             self._ahead.discard(name)
             if name == self.last or steps[name]["status"] not in _ENDED:
@@ -152,6 +158,8 @@ class Replay:
                      "run.call." % self._delayed.pop())
         elif not self._is_past:
             self._note_pass(name, steps[self.last])
+            if name.endswith("#2") and name[:-2] not in steps:
+                self._repeated = name[:-2]
         if self.has_read_state():  # It may skip stored steps on purpose.
             is_over = self._is_past or name not in steps
         else:

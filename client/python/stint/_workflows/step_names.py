@@ -100,7 +100,9 @@ class StepNames:
         if len(strays) >= _STRAYS_MIN and has_new:
             self._run.log(
                 "stint: this run has begun a new step, and has not come to %d "
-                "stored steps, such as %s. Does a name differ from run to run?"
+                "stored steps, such as %s. Does a name differ from run to run? "
+                "Otherwise a deployment has sent it into another branch, and "
+                "it may rely on work that those steps have undone."
                 % (len(strays), strays[-1]))
             return
         if replay.has_read_state():  # It may skip steps because of that.

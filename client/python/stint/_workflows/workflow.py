@@ -10,9 +10,11 @@ import inspect
 import json
 import queue
 import re
+import sys
 import threading
 import time
 import traceback
+import weakref
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextvars import ContextVar
 from functools import cached_property, lru_cache, partial
@@ -79,6 +81,15 @@ def _wrong_name(given: object) -> BaseException:
         "control characters, not %.120r" % (STEP_NAME_BYTES_MAX, given)))
 
 
+def _is_unbegun(step: Coroutine[Any, Any, Any]) -> bool:
+    return inspect.getcoroutinestate(step) == inspect.CORO_CREATED
+
+
+def _not_awaited(name: str) -> BaseException:
+    return outcome.final(RuntimeError(
+        "step %s has not run: in an async def, await it" % name))
+
+
 def _may_be_cancelled() -> bool:
     """Has somebody cancelled the current task? Python 3.10 does not tell."""
     cancelling = getattr(asyncio.current_task(), "cancelling", None)
@@ -118,6 +129,7 @@ class Workflow:
         self._open_call: str | None = None  # one whose children go on
         self._has_noted_timer = False
         self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
+        self._latest = ""  # the name that was last put into _unbegun
         self._turns: dict[asyncio.AbstractEventLoop, Turns] = {}
         self._seen = 0  # see Journal.seen
         self._has_handled = False  # A step has begun after a failure.
@@ -144,8 +156,26 @@ class Workflow:
             self._note_transaction(name)
         if not (self._is_async() if is_async is None else is_async):
             return finish(self._do(BLOCKING, kind, name, work))
+        if self._unbegun:
+            self._stop_if_dropped(self._latest)
+        self._latest = name
         made = self._unbegun[name] = self._do(AWAITING, kind, name, work)
         return made
+
+    def _stop_if_dropped(self, name: str) -> None:
+        """Lets no step follow one that nobody can await any more, as after
+        `if run.wait_for("approval")`. An exception may rightly drop one."""
+        made = self._unbegun.pop(name, None)
+        if made is None or not _is_unbegun(made):
+            return
+        if not (self._pause or self._seen or sys.exc_info()[1]):
+            weak = weakref.ref(made)
+            del made
+            made = weak()
+        if made is None:
+            self._stop(name, _not_awaited(name))
+        else:
+            self._unbegun[name] = made
 
     def _note_transaction(self, name: str) -> None:
         if any(is_open() for is_open in hooks.transaction_checks):
@@ -469,7 +499,7 @@ class Workflow:
         """Is told that the function has ended. Waits for the steps that are
         under way, and raises what counts instead of the function's outcome."""
         forgotten = [name for name, made in self._unbegun.items()
-                     if inspect.getcoroutinestate(made) == inspect.CORO_CREATED]
+                     if _is_unbegun(made)]
         if self.run.is_cancelled() or isinstance(
                 raised, (KeyboardInterrupt, GeneratorExit)):
             return
@@ -511,9 +541,7 @@ class Workflow:
                          "without it." % (self.run.function,
                                           next(iter(self._overlaps.level))))
         if forgotten and raised is None:
-            raise outcome.final(RuntimeError(
-                "step %s has not run: in an async def, await it"
-                % forgotten[0]))
+            raise _not_awaited(forgotten[0])
 
     # ---- run.step, and the waits --------------------------------------------
 
