@@ -281,6 +281,13 @@ class Run:
 
     # ---- Workflows ----------------------------------------------------------
 
+    def _drop_workflow(self) -> None:
+        """A run and its workflow refer to each other. Freeing them at once
+        costs less than a collection does."""
+        if not self._started:  # What it has started may still use them.
+            for name in "_flow", "_steps", "aio":
+                vars(self).pop(name, None)
+
     def _steps_make(self, is_async: bool | None) -> Any:
         if not self._has_steps or self._steps_of is None:
             raise RuntimeError(NO_STEPS)

@@ -141,12 +141,13 @@ def in_this_task(run: Run) -> Way:
     loop, task = asyncio.get_running_loop(), asyncio.current_task()
     run._main = None if task is None else weakref.ref(task)
 
-    def cancel(gate: Gate) -> None:
-        if gate.way is interrupt and gate.is_due() and task is not None:
+    # If this named `interrupt`, only a collection would free the run.
+    def cancel(gate: Gate, way: Way) -> None:
+        if gate.way is way and gate.is_due() and task is not None:
             gate.is_spent = True
             task.cancel()
 
     def interrupt(gate: Gate) -> None:
-        loop.call_soon_threadsafe(cancel, gate)
+        loop.call_soon_threadsafe(cancel, gate, gate.way)
 
     return interrupt

@@ -254,6 +254,8 @@ class Session:
                 self._alone, self._members = None, {}
             self._write(data, is_last=was_alone)
         run._hang_up()
+        if run._flow is not None and o["type"] == "done":
+            run._drop_workflow()
 
     # ---- Cancelling ---------------------------------------------------------
 
