@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import {createRequire} from 'node:module';
+import {connect, createServer} from 'node:net';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {runInNewContext} from 'node:vm';
@@ -634,6 +635,25 @@ scenario('a step that is added to a loop warns once', async () => {
     names.push('receipt');
     await job.result();
     assert.equal((await outputOf(job)).match(/step receipt is new/g).length, 1);
+});
+
+scenario('a transaction around steps warns, and one within or before a step does not', async () => {
+    const server = createServer((peer) => peer.pipe(peer));
+    await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+    const socket = connect(server.address().port, '127.0.0.1');
+    const query = (sql) => {
+        socket.write(Buffer.from(`Q\0\0\0\0${sql}\0`));
+        return once(socket, 'data');
+    };
+    const transaction = (fn) => query('BEGIN').then(fn).then(() => query('COMMIT')).then(() => 1);
+    const job = await queue(async (run) => {
+        await run.step('within', () => transaction());
+        await transaction();
+        await run.step('after', () => 1);
+        await transaction(() => run.step('a', () => 1).then(() => run.step('b', () => 1)));
+    });
+    await job.result().finally(() => socket.destroy());
+    assert.deepEqual((await outputOf(job)).match(/\w+(?= is inside a transaction)/g), ['a']);
 });
 
 scenario('a step in a finally around startOver warns', async () => {

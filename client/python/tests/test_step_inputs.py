@@ -1,10 +1,19 @@
 # SPDX-License-Identifier: MIT
-"""The warning of a step that changes the data of its workflow."""
+"""What a step shares with its workflow: data, transactions and rows."""
 import asyncio
+import sqlite3
 import unittest
 from dataclasses import dataclass, field
 
 from test_workflows import Case
+
+
+@dataclass(init=False)
+class ExpiredRow:
+    name: str
+
+    def __getattr__(self, name):
+        raise (RuntimeError if name == "name" else AttributeError)(name)
 
 
 @dataclass
@@ -77,6 +86,39 @@ class Changes(Case):
             return order
 
         self.assertEqual(self.outputs(returns), ["", ""])
+
+    def test_a_step_that_leaves_a_shared_transaction_open_warns(self):
+        def writes(run, commits):
+            db = sqlite3.connect(":memory:")
+
+            def insert():
+                db.execute("BEGIN")
+                if commits:
+                    db.commit()
+            run.step("insert", insert)
+            db.close()
+
+        for commits in True, False:
+            job = self.queue(writes, commits)
+            job.get()
+            self.assertEqual("inside a transaction" in self.output(job),
+                             not commits)
+
+    def test_a_value_that_cannot_be_read_does_not_repeat_its_step(self):
+        rows = []
+
+        def insert():
+            rows.append(1)
+            return ExpiredRow()
+
+        def creates(run):
+            run.step("insert", insert)
+            run.sleep("s", 1)
+
+        job = self.queue(creates, retry_failed=3)
+        job.get()
+        self.assertEqual(rows, [1])
+        self.assertIn("raises RuntimeError when it is read", self.output(job))
 
     def test_a_step_is_not_blamed_for_the_change_of_another_branch(self):
         async def both(run):

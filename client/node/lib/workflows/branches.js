@@ -12,6 +12,7 @@ const {Socket} = require('node:net');
 const {ChurnMap} = require('../base/churn_map.js');
 const {current} = require('../runs/current.js');
 const {isOwnSocket} = require('../runs/shared_callbacks.js');
+const {statementNote} = require('./transactions.js');
 
 /** @typedef {import('../worker/run.js').Run} Run */
 /** @typedef {() => boolean} Probe tells whether one thing is still under way */
@@ -67,8 +68,11 @@ const hook = createHook({init(id, type, trigger, resource) {
 }});
 
 /** An answer may come in pieces. But once somebody else has asked, they may be for that one.
- * @param {Socket} socket */
-function requestNote(socket) {
+ * @param {Socket} socket @param {unknown} data */
+function requestNote(socket, data) {
+    const run = current.storage.getStore();
+    if (watched.has(run))
+        statementNote(run, socket, data, inside.getStore() !== undefined);
     let {bytesRead} = socket, nQuiet = -Infinity;
     const probe = () => {
         if (socket.bytesRead !== bytesRead && (nQuiet < 0 || requests.get(socket) === probe))
@@ -85,7 +89,7 @@ function socketsWrap() {
         const plain = Socket.prototype[name];
         Socket.prototype[name] = function (...args) {
             if (watched.size > 0 && !isOwnSocket(this) && !('_isStdio' in this))
-                requestNote(this);
+                requestNote(this, args[0]);
             return plain.apply(this, args);
         };
     }

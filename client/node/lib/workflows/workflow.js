@@ -19,6 +19,7 @@ const {Overlaps, warn} = require('./racing_waits.js');
 const {Turns} = require('./replay.js');
 const {StepNames} = require('./step_names.js');
 const {decoded, encoded, lossWarner, plainText, storedText} = require('./step_values.js');
+const {transactionTake} = require('./transactions.js');
 const {StoredWaits, signalOf} = require('./wait_signals.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
@@ -172,6 +173,10 @@ class Workflow {
         if (!this.names.counts.has(name))
             nameCheck(name);
         this.#outsideCheck(name);
+        if (transactionTake(this.run))
+            warn(this.run, `step ${name} is inside a transaction. After a pause, a retry or a ` +
+                'shutdown, nothing commits it or frees its connection, and its steps do not run ' +
+                'again. Open the transaction within the step.');
         return this.names.count(name, this.#working);
     }
 

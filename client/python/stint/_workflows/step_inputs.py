@@ -102,3 +102,16 @@ def change_of(inputs: list[Input], returned: Any) -> str | None:
         if sizes != sizes_now or not all(map(is_, parts, parts_now)):
             return words
     return None
+
+
+def has_transaction(inputs: list[Input]) -> bool:
+    """Tells whether the workflow shares a connection or a session with the step
+    that has an open transaction, as those of SQLAlchemy and sqlite3 tell."""
+    for _, value, (_, parts) in inputs:
+        shared = parts[1] if type(value) is CellType and parts[1:] else value
+        if hasattr(type(shared), "in_transaction"):
+            with contextlib.suppress(Exception):  # It may be closed.
+                is_open = shared.in_transaction
+                if (is_open() if callable(is_open) else is_open) is True:
+                    return True
+    return False

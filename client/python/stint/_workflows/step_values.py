@@ -160,7 +160,8 @@ class Lost:
 def _lost(name: str, why: str) -> Lost:
     return Lost(
         "the value of step %s was not stored: it %s. Let the %s return plain "
-        "data, or annotate the result of its function. A requeue with "
+        "data, or annotate the result of its function. Of a row of an ORM, "
+        "return the id. A requeue with "
         "--from-step %s runs it again, and so repeats its effect"
         % (name, why, "mock" if "Mock, " in why else "step", name))
 
@@ -239,6 +240,9 @@ def stored_form(run: Run, codec: Codec, name: str,
     except Unfit as why:  # another try would repeat what the step has done
         loss = str(why)
         raise outcome.final(TypeError("the result " + loss)) from None
+    except Exception as why:  # The value has run code, as a lazy row does.
+        loss = "raises %s when it is read" % type(why).__name__
+        return _json.dumps({TAG: [_LOST, loss]}), _lost(name, loss)
     finally:
         if loss is not None:
             run.log("stint: warning: the value of step %s could not be kept: "

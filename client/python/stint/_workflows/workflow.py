@@ -33,7 +33,7 @@ from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Manner, Step,
 from .pause import Pause, Paused
 from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
-from .step_inputs import change_of, digest_of, inputs_of
+from .step_inputs import change_of, digest_of, has_transaction, inputs_of
 from .step_names import Place, StepNames
 from .step_retries import NONE, Rules, rules_of
 from .step_values import codec_of, decoded, stored_form
@@ -152,7 +152,8 @@ class Workflow:
             name = self._names.count(given, place, self._working)
         if self._overlaps.has_lost:
             self._overlaps.note_action()
-        if hooks.transaction_checks and not self._has_noted_transaction:
+        if hooks.transaction_checks and any(
+                is_open() for is_open in hooks.transaction_checks):
             self._note_transaction(name)
         if not (self._is_async() if is_async is None else is_async):
             return finish(self._do(BLOCKING, kind, name, work))
@@ -178,12 +179,12 @@ class Workflow:
             self._unbegun[name] = made
 
     def _note_transaction(self, name: str) -> None:
-        if any(is_open() for is_open in hooks.transaction_checks):
+        if not self._has_noted_transaction:
             self._has_noted_transaction = True
-            self.run.log("stint: step %s is inside a transaction. A pause or a "
-                         "failure rolls back what steps have written, and they "
-                         "do not run again. Open the transaction within the "
-                         "step." % name)
+            warn(self.run,
+                 "step %s is inside a transaction. A pause, a failure or a "
+                 "shutdown rolls back what steps have written, and they do not "
+                 "run again. Open the transaction within the step." % name)
 
     def _is_async(self) -> bool:
         return asyncio._get_running_loop() is not None
@@ -618,6 +619,8 @@ class Workflow:
             else:
                 change = (change_of(inputs, returned) if inputs
                           and n_begun == self._names.n_begun else None)
+                if inputs and has_transaction(inputs):
+                    self._note_transaction(name)
                 if change:
                     self._note_change(name, change)
                 answer = await journal.complete(manner, name, ms, text, digest,
