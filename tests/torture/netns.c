@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#define _GNU_SOURCE /* setns */
+#define _GNU_SOURCE /* setns, unshare */
 #include "netns.h"
 
 #include <fcntl.h>
@@ -32,6 +32,14 @@ static int ip(const char *line)
     return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : -1;
 }
 
+int netns_isolate(void)
+{
+    /* Without ip, the new namespace would have no loopback. */
+    if (ip("-Version") < 0 || unshare(CLONE_NEWNET) < 0)
+        return -1;
+    return ip("link set lo up");
+}
+
 int netns_make(int tag, int n)
 {
     static const char *const lines[] = {
@@ -43,8 +51,7 @@ int netns_make(int tag, int n)
         "-n st%d-%d link set eth0 up",
         "-n st%d-%d link set lo up"};
     char line[200];
-    if (geteuid() != 0)
-        return -1;
+    netns_remove(tag, n); /* A killed runner may have had the same pid. */
     for (int i = 0; i < 7; i++) {
         if (i == 2)
             snprintf(line, sizeof(line), lines[i], n, tag, n);

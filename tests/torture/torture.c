@@ -196,8 +196,9 @@ static void campaign_netns(struct campaign *c)
 {
     if (!campaign_has(c, FAULT_PARTITION, INT64_MAX))
         return;
-    while (c->far < 2 && netns_make(getpid(), c->far) == 0)
-        c->far++;
+    if (netns_isolate() == 0)
+        while (c->far < 2 && netns_make(getpid(), c->far) == 0)
+            c->far++;
     if (c->far < 2)
         fprintf(stderr, "torture: no network namespaces here: partitions are "
                         "skipped\n");
@@ -221,12 +222,14 @@ static int campaign_open(struct campaign *c)
                                   .level = c->level,
                                   .tag = getpid()};
     history_open(&c->nemesis.history, path, ACTOR_NEMESIS);
-    if (campaign_plan(c) < 0 || campaign_nodes(c) < 0)
+    if (campaign_plan(c) < 0)
+        return -1;
+    campaign_netns(c);
+    if (campaign_nodes(c) < 0)
         return -1;
     c->nemesis.n_nodes = c->n_nodes;
     if (campaign_rounds(c) < 0)
         return -1;
-    campaign_netns(c);
     c->fleet.o = (struct fleet_options){
         .dir = c->dir,
         .bin = c->bin,
