@@ -832,4 +832,15 @@ TEST(test_starting_over_keeps_only_the_unread_signals)
             "go", "", "");
 }
 
+TEST(test_a_requeue_from_the_first_step_drops_the_state_of_a_completed_one)
+{
+    flow_start("");
+    DONE("x");
+    EXPECT("OK", "save_state", "a", rules_ticket("a"), "1", "{\"state\":1}");
+    ENDS("COMPLETED");
+    FIELD_IS("saved", "1");
+    REQUEUES("=x");
+    FIELD_IS("saved", "");
+}
+
 RULES_MAIN()

@@ -189,10 +189,10 @@ local function reopen(w, id, r, mark, reset, now)
     end
     if starts_over then
         steps.drop(w, id, r)
-    elseif r.step_count then
-        if has_completed then -- Its state was kept only to be looked at.
-            steps.forget_state(w, id, r)
-        end
+    elseif has_completed then -- Its state was kept only to be looked at.
+        steps.forget_state(w, id, r)
+    end
+    if r.step_count then
         workflows.reopen(r)
         -- The keys of the steps contain the time for which the run was planned.
         r.planned = planned
