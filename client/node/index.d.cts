@@ -12,10 +12,11 @@ export interface Run {
     /** A number that grows each time a worker gets the task. Store it with what the run
      * writes, and refuse writes that have a lower one. */
     readonly fence: number;
-    /** The number of this attempt, which is 1 for the first. */
+    /** The number of this attempt, which is 1 for the first. Within a step of a workflow, it
+     * counts the attempts of that step. */
     readonly attempt: number;
-    /** True if the task has no retry left, should this run fail. It changes when a step of
-     * a workflow ends, because each step has all retries. */
+    /** True if the task has no retry left, should this run fail. Within a step of a
+     * workflow, it tells that of the step. */
     readonly isLastAttempt: boolean;
     /** The time that this run of a schedule stands for, however late it starts. Its retries
      * have the same. It is null for other tasks. */
@@ -82,6 +83,9 @@ export interface Run {
     waitAny<Name extends string, Data = any>(names: readonly Name[],
         options?: {timeout?: number | string | Date; step?: string}
     ): Promise<{name: Name; data: Data} | null>;
+    waitAny<Data>(names: readonly string[],
+        options?: {timeout?: number | string | Date; step?: string}
+    ): Promise<{name: string; data: Data} | null>;
     /** Ends the run, so the promise never settles. The workflow begins again under the same
      * id, with these arguments, and without steps or a saved state. It keeps its `vars`, and
      * the signals that it has not read. */
@@ -1136,9 +1140,9 @@ export class Client {
     disableTask(id: Id, options?: OfGroup): Promise<void>;
     /** Makes a QUEUED task due now. The times of a cronline and the grid of prevent_drift
      * stay as they are, so this run is an extra one. The task still waits for its limits.
-     * A workflow's sleep ends, and so does its wait for a signal, as if none had come. It
-     * is an error if the task is disabled or waits for other tasks, but not if it is due
-     * already. */
+     * A workflow's sleep ends, and so does its wait for a signal, as if none had come. If
+     * steps wait for their retries, only those begin. It is an error if the task is
+     * disabled or waits for other tasks, but not if it is due already. */
     runNow(id: Id, options?: OfGroup): Promise<void>;
     // end generated: actions
     /** Sets the priority of a task that has not ended, from -100 to 100. */

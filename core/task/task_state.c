@@ -290,6 +290,9 @@ static int run_json_fill(json_t *o, const char *id, const char *group,
            json_object_set_new(o, "attempt", json_integer(task_attempt(st))) ||
            json_object_set_new(o, "is_last_attempt",
                                json_boolean(task_attempt_is_last(st))) ||
+           (st->retry_failed != 0 &&
+            json_object_set_new(o, "retry_failed",
+                                json_integer(st->retry_failed))) ||
            json_object_set_new(o, "run_id", json_string(run_id)) ||
            json_object_set_new(o, "times_run", json_integer(st->times_run)) ||
            json_object_set_new(o, "times_failed",

@@ -14,13 +14,14 @@ fields.KEYS = {
     'calm', 'parked', 'parents', 'wait', 'kids', 'stopping', 'live', 'stuck', 'overdue',
     'shown', 'parts', 'open', 'ran', 'bad', 'saved', 'sent', 'heard', 'woken', 'awaits',
     'steps', 'gen', 'unsched', 'bytes', 'stepkey', 'at', 'until', 'broke', 'retryat',
-    'replay', 'waking', 'unmet', 'met', 'round', 'reround', 'redone', 'joins', 'forks',
-    'listens', 'life', 'cuts', 'cut', 'named', 'kept', 'caller', 'callrest', 'detached',
-    'called', 'freed', 'gone', 'blame', 'match', 'of', 'acted', 'sigkey', 'again',
-    'born', 'onward', 'past', 'late', 'limits', 'slot', 'keeps', 'unique', 'hold',
-    'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew', 'batch', 'counted',
-    'watch', 'zoned', 'recent', 'good', 'owed', 'continued', 'skip', 'dropped', 'owner',
-    'arrives', 'move', 'leaves', 'began', 'failing', 'trials', 'woke'
+    'hurried', 'replay', 'waking', 'unmet', 'met', 'round', 'reround', 'redone',
+    'joins', 'forks', 'listens', 'life', 'cuts', 'cut', 'named', 'kept', 'caller',
+    'callrest', 'detached', 'called', 'freed', 'gone', 'blame', 'match', 'of', 'acted',
+    'sigkey', 'again', 'born', 'onward', 'past', 'late', 'limits', 'slot', 'keeps',
+    'unique', 'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew',
+    'batch', 'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'continued', 'skip',
+    'dropped', 'owner', 'arrives', 'move', 'leaves', 'began', 'failing', 'trials',
+    'woke'
 }
 
 -- The names, in the same order.
@@ -38,11 +39,11 @@ fields.NAMES = {
     'keeps_progress', 'copies', 'open_copies', 'copies_run', 'copies_failed',
     'has_state', 'signals_sent', 'signals_heard', 'woken', 'awaits', 'step_count',
     'generation', 'began_unscheduled', 'journal_bytes', 'journal_key', 'waits_at',
-    'wait_until', 'failed_step', 'retry_at', 'must_replay', 'is_waking', 'open_failure',
-    'kept_failure', 'round', 'requeued_round', 'requeues', 'joins', 'has_branches',
-    'listens', 'life', 'cuts', 'cut_index', 'named_sent', 'named_kept', 'caller',
-    'caller_rest', 'detached', 'called_at', 'is_released', 'copies_lost', 'blame',
-    'next_match', 'copy_of', 'action_mark', 'signal_key', 'requeue_mark',
+    'wait_until', 'failed_step', 'retry_at', 'hurried', 'must_replay', 'is_waking',
+    'open_failure', 'kept_failure', 'round', 'requeued_round', 'requeues', 'joins',
+    'has_branches', 'listens', 'life', 'cuts', 'cut_index', 'named_sent', 'named_kept',
+    'caller', 'caller_rest', 'detached', 'called_at', 'is_released', 'copies_lost',
+    'blame', 'next_match', 'copy_of', 'action_mark', 'signal_key', 'requeue_mark',
     'waiting_since', 'continue_after_failure', 'earlier_failures', 'late', 'limits',
     'slot', 'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by',
     'free_failures', 'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at',

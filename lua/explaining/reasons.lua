@@ -285,10 +285,14 @@ end
 -- Says where a workflow stands, unless an earlier reason has done so.
 local function explain_step(e)
     local base, id, r = e.t.base, e.t.id, e.r
-    if e.has_named_step or r.status == 'COMPLETED' then
+    local failed = journal.at(base, id, r, r.failed_step or r.open_failure)
+    if failed and r.status == 'QUEUED' and r.awaits and count(r.retry_at) > e.t.now then
+        say(e, 'step_retry_due', {step = failed.name, attempts = failed.attempts,
+                                  left = r.retry_at - e.t.now})
+        return
+    elseif e.has_named_step or r.status == 'COMPLETED' then
         return
     end
-    local failed = journal.at(base, id, r, r.failed_step)
     local last = journal.at(base, id, r, num(r.step_count - 1))
     if e.step and r.status == 'QUEUED' then
         say(e, 'goes_on_at_step', {step = name_step(e)})

@@ -40,6 +40,7 @@ local recent = require 'task.recent'
 local series = require 'task.series'
 local dependencies = require 'features.dependencies'
 local events = require 'features.events'
+local journal = require 'features.journal'
 local limits = require 'features.limits'
 local schedules = require 'features.schedules'
 local steps = require 'features.steps'
@@ -194,6 +195,7 @@ function declared.change_waiting(w, id, r, task, new, now)
         r.token = '-'
     end
     if due ~= r.next then
+        journal.hurry(r)
         r.parked, r.renew_at = nil, r.renew_at and num(due)
         r.planned = r.step_count and r.planned -- The keys of a workflow's steps contain it.
     elseif r.zone_was_missing or old_name ~= payloads.asked_as(r, new.task) then

@@ -15,8 +15,8 @@
 -- A decoded step is a table with index, name, kind, status, attempts, start, stop, deadline (the
 -- word UNTIL) and mark, and perhaps with its value and children as texts. The mark depends on the
 -- status. REQUEUES and ROUND are what the record had when the mark was made.
---   RETRYING        "FENCE.REQUEUES.TRIES": the run that last failed it, and how often it has
---                   failed since the last requeue
+--   RETRYING        "FENCE.REQUEUES.TRIES": the run that last failed it, and how many of its
+--                   failures since the last requeue count against its retries
 --   WAITING (call)  "REQUEUES". So one addition to r.requeues makes all open calls REQUEUED
 --   WAITING (signal) "NAME|NAME": its signals, unless it waits for the one with its name
 --                   (features/signals.lua)
@@ -75,6 +75,20 @@ end
 -- Returns a step as replies have it: "INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME".
 function journal.head(step)
     return format('%s %s', step.text or encode(step), step.name)
+end
+
+-- Returns how many of its tries a step has used, and the fence of the run that last failed it, or
+-- nil.
+function journal.tries(r, step)
+    local fence, requeues, tries = match(step.mark or '', '^(%d+)%.(%d+)%.(%d+)$')
+    return requeues == (r.requeues or '0') and tries + 0 or 0, fence
+end
+
+-- Returns when a RETRYING step may be tried again, or 0 if it may now.
+function journal.retry_time(r, step, now)
+    local tries, fence = journal.tries(r, step)
+    return tries > 0 and step.deadline > now and fence + 0 > tonumber(r.hurried or 0)
+        and step.deadline or 0
 end
 
 local function name_in(entry)
@@ -220,9 +234,18 @@ function journal.unjoin(w, id, r)
     r.joins, r.open_parents, r.waiting_since = nil, nil, nil
 end
 
+-- Ends the delays of all steps that wait for their retries. Returns true if there are any.
+function journal.hurry(r)
+    if r.retry_at then
+        r.hurried, r.retry_at = r.fence, nil
+        return true
+    end
+end
+
 -- Ends the workflow's wait, whatever it waits for.
 function journal.forget_wait(w, id, r)
     r.awaits, r.waits_at, r.wait_until, r.has_branches, r.listens = nil, nil, nil, nil, nil
+    r.retry_at = nil
     if r.joins then
         journal.unjoin(w, id, r)
     end
@@ -234,7 +257,7 @@ function journal.clear(w, id, r)
     r.step_count, r.journal_bytes, r.journal_key = nil, nil, nil
     r.waits_at, r.wait_until, r.failed_step, r.requeues = nil, nil, nil, nil
     r.open_failure, r.kept_failure, r.round, r.requeued_round = nil, nil, nil, nil
-    r.has_branches, r.listens, r.is_waking = nil, nil, nil
+    r.has_branches, r.listens, r.is_waking, r.hurried = nil, nil, nil, nil
 end
 
 -- Deletes all steps, because the workflow starts over or is deleted. This stops the tasks that it

@@ -49,7 +49,7 @@ local function follow_failures(r, seen)
     elseif r.open_failure then
         r.kept_failure, r.open_failure, r.round = r.open_failure, nil, num((r.round or 0) + 1)
     end
-    r.failed_step = nil
+    r.failed_step = r.retry_at and r.failed_step or nil
 end
 
 -- Returns the step of the call, which is added to the journal if it is new.
@@ -68,6 +68,9 @@ end
 function step_verbs.finish(c, status, value)
     local step, r = c.step, c.r
     step.status, step.stop, step.mark = status, math.max(c.now, step.start, c.after), nil
+    if step.kind == 'step' then
+        step.deadline = 0
+    end
     if status == 'FAILED' then
         step.mark = string.format('%s.%s', r.requeues or '0', r.round or '0')
         r.open_failure = num(math.min(step.index + 0, tonumber(r.open_failure or step.index)))

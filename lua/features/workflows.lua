@@ -6,6 +6,9 @@
 -- (features/steps.lua). A workflow that is woken too early loses nothing, because its step tells
 -- it WAITING again.
 --
+-- A step that has failed waits for its retry in the same way, and the other branches go on. The run
+-- in which it has failed is reported as a failure, and still pauses for the other waits.
+--
 -- Fields of a record:
 --   waits_at     the index of the step that waits. If several do, a wait for a signal counts
 --                first, then the sleep that ends first, and then a call
@@ -15,8 +18,12 @@
 --                it does not depend on those tasks, and the end of any of them wakes it
 --   has_paused   only during the report of a pause. It is not stored
 --   wait_until   during a run: the earliest time at which one of those waits ends
---   failed_step  the index of the step that has failed last, unless a step was added since
---   retry_at, must_replay  what follows if the current run fails: see verbs/workflows/fail_step.lua
+--   retry_at     the earliest time at which a step is to be tried again. The task is then due,
+--                whatever its own count of failures says
+--   hurried      the fence of a run. The steps that have failed up to that run are due at once
+--   failed_step  the index of the step that is due at retry_at. Without one, that of the step that
+--                has failed last, unless a step was added since
+--   must_replay  see verbs/workflows/fail_step.lua
 --   is_waking    the next run goes on from an earlier one, so the rates of limits ignore it
 --
 -- A step that begins after a failure may undo the work, so a requeue has to keep that failure. Such
@@ -56,6 +63,14 @@ function workflows.note_wait(w, id, r, step, due)
     r.wait_until = is_first and num(due) or r.wait_until
 end
 
+-- Notes that the current run has to wait for the retry of `step`.
+function workflows.note_retry(r, step, now)
+    local due = math.max(journal.retry_time(r, step, now), now)
+    if due < tonumber(r.retry_at or math.huge) then
+        r.retry_at, r.failed_step = num(due), step.index
+    end
+end
+
 -- Ends the workflow's dependency on its called tasks. They still tell it of their ends.
 local function listen(w, id, r)
     journal.unjoin(w, id, r)
@@ -66,16 +81,17 @@ local function listen(w, id, r)
 end
 
 -- Begins the wait of a workflow whose run has paused. Returns when the workflow is due.
-local function pause(w, id, r, _, now)
-    local step, due = journal.at(w.base, id, r, r.waits_at), tonumber(r.wait_until or now)
+function workflows.pause(w, id, r, _, now)
+    local step, retry_at = journal.at(w.base, id, r, r.waits_at), tonumber(r.retry_at)
+    local due = math.min(tonumber(r.wait_until or retry_at or now), retry_at or math.huge)
     local is_call, has_news = not step or step.kind == 'call', r.wait_until
     r.awaits, r.wait_until, r.has_paused = steps.TIME, nil, true
-    r.is_waking = r.limits and '1'
+    r.is_waking = due ~= retry_at and r.limits and '1' or nil
     if r.joins and not w.posted then
         -- await_children may have posted links to other parts. Have the worker deliver them now.
         w.posted = redis.call('EXISTS', w.base .. keys.MESSAGES) == 1
     end
-    if r.joins and (not is_call or has_news and dependencies.wakes_early(r)) then
+    if r.joins and (retry_at or not is_call or has_news and dependencies.wakes_early(r)) then
         listen(w, id, r)
     end
     if not step or step.kind ~= 'signal' then
@@ -115,7 +131,7 @@ local function start_over(w, id, r, result, now, json)
 end
 
 -- The ways in which a workflow's run can be CONTINUED, by their words in a report.
-workflows.ENDINGS = {flow = pause, next = workflows.go_on, over = start_over}
+workflows.ENDINGS = {flow = workflows.pause, next = workflows.go_on, over = start_over}
 
 -- Returns a true value if the workflow has paused for called tasks, alone or beside other waits. Its
 -- r.next may still lie ahead, because a change of many tasks postpones it.
@@ -139,9 +155,10 @@ function workflows.note_signal(w, id, r, now)
     end
 end
 
--- Ends the sleep or the wait for a signal at which a QUEUED workflow stands.
+-- Ends the delays of the retries for which a QUEUED workflow waits. If there are none, it ends the
+-- sleep or the wait for a signal at which the workflow stands.
 function workflows.end_wait(w, id, r, now)
-    local step = r.awaits and journal.at(w.base, id, r, r.waits_at)
+    local step = not journal.hurry(r) and r.awaits and journal.at(w.base, id, r, r.waits_at)
     if step and step.kind ~= 'call' and step.status == 'WAITING'
         and (step.deadline == 0 or step.deadline > now) then
         step.deadline = now
@@ -150,7 +167,9 @@ function workflows.end_wait(w, id, r, now)
 end
 
 -- Moves the wait at which a QUEUED workflow stands, because Redis's clock has gone back by `jump`.
+-- Its retries are then due when it runs.
 function workflows.rewind(w, id, r, jump)
+    journal.hurry(r)
     local step = r.awaits and journal.at(w.base, id, r, r.waits_at)
     if step and step.status == 'WAITING' and step.deadline > 0 then
         step.start = math.max(step.start - jump, 0)

@@ -140,7 +140,7 @@ local function judge_failure(r, status, now, next_match, advice)
     local tries = tonumber(r.times_failed) - tonumber(r.earlier_failures or 0)
     if r.retry_at or has_retry and advice ~= '!never' then
         local wait = tonumber(string.sub(advice or '', 2))
-        return nil, wait and now + wait or r.retry_at and math.max(tonumber(r.retry_at), now)
+        return nil, r.retry_at and math.max(tonumber(r.retry_at), now) or wait and now + wait
             or series.next_try(r, now, tries, r)
     end
     -- No retry is left. With on_failure=next, the series goes on with its next run. For a task

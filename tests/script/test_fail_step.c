@@ -2,6 +2,11 @@
 /* fail_step: each step has the task's retries, and its last error is stored. */
 #include "flow.h"
 
+#define FAILS(name, retry)                                                     \
+    assert_non_null(                                                           \
+        strstr(STEP("fail_step", name, "0 retry=" retry, "e"), " RETRYING "))
+#define RUN_LOADS(text) STEP_IS(" " text, "load_steps", "0")
+
 static void fail_and_retry(const char *name)
 {
     assert_non_null(strstr(STEP("fail_step", name, "0", "e"), " RETRYING "));
@@ -43,10 +48,12 @@ TEST(test_a_timeout_uses_up_a_retry_of_the_step)
 TEST(test_progress_of_an_earlier_step_gives_a_later_one_no_more_retries)
 {
     flow_start("retry=1 delay=0");
-    STEP_OK("fail_step", "flaky", "0", "e");
-    fail_and_retry("x");
+    FAILS("flaky", ",,,");
+    FAILS("x", ",,,");
+    ENDS("FAILED");
+    TAKES("a");
     STEP_OK("complete_step", "flaky", "0", "v");
-    STEP_IS("1 step FAILED 2 +0 +0 0 x", "fail_step", "x", "0", "e");
+    STEP_IS("1 step FAILED 2 +0 +0 0 x", "fail_step", "x", "0 retry=,,,", "e");
 }
 
 TEST(test_never_and_without_end)
@@ -117,7 +124,7 @@ TEST(test_a_step_that_completes_after_its_timeout_lets_the_workflow_go_on)
 TEST(test_retries_of_its_own)
 {
     flow_start("");
-    STEP_IS("0 step RETRYING 1 +0 +0 0 x", "fail_step", "x", "0 retry=1,70,,",
+    STEP_IS("0 step RETRYING 1 +0 +0 +70 x", "fail_step", "x", "0 retry=1,70,,",
             "e");
     ENDS("FAILED !never");
     DUE_IN(70);
@@ -129,6 +136,88 @@ TEST(test_retries_of_its_own)
     STEP_REFUSED("-INVALID", "fail_step", "y", "0 retry=-,,1..2,", "e");
     ENDS("FAILED !never");
     STATUS_IS("a", "FAILED");
+}
+
+TEST(test_the_failures_of_other_steps_cost_a_step_no_retry)
+{
+    flow_start("retry=1 delay=0");
+    FAILS("flaky", "5,,,");
+    ENDS("FAILED");
+    TAKES("a");
+    FAILS("x", ",,,");
+}
+
+TEST(test_each_step_keeps_its_delay)
+{
+    flow_start("");
+    FAILS("slow", "1,500,,");
+    FAILS("quick", "1,70,,");
+    ENDS("FAILED !9"); /* The steps know better. */
+    DUE_IN(70);
+    flow_wait(70);
+    TAKES("a");
+    RUN_LOADS("0 step RETRYING 1 +0 +0 +500 slow e  "
+              "1 step RETRYING 1 +0 +0 0 quick e");
+    STEP_OK("sleep_step", "slow", "retry", "");
+    STEP_REFUSED("-INVALID", "sleep_step", "slow", "+5", "");
+    STEP_REFUSED("-INVALID", "sleep_step", "new", "retry", "");
+    STEP_IS("1 step COMPLETED 2 +0 +70 0 quick", "complete_step", "quick", "0",
+            "v");
+    PAUSES();
+    DUE_IN(430);
+}
+
+TEST(test_other_waits_go_on_beside_a_retry)
+{
+    flow_start("");
+    FAILS("x", "9,500,,");
+    STEP_OK("sleep_step", "nap", "+70", "");
+    ENDS("FAILED");
+    DUE_IN(70);
+    flow_wait(70);
+    TAKES("a");
+    STEP_OK("sleep_step", "x", "retry", "");
+    STEP_OK("await_signal", "go", "", "");
+    PAUSES();
+    DUE_IN(430);
+    EXPECT("WOKEN", "signal_task", "a", "1", "1", "go");
+    TAKES("a");
+
+    flow_queue("main", "child", flow_call("c"));
+    STEP_OK("await_children", "c", "", "", "main/child");
+    FAILS("y", "9,200,,");
+    ENDS("FAILED");
+    DUE_IN(200);
+    flow_run("main", "child", "COMPLETED");
+    TAKES("a");
+}
+
+TEST(test_run_now_ends_all_delays_and_no_wait)
+{
+    flow_start("");
+    FAILS("x", "9,500,,");
+    FAILS("y", "9,900,,");
+    STEP_OK("await_signal", "go", "", "");
+    ENDS("FAILED");
+    EXPECT("QUEUED", "run_now", "a");
+    TAKES("a");
+    RUN_LOADS("0 step RETRYING 1 +0 +0 0 x e  1 step RETRYING 1 +0 +0 0 y e  "
+              "2 signal WAITING 1 +0 0 0 go");
+    FAILS("x", "9,500,,");
+    ENDS("FAILED");
+    DUE_IN(500);
+}
+
+TEST(test_a_requeue_counts_anew_and_ends_the_delay)
+{
+    flow_start("");
+    FAILS("x", "1,500,,");
+    STEP_OK("await_signal", "go", "", "");
+    ENDS("FAILED");
+    EXPECT_START("STOPPED", "stop_task", "a");
+    EXPECT_START("OK", "requeue_task", "a", "0");
+    TAKES("a");
+    RUN_LOADS("0 step RETRYING 0 +0 +0 0 x e  1 signal WAITING 1 +0 0 0 go");
 }
 
 RULES_MAIN()

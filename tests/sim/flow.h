@@ -40,6 +40,7 @@ struct flow_step {
     int64_t attempts;             /* as Redis has last told them */
     const struct sim_run *failer; /* the last run that it failed in */
     int64_t n_tries;              /* that have failed since the last requeue */
+    int is_hurried;               /* its retry is due, whatever until_ms says */
     int is_kept; /* a step began after its failure, so a requeue keeps that */
 };
 
@@ -51,15 +52,14 @@ struct flow_waits {
         due_ms; /* when the first sleep or wait for a signal ends; 0: none */
     struct sim_task *joined[FLOW_STEPS_MAX * FLOW_CHUNK]; /* children */
     int n_joined;
-    unsigned ended;   /* a bit for each of those that has ended since */
-    int is_misplaced; /* the worker has named a child in a wrong part */
-    int has_paused;   /* so the waits count */
-    int is_wakable;   /* it has paused for a signal */
-    int is_put_off;   /* it has got a start_time in the future since */
-    int is_woken;     /* it has been due since the pause */
-    /* If the run fails: */
-    int must_replay;     /* it has ended in a step that has ended */
-    int64_t retry_at_ms; /* by a step's own retries; 0: none */
+    unsigned ended;      /* a bit for each of those that has ended since */
+    int is_misplaced;    /* the worker has named a child in a wrong part */
+    int has_paused;      /* so the waits count */
+    int is_wakable;      /* it has paused for a signal */
+    int is_put_off;      /* it has got a start_time in the future since */
+    int is_woken;        /* it has been due since the pause */
+    int must_replay;     /* the run has failed in a step that has ended */
+    int64_t retry_at_ms; /* when the first retry of a step is due; 0: none */
 };
 
 /* What Redis must have of a workflow's steps. */
@@ -134,6 +134,11 @@ void flow_journal_end(struct sim *s);
 /* Notes that the current run has to wait at the step. */
 void flow_waits_note(struct sim_task *t, const struct flow_step *step,
                      int64_t now_ms);
+/* Returns 1 if the delay of the step's retry is not over. */
+int flow_waits_for_retry(const struct flow_step *step, int64_t now_ms);
+/* Notes that the current run has to wait for the retry of the step. */
+void flow_waits_note_retry(struct sim_task *t, const struct flow_step *step,
+                           int64_t now_ms);
 /* child: NULL if the worker has named it in a wrong part. */
 void flow_waits_join(struct sim_task *t, struct sim_task *child);
 /* Returns when a workflow whose pause was accepted is due. */

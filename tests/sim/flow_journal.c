@@ -2,8 +2,8 @@
 /* A model of the journals of workflows. Redis must agree with it in each answer
  * about a step or a named signal:
  * - Only a run that has its task stores a step, and an ended step never changes.
- * - A step is tried again as often as the task's options say. Progress of the
- *   steps beside it gives it no more tries. It may have retries of its own.
+ * - A step with "retry=" has its own count of tries and its own delay, whatever
+ *   the steps beside it do. Any other step shares those of its task.
  * - If a run times out or crashes in a step that has ended, the workflow replays.
  * - A requeue opens the failed steps again, unless a step began after the function
  *   had seen one of their failures.
@@ -51,6 +51,8 @@ static void step_end(struct ask *a, int has_failed, int64_t value)
     struct sim_task *t = a->t;
     a->step->status = has_failed ? FLOW_FAILED : FLOW_COMPLETED;
     a->step->value = value;
+    if (strcmp(a->step->kind, "step") == 0)
+        a->step->until_ms = 0;
     t->n_failed = t->n_past;
     t->n_lost = t->n_calm = 0;
 }
@@ -79,21 +81,22 @@ static int has_retry(const struct ask *a)
     const struct sim_task *t = a->t;
     int64_t retries = t->options.retry_failed;
     const char *own = strstr(a->detail, "retry=");
-    if (own != NULL)
-        return a->step->n_tries < atoi(own + strlen("retry="));
-    const char *spared = strstr(t->text, " spared=");
-    int n_spared = spared != NULL ? atoi(spared + strlen(" spared=")) : 0;
-    return retries < 0 || (t->n_failed - t->n_past < retries &&
-                           a->step->n_tries < retries + n_spared);
+    if (own != NULL && own[strlen("retry=")] != ',')
+        retries = atoi(own + strlen("retry="));
+    return retries < 0 ||
+           (own != NULL ? a->step->n_tries : t->n_failed - t->n_past) < retries;
 }
 
 static void on_fail(struct ask *a)
 {
     const struct sim_task *t = a->t;
+    struct journal_head head;
     size_t len;
+    const char *text = reply_str(a->c->reply, 2, &len);
+    check(journal_head_read(&head, text, len) == 0);
     /* Whether an open breaker spares the task is judged at the report. */
-    int is_spared = sim_breaker_holds(a->s, t) &&
-                    strstr(reply_str(a->c->reply, 2, &len), " RETRYING ");
+    int is_spared = sim_breaker_holds(a->s, t) && head.until_ms == 0 &&
+                    strcmp(head.status, "RETRYING") == 0;
     int is_retried =
         strstr(a->detail, "never") == NULL && (has_retry(a) || is_spared);
     if (a->step->failer == a->r)
@@ -104,16 +107,22 @@ static void on_fail(struct ask *a)
         return;
     }
     a->step->failer = a->r;
-    a->step->n_tries++;
     const char *delay = strchr(a->detail, ',');
-    int64_t *at_ms = &a->t->steps.journal.waits.retry_at_ms;
-    if (delay != NULL && (*at_ms == 0 || a->now_ms + atoi(delay + 1) < *at_ms))
-        *at_ms = a->now_ms + atoi(delay + 1);
+    int is_counted = !is_spared && !t->rec.stopping;
+    a->step->n_tries += is_counted;
+    a->step->until_ms = delay && is_counted ? a->now_ms + atoi(delay + 1) : 0;
+    a->step->is_hurried = 0;
     a->step->value = a->value;
+    if (delay != NULL)
+        flow_waits_note_retry(a->t, a->step, a->now_ms);
 }
 
 static void on_sleep(struct ask *a)
 {
+    if (strcmp(a->detail, "retry") == 0) {
+        flow_waits_note_retry(a->t, a->step, a->now_ms);
+        return;
+    }
     if (a->is_new)
         a->step->until_ms = sim_check_time(a->s, a->detail);
     if (a->step->until_ms <= a->now_ms)
@@ -293,6 +302,9 @@ void flow_journal_call(struct sim *s, const struct sim_call_view *c)
 {
     if (!s->has_flows || reply_n(c->reply) == 0)
         return;
+    /* Before it deletes a child, the reaper asks the workflow by a message. */
+    s->is_news_late |= s->is_leaving && strcmp(c->verb, "prune") == 0 &&
+                       reply_i64(c->reply, 1) > 0;
     if (sim_steps_is_named(c))
         signal_follow(s, c);
     for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)

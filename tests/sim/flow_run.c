@@ -30,6 +30,7 @@ struct line {
     int is_shaky;    /* the step fails more often than not */
     int is_any;      /* the wait takes another name, too */
     int own_retries; /* of a step; -1: those of its task */
+    int has_delay;   /* of its own, although the retries are the task's */
     int branch;
 };
 
@@ -56,8 +57,10 @@ struct flow {
     json_t *steps; /* name -> step; owned */
     char caller[80];
     int64_t n_asks;
-    int has_left; /* a step did not begin, because the worker shuts down */
-    int seen;     /* index + 1 of the last failure that it has seen */
+    int has_left;    /* a step did not begin, because the worker shuts down */
+    int is_retrying; /* a step waits for its retry */
+    int has_failed;  /* such a step has failed in this run */
+    int seen;        /* index + 1 of the last failure that it has seen */
     const struct branch *branch; /* whose turn it is; NULL: there is only one */
 };
 
@@ -108,6 +111,7 @@ static struct source source_draw(const struct sim *s, const struct sim_task *t)
     for (struct line *l = fn.lines; l < fn.lines + FLOW_STEPS_MAX; l++) {
         l->own_retries =
             dice_chance(&dice, 300) ? (int)dice_random(&dice, 3) : -1;
+        l->has_delay = dice_chance(&dice, 500);
         l->is_any = l->kind == LINE_SIGNAL && dice_chance(&dice, 400);
         if (l->is_any)
             snprintf(l->name, sizeof(l->name), "%c",
@@ -264,6 +268,10 @@ static json_t *step_do(struct flow *f, const struct line *l)
     if (is_current(f) && known != NULL && known->status != FLOW_OPEN)
         sim_fail(f->s, "step %s of %s runs again after its value was stored",
                  l->name, f->r->task->id);
+    if (is_current(f) && known != NULL &&
+        flow_waits_for_retry(known, sim_redis_ms(f->s)) && f->s->back_ms == 0)
+        sim_fail(f->s, "step %s of %s is tried again before its delay is over",
+                 l->name, f->r->task->id);
     uint64_t *dice = &f->c->dice;
     int64_t value = dice_between(dice, 1, 1000000);
     char detail[32] = "1";
@@ -274,6 +282,8 @@ static json_t *step_do(struct flow *f, const struct line *l)
     if (l->own_retries >= 0)
         snprintf(detail, sizeof(detail), "1 retry=%d,%" PRId64 ",1,",
                  l->own_retries, l->ms);
+    else if (l->has_delay)
+        snprintf(detail, sizeof(detail), "1 retry=,%" PRId64 ",1,", l->ms);
     step_begin(f, l, detail + 1, is_late ? 10 : 0);
     sim_client_sleep(f->c, is_late ? 15 : 0,
                      dice_chance(dice, 800) ? 20 : 1500);
@@ -439,15 +449,23 @@ static void value_check(struct flow *f, const char *name, const json_t *step)
 static enum next line_do(struct flow *f, const struct line *l)
 {
     json_t *step = json_object_get(f->steps, l->name);
+    int is_delayed = has_status(step, "RETRYING") &&
+                     json_integer_value(json_object_get(step, "until")) != 0;
     f->has_left = 0;
-    if (!has_ended(step))
+    if (is_delayed)
+        step = step_send(f, STEP_OP_SLEEP, l->name, "retry", 0, NULL);
+    else if (!has_ended(step))
         step = l->kind == LINE_STEP   ? step_do(f, l)
                : l->kind == LINE_CALL ? call_do(f, l, step)
                                       : wait_do(f, l);
     if (step == NULL && f->has_left)
         return NEXT_LEAVE;
-    if (step == NULL || has_status(step, "RETRYING"))
+    if (has_status(step, "RETRYING") && (l->own_retries >= 0 || l->has_delay)) {
+        f->is_retrying = 1;
+        f->has_failed |= !is_delayed;
+    } else if (step == NULL || has_status(step, "RETRYING")) {
         return NEXT_RETRY;
+    }
     if (!has_ended(step))
         return NEXT_PAUSE;
     value_check(f, l->name, step);
@@ -506,6 +524,8 @@ static enum next branches_do(struct flow *f, const struct source *fn)
         end = next > end ? next : end;
     }
     f->branch = NULL;
+    if (f->is_retrying && end != NEXT_RETRY && end != NEXT_LEAVE)
+        return f->has_failed ? NEXT_RETRY : NEXT_PAUSE;
     return has_returned && end != NEXT_RETRY ? NEXT_LINE : end;
 }
 

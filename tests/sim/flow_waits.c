@@ -5,7 +5,8 @@
  * - If one call waits and nothing else, it goes on when all of its children have
  *   ended, and no sooner. Otherwise the end of any child makes it due.
  * - Nothing wakes it before a new start_time.
- * - Only a pause waits for children. A retry or a lost run does not. */
+ * - The retry of a step is one more wait, also if the run is reported as failed.
+ * - Only a pause waits for children. Any other retry or a lost run does not. */
 #include <string.h>
 
 #include "sim.h"
@@ -46,6 +47,21 @@ void flow_waits_note(struct sim_task *t, const struct flow_step *step,
         w->at = (int)(step - t->steps.journal.steps) + 1;
     if (!is_kind(step, "call") && (w->due_ms == 0 || due_ms < w->due_ms))
         w->due_ms = due_ms;
+}
+
+int flow_waits_for_retry(const struct flow_step *step, int64_t now_ms)
+{
+    return step->until_ms > now_ms && !step->is_hurried && step->n_tries > 0;
+}
+
+void flow_waits_note_retry(struct sim_task *t, const struct flow_step *step,
+                           int64_t now_ms)
+{
+    struct flow_waits *w = &t->steps.journal.waits;
+    int64_t due_ms =
+        flow_waits_for_retry(step, now_ms) ? step->until_ms : now_ms;
+    if (w->retry_at_ms == 0 || due_ms < w->retry_at_ms)
+        w->retry_at_ms = due_ms;
 }
 
 void flow_waits_join(struct sim_task *t, struct sim_task *child)
@@ -90,6 +106,9 @@ static int64_t pause_due(const struct sim *s, struct sim_task *t)
     const struct flow_step *step = step_at(t);
     int64_t now_ms = sim_redis_ms(s);
     w->has_paused = 1;
+    if (w->retry_at_ms != 0 && (w->due_ms == 0 || w->retry_at_ms < w->due_ms))
+        w->due_ms = w->retry_at_ms;
+    w->has_branches |= w->retry_at_ms != 0;
     if (step != NULL && is_kind(step, "signal")) {
         w->is_wakable = step->status == FLOW_OPEN && t->steps.named.n == 0;
         if (!w->is_wakable)
@@ -102,8 +121,8 @@ static int64_t pause_due(const struct sim *s, struct sim_task *t)
         return now_ms;
     if (may_have_news && s->back_ms > 0 && t->rec.next_ms < w->due_ms)
         return t->rec.next_ms; /* It came before the clock went back. */
-    int is_endless =
-        step->until_ms == 0 && w->due_ms > now_ms + NO_DEADLINE_MS / 2;
+    int is_endless = step != NULL && step->until_ms == 0 &&
+                     w->due_ms > now_ms + NO_DEADLINE_MS / 2;
     return is_endless ? now_ms + NO_DEADLINE_MS : w->due_ms;
 }
 
@@ -142,12 +161,28 @@ int flow_waits_is_cut_short(const struct sim *s, const struct sim_task *t)
 
 /* ---- After each call ----------------------------------------------------- */
 
+/* Makes all retries due, if the call has moved a workflow that waits for one. */
+static int retries_hurry(const struct sim_call_view *c, struct sim_task *t)
+{
+    struct flow_journal *j = &t->steps.journal;
+    if (j->waits.retry_at_ms == 0 || strstr(t->text, " retryat=") != NULL)
+        return 0;
+    j->waits.retry_at_ms = 0;
+    if (strcmp(c->verb, "report") == 0)
+        return 0;
+    for (int i = 0; i < j->n; i++)
+        j->steps[i].is_hurried = 1;
+    return 1;
+}
+
 /* run-now ends the wait at which the workflow stands. Its end follows a clock that
  * has gone back. */
 static void wait_move(const struct sim_call_view *c, struct sim_task *t,
                       int64_t now_ms)
 {
     struct flow_step *step = step_at(t);
+    if (retries_hurry(c, t) && strcmp(c->verb, "run_now") == 0)
+        return;
     if (step == NULL || !t->before.awaits || step->status != FLOW_OPEN ||
         is_kind(step, "call"))
         return;

@@ -166,8 +166,10 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
         return (struct verdict){"QUEUED", sim_redis_ms(s), sim_redis_ms(s)};
     t->n_failed++;
     if (flow->retry_at_ms != 0) {
-        int64_t due_ms = flow->retry_at_ms > sim_redis_ms(s) ? flow->retry_at_ms
-                                                             : sim_redis_ms(s);
+        int64_t due_ms = flow->at != 0 && !t->is_outdated
+                             ? flow_waits_paused(s, t)
+                             : flow->retry_at_ms;
+        due_ms = due_ms > sim_redis_ms(s) ? due_ms : sim_redis_ms(s);
         return (struct verdict){"QUEUED", due_ms, due_ms};
     }
     int is_whole = o->broadcast && t->n_ran > 0; /* its parts were retried */

@@ -235,7 +235,9 @@ static int follow(const struct model *m, struct sim_task *t, unsigned names)
     else if (is_changed && !(has_passed && was.stage == STAGE_WAITING &&
                              was.due_ms == p->due_ms))
         p->arrival = 0;
+    /* A workflow gives up its place while it waits for children. */
     int has_failed = has_run && is_retry(t) &&
+                     strstr(t->text, " listens=") == NULL &&
                      t->rec.times_failed > t->before.times_failed &&
                      t->rec.next_ms >= t->begin_ms && t->moved_ms == 0;
     int is_parked = p->stage == STAGE_PARKED && was.stage == STAGE_READY &&

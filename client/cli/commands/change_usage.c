@@ -116,6 +116,7 @@ const char cmd_run_now_usage[] =
     "Makes a QUEUED task due now. The times of a cronline and the grid of\n"
     "prevent_drift stay as they are, so this run is an extra one. The task still\n"
     "waits for its limits. A workflow's sleep ends, and so does its wait for a\n"
-    "signal, as if none had come. It is an error if the task is disabled or waits\n"
-    "for other tasks, but not if it is due already. The exit status is 1 if any\n"
-    "task could not be changed; the others are changed all the same.\n";
+    "signal, as if none had come. If steps wait for their retries, only those\n"
+    "begin. It is an error if the task is disabled or waits for other tasks, but\n"
+    "not if it is due already. The exit status is 1 if any task could not be\n"
+    "changed; the others are changed all the same.\n";

@@ -763,8 +763,9 @@ STINT_API STINT_CHECKED int stint_disable_task(stint *s, const char *group, cons
 /* Makes a QUEUED task due now. The times of a cronline and the grid of
  * prevent_drift stay as they are, so this run is an extra one. The task still
  * waits for its limits. A workflow's sleep ends, and so does its wait for a
- * signal, as if none had come. It is an error if the task is disabled or waits
- * for other tasks, but not if it is due already. */
+ * signal, as if none had come. If steps wait for their retries, only those
+ * begin. It is an error if the task is disabled or waits for other tasks, but
+ * not if it is due already. */
 STINT_API STINT_CHECKED int stint_run_now(stint *s, const char *group, const char *id,
                                           struct stint_err *err);
 /* clang-format on */

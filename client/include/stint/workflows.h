@@ -29,7 +29,8 @@ struct stint_step {
     int64_t attempts;
     int64_t start_time_ms;
     int64_t stop_time_ms;
-    /* The end of a sleep, or the deadline of a wait for a signal. */
+    /* The end of a sleep, the deadline of a wait for a signal, or when a
+     * RETRYING step is tried again. */
     int64_t until_ms;
     /* 1 if a wait has ended without its signal. */
     int timed_out;

@@ -58,6 +58,7 @@ task('flow', async (run): Promise<[number, string, Date, number, number[], strin
     await run.call('c', add, 'x', 2);
     // @ts-expect-error
     await run.map('c', dated, ['x']);
+    (await run.waitAny<{by: string}>(['yes', 'no']))?.data.by.trim();
     return [n, at, await run.step('d', () => '', {result: day}),
             await run.call('e', add.options({priority: 1}), 1, 2), await run.map('f', one, ['']),
             await run.waitFor<string>('g', {timeout: 1})];

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """A user's program for mypy --strict (tests/lint/python). Each `type: ignore`
 marks a line that mypy must reject: it reports those that are not needed."""
+import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from datetime import timedelta
@@ -85,13 +86,17 @@ def fulfil(order: Order) -> str:
 async def steps(run: stint.Run) -> None:
     assert_type(run.step("a", charge, 1), bytes)
     assert_type(await run.step("a", fetch, "x"), str)
+    assert_type(run.step("a", add.delay, 1, b=2), str)
+    assert_type(await run.step("a", add.adelay, 1, b=2), str)
+    assert_type(run.step("a", json.loads, "[]"), Any)
+    assert_type(await run.aio.step("a", add.delay, 1, b=2), str)
     await run.sleep("a", 1)
     assert_type(await run.aio.step("a", look_up, 1), str)
     assert_type(await run.aio.step("a", charge, 1), bytes)
     assert_type(await run.aio.call("a", add.options(priority=1), 1, b=2), int)
     assert_type(await run.aio.map("a", print_label, ["x"]), list[int])
     run.call("a", {"function": "resize", "group": "images"}, 1)
-    run.step("a", charge, "x")  # type: ignore[arg-type]
+    run.step("a", charge, "x")  # type: ignore[call-overload]
     run.call("a", ship, "x")  # type: ignore[call-overload]
     run.map("a", print_label, [1])  # type: ignore[misc]
 

@@ -263,8 +263,9 @@ return function(KEYS, ARGV)
     if not r.start_time then -- Then r.next stands for it, and is about to change.
         queued.keep(id, r)
     end
-    if workflows.waits_for_call(base, id, r) then -- It has to requeue its called tasks.
-        r.next, r.listens = now, nil
+    -- It has to retry its steps, or to requeue its called tasks.
+    if r.retry_at or workflows.waits_for_call(base, id, r) then
+        r.next, r.listens, r.retry_at = now, nil, nil
     end
     moves.requeue(w, id, r, r.awaits and math.max(r.next, now) or now, task, now_us % 1000)
 

@@ -185,6 +185,9 @@ local function end_run(c, id, r, result, outcome)
         workflows.end_run(w, id, r, status, ended)
     end
     if not ended then
+        if r.retry_at and r.waits_at and result.has_failed and not r.has_outdated_state then
+            due = workflows.pause(w, id, r, result, now)
+        end
         run_again(c, id, r, result, outcome, due)
         return
     elseif ended ~= status and status == 'COMPLETED' then

@@ -2,11 +2,9 @@
 -- step is RETRYING, and the next run repeats it. Otherwise it is FAILED, and every later run gets
 -- the same error from it.
 --
--- Two fields of the record tell report what follows the failure of this run:
---   retry_at     a step with retries of its own is RETRYING. The task is tried again at this time,
---                whatever its own options say
---   must_replay  the run has timed out or crashed in a step, which has ended. The function has not
---                seen that, so it runs again at once
+-- A step with `retry=` waits for its retry as a sleep does (features/workflows.lua). If the run has
+-- timed out or crashed in a step that has ended, the function has not seen that. Then
+-- r.must_replay tells report to let it run again at once.
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -23,7 +21,9 @@
 --                     replays at once.
 --                   - `retry=` has the step's own `retry_failed`, `retry_delay` in ms,
 --                     `retry_backoff` and `retry_max_delay` in ms. For an empty one, the task's
---                     counts.
+--                     counts. UNTIL then says when the step is tried again, and a run that fails
+--                     also pauses for its other waits. Without `retry=`, the step shares the
+--                     count of failures and the delay of its task.
 --   ARGV[7] value   The error, as a JSON object that may be encrypted.
 -- Reply: <now_us> OK <head> <stored> <children> <caller>
 --    or: <now_us> STALE
@@ -37,12 +37,12 @@
 --             workflow has opened a call.
 -- Refuses: INVALID, TOOBIG
 -- end generated: call
-local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local series = require 'task.series'
 local breaker = require 'features.breaker'
 local journal = require 'features.journal'
 local step_verbs = require 'features.step_verbs'
+local workflows = require 'features.workflows'
 
 local match = string.match
 
@@ -79,46 +79,44 @@ function verb.revisits(c)
     return c.detail.is_unseen
 end
 
--- Returns true if the step has a retry left after so many tries. The task's count of failures is
--- not enough for a step that runs beside others, because their progress resets that count.
+-- Returns true if the step has a retry left after so many tries.
 local function has_retry(r, tries, own)
-    local retries = own and own.retry_failed or tonumber(r.retry_failed or 0)
-    if own then
-        return retries < 0 or tries <= retries
+    if not own then
+        return series.has_retry(r)
     end
-    return series.has_retry(r) and (retries < 0 or tries <= retries + (r.free_failures or 0))
+    local retries = own.retry_failed or tonumber(r.retry_failed or 0)
+    return retries < 0 or tries <= retries
 end
 
--- Returns true if a later run is to repeat the step. A stop may itself have caused the error.
-local function is_retried(c, tries)
-    return c.r.stopping or not c.detail.is_final and (has_retry(c.r, tries, c.detail.own)
-                                                      or breaker.would_spare(c.w, c.id, c.r, c.now))
-end
-
-local function retry(c, tries)
+-- `due` is 0 if the step has no delay of its own.
+local function retry(c, tries, due)
     local r, step = c.r, c.step
-    step.status, step.stop = 'RETRYING', math.max(c.now, step.start)
+    step.status, step.stop, step.deadline = 'RETRYING', math.max(c.now, step.start), due
     step.mark = string.format('%s.%s.%d', r.fence, r.requeues or '0', tries)
     journal.set_value(c.w, c.id, r, step, c.value)
     journal.save(c.w, c.id, step)
     if c.detail.own then
-        r.retry_at = num(math.min(series.next_try(r, c.now, tries, c.detail.own),
-                                  tonumber(r.retry_at or math.huge)))
+        workflows.note_retry(r, step, c.now)
     end
 end
 
 local function fail(c)
-    local r, step = c.r, step_verbs.step_of(c, 'step', c.now - c.detail.ms)
-    local fence, requeues, tries = match(step.mark or '', '^(%d+)%.(%d+)%.(%d+)$')
-    if step.kind == 'step' and fence == r.fence then
+    local r, step, own = c.r, step_verbs.step_of(c, 'step', c.now - c.detail.ms), c.detail.own
+    local tries, fence = journal.tries(r, step)
+    if fence == r.fence then
         return -- This run has already told of this failure.
     end
-    r.failed_step, tries = step.index, requeues == (r.requeues or '0') and tries + 1 or 1
-    if step.kind == 'step' then
-        step.attempts = step.attempts + 1
+    r.failed_step = r.retry_at and r.failed_step or step.index
+    if step.kind ~= 'step' then
+        step_verbs.finish(c, 'FAILED', c.value)
+        return
     end
-    if step.kind == 'step' and is_retried(c, tries) then
-        retry(c, tries)
+    step.attempts = step.attempts + 1
+    -- A stop may itself have caused the error, and an open breaker decides when to try again.
+    if r.stopping or not c.detail.is_final and breaker.would_spare(c.w, c.id, r, c.now) then
+        retry(c, tries, 0)
+    elseif not c.detail.is_final and has_retry(r, tries + 1, own) then
+        retry(c, tries + 1, own and series.next_try(r, c.now, tries + 1, own) or 0)
     else
         step_verbs.finish(c, 'FAILED', c.value)
     end

@@ -27,7 +27,7 @@ local steps = require 'features.steps'
 
 return function(KEYS, ARGV)
     local base, id, ticket, from = KEYS[1], ARGV[3], ARGV[4], ARGV[5] or ''
-    local _, now_us = protocol.enter(ARGV, base)
+    local now, now_us = protocol.enter(ARGV, base)
     if #from > 9 or not string.find(from, '^%d*$') then
         return redis.error_reply('INVALID from: must be the index of a step')
     elseif ticket == '-' and redis.call('HSTRLEN', base .. keys.TASK, id) <= 1 then
@@ -46,6 +46,9 @@ return function(KEYS, ARGV)
     end
     local reply = {num(now_us), 'OK', after < tonumber(r.step_count or 0) and num(after) or ''}
     for i, step in ipairs(page) do
+        if step.status == 'RETRYING' and ticket ~= '-' then
+            step.attempts, step.deadline = journal.tries(r, step), journal.retry_time(r, step, now)
+        end
         reply[3 * i + 1], reply[3 * i + 2] = journal.head(step), step.value or ''
         reply[3 * i + 3] = step.children or ''
     end

@@ -1,4 +1,5 @@
--- sleep_step: begins the sleep of a workflow, or tells a later run whether the sleep is over.
+-- sleep_step: begins the sleep of a workflow, or tells a later run whether the sleep is over. With
+-- the detail `retry`, it lets the workflow wait for the retry of a step instead.
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -7,7 +8,9 @@
 --   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
 --                   in the record that the worker was given.
 --   ARGV[5] name    The name of the step. `#2`, `#3` and so on follow if a run uses a name again.
---   ARGV[6] detail  When the sleep ends: ms since the epoch, or `+N` or `-N` ms from now.
+--   ARGV[6] detail  When the sleep ends: ms since the epoch, or `+N` or `-N` ms from now. With
+--                   `retry`, the name is that of a RETRYING step, and the workflow waits for its
+--                   retry.
 --   ARGV[7] value   Empty.
 -- Reply: <now_us> OK <head> <stored> <children> <caller>
 --    or: <now_us> STALE
@@ -48,7 +51,17 @@ function verb.apply(c)
     workflows.note_wait(c.w, c.id, c.r, step, step.deadline)
 end
 
+local retry_verb = {name = 'sleep_step', kind = 'step', read = step_verbs.no_detail}
+
+function retry_verb.apply(c)
+    if not c.step then
+        return redis.error_reply('INVALID only a step that has failed has a retry')
+    end
+    workflows.note_retry(c.r, c.step, c.now)
+end
+
 return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV)
-    return step_verbs.run(verb, KEYS[1], ARGV, now, now_us)
+    local is_retry = string.match(ARGV[6] or '', '^%l*') == 'retry'
+    return step_verbs.run(is_retry and retry_verb or verb, KEYS[1], ARGV, now, now_us)
 end

@@ -40,6 +40,8 @@ class Held {
             attempt: failed - past + 1, is_last_attempt: retry !== -1 && failed - past >= retry,
             run_id: `${id}@${fence}`, times_run: run,
             times_failed: failed, start_time: timeWrite(begin)};
+        if (retry !== 0)
+            task.retry_failed = retry;
         if (rules.planned || rules.cron || 'repeats' in rules)
             task.scheduled_time = timeWrite(rules.planned ?? next);
         if (idTime(id) === 0)

@@ -36,6 +36,7 @@ class Run {
     #progress = null; // to be sent when the timer fires
     #timer = null;
     #isOver = false;
+    #attempt;
     #isLast;
     /** @type {number | undefined} when isLastAttempt was last read as true */
     #readLastMs;
@@ -66,7 +67,7 @@ class Run {
         this.id = task.id;
         this.runId = frame.run;
         this.fence = task.fence;
-        this.attempt = task.attempt;
+        this.#attempt = task.attempt;
         this.#isLast = task.is_last_attempt ?? false;
         this.scheduledTime = task.scheduled_time ? new Date(task.scheduled_time) : null;
         this.function = task.function;
@@ -222,6 +223,7 @@ class Run {
         flow.replay = this.#replay;
         flow.isSaving = () => this.#saves.length > 0;
         journal.mustLeave = this.#mustLeave;
+        journal.clockOffsetMs = this.#clockOffsetMs ?? 0;
         if (this.#clockOffsetMs !== undefined)
             journal.restartClock = (ms = this.timeout * 1000) => {
                 const nowMs = performance.now();
@@ -348,10 +350,18 @@ class Run {
         run.#steps?.flow.journal.hangUp(why);
     }
 
+    get attempt() {
+        return this.#steps?.flow.currentTry()?.number ?? this.#attempt;
+    }
+
+    set attempt(number) {
+        this.#attempt = number;
+    }
+
     get isLastAttempt() {
         if (this.#isLast && this.#steps === undefined)
             this.#readLastMs = performance.now();
-        return this.#isLast;
+        return this.#steps?.flow.currentTry()?.isLast ?? this.#isLast;
     }
 
     set isLastAttempt(isLast) {

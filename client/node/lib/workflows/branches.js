@@ -24,7 +24,8 @@ const QUIET_LOOKS = 10; // a socket has answered if it is silent for so many
 const SHORT_MS = 500; // such a timer is taken for a delay, and not for a deadline
 const PROBES_MAX = 1000; // of a run; then the oldest goes
 
-/** @typedef {{flow: import('./workflow.js').Workflow, name: string, hasEnded?: boolean}} Within */
+/** @typedef {{flow: import('./workflow.js').Workflow, name: string, hasEnded?: boolean,
+ *     rules?: import('./step_retries.js').Rules}} Within */
 
 /** The step that the calling code belongs to.
  * @type {AsyncLocalStorage<Within>} */

@@ -18,7 +18,7 @@ class Trouble {
     }
 }
 
-// A step throws this if it must not begin, because the worker shuts down.
+// A step throws this if it must not begin, because the run has to end.
 const LEAVES = Symbol('the run leaves');
 
 // A step throws this if it cannot end in this run.
@@ -41,6 +41,8 @@ class Journal {
      * @type {Map<string, number>} */
     open = new Map();
     #lateMs = Infinity; // No open step is late before this time.
+    #retryMs = Infinity; // when the first retry is due
+    clockOffsetMs = 0; // Redis's clock less ours
     isChanged = false; // this run has sent a step, and has not only replayed some
     mustLeave = false; // no new step may begin
     isStopEarly = false; // see Run.stopEarly
@@ -101,12 +103,22 @@ class Journal {
         return performance.now() >= this.#lateMs;
     }
 
-    /** Tells the worker that the work of a step begins. Throws LEAVES if the run is about to be
-     * cancelled: the worker shuts down, or another step is late.
+    /** Is told that a step is tried again at that time of Redis's clock.
+     * @param {number} untilMs */
+    retryNote(untilMs) {
+        this.#retryMs = Math.min(this.#retryMs, untilMs - this.clockOffsetMs);
+    }
+
+    isRetryDue() {
+        return this.#retryMs !== Infinity && performance.now() >= this.#retryMs;
+    }
+
+    /** Tells the worker that the work of a step begins. Throws LEAVES if the run has to end: the
+     * worker shuts down, another step is late, or the retry of another step is due.
      * @param {string} name @param {string} op @param {number} [timeoutMs] */
     begin(name, op, detail = '', timeoutMs = undefined) {
         this.check();
-        if (this.mustLeave || this.#isOneLate())
+        if (this.mustLeave || this.#isOneLate() || this.isRetryDue())
             throw LEAVES;
         if (this.restartClock === undefined)
             return;

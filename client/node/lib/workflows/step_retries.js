@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Reads the timeout and the retries that a step has of its own.
 'use strict';
+const {TEN_YEARS_S} = require('../base/generated.js');
 const {valueRead} = require('../queueing/options.js');
 
 const RETRY_OPTIONS = ['retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay'];
@@ -14,7 +15,7 @@ const RULE_OPTIONS = ['timeout', 'retry_on', ...RETRY_OPTIONS];
  * @property {Function[]} [retryOn] */
 
 /** @type {Rules} */
-const NO_RULES = {detail: ''};
+const NO_RULES = {detail: ' retry=,,,'};
 
 /** @param {unknown} seconds */
 function msOf(seconds) {
@@ -32,10 +33,17 @@ function rulesRead(name, options) {
         errors.retry_on = 'must be classes of errors, or functions';
     for (const [key, text] of Object.entries(errors))
         throw new TypeError(`step ${name}: ${key}: ${text}`);
-    const detail = ` retry=${[own.retry_failed && Math.min(own.retry_failed, 1e14),
-        msOf(own.retry_delay), own.retry_backoff, msOf(own.retry_max_delay)].join(',')}`;
-    return {detail: retryOn !== undefined || detail !== ' retry=,,,' ? detail : '',
-            timeoutMs: msOf(own.timeout), retries: own.retry_failed, retryOn};
+    const retries = own.retry_failed && Math.min(own.retry_failed, 1e14);
+    const detail = ` retry=${
+        [retries, msOf(own.retry_delay), own.retry_backoff, msOf(own.retry_max_delay)].join(',')}`;
+    return {detail, timeoutMs: msOf(own.timeout), retries, retryOn};
 }
 
-module.exports = {NO_RULES, RULE_OPTIONS, rulesRead};
+/** Returns the detail of a failure. A Retry chooses the delay.
+ * @param {Rules} rules @param {number | 'now' | undefined} advice `retry` of the frame "failed" */
+function detailOf(rules, advice) {
+    return advice === undefined ? rules.detail : ` retry=${rules.retries ?? ''},${
+        advice === 'now' ? 0 : msOf(Math.min(advice, TEN_YEARS_S))},1,0`;
+}
+
+module.exports = {NO_RULES, RULE_OPTIONS, detailOf, rulesRead};

@@ -18,6 +18,7 @@ const {Pause} = require('./pause.js');
 const {Overlaps, warn} = require('./racing_waits.js');
 const {Turns} = require('./replay.js');
 const {StepNames} = require('./step_names.js');
+const {detailOf} = require('./step_retries.js');
 const {decoded, encoded, lossWarner, plainText, storedText} = require('./step_values.js');
 const {transactionTake} = require('./transactions.js');
 const {StoredWaits, signalOf} = require('./wait_signals.js');
@@ -125,6 +126,9 @@ class Workflow {
     #working = new Set();
     /** @type {{name: string, give: () => void}[]} the failures that wait for those, in order */
     #held = [];
+    /** The steps that wait for their retries, each with its error if it has failed in this run.
+     * @type {Map<string, Outcome | undefined> | undefined} */
+    #retrying;
     #isReleasing = false; // the first of them waits for a turn
     /** @type {Trouble | undefined} */
     #trouble;
@@ -161,7 +165,7 @@ class Workflow {
         this.#overlaps = new Overlaps(run);
         this.#pause = new Pause(this, {
             isIdle: () => this.#nBusy === 0 && !this.#isOver,
-            hasOutcome: () => (this.#stop ?? this.#outcome) !== undefined,
+            hasOutcome: () => (this.#stop ?? this.#outcome) !== undefined || journal.isRetryDue(),
             end: () => this.#endNow()});
     }
 
@@ -218,7 +222,8 @@ class Workflow {
             const give = (how, what) => {
                 this.#nBusy--;
                 this.journal.seen.delete(name);
-                this.#outcomeNote(name);
+                if (how !== undefined)
+                    this.#outcomeNote(name);
                 if (this.#stop === undefined) {
                     this.replay?.stepNote(name, this.journal.steps, true);
                     const stored = this.journal.steps.get(name);
@@ -240,7 +245,7 @@ class Workflow {
                 const go = () => {
                     this.#working.delete(name);
                     if (what instanceof StepFailed)
-                        this.#held.push({name, give: () => give(how, what)});
+                        this.#held.push({name, give: () => give(this.#retrying ? undefined : how, what)});
                     else
                         give(how, what);
                     this.#releaseSoon();
@@ -263,7 +268,7 @@ class Workflow {
             this.#do(kind, name, work).then((value) => leave(resolve, value), (err) => {
                 if (err === WAITS && kind === 'call')
                     this.#openCall = name;
-                if (err === WAITS)
+                if (err === WAITS && kind !== 'step')
                     this.#pause.wait ??= name;
                 else if (err === LEAVES)
                     this.#ending ??= {again: LEFT};
@@ -279,8 +284,8 @@ class Workflow {
         return promise;
     }
 
-    // Gives the handler a failure when no run.step is under way, so that it cannot undo what is
-    // still being done. The turn lets the other branches begin their next steps first.
+    // Gives the handler a failure when no run.step is under way or waits for its retry, so that it
+    // cannot undo what is still being done. The turn lets the other branches begin their next steps first.
     #releaseSoon() {
         if (this.#held.length === 0 || this.#working.size > 0 || this.#isReleasing)
             return;
@@ -376,8 +381,25 @@ class Workflow {
     }
 
     #endSoon() {
-        if (this.#nBusy === 0 && (this.#pause.wait ?? this.#stop ?? this.#outcome) !== undefined)
+        if (this.#nBusy === 0 &&
+            (this.#pause.wait ?? this.#retrying ?? this.#stop ?? this.#outcome) !== undefined)
             this.#pause.soon();
+    }
+
+    /** A workflow neither ends nor starts over while a step waits for its retry. The run fails
+     * with the error of such a step, or else pauses. */
+    #retriesPutFirst() {
+        if (this.#ending?.again === LEFT && !this.journal.isRetryDue())
+            return;
+        const [name] = this.#retrying.keys();
+        if (this.#ending === undefined && 'value' in (this.#outcome ?? {}))
+            warn(this.run, `the function has returned while step ${name} waits for its retry. The ` +
+                'step is still tried again, even if it has lost a race, and the workflow ends ' +
+                'after it.');
+        const failure = [...this.#retrying.values()].find(Boolean);
+        this.#trouble ??= failure && new Trouble(failure.error);
+        this.#ending = this.#outcome = undefined;
+        this.#pause.wait ??= name;
     }
 
     /** Returns what counts for a handler that has ended. A failure that it has not awaited
@@ -398,6 +420,8 @@ class Workflow {
         if (this.#isOver)
             return;
         this.#isOver = true;
+        if (this.#retrying !== undefined)
+            this.#retriesPutFirst();
         if (this.journal.steps.size > 0 && !this.#trouble && this.#ending?.again !== LEFT)
             this.names.endNote(this.journal.steps, this.replay,
                                this.#ending !== undefined || 'value' in (this.#outcome ?? {}));
@@ -422,17 +446,33 @@ class Workflow {
 
     // ---- run.step, and the waits --------------------------------------------
 
+    /** @param {string} name @param {Rules} rules */
+    #tryOf(name, rules) {
+        if (this.journal.restartClock === undefined) // Such a worker counts only for the task.
+            return undefined;
+        const nFailed = this.journal.steps.get(name)?.attempts ?? 0;
+        const retries = rules.retries ?? this.run.task.retry_failed ?? 0;
+        return {number: nFailed + 1, isLast: retries >= 0 && retries <= nFailed};
+    }
+
+    // Returns which try of its step the calling code is, or undefined outside a step.
+    currentTry() {
+        const {flow, name, rules} = inside.getStore() ?? {};
+        return flow === this && rules !== undefined ? this.#tryOf(name, rules) : undefined;
+    }
+
     /** @param {string} name @param {(step: {key: string}) => unknown} fn
      * @param {Schema | undefined} schema @param {Rules} rules */
     async step(name, fn, schema, rules) {
         let step = this.journal.steps.get(name), cause;
+        if (step?.status === 'RETRYING' && step.until) {
+            await this.journal.ask('sleep', name, 'retry');
+            throw this.#retryOf(name, step);
+        }
         if (step === undefined || step.status === 'RETRYING') {
             this.journal.begin(name, 'begin', rules.detail, rules.timeoutMs);
-            const startMs = performance.now(), {run} = this, wasLast = run.isLastAttempt;
-            if (rules.retries !== undefined) // A requeue counts anew.
-                run.isLastAttempt = rules.retries >= 0 &&
-                    rules.retries <= Math.min(step?.attempts ?? 0, (run.task.attempt ?? 1) - 1);
-            const within = {flow: this, name, hasEnded: false}, isLastTry = run.isLastAttempt;
+            const startMs = performance.now(), {run} = this;
+            const within = {flow: this, name, rules, hasEnded: false};
             let text;
             try {
                 /** @type {any} */
@@ -445,10 +485,8 @@ class Workflow {
                 cause = {cause: err};
             }
             within.hasEnded = true;
-            if (rules.retries !== undefined)
-                run.isLastAttempt = wasLast;
             const ms = Math.floor(performance.now() - startMs);
-            step = cause ? await this.#fail(name, String(ms), cause.cause, rules, isLastTry)
+            step = cause ? await this.#fail(name, String(ms), cause.cause, rules)
                          : (await this.journal.complete(name, ms, text)).step;
             if (step === undefined || (step.status === 'COMPLETED' && !('result' in step)))
                 return decoded(schema, name, jsonRead(text ?? 'null'));
@@ -461,19 +499,25 @@ class Workflow {
         throw failure;
     }
 
-    /** @param {string} name @param {string} took @param {unknown} err @param {Rules} rules
-     * @param {boolean} isLastTry */
-    async #fail(name, took, err, rules, isLastTry) {
+    /** @param {string} name @param {import('./journal.js').Step} step @param {Outcome} [failure] */
+    #retryOf(name, step, failure) {
+        (this.#retrying ??= new Map()).set(name, failure);
+        this.journal.retryNote(step.until ?? 0);
+        return WAITS;
+    }
+
+    /** @param {string} name @param {string} took @param {unknown} err @param {Rules} rules */
+    async #fail(name, took, err, rules) {
         this.journal.check(); // the cancel may have caused the error
-        const {error, error_class, retry} = failureFrame(err, isLastTry);
+        const {error, error_class, retry} =
+            failureFrame(err, this.#tryOf(name, rules)?.isLast ?? this.run.isLastAttempt);
         const value = {error, error_class, cause: causeStored(err)};
         const retryOn = rules.retryOn ?? registry.tasks.get(this.run.function)?.retryOn;
         const isLast = retry === undefined ? isFinal(err, retryOn) : retry === 'never';
-        const own = this.journal.restartClock === undefined ? '' : rules.detail;
-        const step = await this.journal.ask('fail', name, took + (isLast ? ' never' : own),
-                                            jsonWrite(value));
+        const detail = isLast ? ' never' : this.journal.restartClock ? detailOf(rules, retry) : '';
+        const step = await this.journal.ask('fail', name, took + detail, jsonWrite(value));
         if (step.status === 'RETRYING')
-            throw new Trouble(err);
+            throw this.#retryOf(name, step, {error: err});
         return 'error' in step ? step : {...value, ...step};
     }
 

@@ -896,8 +896,9 @@ class Client:
         """Makes a QUEUED task due now. The times of a cronline and the grid of
         prevent_drift stay as they are, so this run is an extra one. The task
         still waits for its limits. A workflow's sleep ends, and so does its
-        wait for a signal, as if none had come. It is an error if the task is
-        disabled or waits for other tasks, but not if it is due already."""
+        wait for a signal, as if none had come. If steps wait for their retries,
+        only those begin. It is an error if the task is disabled or waits for
+        other tasks, but not if it is due already."""
         action = ACTIONS["run-now"]
         self._change(action.verb, group, id, action.done_in)
     # end generated: actions

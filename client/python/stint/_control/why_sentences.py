@@ -16,6 +16,7 @@ SENTENCES = {
     "waits_for_more_children": "At step {step}, it waits for its children: {parents:parents} … and more.",
     "goes_on_at_step": "It will go on at step {step}.",
     "step_has_failed": "Step {step} has failed {attempts:time|times}.",
+    "step_retry_due": "Step {step} has failed {attempts:time|times}, and is tried again in {left:span}.",
     "failure_waits": "The workflow gets that failure only when no other step is under way, so a loop of steps beside it has to end first.",
     "failure_stays": "A requeue keeps the failure of step {step}, because later steps may have undone the work. To do the work again, requeue with --reset, or with --from-step and the first step that was undone. If none was undone, name the failed step.",
     "last_step": "Its last step was {step}.",

@@ -11,7 +11,7 @@ import sys
 import threading
 import time
 import weakref
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Coroutine, Iterable, Mapping
 from contextvars import ContextVar
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any, NoReturn, overload
@@ -21,6 +21,7 @@ from .._control.state_and_signals import state_copy
 
 if TYPE_CHECKING:
     from .._client.client import Client
+    from .._client.job import Job
     from .._workflows.step_types import (AwaitedSteps, Child, ChildOfOne, Item,
                                          P, T)
     from .._workflows.workflow import Workflow
@@ -118,8 +119,7 @@ class Run:
         #: A number that grows with every run of the task. Store it with what
         #: the run writes, and refuse writes that have a lower one.
         self.fence: int = task.get("fence", 0)
-        #: The number of this attempt, which is 1 for the first.
-        self.attempt: int = task.get("attempt", 1)
+        self._attempt: int = task.get("attempt", 1)
         self._is_last: bool = task.get("is_last_attempt", False)
         self._read_last_at: float | None = None  # when it was read as true
         scheduled = task.get("scheduled_time")
@@ -181,13 +181,27 @@ class Run:
         does later."""
         self._send(self, {"type": "answer", "value": value})
 
+    def _current_try(self) -> tuple[int, bool]:
+        return (self._flow and self._flow.current_try()
+                or (self._attempt, self._is_last))
+
+    @property
+    def attempt(self) -> int:
+        """The number of this attempt, which is 1 for the first. Within a step
+        of a workflow, it counts the attempts of that step."""
+        return self._current_try()[0]
+
+    @attempt.setter
+    def attempt(self, number: int) -> None:
+        self._attempt = number
+
     @property
     def is_last_attempt(self) -> bool:
-        """True if the task has no retry left, should this run fail. It changes
-        when a step of a workflow ends, because each step has all retries."""
+        """True if the task has no retry left, should this run fail. Within a
+        step of a workflow, it tells that of the step."""
         if self._is_last and self._flow is None:
             self._read_last_at = time.monotonic()
-        return self._is_last
+        return self._current_try()[1]
 
     @is_last_attempt.setter
     def is_last_attempt(self, is_last: bool) -> None:
@@ -312,16 +326,24 @@ class Run:
         key: str = self._steps._flow.key()
         return key
 
+    @overload
+    def step(self, name: str, fn: Callable[P, Job[Any]], /, *args: P.args,
+             **vars: P.kwargs) -> str: ...
+    @overload
+    def step(self, name: str, fn: Callable[P, Coroutine[Any, Any, Job[Any]]], /,
+             *args: P.args, **vars: P.kwargs) -> Coroutine[Any, Any, str]: ...
+    @overload
     def step(self, name: str, fn: Callable[P, T], /, *args: P.args,
-             **vars: P.kwargs) -> T:
+             **vars: P.kwargs) -> T: ...
+    def step(self, name: str, fn: Callable[..., Any], /, *args: Any,
+             **vars: Any) -> Any:
         """Calls the function with the arguments, and returns its value once
         Redis has it. Later runs get that value without a call. If the function
         raises, times out or crashes, the step is tried again, as `retry_failed`
         allows. After the last try it raises StepFailed. A function under @task
         has its own timeout and retries. In an `async def`, await this method
         and the next five."""
-        value: T = self._steps.step_from(sys._getframe(1), name, fn, args, vars)
-        return value
+        return self._steps.step_from(sys._getframe(1), name, fn, args, vars)
 
     def sleep(self, name: str,
               until: float | str | timedelta | datetime) -> Any:

@@ -52,6 +52,8 @@ class Held:
             "run_id": "%s@%s" % (id, st.fence), "times_run": st.rule("run"),
             "times_failed": st.rule("failed"),
             "start_time": time_write(st.rule("begin") or st.next_ms)}
+        if st.rule("retry"):
+            task["retry_failed"] = st.rule("retry")
         if st.rule("planned") or st.rule("cron") or "repeats" in st.rules:
             task["scheduled_time"] = time_write(st.rule("planned")
                                                 or st.next_ms)

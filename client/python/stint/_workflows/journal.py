@@ -111,8 +111,8 @@ class Trouble(Exception):
 
 
 class Leaves(Exception):
-    """A step must not begin, because the run is about to be cancelled: the
-    worker shuts down, or another step is late."""
+    """A step must not begin, because the run has to end: the worker shuts down,
+    another step is late, or the retry of another step is due."""
 
 
 def _has_ended(answer: dict[str, Any]) -> bool:
@@ -142,6 +142,7 @@ class Journal:
         #: testing() hears a stop at once. A worker would hear it only after a
         #: quick step, so the step under way still completes.
         self.is_stop_early = False
+        self._retry_due = math.inf  # the monotonic time of the first retry
         self._is_retry = run.task.get("attempt", 1) > 1
         self._numbers = itertools.count(1)  # 0 is for frames without an answer
         #: The box for each answer that is due, by the number of its frame.
@@ -164,6 +165,15 @@ class Journal:
         if self._run.cancel_reason or self._run._is_over:
             raise Cancelled(self._run.cancel_reason or "stopped")
 
+    def note_retry(self, until_ms: int) -> None:
+        """Is told that a step is tried again at that time of Redis's clock."""
+        at, mono = self._run._deadline
+        self._retry_due = min(self._retry_due, (
+            0 if at is None or mono is None else mono + until_ms / 1000 - at))
+
+    def is_retry_due(self) -> bool:
+        return time.monotonic() >= self._retry_due
+
     def begin(self, name: str, op: str, detail: str = "",
               timeout_ms: int | None = None, *, awaits: bool = False) -> bool:
         """Tells the worker that the work of a step begins. Raises Leaves.
@@ -172,6 +182,7 @@ class Journal:
         run = self._run
         now = time.monotonic()
         if (run.cancel_reason or run._is_over or run._must_leave
+                or now >= self._retry_due
                 or self.open and now >= min(self.open.values())):
             self.check()
             raise Leaves

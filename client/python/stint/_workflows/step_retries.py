@@ -7,8 +7,10 @@ import math
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
+from .._base.generated import TEN_YEARS_S
 from .._functions.registry import Errors, Handler
 from .._queueing.options import each_read
+from .._runs.run import Retry
 
 _RETRY_OPTIONS = ("retry_failed", "retry_delay", "retry_backoff",
                   "retry_max_delay")
@@ -18,7 +20,7 @@ class Rules(NamedTuple):
     timeout_ms: int | None = None
     retries: int | None = None
     retry_on: Errors | None = None
-    detail: str = ""  # follows in the detail of a failure
+    detail: str = " retry=,,,"  # follows in the detail of a failure
     unused: tuple[str, ...] = ()  # the options that only a task can have
 
 
@@ -29,6 +31,11 @@ def _ms(seconds: float | None) -> int | None:
     return None if seconds is None else math.ceil(round(seconds * 1000, 3))
 
 
+def _detail(*values: float | None) -> str:
+    return " retry=" + ",".join("" if v is None else "%.15g" % min(v, 10**14)
+                                for v in values)
+
+
 def rules_of(fn: Callable[..., Any]) -> Rules:
     call = getattr(getattr(fn, "options", None), "__self__", None)
     handler = getattr(call, "_handler", None)
@@ -37,10 +44,14 @@ def rules_of(fn: Callable[..., Any]) -> Rules:
     given = {k: v for k, v in handler.defaults.items() if v is not None}
     own = each_read(given, {})  # @task has checked them
     retries, delay, backoff, max_delay = map(own.get, _RETRY_OPTIONS)
-    values = retries, _ms(delay), backoff, _ms(max_delay)
-    detail = " retry=" + ",".join("" if v is None else "%.15g" % min(v, 10**14)
-                                  for v in values)
-    has_retries = handler.retry_on is not None or detail != " retry=,,,"
     return Rules(_ms(own.get("timeout", handler.settings.get("timeout"))),
-                 retries, handler.retry_on, detail if has_retries else "",
+                 retries, handler.retry_on,
+                 _detail(retries, _ms(delay), backoff, _ms(max_delay)),
                  tuple(sorted(given.keys() - {"timeout", *_RETRY_OPTIONS})))
+
+
+def detail_of(rules: Rules, error: Exception) -> str:
+    """Returns the detail of a failure. A Retry chooses the delay."""
+    if isinstance(error, Retry):
+        return _detail(rules.retries, _ms(min(error.after, TEN_YEARS_S)), 1, 0)
+    return rules.detail

@@ -33,6 +33,10 @@ class AwaitedSteps(Protocol):
     """What `run.aio` has."""
 
     @overload
+    def step(self, name: str, fn: Callable[P, Job[Any] | Awaitable[Job[Any]]],
+             /, *args: P.args,
+             **vars: P.kwargs) -> Coroutine[Any, Any, str]: ...
+    @overload
     def step(self, name: str, fn: Callable[P, Awaitable[T]], /, *args: P.args,
              **vars: P.kwargs) -> Coroutine[Any, Any, T]: ...
     @overload

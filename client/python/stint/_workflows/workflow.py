@@ -35,7 +35,7 @@ from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
 from .step_inputs import change_of, digest_of, has_transaction, inputs_of
 from .step_names import Place, StepNames
-from .step_retries import NONE, Rules, rules_of
+from .step_retries import NONE, Rules, detail_of, rules_of
 from .step_values import codec_of, decoded, stored_form
 from .wait_signals import StoredWaits, signal_of
 
@@ -46,8 +46,8 @@ _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
 # Does a step. It gets its manner, and its name with the count.
 Work = Callable[[Manner, str], Awaitable[Any]]
 
-# The workflow and the name of the step whose function this code belongs to.
-_inside: ContextVar[tuple[Workflow, str] | None] = ContextVar(
+# The workflow, the name and the rules of the step that this code belongs to.
+_inside: ContextVar[tuple[Workflow, str, Rules] | None] = ContextVar(
     "stint.step", default=None)
 
 
@@ -121,6 +121,9 @@ class Workflow:
         self._working: set[str] = set()  # each run.step without an outcome
         # The failures that wait for those, in order, each with its watchers.
         self._held: dict[str, list[Box]] = {}
+        # The steps that wait for their retries, each with its error if it has
+        # failed in this run.
+        self._retrying: dict[str, Exception | None] = {}
         self._pause: Pause | None = None
         self._overlaps = Overlaps(run)
         # Until a wait is told WAITING, the others ask one by one.
@@ -228,7 +231,7 @@ class Workflow:
                 self._overlaps.forget(name)
                 self._overlaps.report()
                 await self._hold(manner, name)
-                if self._pause is None:
+                if self._pause is None and not self._retrying:
                     self._note_outcome(name)
                     raise
             except asyncio.CancelledError:
@@ -253,12 +256,16 @@ class Workflow:
             await self._settle(manner, name)
         except asyncio.CancelledError:
             self._overlaps.forget(name)
+            if self._pause is None:
+                self._retrying.pop(name, None)
             raise
         if self._has_returned and manner.is_async:
             raise asyncio.CancelledError  # nobody awaits this branch
         if manner.is_async:
             self._branches.note_pause()
-        raise self._stop(name).exception()
+        pause = self._stop(name)
+        self._put_retries_first(pause)
+        raise pause.exception()
 
     async def _hold(self, manner: Manner, name: str) -> None:
         """Holds a failure back until no run.step is under way, so that the
@@ -352,9 +359,11 @@ class Workflow:
                     await asyncio.sleep(0)
                 if not self.is_idle():
                     continue
-                if self._pause or self._has_ended or self.run.is_cancelled():
+                if (self._pause or self._has_ended or self.run.is_cancelled()
+                        or self.journal.is_retry_due()):
                     return None
-                self._note_timer(name)
+                if not self._retrying:
+                    self._note_timer(name)
                 if not branches.may_go_on(self._names.n_begun):
                     return None
                 await asyncio.sleep(POLL_S)
@@ -448,6 +457,16 @@ class Workflow:
             pause.ending = pause.ending or ending or {}
         return pause
 
+    def _put_retries_first(self, pause: Pause) -> None:
+        """A workflow neither ends nor starts over while a step waits for its
+        retry. The run fails with the error of such a step, or else pauses."""
+        if self._retrying and ("left" not in pause.ending
+                               or self.journal.is_retry_due()):
+            pause.ending = {}
+            pause.error = pause.error or next(
+                (e for e in list(self._retrying.values()) if e is not None),
+                None)
+
     def _arguments(self, args: Sequence[Any],
                    vars: Mapping[str, Any]) -> dict[str, Any]:
         """Returns those of start_over as they travel."""
@@ -496,6 +515,24 @@ class Workflow:
         if self._pause is not None:
             self._pause.enforce(raised)
 
+    async def _await_retries(self, manner: Manner, raised: BaseException | None
+                             ) -> BaseException | None:
+        """Returns what counts as raised by a function that has ended while a
+        step waits for its retry."""
+        if manner.is_async and self._pause is None:
+            await asyncio.sleep(0)  # The function may just have cancelled it.
+        name = next(iter(self._retrying), None)
+        if name is None:
+            return raised
+        if self._has_returned:
+            warn(self.run, "the function has returned while step %s waits for "
+                 "its retry. The step is still tried again, even if it has "
+                 "lost a race, and the workflow ends after it." % name)
+        if self._pause is None:
+            raised = Paused(name)
+        self._put_retries_first(self._stop(name))
+        return raised
+
     async def end(self, manner: Manner, raised: BaseException | None) -> None:
         """Is told that the function has ended. Waits for the steps that are
         under way, and raises what counts instead of the function's outcome."""
@@ -509,6 +546,8 @@ class Workflow:
         if self._pause is None:
             self._overlaps.note_action()
         await self._until(manner, self.is_idle)
+        if self._retrying:
+            raised = await self._await_retries(manner, raised)
         self._overlaps.report()
         for made in self._unbegun.values():
             made.close()
@@ -554,9 +593,27 @@ class Workflow:
                                "queued, can use current_run().id")
         return step_key(self.run.task, inside[1])
 
-    async def _call(self, manner: Manner, name: str, fn: Callable[..., Any],
-                    args: Sequence[Any], vars: Mapping[str, Any]) -> Any:
-        token = _inside.set((self, name))
+    def _try_of(self, name: str, rules: Rules) -> tuple[int, bool]:
+        run = self.run
+        if not run._has_step_clock:  # Such a worker counts only for the task.
+            return run._attempt, run._is_last
+        n_failed = self.journal.steps.get(name, {}).get("attempts", 0)
+        retries = (run.task.get("retry_failed", 0) if rules.retries is None
+                   else rules.retries)
+        return n_failed + 1, 0 <= retries <= n_failed
+
+    def current_try(self) -> tuple[int, bool] | None:
+        """Returns which try of its step the calling code is, and whether that
+        is the last. Returns None outside a step."""
+        inside = _inside.get()
+        if inside is None or inside[0] is not self:
+            return None
+        return self._try_of(*inside[1:])
+
+    async def _call(self, manner: Manner, name: str, rules: Rules,
+                    fn: Callable[..., Any], args: Sequence[Any],
+                    vars: Mapping[str, Any]) -> Any:
+        token = _inside.set((self, name, rules))
         try:
             value = fn(*args, **vars)
             while value is not None and issubclass(type(value), Awaitable):
@@ -589,33 +646,31 @@ class Workflow:
         rules = rules_of(fn) if hasattr(fn, "options") else NONE
         digest = digest_of(args, vars) if args or vars else 0
         if step is None or step["status"] == "RETRYING":
+            if step is not None and step.get("until"):
+                await journal.ask(manner, "sleep", name, "retry")
+                raise self._retry_of(name, step)
             if journal.begin(name, "begin", rules.detail, rules.timeout_ms,
                              awaits=manner.is_async):
                 await asyncio.sleep(0)
                 journal.check()
-            was_last = self.run._is_last
-            if rules is not NONE:
-                self._apply(name, rules, step)
-            start, is_last_try = time.monotonic(), self.run._is_last
+            if rules.unused:
+                self._note_unused(name, rules)
+            start = time.monotonic()
             # Beside other steps, another branch may make the change.
             inputs = (inputs_of(fn, args, vars, caller)
                       if len(journal.seen) <= 1 else None)
             n_begun = self._names.n_begun
             try:
-                returned = await self._call(manner, name, fn, args, vars)
+                returned = await self._call(manner, name, rules, fn, args, vars)
                 text, value = stored_form(self.run, codec, name, returned)
             except Exception as e:
                 cause = e
             except asyncio.CancelledError:
                 self._note_cancel(name)
                 raise
-            finally:
-                if rules.retries is not None:
-                    self.run.is_last_attempt = was_last
             ms = int((time.monotonic() - start) * 1000)
             if cause is not None:
-                step = await self._fail(manner, name, str(ms), cause, rules,
-                                        is_last_try)
+                step = await self._fail(manner, name, str(ms), cause, rules)
             else:
                 change = (change_of(inputs, returned) if inputs
                           and n_begun == self._names.n_begun else None)
@@ -649,17 +704,11 @@ class Workflow:
             "lacks that change. Let the step return it."
             % (name.partition("#")[0], change))
 
-    def _apply(self, name: str, rules: Rules, stored: Step | None) -> None:
-        if rules.retries is not None:
-            n_failed = min(  # a requeue counts anew
-                stored["attempts"] if stored else 0,
-                self.run.task.get("attempt", 1) - 1)
-            self.run.is_last_attempt = 0 <= rules.retries <= n_failed
-        if rules.unused:
-            self._names.warn_once(
-                "step %s runs within its workflow, and so without its options "
-                "%s. Use run.call to queue it as a task."
-                % (name.partition("#")[0], ", ".join(rules.unused)))
+    def _note_unused(self, name: str, rules: Rules) -> None:
+        self._names.warn_once(
+            "step %s runs within its workflow, and so without its options %s. "
+            "Use run.call to queue it as a task."
+            % (name.partition("#")[0], ", ".join(rules.unused)))
 
     def _note_cancel(self, name: str) -> None:
         if not self.run.is_cancelled():
@@ -667,22 +716,29 @@ class Workflow:
                          "replay may begin it again. A timeout belongs inside "
                          "the step." % name)
 
+    def _retry_of(self, name: str, step: Step,
+                  error: Exception | None = None) -> Waits:
+        self._retrying[name] = error
+        self.journal.note_retry(step.get("until", 0))
+        return Waits()
+
     async def _fail(self, manner: Manner, name: str, took: str,
-                    e: Exception, rules: Rules, is_last_try: bool) -> Step:
+                    e: Exception, rules: Rules) -> Step:
         self.journal.check()  # the cancel may have caused the error
         handler = handlers.get(self.run.function)
         frame = outcome.failed(e, rules.retry_on if rules.retry_on is not None
                                else handler.retry_on if handler else None,
-                               is_last_try)
+                               self._try_of(name, rules)[1])
         value = {"error": frame["error"], "error_class": frame["error_class"],
                  "cause": stored_error.stored(e)}
         step = await self.journal.ask(
             manner, "fail", name,
             took + (" never" if frame.get("retry") == "never"
-                    else rules.detail if self.run._has_step_clock else ""),
+                    else detail_of(rules, e) if self.run._has_step_clock
+                    else ""),
             json.dumps(value, ensure_ascii=False, separators=(",", ":")))
         if step["status"] == "RETRYING":
-            raise Trouble(e, is_final=False)
+            raise self._retry_of(name, step, e)
         return step if "error" in step else {**value, **step}
 
     async def _waited(self, manner: Manner, name: str, op: str,

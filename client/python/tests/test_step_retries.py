@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: MIT
+"""Each step has its own retries, whatever the steps beside it do.
+client/node/test/step_retries.test.mjs has the same cases."""
+import asyncio
+import unittest
+from collections import defaultdict
+
+from stint import Retry, StepFailed, current_run, task
+from test_workflows import Case, done, double, note
+
+
+@task(retry_failed=2, retry_delay=3600)
+def slow(work):
+    return work()
+
+
+@task(retry_failed=5, retry_delay=5)
+def quick(work):
+    return work()
+
+
+class Retries(Case):
+    def setUp(self):
+        super().setUp()
+        self.times, self.tries = defaultdict(list), defaultdict(list)
+
+    def work(self, name, n_failures=0, error=OSError):
+        """Returns the function of a step that fails so often."""
+
+        def call():
+            run = current_run()
+            self.times[name].append(round(self.passed()))
+            self.tries[name].append((run.attempt, run.is_last_attempt))
+            if len(self.times[name]) <= n_failures:
+                raise error
+            return name
+
+        return call
+
+    def test_each_step_keeps_its_delay(self):
+        async def sync(run):
+            return await asyncio.gather(
+                run.step("mail", quick, self.work("mail", 3)),
+                run.step("crm", slow, self.work("crm", 2)),
+                run.step("api", self.work("api", 2, Retry(after=100))),
+                run.step("plain", self.work("plain", 2)))
+
+        self.assertEqual(self.queue(sync, retry_failed=2).get(),
+                         ["mail", "crm", "api", "plain"])
+        self.assertEqual(self.times, {
+            "mail": [0, 5, 10, 15], "crm": [0, 3600, 7200],
+            "api": [0, 100, 200], "plain": [0, 10, 20]})
+
+    def test_a_success_beside_it_does_not_restart_the_backoff(self):
+        async def sync(run):
+            await asyncio.gather(*[run.step(f"s{n}", self.work(n, n))
+                                   for n in (1, 2, 4)])
+
+        self.queue(sync, retry_failed=4, retry_backoff=3).get()
+        self.assertGreaterEqual(self.times[4][-1], 0.75 * (10 + 30 + 90 + 270))
+
+    def test_each_step_knows_its_attempt(self):
+        async def send(run):
+            await asyncio.gather(run.step("a", self.work("a", 1)),
+                                 run.step("b", self.work("b", 99)))
+
+        job = self.queue(send, retry_failed=2)
+        self.failure(job)
+        self.assertIn("Step b has failed 3 times",
+                      self.client.why(job.id)["reason"])
+        self.client.requeue_task(job.id)
+        self.failure(job)
+        self.assertEqual(self.tries, {
+            "a": [(1, False), (2, False)],
+            "b": 2 * [(1, False), (2, False), (3, True)]})
+
+    def test_the_other_branches_go_on(self):
+        async def after(run, name, wait):
+            await wait
+            await run.step(name + "1", self.work(name))
+            await run.step(name + "2", self.work(name))
+
+        async def order(run):
+            await asyncio.gather(
+                run.step("crm", slow, self.work("crm", 1)),
+                after(run, "step", run.step("first", note, "first")),
+                after(run, "sleep", run.sleep("nap", 30)),
+                after(run, "signal", run.wait_for("go")),
+                after(run, "child", run.call(
+                    "call", double.options(start_time="+20s"), 1)))
+
+        job = self.queue(order)
+        self.t.advance(60)
+        self.assertIn("crm has failed 1 time, and is tried again in 59 min",
+                      self.client.why(job.id)["reason"])
+        self.assertEqual(self.client.signal_task(job.id, name="go"), "WOKEN")
+        job.get()
+        self.assertEqual(self.times, {
+            "crm": [0, 3600], "step": [0, 0], "child": [20, 20],
+            "sleep": [30, 30], "signal": [60, 60]})
+        self.assertEqual(self.runs(job)[0]["status"], "FAILED")
+        self.assertNotIn("stint:", self.output(job))
+
+    def test_a_failure_waits_for_the_retries_beside_it(self):
+        async def trip(run):
+            try:
+                await asyncio.gather(
+                    run.step("hotel", self.work("hotel", 99)),
+                    run.step("car", slow, self.work("car", 1)),
+                    run.sleep("nap", 30))
+            except StepFailed:
+                await run.step("undo", self.work("undo"))
+
+        self.queue(trip).get()
+        self.assertEqual(self.times, {"hotel": [0], "car": [0, 3600],
+                                      "undo": [3600]})
+
+    def test_a_loop_of_steps_gives_way_to_a_retry_that_is_due(self):
+        async def watch(run):
+            work = asyncio.create_task(run.step("work", self.work("work", 1)))
+            while not work.done():
+                await run.step("ping", note, "ping")
+                await asyncio.sleep(0.01)
+
+        self.queue(watch, retry_failed=1, retry_delay=0.05).get()
+        self.assertEqual(len(self.times["work"]), 2)
+        self.assertLess(len(done), 100)
+
+    def race(self, cancels):
+        async def checkout(run):
+            pay = asyncio.create_task(
+                run.step("pay", slow, self.work("pay", 1)))
+            await asyncio.wait([pay, asyncio.create_task(run.sleep("nap", 30))],
+                               return_when=asyncio.FIRST_COMPLETED)
+            if cancels:
+                pay.cancel()
+
+        job = self.queue(checkout)
+        job.get()
+        return self.output(job)
+
+    def test_a_step_that_loses_a_race_is_still_retried(self):
+        with self.assertWarnsRegex(Warning, "step pay waits for its retry"):
+            self.assertIn("step pay waits for its retry", self.race(False))
+        self.assertEqual(self.times["pay"], [0, 3600])
+
+    def test_a_cancelled_step_is_not_retried(self):
+        self.assertNotIn("stint:", self.race(True))
+        self.assertEqual((self.times["pay"], round(self.passed())), ([0], 30))
+
+    def test_a_workflow_starts_over_only_after_the_retry(self):
+        async def again(run):
+            await run.sleep("nap", 30)
+            run.start_over(True)
+
+        async def monthly(run, is_second=False):
+            if not is_second:
+                await asyncio.gather(
+                    run.step("crm", slow, self.work("crm", 1)), again(run))
+
+        self.queue(monthly).get()
+        self.assertEqual(self.times["crm"], [0, 3600])
+
+
+if __name__ == "__main__":
+    unittest.main()
