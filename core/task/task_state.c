@@ -142,7 +142,7 @@ static const struct state_field state_fields[] = {
     STATE_FIELD("past", NUMBER, times_past),
     STATE_FIELD("late", FLAG, late),
     STATE_FIELD("slot", NUMBER, slot_ms),
-    STATE_FIELD("keeps", FLAG, keeps),
+    STATE_FIELD("keeps", NUMBER, keeps),
     STATE_FIELD("batch", TEXT, is_member),
     STATE_FIELD("zoned", FLAG, zoned),
     STATE_FIELD("good", NUMBER, succeeded_ms),

@@ -168,8 +168,9 @@ struct task_state {
     /* The task has given back its slots, for example to wait for a retry, but
      * keeps its place: at a limit that runs one task at a time, it comes before
      * the tasks that have not had a slot yet. A disabled task gets that place
-     * again when it is enabled. */
-    int keeps;
+     * again when it is enabled. It is 2 for a workflow that wakes, and
+     * otherwise 1. */
+    int64_t keeps;
     /* 1 if the record has the field `batch`. */
     int is_member;
     /* A worker gave the task back because it lacked the time zone of the

@@ -118,8 +118,9 @@ end
 function limit_totals.due_at_limit(base, limit, now)
     local own, own_wait = limit_totals.due_in(base .. keys.LINE_OF .. limit, now)
     local kept, kept_wait = limit_totals.due_in(base .. keys.LINE_OF .. limit .. '!', now)
+    local waking, waking_wait = limit_totals.due_in(base .. keys.LINE_OF .. limit .. '!!', now)
     local others, others_wait = limit_totals.due_in(base .. keys.NAMING_OF .. limit, now, '(0')
-    return own + kept + others, max(own_wait, kept_wait, others_wait)
+    return own + kept + waking + others, max(own_wait, kept_wait, waking_wait, others_wait)
 end
 
 -- Enters a limit into c.fullest or c.oldest if its value is among the largest. The list is sorted,

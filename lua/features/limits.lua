@@ -16,6 +16,8 @@
 -- waits in a line whose name ends with "!", and comes before the tasks that have not passed.
 -- Every limit keeps its order up to date, because it may get running=1 at any time.
 --
+-- No rate holds a workflow that wakes. So its line ends with "!!", and it stands behind no retry.
+--
 -- Keys. All but the first are sorted sets:
 --   :limits        NAME or NAME/KEY -> its values, such as "running=5 rate=100 per=60000"
 --   :line:LINE     the tasks of a line, by the time when they are due
@@ -34,8 +36,9 @@
 -- Fields of a record:
 --   limits        the limits that the task names, sorted and joined with "+"
 --   slot          since when the task has its slots
---   keeps_place   the task keeps its place. It has no slot meanwhile. A disabled task is in
---                 no line, but keeps this field until it is enabled
+--   keeps_place   the task keeps its place: 2 for a workflow that wakes, and otherwise 1. It has
+--                 no slot meanwhile. A disabled task is in no line, but keeps this field until it
+--                 is enabled
 --   passed_under  the values of its limits when the task passed: see is_tightened()
 --   turn_in_line  the turn (base/turns.lua) that the task had in its line when it passed, or
 --                 "first" if it was keeping its place. If the task is sent back before it
@@ -353,9 +356,7 @@ end
 
 -- ---- The tasks that wait ----------------------------------------------------------
 
-local function line_name(r)
-    return r.keeps_place and r.limits .. '!' or r.limits
-end
+local line_name = placement.line_name
 
 -- Returns the name of the line in which the task waits, or nil if it is in no line.
 function limits.line_of(r)
@@ -614,6 +615,9 @@ function limits.line_up(w, id, r, score)
         -- It has given up its place for its children, but must not stand behind tasks that wait
         -- for the rate.
         r.keeps_place = '1'
+    end
+    if r.keeps_place then
+        r.keeps_place = r.is_waking and '2' or '1'
     end
     for _, name in ipairs(names) do
         if #names > 1 or r.keeps_place or r.parked then

@@ -68,12 +68,6 @@ local function rate_full_until(w, name, id, now, most, ms)
                                'LIMIT', num(excess - 1), '1')[2]) + ms
 end
 
--- Returns a true value if the first task of the line is a workflow that wakes. No rate holds it.
-local function is_waking(w, head)
-    return head.keeps_place and string.find(
-        redis.call('HGET', w.base .. keys.STATE, head.id) or '', ' waking=', 1, true)
-end
-
 -- Tests whether the limit has room for the task, and for `spare` further tasks. Returns nil
 -- if it has. Otherwise returns the value that is used up, 'running' or 'rate'. After 'rate'
 -- comes the time when there will be room, if that is known.
@@ -124,8 +118,8 @@ end
 local function obstacle_at(w, name, head, now)
     local limit, base = limits.of(w, name), w.base
     local reason, at = lack_of_room(w, name, head, now, 0)
-    if limit.rate and reason ~= 'running' and is_waking(w, head) then
-        return nil
+    if limit.rate and reason ~= 'running' and sub(head.line, -2) == '!!' then
+        return nil -- No rate holds a workflow that wakes.
     elseif reason or not (limit.running or limit.rate) then
         return reason, at
     elseif limit.running == 1 then

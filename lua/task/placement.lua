@@ -15,6 +15,11 @@ local placement = {}
 -- placement.SUSPECTS.
 placement.SUSPECTS = '!lost'
 
+-- Returns the name of the line in which a task with limits waits (features/limits.lua).
+function placement.line_name(r)
+    return r.keeps_place and r.limits .. (r.keeps_place == '2' and '!!' or '!') or r.limits
+end
+
 -- Returns the sorted set in which a QUEUED task waits. If that set is keys.QUEUED_OF .. LEVEL,
 -- this also returns LEVEL. The payload `task` is needed only if the task is parked.
 -- task/priorities.lua explains levels and parking.
@@ -28,7 +33,7 @@ function placement.queued_set(base, r, task)
     elseif r.broadcast then
         return base .. keys.BROADCAST
     elseif r.limits and not r.slot and not r.parked then
-        return base .. keys.LINE_OF .. r.limits .. (r.keeps_place and '!' or '')
+        return base .. keys.LINE_OF .. placement.line_name(r)
     end
     local level = r.priority or '0'
     if r.parked then

@@ -268,7 +268,7 @@ struct sim_task {
     int64_t changed_ms; /* when its record did, by Redis's clock */
     int64_t starves_ms; /* it could have begun then (mono); 0: not */
     int64_t slot_ms;    /* when it got the slots of its limits; 0: none */
-    int was_retry;      /* it kept a slot at the last look */
+    unsigned kept;      /* its field "keeps" at the last look */
     int is_to_stop;     /* stop_task said that it will be */
     int disabled;       /* the last word of disable or enable */
     int deleted;        /* and not queued again, */
@@ -412,11 +412,11 @@ struct sim_limit {
     unsigned n_starts;
 };
 
-#define SIM_LINES (2 << SIM_LIMITS)
+#define SIM_LINES (3 << SIM_LIMITS)
 
 /* The tasks that name the same limits, since the first of them waits. */
 struct sim_line {
-    uint32_t passed_by; /* lines that got slots meanwhile */
+    uint64_t passed_by; /* lines that got slots meanwhile */
     unsigned passed_at; /* limits at which one did so again, in this round */
     int n_rounds;
 };

@@ -85,7 +85,10 @@ static const struct object *index_shelf(const struct index_look *l,
     if (limits != NULL && strstr(text, " slot=") == NULL && !rec->parked) {
         limits += strlen(" limits=");
         snprintf(rest, sizeof(rest), "%.*s%s", (int)strcspn(limits, " "),
-                 limits, strstr(text, " keeps=") != NULL ? "!" : "");
+                 limits,
+                 rec->keeps == 2 ? "!!"
+                 : rec->keeps    ? "!"
+                                 : "");
         return index_key(l, ":line:", rest, key);
     }
     (void)record_get(text, " level=", level);

@@ -170,8 +170,6 @@ static void limit_look(struct sim *s, const struct sim_call_view *c,
 
 /* ---- No task starves ---------------------------------------------------- */
 
-#define RETRIES (1u << SIM_LIMITS)
-
 unsigned sim_limits_named(const struct sim_task *t, int group)
 {
     unsigned line = 0;
@@ -182,12 +180,12 @@ unsigned sim_limits_named(const struct sim_task *t, int group)
     return line;
 }
 
-/* Its line: a bit for each limit, and RETRIES. 0: it is not in this group. */
+/* Its line: a bit for each limit, and above them the field "keeps" of its record.
+ * 0: it is not in this group. */
 static unsigned line_of(const struct sim_task *t, int group)
 {
     unsigned line = sim_limits_named(t, group);
-    return line != 0 && strstr(t->text, " keeps=") != NULL ? line | RETRIES
-                                                           : line;
+    return line != 0 ? line | (unsigned)t->rec.keeps << SIM_LIMITS : 0;
 }
 
 static int is_at_gate(const struct sim *s, const struct sim_task *t)
@@ -215,7 +213,7 @@ static void line_passed(struct sim *s, int group, unsigned line, unsigned by)
     }
     if (l->passed_by >> by & 1)
         l->passed_at |= by & limiting;
-    l->passed_by |= 1u << by;
+    l->passed_by |= UINT64_C(1) << by;
     if (limiting == 0 || l->passed_at != limiting)
         return;
     l->passed_at = 0;
@@ -242,8 +240,8 @@ static int lacks_rate(const struct sim *s, int group, unsigned line)
 
 static void lines_look(struct sim *s, const struct sim_call_view *c)
 {
-    uint32_t waiting = 0, passed = 0, doomed = 0; /* a bit a line */
-    uint32_t started = 0; /* those of `passed` whose task has not just woken */
+    uint64_t waiting = 0, passed = 0, doomed = 0; /* a bit a line */
+    uint64_t started = 0; /* those of `passed` whose task has not just woken */
     for (int i = 0; i < s->n_tasks; i++) {
         struct sim_task *t = &s->tasks[i];
         unsigned line = line_of(t, c->group);
@@ -254,15 +252,15 @@ static void lines_look(struct sim *s, const struct sim_call_view *c)
         int is_through = t->changed == s->n_calls && t->slot_ms == 0 &&
                          t->rec.parked && !t->before.parked;
         if ((slot_ms != 0 && slot_ms != t->slot_ms) || is_through) {
-            unsigned by = t->was_retry ? line | RETRIES : line & ~RETRIES;
-            passed |= 1u << by;
+            unsigned by = sim_limits_named(t, c->group) | t->kept << SIM_LIMITS;
+            passed |= UINT64_C(1) << by;
             if (!t->rec.is_waking && !t->before.is_waking)
-                started |= 1u << by;
+                started |= UINT64_C(1) << by;
         }
-        waiting |= (uint32_t)is_at_gate(s, t) << line;
-        doomed |= (uint32_t)(t->rec.doomed_ms > sim_redis_ms(s)) << line;
+        waiting |= (uint64_t)is_at_gate(s, t) << line;
+        doomed |= (uint64_t)(t->rec.doomed_ms > sim_redis_ms(s)) << line;
         t->slot_ms = slot_ms;
-        t->was_retry = line >= RETRIES;
+        t->kept = line >> SIM_LIMITS;
     }
     for (unsigned line = 1; line < SIM_LINES; line++) {
         if (!((waiting & ~passed & ~doomed) >> line & 1) ||
@@ -270,7 +268,7 @@ static void lines_look(struct sim *s, const struct sim_call_view *c)
             s->lines[c->group][line] = (struct sim_line){0};
             continue;
         }
-        uint32_t rivals = lacks_rate(s, c->group, line) ? started : passed;
+        uint64_t rivals = lacks_rate(s, c->group, line) ? started : passed;
         for (unsigned by = 1; by < SIM_LINES; by++)
             if (rivals >> by & 1)
                 line_passed(s, c->group, line, by);

@@ -140,8 +140,9 @@ static int has_own_reason(const struct model *m, const struct sim_task *t)
         t->rec.doomed_ms > m->now_ms)
         return 1;
     for (int k = 0; k < SIM_LIMITS; k++)
-        if (has(p->names, k) && count_room(m, k) <= 0)
-            return 1;
+        if (has(p->names, k) && count_room(m, k) <= 0 &&
+            (t->rec.keeps != 2 || m->rules[k].running != 0))
+            return 1; /* A rate alone holds no workflow that wakes. */
     return 0;
 }
 

@@ -141,7 +141,7 @@ static int act_is_due(const struct acting *a, const struct stint_status *t)
 static int act_prepares(const struct acting *a, const struct task_state *st)
 {
     if (act_is(a, CHANGE_ENABLE))
-        return st->keeps;
+        return st->keeps != 0;
     return st->waits > 0 ? a->order.change->frees
                          : st->n_limits > 0 && st->slot_ms == 0;
 }

@@ -976,6 +976,17 @@ class SmallerThings(Case):
         jobs = [flow.options(limits=["api"]).delay() for _ in range(3)]
         self.assertEqual([job.get() for job in jobs], [2, 102, 202])
 
+    def test_a_wake_up_stands_behind_no_retry(self):
+        def work(run, fails):
+            if fails:
+                run.step("a", fail)
+            run.sleep("s", 30)
+            return self.passed()
+
+        self.client.set_limit("api", rate=2, per=100)
+        self.queue(work, True, limits=["api"], retry_failed=1)
+        self.assertEqual(self.queue(work, False, limits=["api"]).get(), 30)
+
 
 if __name__ == "__main__":
     unittest.main()
