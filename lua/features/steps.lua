@@ -209,6 +209,9 @@ function steps.continue(w, id, r, result, report, now, turn)
         due, is_interrupted = (result.ending or begin_wait)(w, id, r, result, now, state)
     end
     if r.stopping then
+        if r.step_count and (r.has_cronline or r.repeats) then -- The keys of steps contain it.
+            r.planned = r.planned or num(r.next)
+        end
         r.next = due
         moves.finish(w, id, r, 'STOPPED', now, outcome, result.next_match)
         return

@@ -843,4 +843,15 @@ TEST(test_a_requeue_from_the_first_step_drops_the_state_of_a_completed_one)
     FIELD_IS("saved", "");
 }
 
+TEST(test_a_schedule_that_is_stopped_as_it_pauses_keeps_its_planned_time)
+{
+    flow_start("repeats=0");
+    int64_t planned = rules_number("a", "next");
+    STEP_OK("sleep_step", "nap", "+70", "");
+    EXPECT_START("STOPPING", "stop_task", "a");
+    PAUSES();
+    REQUEUES("0");
+    assert_int_equal(rules_number("a", "planned"), planned);
+}
+
 RULES_MAIN()
