@@ -16,7 +16,7 @@ export const KINDS = {
     later: 'Its start time lies ahead.',
     waiting: 'It waits for other tasks.',
     paused: 'It is a workflow or another task that has begun, and stands between two steps.',
-    retrying: 'Its last run has failed, and it waits for a retry.',
+    retrying: 'Its last run or one of its steps has failed, and waits for a retry.',
     schedule: 'It has a cronline or repeats, whatever its current run waits for.',
     disabled: 'It is disabled.',
     /* end generated: kinds */

@@ -44,7 +44,7 @@ end
 
 local function cause_of_later(r)
     local failures = tonumber(r.times_failed or 0) - tonumber(r.earlier_failures or 0)
-    if failures > 0 and not r.awaits then
+    if failures > 0 and (r.retry_at or not r.awaits) then
         return 'cause_retry', num(failures)
     end
     return r.awaits == steps.SIGNAL and 'cause_signal' or 'cause_time'

@@ -88,7 +88,8 @@ local function explain_due_time(e)
         say(e, 'waits_for_named_signal_until', {step = name_step(e),
             signal = signals.name_for(e.step), left = math.max(e.step.deadline - e.t.now, 0)})
     elseif kind == 'sleep' then
-        say(e, 'sleeps_at_step', {step = name_step(e), left = left})
+        say(e, 'sleeps_at_step', {step = name_step(e),
+            left = r.retry_at and math.max(e.step.deadline - e.t.now, 0) or left})
     elseif r.awaits == steps.SIGNAL and r.next - r.stop >= NO_DEADLINE_MS then
         say(e, 'waits_for_signal')
     elseif r.awaits == steps.SIGNAL then
@@ -282,13 +283,29 @@ end
 
 -- ---- Workflows ---------------------------------------------------------------------------
 
+-- Names the step that is tried again next, and a failure that has to wait for it.
+local function explain_retry(e, step)
+    local r, left = e.r, e.r.retry_at - e.t.now
+    if r.awaits and left > 0 then
+        say(e, 'step_retry_due', {step = step.name, attempts = step.attempts, left = left})
+    else
+        say(e, 'step_has_failed', {step = step.name, attempts = step.attempts})
+    end
+    if r.status == 'RUNNING' then
+        say(e, 'retry_waits')
+    end
+    local held = journal.at(e.t.base, e.t.id, r, r.open_failure)
+    if held then
+        say(e, 'failure_awaits_retry', {step = held.name})
+    end
+end
+
 -- Says where a workflow stands, unless an earlier reason has done so.
 local function explain_step(e)
     local base, id, r = e.t.base, e.t.id, e.r
     local failed = journal.at(base, id, r, r.failed_step or r.open_failure)
-    if failed and r.status == 'QUEUED' and r.awaits and count(r.retry_at) > e.t.now then
-        say(e, 'step_retry_due', {step = failed.name, attempts = failed.attempts,
-                                  left = r.retry_at - e.t.now})
+    if failed and r.retry_at and not records.ENDED[r.status] then
+        explain_retry(e, failed)
         return
     elseif e.has_named_step or r.status == 'COMPLETED' then
         return

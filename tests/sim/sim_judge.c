@@ -136,6 +136,9 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
             t->n_failed = t->n_past;
             t->n_lost = t->n_calm = 0;
         }
+        if (!is_stopping && again->is_pause && !t->is_outdated &&
+            t->steps.journal.waits.retry_at_ms != 0)
+            t->n_failed = t->n_past + 1;
         return (struct verdict){is_stopping ? "STOPPED" : "QUEUED", due_ms,
                                 due_ms};
     }

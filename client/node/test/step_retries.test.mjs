@@ -94,10 +94,12 @@ scenario('the other branches go on', async () => {
 });
 
 scenario('a failure waits for the retries beside it', async () => {
-    await resultOf((run) => Promise.all([
+    const job = await queue((run) => Promise.all([
         run.step('hotel', work('hotel', 99)), run.step('car', work('car', 1), SLOW),
         run.sleep('nap', 30),
     ]).catch(() => run.step('undo', work('undo'))));
+    await job.result();
+    assert.match(await outputOf(job), /step hotel has failed:\n[^]*step_retries/);
     assert.deepEqual(times, {hotel: [0], car: [0, 3600], undo: [3600]});
 });
 
@@ -112,6 +114,24 @@ scenario('a loop of steps gives way to a retry that is due', async () => {
     }, {retry_failed: 1, retry_delay: 0.05});
     assert.equal(times.work.length, 2);
     assert.ok(times.ping.length < 100);
+});
+
+scenario('a retry that waits for a long step holds up no branch', async () => {
+    await resultOf(async (run) => {
+        let isOver = false;
+        const long = async () => {
+            for (let n = 0; n < 2000 && !isOver; n++)
+                await sleep(10);
+            work(isOver ? 'long' : 'gave up')();
+        };
+        const chain = async () => {
+            for (let i = 0; i < 3; i++)
+                await run.step(`link${i}`, () => sleep(10));
+            isOver = true;
+        };
+        await Promise.all([run.step('long', long), run.step('work', work('work', 1)), chain()]);
+    }, {retry_failed: 1, retry_delay: 0});
+    assert.deepEqual(times, {work: [0, 0], long: [0]});
 });
 
 scenario('a step that loses a race is still retried', async () => {

@@ -4,6 +4,7 @@ client/node/test/step_retries.test.mjs has the same cases."""
 import asyncio
 import unittest
 from collections import defaultdict
+from functools import partial
 
 from stint import Retry, StepFailed, current_run, task
 from test_workflows import Case, done, double, note
@@ -93,6 +94,9 @@ class Retries(Case):
         self.t.advance(60)
         self.assertIn("crm has failed 1 time, and is tried again in 59 min",
                       self.client.why(job.id)["reason"])
+        self.assertEqual([(one["id"], one["error"]) for one in
+                          self.client.search(kind="retrying")],
+                         [(job.id, "OSError")])
         self.assertEqual(self.client.signal_task(job.id, name="go"), "WOKEN")
         job.get()
         self.assertEqual(self.times, {
@@ -111,7 +115,12 @@ class Retries(Case):
             except StepFailed:
                 await run.step("undo", self.work("undo"))
 
-        self.queue(trip).get()
+        job = self.queue(trip)
+        self.t.advance(10)
+        self.assertRegex(self.client.why(job.id)["reason"],
+                         "another 20.* car has .* hotel has failed for the")
+        job.get()
+        self.assertRegex(self.output(job), "hotel has failed:(?s:.*)in call")
         self.assertEqual(self.times, {"hotel": [0], "car": [0, 3600],
                                       "undo": [3600]})
 
@@ -125,6 +134,30 @@ class Retries(Case):
         self.queue(watch, retry_failed=1, retry_delay=0.05).get()
         self.assertEqual(len(self.times["work"]), 2)
         self.assertLess(len(done), 100)
+
+    def test_a_retry_that_waits_for_a_long_step_holds_up_no_branch(self):
+        async def chain(run, over):
+            for i in range(3):
+                await run.step(f"link{i}", asyncio.sleep, 0.01)
+            over.set()
+
+        async def export(run):
+            over = asyncio.Event()
+            await asyncio.gather(
+                run.step("long", lambda: asyncio.wait_for(over.wait(), 20)),
+                run.step("work", self.work("work", 1)), chain(run, over))
+
+        job = self.queue(export, retry_failed=1, retry_delay=0)
+        job.get()
+        self.assertIn("long 1", self.steps(job, "name", "attempts"))
+
+    def test_a_partial_keeps_the_options_and_a_lambda_warns(self):
+        self.queue(lambda run: run.step(
+            "a", partial(quick, self.work("a", 1)))).get()
+        self.assertEqual(self.times["a"], [0, 5])
+        with self.assertWarnsRegex(Warning, "step b calls quick in a lambda"):
+            self.queue(lambda run: run.step(
+                "b", lambda: quick(self.work("b")))).get()
 
     def race(self, cancels):
         async def checkout(run):

@@ -243,7 +243,11 @@ local function read_outcome(base, filter, id, record)
     elseif ENDED[status] then
         return redis.call('HGET', base .. keys.RUN, id) or ''
     end
-    local last_run = redis.call('LINDEX', base .. keys.RUN_OF .. id, '0')
+    -- Other branches of a workflow may have run since a step has failed.
+    local n, last_run = 0
+    repeat
+        n, last_run = n + 1, redis.call('LINDEX', base .. keys.RUN_OF .. id, n)
+    until not (last_run and find(last_run, '^CONTINUED') and find(record, ' retryat=', 1, true))
     return last_run and match(last_run, '^%u+ %d+ %S+ %d+ %d+ (.*)$') or ''
 end
 

@@ -97,7 +97,7 @@ class Journal {
     }
 
     #isOneLate() {
-        if (this.open.size === 0 || performance.now() < this.#lateMs)
+        if (performance.now() < this.#lateMs)
             return false;
         this.#lateMs = [...this.open.values()].reduce((a, b) => Math.min(a, b));
         return performance.now() >= this.#lateMs;
@@ -114,11 +114,11 @@ class Journal {
     }
 
     /** Tells the worker that the work of a step begins. Throws LEAVES if the run has to end: the
-     * worker shuts down, another step is late, or the retry of another step is due.
+     * worker shuts down, another step is late, or a retry is due and no step is under way.
      * @param {string} name @param {string} op @param {number} [timeoutMs] */
     begin(name, op, detail = '', timeoutMs = undefined) {
         this.check();
-        if (this.mustLeave || this.#isOneLate() || this.isRetryDue())
+        if (this.mustLeave || (this.open.size > 0 ? this.#isOneLate() : this.isRetryDue()))
             throw LEAVES;
         if (this.restartClock === undefined)
             return;

@@ -416,6 +416,14 @@ class Workflow {
         return outcome;
     }
 
+    #thrownShow() {
+        for (const [{step}, cause] of this.#thrown) {
+            const {traceback} = failureFrame(cause);
+            if (traceback)
+                this.run.log(`step ${step} has failed:\n${traceback.trimEnd()}\n`);
+        }
+    }
+
     #endNow() {
         if (this.#isOver)
             return;
@@ -429,6 +437,8 @@ class Workflow {
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});
         const outcome = this.#stop ?? this.#withFailures(this.#outcome);
+        if (this.#trouble || !('error' in (outcome ?? {}))) // Otherwise the run's stack has them.
+            this.#thrownShow();
         if (outcome?.error instanceof StepFailed && outcome.error.errorClass && !this.#hasHandled &&
             !outcome.error.error.includes('the result ') && catchesOthers(this.run))
             this.run.log('stint: a workflow gets the error of a step only as StepFailed. To ' +

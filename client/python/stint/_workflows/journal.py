@@ -112,7 +112,7 @@ class Trouble(Exception):
 
 class Leaves(Exception):
     """A step must not begin, because the run has to end: the worker shuts down,
-    another step is late, or the retry of another step is due."""
+    another step is late, or a retry is due and no step is under way."""
 
 
 def _has_ended(answer: dict[str, Any]) -> bool:
@@ -182,8 +182,8 @@ class Journal:
         run = self._run
         now = time.monotonic()
         if (run.cancel_reason or run._is_over or run._must_leave
-                or now >= self._retry_due
-                or self.open and now >= min(self.open.values())):
+                or now >= (min(self.open.values()) if self.open
+                           else self._retry_due)):
             self.check()
             raise Leaves
         if not run._has_step_clock:

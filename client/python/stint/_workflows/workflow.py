@@ -46,8 +46,8 @@ _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
 # Does a step. It gets its manner, and its name with the count.
 Work = Callable[[Manner, str], Awaitable[Any]]
 
-# The workflow, the name and the rules of the step that this code belongs to.
-_inside: ContextVar[tuple[Workflow, str, Rules] | None] = ContextVar(
+# The step that this code belongs to: its workflow, name, rules and function.
+_inside: ContextVar[tuple[Workflow, str, Rules, object] | None] = ContextVar(
     "stint.step", default=None)
 
 
@@ -533,6 +533,10 @@ class Workflow:
         self._put_retries_first(self._stop(name))
         return raised
 
+    def _show(self, name: str, error: Exception) -> None:
+        if text := outcome.failed(error).get("traceback"):
+            self.run.log("step %s has failed:\n%s" % (name, text.rstrip()))
+
     async def end(self, manner: Manner, raised: BaseException | None) -> None:
         """Is told that the function has ended. Waits for the steps that are
         under way, and raises what counts instead of the function's outcome."""
@@ -558,6 +562,8 @@ class Workflow:
                 "start_over" in pause.ending if pause else raised is None))
         for failure, cause in self._raised:  # for the traceback
             failure.__cause__ = cause
+            if pause or raised is None:  # Otherwise the run's traceback has it.
+                self._show(failure.step, cause)
         self.enforce_pause(raised)
         if (isinstance(raised, StepFailed) and raised.error_class
                 and not self._has_handled and _may_be_expected(raised)
@@ -608,12 +614,12 @@ class Workflow:
         inside = _inside.get()
         if inside is None or inside[0] is not self:
             return None
-        return self._try_of(*inside[1:])
+        return self._try_of(inside[1], inside[2])
 
     async def _call(self, manner: Manner, name: str, rules: Rules,
                     fn: Callable[..., Any], args: Sequence[Any],
                     vars: Mapping[str, Any]) -> Any:
-        token = _inside.set((self, name, rules))
+        token = _inside.set((self, name, rules, fn))
         try:
             value = fn(*args, **vars)
             while value is not None and issubclass(type(value), Awaitable):
@@ -643,7 +649,8 @@ class Workflow:
                    name: str) -> Any:
         journal, cause = self.journal, None
         codec, step = codec_of(fn), journal.steps.get(name)
-        rules = rules_of(fn) if hasattr(fn, "options") else NONE
+        inner = fn.func if type(fn) is partial else fn
+        rules = rules_of(inner) if hasattr(inner, "options") else NONE
         digest = digest_of(args, vars) if args or vars else 0
         if step is None or step["status"] == "RETRYING":
             if step is not None and step.get("until"):
@@ -703,6 +710,16 @@ class Workflow:
             "step %s has changed %s. A replay does not call the step, and so "
             "lacks that change. Let the step return it."
             % (name.partition("#")[0], change))
+
+    def note_plain_call(self, fn: Callable[..., Any]) -> None:
+        """Is told that the run calls a function under @task directly."""
+        inside = _inside.get()
+        if (inside and getattr(inside[3], "__name__", "") == "<lambda>"
+                and rules_of(fn)._replace(unused=()) != NONE):
+            self._names.warn_once(
+                "step %s calls %s in a lambda, and so without its timeout and "
+                "retries. Write run.step(name, %s, argument, ...)."
+                % (inside[1].partition("#")[0], fn.__name__, fn.__name__))
 
     def _note_unused(self, name: str, rules: Rules) -> None:
         self._names.warn_once(
