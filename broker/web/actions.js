@@ -130,7 +130,7 @@ export function undoneText({kept_failure: step, forgotten_failure: forgotten}) {
     }
     return step ? ` It keeps the failure of step ${step}, because later steps may have undone `
         + 'the work. To do the work again, use "Retry from here" at the first step that was undone, '
-        + 'or at the failed step if none was.'
+        + 'or at the failed step if none was. The later steps then run again too, with new keys.'
         : '';
 }
 

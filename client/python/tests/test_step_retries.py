@@ -7,7 +7,7 @@ from collections import defaultdict
 from functools import partial
 
 from stint import Retry, StepFailed, current_run, task
-from test_workflows import Case, done, double, note
+from test_workflows import Case, broken, done, double, note
 
 
 @task(retry_failed=2, retry_delay=3600)
@@ -158,6 +158,17 @@ class Retries(Case):
         with self.assertWarnsRegex(Warning, "step b calls quick in a lambda"):
             self.queue(lambda run: run.step(
                 "b", lambda: quick(self.work("b")))).get()
+
+    def test_a_requeue_of_a_limited_map_repeats_only_the_failed_items(self):
+        self.client.set_limit("mail", running=2)
+        broken.update({0, 1})
+        job = self.queue(lambda run: run.map(
+            "mails", double.options(limits=["mail"]), range(4)))
+        self.failure(job)
+        broken.clear()
+        self.client.requeue_task(job.id)
+        self.assertEqual(job.get(), [0, 2, 4, 6])
+        self.assertEqual(sorted(done), [0, 0, 1, 1, 2, 3])
 
     def race(self, cancels):
         async def checkout(run):

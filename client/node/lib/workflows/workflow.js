@@ -245,7 +245,8 @@ class Workflow {
                 const go = () => {
                     this.#working.delete(name);
                     if (what instanceof StepFailed)
-                        this.#held.push({name, give: () => give(this.#retrying ? undefined : how, what)});
+                        this.#held.push(
+                            {name, give: () => give(this.#retrying ? undefined : how, what)});
                     else
                         give(how, what);
                     this.#releaseSoon();
@@ -285,7 +286,8 @@ class Workflow {
     }
 
     // Gives the handler a failure when no run.step is under way or waits for its retry, so that it
-    // cannot undo what is still being done. The turn lets the other branches begin their next steps first.
+    // cannot undo what is still being done. The turn lets the other branches begin their next steps
+    // first.
     #releaseSoon() {
         if (this.#held.length === 0 || this.#working.size > 0 || this.#isReleasing)
             return;

@@ -735,7 +735,8 @@ class Client:
                         "task %s keeps the failure of step %s, because later "
                         "steps may have undone the work. To do the work again, "
                         "use reset, or from_step with the first step that was "
-                        "undone. If none was undone, name the failed step",
+                        "undone. If none was undone, name the failed step. The "
+                        "later steps then run again too, with new keys",
                         id, reply[3])
                 return str(reply[1])
             except Failed as why:
