@@ -219,7 +219,8 @@ class Imitation:
     def rotate(self):
         """Writes a new token, lets the old one expire, and closes the
         connections that used it."""
-        token = secrets.token_urlsafe(TOKEN_BYTES)[:TOKEN_BYTES]
+        # In lower case, it never has the APP that Trial.order replaces.
+        token = secrets.token_urlsafe(TOKEN_BYTES)[:TOKEN_BYTES].lower()
         for server in self.servers:
             server.call("ACL", "SETUSER", "default", "resetpass", ">unknown")
             server.call("ACL", "SETUSER", "app", "on", "~*", "&*", "+@all",
