@@ -220,7 +220,8 @@ function steps.continue(w, id, r, result, report, now, turn)
     if not is_interrupted then
         series.note_progress(r)
     end
-    if r.retry_at and r.has_paused then -- A step waits for its retry, so the task still counts as failing.
+    if r.retry_at and r.has_paused then
+        -- A step waits for its retry, so the task still counts as failing.
         r.times_failed = num((r.earlier_failures or 0) + 1)
     end
     moves.requeue(w, id, r, due, nil, turn)

@@ -147,6 +147,17 @@ TEST(test_the_failures_of_other_steps_cost_a_step_no_retry)
     FAILS("x", ",,,");
 }
 
+TEST(test_a_step_whose_name_changes_runs_out_of_retries)
+{
+    flow_start("retry=1 delay=0");
+    for (int i = 0; i < 2; i++) {
+        FAILS(rules_text("x%d", i), ",,,");
+        ENDS("FAILED");
+        TAKES("a");
+    }
+    STEP_IS("2 step FAILED 1 +0 +0 0 z", "fail_step", "z", "0 retry=,,,", "e");
+}
+
 TEST(test_each_step_keeps_its_delay)
 {
     flow_start("");

@@ -83,6 +83,9 @@ static int has_retry(const struct ask *a)
     const char *own = strstr(a->detail, "retry=");
     if (own != NULL && own[strlen("retry=")] != ',')
         retries = atoi(own + strlen("retry="));
+    else if (retries >= 0 && a->step->n_tries == 0 &&
+             t->n_failed - t->n_past > retries)
+        return 0; /* Its name may differ in each run. */
     return retries < 0 ||
            (own != NULL ? a->step->n_tries : t->n_failed - t->n_past) < retries;
 }

@@ -85,7 +85,10 @@ local function has_retry(r, tries, own)
         return series.has_retry(r)
     end
     local retries = own.retry_failed or tonumber(r.retry_failed or 0)
-    return retries < 0 or tries <= retries
+    -- A step whose name differs in each run is always at its first try, so the task counts for it.
+    local failures = tries == 1 and not own.retry_failed
+        and (r.times_failed or 0) - (r.earlier_failures or 0) or 0
+    return retries < 0 or math.max(tries, failures) <= retries
 end
 
 -- `due` is 0 if the step has no delay of its own.
