@@ -5,7 +5,8 @@
 --   1. how many tasks are queued, due and running
 --   2. since when the oldest due task has been due, or 0
 --   3. how many tasks were ever queued, and how many have reached each state in END_STATES.
---      A run that is retried, or after which a schedule went on, counts as a task that has ended
+--      A run that is retried, or after which a schedule went on, counts as a task that has ended,
+--      unless it is the first failure of a workflow's step
 --   4. the sums qs and rs of features/measures.lua
 --   5. qI=N for each bucket of waits that is not empty, then rI=N for those of durations
 local keys = require 'base.keys'
@@ -41,7 +42,8 @@ local function add_counts(words, base, now)
     for _, n in ipairs({c.queued, c.due, c.running, c.oldest or 0, math.max(total, 0)}) do
         words[#words + 1] = num(n)
     end
-    local runs = {measures.requeued_runs(base)} -- in the order of END_STATES
+    local completed, failed, timeout = measures.requeued_runs(base)
+    local runs = {completed, failed, timeout} -- in the order of END_STATES
     for i = 1, #END_STATES do
         words[#words + 1] = num((ended[i] or 0) + (runs[i] or 0))
     end

@@ -89,10 +89,15 @@ function series.note_progress(r)
     end
 end
 
+-- Returns how often the current run of the series has failed. A step that ends begins a new count.
+function series.failures(r)
+    return tonumber(r.times_failed or 0) - tonumber(r.earlier_failures or 0)
+end
+
 -- Returns true if the task is tried again when its current run fails.
 function series.has_retry(r)
     local retry = tonumber(r.retry_failed or 0)
-    return retry == -1 or tonumber(r.times_failed or 0) - tonumber(r.earlier_failures or 0) < retry
+    return retry == -1 or series.failures(r) < retry
 end
 
 -- Prepares an ended task to be queued again, and moves its last run to its history. If the task
@@ -137,11 +142,10 @@ end
 local function judge_failure(r, status, now, next_match, advice)
     local has_retry = series.has_retry(r)
     r.times_failed = num(tonumber(r.times_failed or 0) + 1)
-    local tries = tonumber(r.times_failed) - tonumber(r.earlier_failures or 0)
     if r.retry_at or has_retry and advice ~= '!never' then
         local wait = tonumber(string.sub(advice or '', 2))
         return nil, r.retry_at and math.max(tonumber(r.retry_at), now) or wait and now + wait
-            or series.next_try(r, now, tries, r)
+            or series.next_try(r, now, series.failures(r), r)
     end
     -- No retry is left. With on_failure=next, the series goes on with its next run. For a task
     -- with a cronline, that needs the next matching time, which only a worker can work out. That

@@ -56,6 +56,26 @@ TEST(test_progress_of_an_earlier_step_gives_a_later_one_no_more_retries)
     STEP_IS("1 step FAILED 2 +0 +0 0 x", "fail_step", "x", "0 retry=,,,", "e");
 }
 
+/* A workflow with many steps would otherwise look as if most runs failed. */
+TEST(test_the_first_failure_of_a_step_is_no_sign_of_trouble)
+{
+    flow_start("retry=2 delay=0");
+    FAILS("x", ",,,");
+    ENDS("FAILED @f");
+    TAKES("a");
+    DONE("x");
+    FAILS("y", ",,,");
+    ENDS("TIMEOUT @f");
+    assert_null(strstr(ASK("measures", "0", "999"), "wF"));
+    assert_non_null(strstr(ASK("history", "hour", "1"), " 1 0 0 0 0 0 "));
+    assert_non_null(strstr(ASK("stats", "breakers"), " 0 2 "));
+    TAKES("a");
+    FAILS("y", ",,,");
+    ENDS("FAILED @f");
+    assert_non_null(strstr(ASK("measures", "0", "999"), "wF f 1 wC f 0"));
+    assert_non_null(strstr(ASK("history", "hour", "1"), " 1 0 1 0 0 0 "));
+}
+
 TEST(test_never_and_without_end)
 {
     flow_start("retry=-1 delay=0");

@@ -93,8 +93,8 @@ return function(KEYS, ARGV)
         reply[#reply + 1] = num(counts.dormant)
     elseif ARGV[3] == 'breakers' then
         reply[#reply + 1], reply[#reply + 2] = '', num(count_open_breakers(base, now))
-        local _, failed_runs, timeout_runs = measures.requeued_runs(base)
-        reply[#reply + 1] = num((failed or 0) + (timeout or 0) + failed_runs + timeout_runs)
+        local _, failed_runs, timeout_runs, steps = measures.requeued_runs(base)
+        reply[#reply + 1] = num((failed or 0) + (timeout or 0) + failed_runs + timeout_runs + steps)
         reply[#reply + 1] = num(counts.due_held)
         local busy = counts.due + counts.limited + counts.parked + counts.assigned + counts.running
             + waiting + broadcasts

@@ -134,7 +134,11 @@ local function run_again(c, id, r, result, outcome, due)
     local w = c.w
     moves.add_to_history(w, id, r, result.status, c.now, outcome)
     events.tell_failed(w, id, r, result.status, result.fn ~= measures.OTHER and result.fn or nil)
-    measures.tally_requeued(w, r, result.fn, result.status)
+    if r.retry_at and result.has_failed and series.failures(r) == 1 then
+        measures.tally_first_failure(w, result)
+    else
+        measures.tally_requeued(w, r, result.fn, result.status)
+    end
     r.stop = c.now
     if r.limits and (not r.times_failed or r.earlier_failures == r.times_failed) then
         -- The next run is not a retry but a new run of the series. So the task loses its place at
