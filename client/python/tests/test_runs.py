@@ -6,11 +6,16 @@ import os
 import socket
 import sys
 import textwrap
+import threading
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from test_child import Driver
 
+from stint._runs.run import Cancelled, Run
+from stint._worker import cancel_shield
+from stint._worker.cancel import Gate, in_this_thread
 from stint._worker.frames import Outlet
 
 TASKS = '''
@@ -467,6 +472,48 @@ class Outlets(unittest.TestCase):
             os.dup2(other.fileno(), ours.fileno())
             with self.assertRaisesRegex(OSError, "the task has closed it"):
                 outlet.write(b"x")
+
+
+class SlowGate(Gate):
+    """Its knock pauses between the look at the shield and the interruption."""
+
+    def __setattr__(self, name, value):
+        if name == "is_spent" and value:
+            time.sleep(0.001)
+        super().__setattr__(name, value)
+
+
+class Shields(unittest.TestCase):
+    def interrupt(self, kind, outside_s):
+        """Returns whether the thread has got Cancelled behind its shield."""
+        task = {"id": "t", "function": "f", "args": [], "vars": {}}
+        gate = kind(Run({"run": "t@1", "task": task}, None), False)
+        is_open, inside = threading.Event(), []
+
+        def spin():
+            gate.open(in_this_thread())
+            is_open.set()
+            until = time.monotonic() + 10
+            while time.monotonic() < until:
+                time.sleep(outside_s)
+                cancel_shield.enter()
+                inside.append(True)
+                time.sleep(0.003)
+                inside.pop()
+                cancel_shield.leave()
+
+        with ThreadPoolExecutor(1) as pool:
+            done = pool.submit(spin)
+            is_open.wait()
+            gate.run.cancel_reason = "stopped"
+            gate.knock()
+            self.assertIsInstance(done.exception(), Cancelled)
+        return bool(inside)
+
+    def test_one_knock_reaches_a_busy_thread_and_never_behind_its_shield(self):
+        for kind in Gate, SlowGate:
+            for us in range(0, 1000, 10):
+                self.assertFalse(self.interrupt(kind, us / 1e6))
 
 
 class AsyncAlone(WithAsync, Case):

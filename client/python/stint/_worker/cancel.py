@@ -126,10 +126,8 @@ def in_this_thread() -> Way:
         # Python takes only a class, and calls it without arguments.
         kind = type("Cancelled", (Cancelled,),
                     {"__init__": init, "__module__": Cancelled.__module__})
-        with shield.lock:
-            if shield.depth:
-                shield.put_off = gate.catch_up
-                return
+        shield.put_off = gate.catch_up  # which waits until this knock is over
+        if not shield.depth:
             gate.is_spent = True
             ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(ident),
                                                        ctypes.py_object(kind))

@@ -20,10 +20,12 @@ _here = threading.local()
 
 class Shield:
     """Belongs to one run, and to the thread that makes it. An interruption
-    within `enter` may leave `depth` too high, but a run gets only one."""
+    within `enter` may leave `depth` too high, but a run gets only one.
+
+    It needs no lock, because each side writes before it reads. Another thread
+    sets `put_off` and then reads `depth`, and `enter` does the opposite."""
 
     def __init__(self) -> None:
-        self.lock = threading.RLock()  # a finalizer may log meanwhile
         self.depth = 0
         self.put_off: Callable[[], None] | None = None  # `leave` calls it
         _here.shield = self
@@ -32,7 +34,9 @@ class Shield:
 def enter() -> None:
     shield: Shield | None = getattr(_here, "shield", None)
     if shield is not None:
-        with shield.lock:
+        shield.depth += 1
+        if shield.put_off is not None and shield.depth == 1:
+            leave()  # The other thread may not have seen the shield.
             shield.depth += 1
 
 
@@ -51,13 +55,12 @@ def leave() -> None:
     shield: Shield | None = getattr(_here, "shield", None)
     if shield is None:
         return
-    with shield.lock:
-        if shield.depth:
-            shield.depth -= 1
-        if shield.depth or shield.put_off is None:
-            return
-        put_off, shield.put_off = shield.put_off, None
-    put_off()
+    if shield.depth:
+        shield.depth -= 1
+    put_off = shield.put_off
+    if put_off is not None and not shield.depth:
+        shield.put_off = None
+        put_off()
 
 
 def _wrap(owner: object, name: str, *, enters: bool, leaves: bool) -> None:
