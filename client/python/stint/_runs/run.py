@@ -97,7 +97,7 @@ class Run:
     _client: Callable[[], Client] | None = None
 
     def __init__(self, frame: dict[str, Any],
-                 send: Callable[[Run, dict[str, Any]], dict[str, Any] | None],
+                 send: Callable[[Run, dict[str, Any]], None],
                  steps_of: Callable[[Run, bool | None], Any] | None = None
                  ) -> None:
         task = frame["task"]
@@ -149,7 +149,7 @@ class Run:
         ms = frame.get("deadline")
         self._deadline: tuple[float | None, float | None] = (
             ms / 1000 if isinstance(ms, (int, float)) else None, self._until)
-        self._send = send  # It may return the answer to a frame "step".
+        self._send = send
         self._steps_of = steps_of  # makes what does the methods of workflows
         self._overlaps = False  # with other work of its process
         self._is_guest = False  # its process is an application's

@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 import logging
 import math
+from functools import partial
 from typing import Any
 
 from .._base import json as _json
@@ -76,7 +77,8 @@ class Held:
                         **({"workflows": True, "step_clock": True} if steps
                            else {}),
                         "timeout": task["timeout"],
-                        "deadline": self._deadline_ms}, self._hear, steps_of)
+                        "deadline": self._deadline_ms}, self._hear,
+                       partial(steps_of, self))
         self.run.time_left = self._time_left  # type: ignore[method-assign]
         vars(self.run)["_restart_clock"] = lambda *_: None  # _tick does that
 
@@ -117,15 +119,22 @@ class Held:
             self._server.call("SAVE", self._name,
                               self._encode(state=frame["state"]))
             run._saved.put(True)
-        elif frame["type"] == "step" and run._flow is not None:
-            asked = json.loads(frame["json"])
-            self._tick(asked)
-            if asked["op"] not in ("begin", "begin_call", "abandon"):
-                run._flow.journal.hear({"n": asked["n"], **self._step(asked)})
-            if self._time_left() == 0:  # only late steps are left
-                self.check()
         else:
             self.end(answered(frame["value"], run, handlers[run.function]))
+
+    def tell_step(self, run: Run, text: str, awaits: bool) -> bool:
+        self.ask_step(run, text, 0)
+        return False
+
+    def ask_step(self, run: Run, text: str, n: int, **_: bool) -> None:
+        if self._is_over or run._flow is None:
+            return
+        asked = json.loads(text)
+        self._tick(asked)
+        if n:
+            run._flow.journal.hear({"n": n, **self._step(asked)})
+        if self._time_left() == 0:  # only late steps are left
+            self.check()
 
     def _tick(self, asked: dict[str, Any]) -> None:
         """Moves the timeout of the run."""

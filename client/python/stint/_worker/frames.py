@@ -4,6 +4,7 @@ bytes and a JSON object (worker/PROTOCOL.md)."""
 from __future__ import annotations
 
 import os
+import re
 import socket
 import struct
 from collections.abc import Callable
@@ -14,6 +15,9 @@ from .._base.generated import FRAME_BYTES_MAX
 from .._base.json import loads
 
 _HEAD = struct.Struct(">I")
+# A workflow waits for such a frame at each step, and JSON is slower to read.
+_STORED = re.compile(rb'{"type":"stepped","run":"([\w.:@-]+)",'
+                     rb'"n":([1-9]\d{0,15}),"stored":true}')
 
 
 class BrokenFrame(Exception):
@@ -33,6 +37,9 @@ def frame(text: str) -> bytes:
 
 
 def decode(data: bytes | bytearray) -> dict[str, Any]:
+    if found := _STORED.fullmatch(data):
+        return {"type": "stepped", "run": found[1].decode(), "n": int(found[2]),
+                "stored": True}
     try:
         o = loads(data.decode("utf-8"))
     except (ValueError, RecursionError) as why:
@@ -77,14 +84,13 @@ _SHORT_BYTES = 4096
 
 
 def _libc_send() -> Callable[[int, bytes, int, int], int] | None:
+    """It has no argtypes, which would take longer than the system call. So
+    each number has to fit into an int."""
     try:
         import ctypes  # few processes need it
-        send = ctypes.PyDLL(None).send
+        return ctypes.PyDLL(None).send
     except (ImportError, OSError, AttributeError):
         return None
-    send.argtypes = ctypes.c_int, ctypes.c_char_p, ctypes.c_size_t, ctypes.c_int
-    send.restype = ctypes.c_ssize_t
-    return send
 
 
 class Outlet:

@@ -49,6 +49,7 @@ SETTLE_S = 1.0  # for what a failed run has left to end by itself
 BRIEF_MS = 1    # An event loop with only one step waits so long for Redis.
 _SAVED = b'{"type":"saved","run":"%s",'  # as the worker writes it
 _STEPPED = b'{"type":"stepped","run":"%s","n":%d,'
+_FORKED = "a forked process is not part of the run"
 
 
 class Lost(Exception):
@@ -91,6 +92,7 @@ class Session:
         loop.on_open = partial(self._queue.put, True)
         self._unsent = b""  # frames that share the next write
         self._flusher: object = None  # the loop that is going to send them
+        self._steps_of = partial(steps_of, self)
         self._frames = Frames()
         self._reading = threading.Lock()  # held while the reader runs
         self._receiving = threading.Lock()  # by the thread that takes frames
@@ -163,36 +165,43 @@ class Session:
         if self._unsent:
             self._send_data(b"", None)
 
-    def _send_step(self, run: Run, o: Frame) -> Frame | None:
-        """Returns the answer if this thread has read it. Getting it from the
-        reader takes longer than an empty step."""
-        data, blocks = frame(o["json"]), o["blocks"]
-        if (self._is_served_here(run) if blocks
-                else o.get("is_only") and self._has_one_run()):
-            head = _STEPPED % (run.run_id.encode(), o["n"])
-            answer = self._ask_here(run, data, head,
+    def tell_step(self, run: Run, text: str, awaits: bool) -> bool:
+        """See Line in _workflows/journal.py."""
+        if os.getpid() != self._pid:
+            raise RuntimeError(_FORKED)
+        if awaits and len(self._active) > 1:
+            self._send_soon(frame(text), run)
+            return True
+        self._send_data(frame(text), run)
+        return False
+
+    def ask_step(self, run: Run, text: str, n: int, *, blocks: bool,
+                 is_urgent: bool, is_only: bool) -> Frame | None:
+        """See Line in _workflows/journal.py. Getting the answer from the reader
+        takes longer than an empty step, so this thread reads it if it can."""
+        if os.getpid() != self._pid:
+            raise RuntimeError(_FORKED)
+        if (self._threads is None and self._is_served_here(run) if blocks
+                else is_only and self._has_one_run()):
+            head = _STEPPED % (run.run_id.encode(), n)
+            answer = self._ask_here(run, frame(text), head,
                                     None if blocks else BRIEF_MS)
-            if answer == head + b'"stored":true}':
-                return {"stored": True}
             return decode(answer) if answer else None
-        if not blocks and o.get("awaits") and len(self._active) > 1:
-            self._send_soon(data, run)
-            o["is_unsent"] = True  # for Journal.begin
+        if blocks or is_urgent or len(self._active) == 1:
+            self._send_data(frame(text), run)
         else:
-            self._send_data(data, run)
+            self._send_soon(frame(text), run)
         return None
 
-    def _send_of_run(self, run: Run, o: Frame) -> Frame | None:
+    def _send_of_run(self, run: Run, o: Frame) -> None:
         if os.getpid() != self._pid:
-            raise RuntimeError("a forked process is not part of the run")
-        if o["type"] == "step":
-            return self._send_step(run, o)
+            raise RuntimeError(_FORKED)
         if o["type"] == "answer":
             o = outcome.answered(o["value"], run, handlers[run.function])
             active = self._active.get(run.run_id)
             if active is not None and active.run is run:
                 active.early = active.early or o  # it would free the slot
-                return None
+                return
         if "text" in o:
             o["text"] = outcome.clean(o["text"], outcome.TEXT_BYTES_MAX)
         if o["type"] != "save" or not self._is_served_here(run):
@@ -200,7 +209,6 @@ class Session:
         elif self._ask_here(run, _data_of(o, run),
                             _SAVED % run.run_id.encode()):
             run._saved.put(True)
-        return None
 
     def _has_one_run(self) -> bool:
         """Tells whether the event loop has nobody else to serve."""
@@ -366,7 +374,7 @@ class Session:
             self._send(pong)
 
     def _on_run(self, o: Frame) -> None:
-        run = Run(o, self._send_of_run, steps_of)
+        run = Run(o, self._send_of_run, self._steps_of)
         if run.function not in handlers:
             self._unrun(run, "there is no function %s here" % run.function)
             return

@@ -24,6 +24,14 @@ def _needs_worker(name: str, what: str) -> Trouble:
         "and test it within stint.testing()" % (name, what)))
 
 
+class _NoWorker:
+    def tell_step(self, run: Run, text: str, awaits: bool) -> bool:
+        return False
+
+    def ask_step(self, run: Run, text: str, n: int, **_: bool) -> None:
+        return None
+
+
 class _Forgetful(Journal):
     async def complete(self, manner: Manner, name: str, ms: int, result: str,
                        digest: int, change: str | None) -> dict[str, Any]:
@@ -38,8 +46,8 @@ class _Forgetful(Journal):
 
 class PlainWorkflow(Workflow):
     def __init__(self, run: Run, is_async: bool) -> None:
-        super().__init__(run)
-        self.journal, self._awaits = _Forgetful(run), is_async
+        super().__init__(run, _NoWorker())
+        self.journal, self._awaits = _Forgetful(run, _NoWorker()), is_async
 
     def _is_async(self) -> bool:
         """An async program may call a workflow that is a `def`."""

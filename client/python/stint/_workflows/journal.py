@@ -14,7 +14,7 @@ import queue
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from json.encoder import encode_basestring
-from typing import TYPE_CHECKING, Any, TypeVar, Union
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar, Union
 
 from .._base.errors import Error
 from .._client import aio_calls
@@ -29,6 +29,20 @@ T = TypeVar("T")
 Step = dict[str, Any]
 # A step waits on it for one value: see `deliver`.
 Box = Union["asyncio.Future[Any]", "queue.SimpleQueue[Any]"]
+
+
+class Line(Protocol):
+    """Takes the JSON of a run's frames "step" to its worker."""
+
+    def tell_step(self, run: Run, text: str, awaits: bool) -> bool:
+        """Sends a frame that gets no answer. With `awaits`, it may return True,
+        and then writes the frame in the next turn of the event loop."""
+
+    def ask_step(self, run: Run, text: str, n: int, *, blocks: bool,
+                 is_urgent: bool, is_only: bool) -> dict[str, Any] | None:
+        """Sends the frame with the number n. Returns its answer, or else puts
+        that into its box later. An urgent frame does not wait to share a write
+        with others. is_only: no other step of the run is under way."""
 
 
 def _client_of(run: Run) -> Client:
@@ -122,8 +136,8 @@ def _has_ended(answer: dict[str, Any]) -> bool:
 
 
 class Journal:
-    def __init__(self, run: Run) -> None:
-        self._run = run
+    def __init__(self, run: Run, line: Line) -> None:
+        self._run, self._line = run, line
         #: The steps that earlier runs have stored, by their names.
         self.steps: dict[str, Step] = {}
         self.is_loaded = not run.task.get("workflow", {}).get("steps")
@@ -192,36 +206,32 @@ class Journal:
             timeout_ms / 1000 if timeout_ms else run._timeout_s)
         run._restart_clock(timeout_ms)
         own = f',"timeout_ms":{timeout_ms}' if timeout_ms else ""
-        frame = {"type": "step", "blocks": False, "awaits": awaits, "json": (
+        return self._line.tell_step(run, (
             f'{self._head}0,"op":"{op}","name":{encode_basestring(name)},'
-            f'"detail":"{detail} seen={self.seen[name]}"{own}}}')}
-        run._send(run, frame)
-        return "is_unsent" in frame
+            f'"detail":"{detail} seen={self.seen[name]}"{own}}}'), awaits)
 
     def abandon(self, name: str) -> None:
         """Tells the worker that an open step has ended without an outcome."""
         run = self._run
         self.open.pop(name, None)
         if not run.is_cancelled():
-            run._send(run, {"type": "step", "blocks": False, "json": (
+            self._line.tell_step(run, (
                 f'{self._head}0,"op":"abandon",'
-                f'"name":{encode_basestring(name)}}}')})
+                f'"name":{encode_basestring(name)}}}'), False)
 
     async def _exchange(self, manner: Manner, members: str, *,
                         is_urgent: bool = False) -> dict[str, Any]:
-        """An urgent frame does not wait to share a write with others."""
-        run, n = self._run, next(self._numbers)
+        run, n, blocks = self._run, next(self._numbers), not manner.is_async
         box: Any = manner.box()
         self.asked[n] = box
         try:
             # A cancelled run still stores its children, but does not wait.
-            answer = run._send(run, {
-                "type": "step", "n": n, "blocks": not manner.is_async,
-                "awaits": not is_urgent, "is_only": len(self.seen) == 1,
-                "json": f"{self._head}{n},{members}}}"})
+            answer = self._line.ask_step(
+                run, f"{self._head}{n},{members}}}", n, blocks=blocks,
+                is_urgent=is_urgent, is_only=len(self.seen) == 1)
             if answer is None and not (run.cancel_reason or run._is_over):
-                answer = await box if manner.is_async else box.get()
-            elif answer is not None and manner.is_async:
+                answer = box.get() if blocks else await box
+            elif answer is not None and not blocks:
                 await asyncio.sleep(0)  # The other branches get their turns.
         finally:
             del self.asked[n]

@@ -16,7 +16,7 @@ from .._queueing.options import Wrong, _time
 from .._runs import outcome
 from .._runs.run import Run
 from .children import Call, Callee, Children
-from .journal import Manner
+from .journal import Line, Manner
 from .workflow import Workflow
 
 
@@ -131,6 +131,6 @@ class Steps:
                               True)
 
 
-def steps_of(run: Run, is_async: bool | None) -> Steps:
+def steps_of(line: Line, run: Run, is_async: bool | None) -> Steps:
     """Returns the steps of a run that a worker has sent."""
-    return Steps(vars(run).setdefault("_flow", Workflow(run)), is_async)
+    return Steps(vars(run).setdefault("_flow", Workflow(run, line)), is_async)

@@ -28,8 +28,8 @@ from .._functions.registry import handlers
 from .._runs import hooks, outcome
 from .._runs.run import Again, Run
 from .branches import POLL_S, Branches
-from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Manner, Step,
-                      Trouble, deliver, finish)
+from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
+                      Step, Trouble, deliver, finish)
 from .pause import Pause, Paused
 from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
@@ -107,8 +107,8 @@ def _may_be_expected(failure: StepFailed) -> bool:
 
 
 class Workflow:
-    def __init__(self, run: Run) -> None:
-        self.run, self.journal = run, Journal(run)
+    def __init__(self, run: Run, line: Line) -> None:
+        self.run, self.journal = run, Journal(run, line)
         self.replay = Replay(run, _is_in_step)
         self._lock = threading.Lock()
         # No earlier run has stored a step, so there is nothing to replay.

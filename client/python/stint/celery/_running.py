@@ -21,7 +21,6 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import json
 import logging
 import os
 import signal
@@ -267,9 +266,8 @@ class Delivery:
     def _send_step(self, **members: Any) -> None:
         run = self.run
         if run._has_step_clock and not run.is_cancelled():
-            run._send(run, {"type": "step", "blocks": False, "json": json.dumps(
-                {"type": "step", "run": run.run_id, "n": 0, "name": "handlers",
-                 **members})})
+            run._send(run, {"type": "step", "n": 0, "name": "handlers",
+                            **members})
 
     def _end_timed_out(self) -> NoReturn:
         with self._outside_the_timeout():
