@@ -170,6 +170,32 @@ class Retries(Case):
         self.assertEqual(job.get(), [0, 2, 4, 6])
         self.assertEqual(sorted(done), [0, 0, 1, 1, 2, 3])
 
+    def test_a_deployment_retries_a_kept_failure_and_repeats_no_other(self):
+        is_mended = False
+
+        async def mails(run):
+            slots = asyncio.Semaphore(2)
+
+            async def send(i):
+                work = self.work(i, n_failures=int(i < 2))
+                async with slots:
+                    try:
+                        return await run.step(f"mail-{i}", work)
+                    except StepFailed:
+                        if not is_mended:
+                            raise
+                        return await run.step(f"mail-{i}-again", work)
+
+            return await asyncio.gather(*map(send, range(4)))
+
+        job = self.queue(mails)
+        self.failure(job)
+        is_mended = True
+        with self.assertLogs("stint", "WARNING"):
+            self.client.requeue_task(job.id)
+        self.assertEqual(job.get(), [0, 1, 2, 3])
+        self.assertEqual([len(self.times[i]) for i in range(4)], [2, 2, 1, 1])
+
     def race(self, cancels):
         async def checkout(run):
             pay = asyncio.create_task(
