@@ -11,7 +11,8 @@
 --   gC gF gT     runs of schedules that were COMPLETED, FAILED or TIMEOUT, and after which the
 --                schedule went on to its next run. No count of ended tasks has these
 --   aF aT        runs that were FAILED or TIMEOUT, and are tried again
---   bF bT        the same for the first failure of a workflow's step. A healthy workflow with many
+--   bF bT        the same for a step of a workflow that is retried for the first time, or whose
+--                timeout or crash the workflow gets as StepFailed. A healthy workflow with many
 --                steps has some of these, so the samples and the spans leave them out
 --   qs, rs       the sums of all waits and of all durations, in ms
 --
@@ -112,15 +113,14 @@ function measures.tally_requeued(w, r, fn, status)
     end
 end
 
--- Takes the place of tally_requeued for a run of the tally `t` in which a step has failed for the
--- first time.
-function measures.tally_first_failure(w, t)
-    t.n_first = (t.n_first or 0) + 1
+-- Takes the place of tally_requeued for a run of the tally `t` that counts as bF or bT.
+function measures.tally_step_failure(w, t)
+    t.n_of_steps = (t.n_of_steps or 0) + 1
     tally_untimed(w, 'b' .. t.kind, t.fn)
 end
 
 -- Returns how many runs of the group were COMPLETED, FAILED and TIMEOUT, and have not ended their
--- tasks. The first failures of steps are not among them, and follow as a fourth number.
+-- tasks. Those of the kinds bF and bT are not among them, and follow as a fourth number.
 function measures.requeued_runs(base)
     local n = redis.pcall('HMGET', base .. keys.MEASURES, 'gC', 'gF', 'gT', 'aF', 'aT', 'bF', 'bT')
     for i = 1, 7 do
@@ -223,8 +223,8 @@ local function count_tally(key, t, now, totals)
             n = n + t.earlier[i]
         end
     end
-    if fn and (kind == 'F' or kind == 'T') and n ~= t.n_first then
-        note_failures(key, fn, n - (t.n_first or 0), now)
+    if fn and (kind == 'F' or kind == 'T') and n ~= t.n_of_steps then
+        note_failures(key, fn, n - (t.n_of_steps or 0), now)
     end
     if fn and t.sum > 0 then
         count(key, kind == 'q' and 'qs' or 'rs', fn, t.sum, totals)

@@ -6,7 +6,7 @@
 --   2. since when the oldest due task has been due, or 0
 --   3. how many tasks were ever queued, and how many have reached each state in END_STATES.
 --      A run that is retried, or after which a schedule went on, counts as a task that has ended,
---      unless it is the first failure of a workflow's step
+--      unless it is of the kind bF or bT (features/measures.lua)
 --   4. the sums qs and rs of features/measures.lua
 --   5. qI=N for each bucket of waits that is not empty, then rI=N for those of durations
 local keys = require 'base.keys'

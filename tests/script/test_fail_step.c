@@ -76,6 +76,17 @@ TEST(test_the_first_failure_of_a_step_is_no_sign_of_trouble)
     assert_non_null(strstr(ASK("history", "hour", "1"), " 1 0 1 0 0 0 "));
 }
 
+TEST(test_a_timeout_that_the_workflow_gets_counts_only_if_it_ends_that)
+{
+    flow_start("");
+    STEP_OK("fail_step", "x", "0 unseen", "e");
+    ENDS("TIMEOUT @f");
+    assert_null(strstr(ASK("measures", "0", "999"), "wF"));
+    TAKES("a");
+    ENDS("TIMEOUT !never @f");
+    assert_non_null(strstr(ASK("measures", "0", "999"), "wF f 1 wC f 0"));
+}
+
 TEST(test_never_and_without_end)
 {
     flow_start("retry=-1 delay=0");

@@ -54,8 +54,8 @@ struct stint_measure {
     int64_t schedule_completed, schedule_failed, schedule_timeout;
     /* The runs that have failed or timed out within the last five to ten
      * minutes, and the runs that have completed since the first of those
-     * failures. The first failure of a workflow's step does not count if it is
-     * retried. Both are 0 in the row for a whole group. */
+     * failures. A step of a workflow counts only if it fails again and is still
+     * retried, or ends the workflow. Both are 0 in the row for a whole group. */
     int64_t recent_failed, recent_completed;
 };
 
@@ -84,7 +84,8 @@ struct stint_point {
     int64_t queued_total;
     /* The tasks that have ended since the previous point. A run that is
      * retried, or after which a schedule went on, counts as an ended task
-     * here, unless it is the first failure of a workflow's step. */
+     * here. A step of a workflow counts only if it fails again and is still
+     * retried. */
     int64_t completed, failed, timeout, stopped, expired;
     /* The times of the runs since the previous point. */
     struct stint_quantiles queue_time, run_time;

@@ -135,7 +135,7 @@ local function run_again(c, id, r, result, outcome, due)
     moves.add_to_history(w, id, r, result.status, c.now, outcome)
     events.tell_failed(w, id, r, result.status, result.fn ~= measures.OTHER and result.fn or nil)
     if r.retry_at and result.has_failed and series.failures(r) == 1 then
-        measures.tally_first_failure(w, result)
+        measures.tally_step_failure(w, result)
     else
         measures.tally_requeued(w, r, result.fn, result.status)
     end
@@ -155,7 +155,7 @@ local function replay(c, id, r, result, outcome)
     measures.tally(result, r.start, c.now)
     moves.add_to_history(c.w, id, r, result.status, c.now, outcome)
     events.tell_failed(c.w, id, r, result.status, result.fn ~= measures.OTHER and result.fn or nil)
-    measures.tally_requeued(c.w, r, result.fn, result.status)
+    measures.tally_step_failure(c.w, result)
     r.stop = c.now
     moves.requeue(c.w, id, r, (workflows.go_on(c.w, id, r, result, c.now)), nil, c.turn)
 end
