@@ -229,7 +229,7 @@ local function explain_queued(e)
     end
 end
 
-local UNESCAPED = {['%20'] = ' ', ['%25'] = '%'} -- in r.late_step
+local UNESCAPED = {['%20'] = ' ', ['%25'] = '%'} -- in r.open_step
 
 local function explain_running(e)
     local r, past = e.r, e.t.now - e.r.start
@@ -243,9 +243,15 @@ local function explain_running(e)
         say(e, 'run_waits_turn')
     elseif r.run_waits then
         say(e, 'run_lingers', {doing = 'doing_' .. r.run_waits})
-    elseif r.late_step then
-        say(e, 'step_is_late', {step = (string.gsub(r.late_step, '%%2[05]', UNESCAPED))})
-        e.has_named_step = true
+    elseif r.open_step then
+        local how, name = string.match(r.open_step, '^(%l*):?(.*)$')
+        name = string.gsub(name, '%%2[05]', UNESCAPED)
+        if how == 'late' then
+            say(e, 'step_is_late', {step = name})
+            e.has_named_step = true
+        else
+            say(e, 'step_is_under_way', {step = name})
+        end
     end
     if r.stopping then
         say(e, 'stopping')
@@ -319,7 +325,7 @@ local function explain_step(e)
             and last.index ~= failed.index then
             say(e, 'failure_waits')
         end
-    elseif last then
+    elseif last and not r.open_step then
         local name = last.kind == 'part' and string.match(last.name, '^(.*)#') or last.name
         say(e, 'last_step', {step = name})
     end

@@ -65,7 +65,7 @@ end
 function moves.forget_output(w, id, r)
     if r.has_live_output or r.keeps_progress then
         put(w, 'HDEL', w.base .. keys.RUN, id)
-        r.has_live_output, r.keeps_progress, r.run_waits, r.late_step = nil, nil, nil, nil
+        r.has_live_output, r.keeps_progress, r.run_waits, r.open_step = nil, nil, nil, nil
     end
 end
 
@@ -78,7 +78,7 @@ end
 -- With r.run_waits, the progress is only the worker's note on that wait, unless one was kept.
 local function keep_or_forget_output(w, id, r)
     if r.step_count and (r.keeps_progress or not r.run_waits and may_have_progress(w, id)) then
-        r.has_live_output, r.keeps_progress, r.run_waits, r.late_step = nil, '1', nil, nil
+        r.has_live_output, r.keeps_progress, r.run_waits, r.open_step = nil, '1', nil, nil
     else
         moves.forget_output(w, id, r)
     end
@@ -162,7 +162,7 @@ function moves.finish(w, id, r, status, now, outcome, next_match)
     r.status, r.stop = status, now
     if r.parked or r.zone_was_missing or r.has_live_output or r.keeps_progress then
         r.parked, r.zone_was_missing, r.has_live_output, r.run_waits = nil, nil, nil, nil
-        r.keeps_progress, r.late_step = nil, nil
+        r.keeps_progress, r.open_step = nil, nil
     end
     moves.save(w, id, r)
     put(w, 'ZADD', w.base .. keys.FINISHED, num(now + (r.result_ttl or DAY)), id)

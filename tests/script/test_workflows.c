@@ -686,7 +686,21 @@ TEST(test_why_names_a_late_step_until_it_or_its_run_has_ended)
     assert_false(why_has("step_is_late"));
     late_tell();
     ENDS("TIMEOUT");
-    assert_string_equal(rules_field("a", "overdue"), "");
+    assert_string_equal(rules_field("a", "inside"), "");
+}
+
+TEST(test_why_names_a_slow_step_and_the_progress_stays)
+{
+    flow_start("");
+    DONE("first");
+    EXPECT("OK", "progress", "w1", "a", rules_ticket("a"), "{}");
+    EXPECT("OK", "progress", "w1", "a",
+           rules_text("%s slow a b", rules_ticket("a")), "");
+    assert_why("step_is_under_way,step,a b");
+    assert_false(why_has("last_step"));
+    REDIS("{}", "HGET {stint:main}:run a");
+    EXPECT("OK", "progress", "w1", "a", rules_ticket("a"), "");
+    assert_why("last_step,step,first");
 }
 
 TEST(test_why_tells_that_a_failure_waits_for_other_steps)

@@ -130,7 +130,9 @@ static void check_progress(struct sim *s, const struct sim_call_view *c,
                            const struct sim_task *t, const char *const *a,
                            const char *word)
 {
-    int is_live = strcmp(t->rec.ticket, a[1]) == 0 &&
+    size_t len = strlen(t->rec.ticket); /* A slow step may follow it. */
+    int is_live = strncmp(t->rec.ticket, a[1], len) == 0 &&
+                  (a[1][len] == '\0' || a[1][len] == ' ') &&
                   strcmp(t->rec.status, "RUNNING") == 0 &&
                   strcmp(t->rec.worker, c->argv[0]) == 0 && !t->pruned;
     if (is_live != (strcmp(word, "OK") == 0))
@@ -139,7 +141,8 @@ static void check_progress(struct sim *s, const struct sim_call_view *c,
     redisReply *r = sim_redis_ask(s, "HGET %s:run %s", c->key, a[0]);
     int is_there = r->type == REDIS_REPLY_STRING && strcmp(r->str, a[2]) == 0;
     /* A call may come again while a workflow keeps what it has written. */
-    if (is_there != is_live && (is_live || !t->rec.keeps_progress))
+    int is_due = is_live && *a[2] != '\0';
+    if (is_there != is_due && (is_due || !t->rec.keeps_progress))
         sim_fail(s, "progress of %s is answered %s, but %s", t->id, word,
                  is_there ? "is written" : "is not there");
     sim_redis_free(s, r);

@@ -26,14 +26,16 @@ static void on_progress(const struct redisReply *reply,
 }
 
 /* Returns a task's output and progress as JSON, which the caller frees, or NULL
- * if nothing is new. Writes the ticket, and behind it what the run waits for. */
-static char *progress_text(struct held *h, char ticket[static TICKET_WAITS_CAP])
+ * if nothing is new. Writes the ticket, and behind it what the run waits for.
+ * The text is empty if only that is new. */
+static char *progress_text(const struct worker *w, struct held *h,
+                           char ticket[static TICKET_WAITS_CAP])
 {
     struct executor *e = h->config->executors[h->type->runs_on];
     struct buf text;
     struct run_news news = {.output = &text};
-    const char *late = step_clock_late(h, &news.is_wanted);
-    char *json = NULL;
+    char step[sizeof("late ") + STINT_STEP_NAME_LEN] = "", *json = NULL;
+    int is_step_new = step_clock_news(h, step, sizeof(step));
     buf_init(&text, 4 * OUTPUT_BYTES_MAX);
     if (h->gathered.in != NULL ? gathering_news(h, &news)
                                : e->ops->news(e, &h->run, &news)) {
@@ -47,14 +49,10 @@ static char *progress_text(struct held *h, char ticket[static TICKET_WAITS_CAP])
         json_decref(o);
     }
     buf_close(&text);
+    const char *waits = news.waits != NULL ? news.waits : step;
     snprintf(ticket, TICKET_WAITS_CAP, "%s%s%s", h->record.ticket,
-             news.waits != NULL ? " "
-             : late != NULL     ? " late "
-                                : "",
-             news.waits != NULL ? news.waits
-             : late != NULL     ? late
-                                : "");
-    return json;
+             *waits != '\0' ? " " : "", waits);
+    return json == NULL && is_step_new ? strdup("") : held_seal(w, h, json);
 }
 
 void call_progress(struct worker *w, struct worker_group *g, int64_t now_ms)
@@ -72,7 +70,7 @@ void call_progress(struct worker *w, struct worker_group *g, int64_t now_ms)
         if (h->group != g || h->live_ms == 0 || h->live_mono_ms > now_ms)
             continue;
         h->live_mono_ms = now_ms + h->live_ms;
-        texts[n] = held_seal(w, h, progress_text(h, tickets[n]));
+        texts[n] = progress_text(w, h, tickets[n]);
         if (texts[n] == NULL)
             continue;
         args_add_str(&a, h->run.id);

@@ -151,12 +151,12 @@ void step_clock_hear(const struct worker *w, struct held *h,
 void step_clock_set_saving(const struct worker *w, struct held *h,
                            int is_saving);
 void step_clock_close(struct step_clock *clock);
-/* Reports the steps that have become late while others are under way. Returns
- * when to call it again. */
+/* Reports the steps that have become slow, or late while others are under way.
+ * Returns when to call it again. */
 int64_t step_clock_tick(struct worker *w, int64_t now_ms);
-/* Returns the name of the run's first such step, or NULL. Sets *is_new if the
- * last call has returned something else. */
-const char *step_clock_late(struct held *h, int *is_new);
+/* Writes "slow NAME" or "late NAME" if the run has such a step. Returns 1 if
+ * that has changed since the last call. */
+int step_clock_news(struct held *h, char *words, size_t cap);
 
 /* ---- step_end.c: the end of a workflow's run ----------------------------- */
 

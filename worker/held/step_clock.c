@@ -4,10 +4,12 @@
  *
  * A timeout ends the whole run, so the time is up only when all steps under way
  * are late. Otherwise a healthy step would be cut short, and would run again.
- * Meanwhile the log and Redis are told which step is late.
+ * Meanwhile the log and Redis are told which step is late. Redis is also told
+ * of a step that is only slow, because it stores no step that is under way.
  *
  * Once the time is up, the clock does not change any more. So it still has the
  * late steps when the run has ended, and held/step_end.c can fail them. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,6 +21,10 @@
  * away. */
 #define CALL_MS 300000
 
+/* A step is slow after one to two times this. So one look finds all the steps
+ * that have become slow within that time. */
+#define SLOW_MS 1000
+
 static int is_up(const struct step_clock *clock, int64_t now_ms)
 {
     return clock->due_ms != 0 && now_ms >= clock->due_ms;
@@ -27,9 +33,18 @@ static int is_up(const struct step_clock *clock, int64_t now_ms)
 /* Returns when the first step becomes late beside a healthy one. */
 static int64_t late_due_ms(const struct step_clock *clock)
 {
-    return clock->n_open > 1 && !clock->is_first_late && clock->saving_ms == 0
+    return clock->n_open > 1 && !clock->is_late && clock->saving_ms == 0
                ? clock->first->due_ms
                : INT64_MAX;
+}
+
+/* Returns when the first step has to be shown, as late or as slow. */
+static int64_t show_due_ms(const struct step_clock *clock)
+{
+    if (clock->first == NULL || clock->shown != NULL)
+        return late_due_ms(clock);
+    return sooner(late_due_ms(clock),
+                  (clock->first->began_ms / SLOW_MS + 2) * SLOW_MS);
 }
 
 /* Tells the executor when the run times out. */
@@ -44,8 +59,8 @@ static void due_update(struct held *h)
                                                   : clock->stretch_due_ms;
     if (e->ops->set_due != NULL)
         e->ops->set_due(e, &h->run, clock->due_ms);
-    if (late_due_ms(clock) < w->steps.late_mono_ms) {
-        w->steps.late_mono_ms = late_due_ms(clock);
+    if (show_due_ms(clock) < w->steps.show_mono_ms) {
+        w->steps.show_mono_ms = show_due_ms(clock);
         worker_wake(w);
     }
 }
@@ -79,8 +94,9 @@ static void open_remove(struct step_clock *clock, const char *name)
         step = step->next;
     if (step == NULL)
         return;
-    if (step == clock->first && clock->is_first_late) {
-        clock->is_first_late = 0;
+    if (step == clock->shown) {
+        clock->shown = NULL;
+        clock->is_late = 0;
         clock->has_news = 1;
     }
     *(step->prev != NULL ? &step->prev->next : &clock->first) = step->next;
@@ -139,45 +155,49 @@ void step_clock_set_saving(const struct worker *w, struct held *h,
     due_update(h);
 }
 
-/* ---- Steps that are late beside others ----------------------------------- */
+/* ---- Steps that are slow, or late beside others -------------------------- */
 
-static void late_tell(struct worker *w, struct held *h)
+static void first_show(struct worker *w, struct held *h, int64_t now_ms)
 {
     struct step_clock *clock = &h->step.caller->clock;
-    clock->is_first_late = clock->has_news = 1;
-    log_warn(w->log, log_event("late_step"), log_text("id", h->run.id),
-             log_text("function", h->run.function),
-             log_text("step", clock->first->name),
-             log_s("timeout_s", clock->first->timeout_ms),
-             log_text("text", "it is over its timeout, and is cancelled when "
-                              "the steps beside it have ended"));
+    clock->shown = clock->first;
+    clock->is_late = late_due_ms(clock) <= now_ms;
+    clock->has_news = 1;
+    if (clock->is_late)
+        log_warn(w->log, log_event("late_step"), log_text("id", h->run.id),
+                 log_text("function", h->run.function),
+                 log_text("step", clock->first->name),
+                 log_s("timeout_s", clock->first->timeout_ms),
+                 log_text("text", "it is over its timeout, and is cancelled "
+                                  "when the steps beside it have ended"));
     held_on_progress(&h->run, w);
 }
 
 int64_t step_clock_tick(struct worker *w, int64_t now_ms)
 {
-    int64_t *next_ms = &w->steps.late_mono_ms;
+    int64_t *next_ms = &w->steps.show_mono_ms;
     if (now_ms < *next_ms)
         return *next_ms;
     *next_ms = INT64_MAX;
     for (struct held *h = w->held.in[HELD_RUNNING].first; h; h = h->next) {
         if (h->step.caller == NULL || is_up(&h->step.caller->clock, now_ms))
             continue;
-        int64_t due_ms = late_due_ms(&h->step.caller->clock);
-        if (due_ms <= now_ms)
-            late_tell(w, h);
-        else if (due_ms < *next_ms)
-            *next_ms = due_ms;
+        if (show_due_ms(&h->step.caller->clock) <= now_ms)
+            first_show(w, h, now_ms);
+        *next_ms = sooner(*next_ms, show_due_ms(&h->step.caller->clock));
     }
     return *next_ms;
 }
 
-const char *step_clock_late(struct held *h, int *is_new)
+int step_clock_news(struct held *h, char *words, size_t cap)
 {
     if (h->step.caller == NULL)
-        return NULL;
+        return 0;
     struct step_clock *clock = &h->step.caller->clock;
-    *is_new = clock->has_news;
+    int has_news = clock->has_news;
     clock->has_news = 0;
-    return clock->is_first_late ? clock->first->name : NULL;
+    if (clock->shown != NULL)
+        snprintf(words, cap, "%s %s", clock->is_late ? "late" : "slow",
+                 clock->shown->name);
+    return has_news;
 }

@@ -107,7 +107,6 @@ typedef void (*executor_step_fn)(struct run *run, const struct step_ask *ask,
 
 /* Output and progress of a run that goes on. */
 struct run_news {
-    int is_wanted; /* The caller wants it even if nothing is new. */
     /* This gets the output so far: valid UTF-8 of at most OUTPUT_BYTES_MAX. */
     struct buf *output;
     int has_progress;

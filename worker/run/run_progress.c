@@ -23,7 +23,6 @@ int run_progress_news(struct run_progress *p, struct capture *output,
                       struct run_news *news)
 {
     int is_new = output != NULL && capture_news(output, news->output);
-    p->is_new |= news->is_wanted;
     if (output != NULL && p->is_new && !is_new)
         capture_output(output, news->output);
     is_new |= p->is_new;

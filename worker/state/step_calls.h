@@ -31,8 +31,10 @@ struct step_clock {
     int64_t stretch_due_ms;
     int64_t saving_ms; /* since when a state waits for Redis, or 0 */
     int64_t due_ms;    /* what the executor was last told, or 0 */
-    int is_first_late; /* The first step is late, and waits for the others. */
-    int has_news;      /* Redis has not been told of a change of that. */
+    /* The step that `why` names, because it is slow or late, or NULL. */
+    const struct open_step *shown;
+    int is_late;  /* That step is late, and waits for the others. */
+    int has_news; /* Redis has not been told of a change of these two. */
 };
 
 /* A run that has made such calls. It outlives its task until these have
@@ -67,7 +69,7 @@ struct step_calls {
     struct step_list unsent;
     struct step_list failed; /* These are sent again at again_mono_ms. */
     int64_t again_mono_ms;
-    int64_t late_mono_ms; /* Until then no step is late beside another. */
+    int64_t show_mono_ms; /* Until then no step becomes slow or late. */
     int64_t sent_mono_ms; /* when the last one was sent */
     size_t sent_bytes;    /* what the calls that wait for a reply count as */
     struct {              /* calls that need replicas: calls/steps_confirm.c */

@@ -10,9 +10,10 @@
 --                   - `turn`: the run has not begun, because it waits for a process to itself.
 --                   - `timeout`, `failure`, `cancel`: the run has ended in that way, but is
 --                     reported only when its process has ended.
+--                   - `slow NAME`: the step NAME has been under way for a second or two.
 --                   - `late NAME`: the step NAME is over its timeout, and waits for the steps
 --                     beside it.
---   ARGV[6] json    The output so far, as a JSON object.
+--   ARGV[6] json    The output so far, as a JSON object. If it is empty, the stored output stays.
 -- Reply: <now_us> [<verdict:OK|STALE>]...
 --   verdict  One word for each task. STALE means that the run no longer belongs to the worker.
 -- end generated: call
@@ -28,7 +29,7 @@ local hooks = require 'features.hooks'
 local watch = require 'features.watch'
 
 local WAITS = {turn = true, timeout = true, failure = true, cancel = true}
-local ESCAPED = {[' '] = '%20', ['%'] = '%25'} -- in r.late_step
+local ESCAPED = {[' '] = '%20', ['%'] = '%25'} -- in r.open_step
 
 local PROGRESS = '"progress":{"percent":' -- It is the last member of what a worker sends.
 
@@ -56,8 +57,8 @@ return function(KEYS, ARGV)
     for i, id in ipairs(ids) do
         local ticket, word = string.match(ARGV[2 + 3 * i] or '', '^(%S+ %S+) ?(.*)$')
         local output, waits = ARGV[3 + 3 * i], WAITS[word] and word
-        local late = string.match(word or '', '^late (%C+)$')
-        late = late and string.gsub(late, '[ %%]', ESCAPED)
+        local how, name = string.match(word or '', '^(%l+) (%C+)$')
+        local step = how and string.format('%s:%s', how, (string.gsub(name, '[ %%]', ESCAPED)))
         local r = states[i] and records.decode(states[i])
         local verdict = 'STALE'
         if r and r.status == 'RUNNING' and r.worker == worker
@@ -65,12 +66,14 @@ return function(KEYS, ARGV)
             verdict = 'OK'
             -- Saving the record also wakes the clients that follow the task's output.
             if not r.has_live_output or r.watch == watch.FOLLOWED or r.run_waits ~= waits
-                or r.late_step ~= late then
-                r.has_live_output, r.run_waits, r.late_step = '1', waits, late
+                or r.open_step ~= step then
+                r.has_live_output, r.run_waits, r.open_step = '1', waits, step
                 moves.save(w, id, r)
             end
-            put(w, 'HSET', base .. keys.RUN, id,
-                r.keeps_progress and with_kept(base, id, output, waits) or output)
+            if output ~= '' then
+                put(w, 'HSET', base .. keys.RUN, id,
+                    r.keeps_progress and with_kept(base, id, output, waits) or output)
+            end
         end
         reply[#reply + 1] = verdict
     end
