@@ -144,6 +144,21 @@ class Names(Case):
         self.assertIn("step all was stored with 2 items, and now has 3",
                       self.deployed(doubles(1, 2), doubles(1, 2, 3)))
         self.assertEqual(self.deployed(doubles(1, 2), doubles(1, 2)), "")
+        self.assertIn("step all was stored with other items, or in another",
+                      self.deployed(doubles(1, 2), doubles(2, 1)))
+
+    def test_a_map_follows_a_set_whose_order_differs_in_each_run(self):
+        orders = [["c", "a", "b"], ["b", "c", "a"], ["a", "c", "b"]]
+
+        def invoices(run):
+            order = orders.pop()
+            names = type("Names", (set,), {"__iter__": lambda _: iter(order)})()
+            pairs = dict(zip(names, run.map("all", double, names)))
+            return [run.step("pairs", dict, pairs), run.sleep("s", 1), pairs]
+
+        job, right = self.queue(invoices), {"a": "aa", "b": "bb", "c": "cc"}
+        self.assertEqual(job.get(), [right, None, right])
+        self.assertEqual((orders, self.output(job)), ([], ""))
 
     def test_a_slow_branch_does_not_warn(self):
         def slow(seconds):

@@ -37,6 +37,7 @@ from .._queueing.record import unique_key
 from .._runs import outcome
 from .journal import Manner, Step, Trouble
 from .racing_waits import warn
+from .step_inputs import digest_of
 from .step_values import decoded
 from .workflow import Waits, Workflow, step_key
 
@@ -248,7 +249,8 @@ class Children:
     """One run.call or run.map in one run."""
 
     def __init__(self, flow: Workflow, manner: Manner, name: str,
-                 callee: Callee, calls: list[Call], is_map: bool) -> None:
+                 callee: Callee, calls: list[Call], is_map: bool,
+                 is_set: bool) -> None:
         self._run, self._journal, self._manner = flow.run, flow.journal, manner
         self._with_client: Callable[..., Awaitable[Any]] = partial(
             manner.with_client, flow.run)
@@ -260,7 +262,19 @@ class Children:
                           or step_key(flow.run.task, name))
         self._count: int = self._stored.get("count", len(calls))
         self._own = "%s/%s" % (flow.run.group, flow.run.id)
-        self._kind = {"map": True} if is_map else {}  # part of each value
+        # Each value has these members.
+        self._kind: dict[str, Any] = {"map": True} if is_map else {}
+        # For each child, the place of its item. A set has another order in each
+        # process, so its children are sorted.
+        self._places = list(range(len(calls)))
+        if is_set and (not self._stored or "sorted" in self._stored):
+            self._places.sort(key=lambda i: repr(calls[i]))
+            self._calls = [calls[i] for i in self._places]
+            self._kind["sorted"] = True
+        self._digest = digest_of([args[0] for args, _ in self._calls],
+                                 {}) if is_map else 0
+        if self._digest:
+            self._kind["digest"] = self._stored.get("digest", self._digest)
         self._refusal: Refused | None = None  # then no more are queued
 
     async def do(self) -> Any:
@@ -295,6 +309,13 @@ class Children:
             warn(self._run, "step %s was stored with %d items, and now has %d. "
                  "It returns what is stored."
                  % (self._name, len(outcomes), len(self._calls)))
+        elif self._kind.get("digest", 0) != self._digest:
+            warn(self._run, "step %s was stored with other items, or in "
+                 "another order. It returns what is stored. If the items come "
+                 "from a set, sort them." % self._name)
+        if len(outcomes) == len(self._calls):
+            by_place = dict(zip(self._places, outcomes))
+            outcomes = [by_place[i] for i in range(len(outcomes))]
         return returned(self._name, self._callee, outcomes, self._is_map)
 
     async def _give_up(self, why: Error) -> NoReturn:

@@ -106,7 +106,7 @@ class Steps:
                                self._is_async, is_any=True)
 
     def _children(self, name: str, task: Any, calls: list[Call],
-                  is_map: bool) -> Any:
+                  is_map: bool, is_set: bool = False) -> Any:
         try:
             callee = Callee(task)
             if len(calls) > MAP_CHILDREN_MAX:
@@ -116,19 +116,19 @@ class Steps:
             raise outcome.final(why) from None
         return self._flow.begin(
             "call", name, lambda manner, counted: self._call(
-                manner, counted, callee, calls, is_map), self._is_async)
+                manner, counted, callee, calls, is_map, is_set), self._is_async)
 
     async def _call(self, manner: Manner, name: str, callee: Callee,
-                    calls: list[Call], is_map: bool) -> Any:
-        return await Children(self._flow, manner, name, callee, calls,
-                              is_map).do()
+                    calls: list[Call], is_map: bool, is_set: bool) -> Any:
+        return await Children(self._flow, manner, name, callee, calls, is_map,
+                              is_set).do()
 
     def call(self, name: str, task: Any, /, *args: Any, **vars: Any) -> Any:
         return self._children(name, task, [(args, vars)], False)
 
     def map(self, name: str, task: Any, items: Iterable[Any]) -> Any:
         return self._children(name, task, [((item,), {}) for item in items],
-                              True)
+                              True, isinstance(items, (set, frozenset)))
 
 
 def steps_of(line: Line, run: Run, is_async: bool | None) -> Steps:
