@@ -159,6 +159,14 @@ class Retries(Case):
             self.queue(lambda run: run.step(
                 "b", lambda: quick(self.work("b")))).get()
 
+    def test_to_thread_keeps_the_options_of_a_task(self):
+        async def order(run):
+            return await run.step("a", asyncio.to_thread, quick,
+                                  self.work("a", 2))
+
+        self.assertEqual(self.queue(order).get(), "a")
+        self.assertEqual(self.times["a"], [0, 5, 10])
+
     def test_a_requeue_of_a_limited_map_repeats_only_the_failed_items(self):
         self.client.set_limit("mail", running=2)
         broken.update({0, 1})

@@ -133,6 +133,25 @@ class Workflows(WithServer):
         self.assertEqual(sorted(path.read_text().split()),
                          ["charge0", "charge1", "quote", "quote"])
 
+    def test_each_stretch_of_a_replay_has_the_whole_timeout(self):
+        self.worker()
+        for function in "paces", "paces_async":
+            job = self.job(function, timeout=1)
+            self.assertIs(self.result(job), True)
+            self.assertEqual(self.shown(job.id)["times_failed"], 0)
+
+    def test_why_names_the_step_that_is_under_way(self):
+        self.worker()
+        path = self.folder / "notes"
+        job = self.job("encodes", str(path))
+        self.until(lambda: "Step encode is under way."
+                   in self.server.stint("why", job.id))
+        self.assertEqual(self.shown(job.id)["progress"]["percent"], 40)
+        self.server.stint("fsck")
+        workflow_tasks.note(path, "go")
+        self.result(job)
+        self.assertNotIn("under way", self.server.stint("why", job.id))
+
     def test_a_step_that_is_late_beside_another_is_named(self):
         self.worker()
         path, log = self.folder / "notes", self.folder / "log"

@@ -161,6 +161,35 @@ def until(path, what):
 
 
 @task
+def paces():
+    """Its stretches are within a timeout of 1 s, and their sum is not."""
+    run = current_run()
+    for i in range(6):
+        run.step("send", int, i)
+        time.sleep(0.25)
+    run.sleep("later", 0.01)
+    return run.time_left() > 0.5
+
+
+@task
+async def paces_async():
+    run = current_run()
+    for i in range(6):
+        await run.step("send", int, i)
+        await asyncio.sleep(0.25)
+    await run.sleep("later", 0.01)
+    return run.time_left() > 0.5
+
+
+@task
+def encodes(path):
+    run = current_run()
+    run.progress(40)
+    run.sleep("first", 0.01)
+    run.step("encode", until, path, "go")
+
+
+@task
 def relay(path):
     run = current_run()
     run.step("first", until, path, "go")

@@ -25,6 +25,8 @@ if TYPE_CHECKING:
     from .._client.client import Client
     from .._runs.run import Run
 
+REPLAY_TICK_S = 0.01  # A replay tells the worker of one step in this time.
+
 T = TypeVar("T")
 Step = dict[str, Any]
 # A step waits on it for one value: see `deliver`.
@@ -157,6 +159,7 @@ class Journal:
         #: quick step, so the step under way still completes.
         self.is_stop_early = False
         self._retry_due = math.inf  # the monotonic time of the first retry
+        self._replay_due = time.monotonic() + REPLAY_TICK_S
         self._is_retry = run.task.get("attempt", 1) > 1
         self._numbers = itertools.count(1)  # 0 is for frames without an answer
         #: The box for each answer that is due, by the number of its frame.
@@ -218,6 +221,15 @@ class Journal:
             self._line.tell_step(run, (
                 f'{self._head}0,"op":"abandon",'
                 f'"name":{encode_basestring(name)}}}'), False)
+
+    def note_replayed(self, name: str) -> None:
+        """Begins the timeout anew after a stored step, which sends no frame.
+        Most replays are so quick that they need not tell the worker."""
+        run, now = self._run, time.monotonic()
+        if run._has_step_clock and not self.open and now >= self._replay_due:
+            self._replay_due = now + REPLAY_TICK_S
+            run._restart_clock()
+            self.abandon(name)
 
     async def _exchange(self, manner: Manner, members: str, *,
                         is_urgent: bool = False) -> dict[str, Any]:

@@ -248,6 +248,8 @@ class Workflow:
             finally:
                 if name in self.journal.open:
                     self.journal.abandon(name)
+                elif name in self.journal.steps:
+                    self.journal.note_replayed(name)
                 del self.journal.seen[name]
                 self._working.discard(name)
                 if self._held or self._watchers and self.is_idle():
@@ -505,7 +507,8 @@ class Workflow:
         return self._pause is not None and _inside.get() is None
 
     def note_save(self) -> None:
-        if self.is_unwinding():
+        if (self._pause and "left" not in self._pause.ending
+                and self.is_unwinding()):
             self._names.warn_once(
                 "run.save is called after a step has ended the run. A finally "
                 "runs at each pause, so save within a step there.")
@@ -648,8 +651,9 @@ class Workflow:
                    vars: Mapping[str, Any], caller: CodeType, manner: Manner,
                    name: str) -> Any:
         journal, cause = self.journal, None
+        inner = args[0] if fn is asyncio.to_thread and args else fn
         codec, step = codec_of(fn), journal.steps.get(name)
-        inner = fn.func if type(fn) is partial else fn
+        inner = inner.func if type(inner) is partial else inner
         rules = rules_of(inner) if hasattr(inner, "options") else NONE
         digest = digest_of(args, vars) if args or vars else 0
         if step is None or step["status"] == "RETRYING":
