@@ -79,6 +79,21 @@ task('polls', async (run, file) => {
 });
 task('harms', (run, how) => run.step('harm', () => how === 'crash'
     ? process.kill(process.pid, 9) : sleep(1e6), {timeout: 0.5}).catch((err) => err.status));
+task('paces', async (run) => {
+    for (let i = 0; i < 6; i++) {
+        await run.step('send', () => i);
+        await sleep(250);
+    }
+    await run.sleep('later', 0.01);
+    return 'sent';
+});
+task('quotes', async (run, stepMs, timerMs, fails) => {
+    const live = run.step('live', async () => await sleep(stepMs, !fails) ? 'live' : null.x);
+    const price = await Promise.race([live, sleep(timerMs, 'list', {ref: false})]);
+    const offered = await run.step('offer', () => price);
+    await run.sleep('think', 0.01);
+    return [offered, price];
+});
 task('far', (run) => run.call('c', double.options({group: 'far'}), 3));
 task('many', async (run, nSteps, nChildren) => {
     const numbers = (length) => Array.from({length}, (_, i) => i);
@@ -125,6 +140,11 @@ test('workflows through a worker', async (context) => {
     // A rejection that nobody handles fails its step, unless that has ended.
     assert.equal((await end(await client.queueTask('strays', [true]))).result, 'Error: audit is down');
     assert.equal((await end(await client.queueTask('strays', [false]))).result, 'booked');
+    // Each stretch of a replay has the whole timeout.
+    assert.equal((await end(await client.queueTask('paces', [], {timeout: 1}))).result, 'sent');
+    // A race between a step and a timer has the same winner in a replay.
+    for (const [winner, ...args] of [['list', 500, 50], ['list', 500, 50, true], ['live', 1, 3000]])
+        assert.deepEqual((await end(await client.queueTask('quotes', args))).result, [winner, winner]);
     const id = await client.queueTask('hangs', [file('hangs')]);
     while (!existsSync(file('hangs')))
         await sleep(10);

@@ -136,7 +136,7 @@ class Held {
         const {type, text = '', percent = null, state} = frame;
         if (type === 'step') {
             this.#tick(frame);
-            if (!frame.op.startsWith('begin'))
+            if (!['begin', 'begin_call', 'abandon'].includes(frame.op))
                 Run.stepped(this.run, {n: frame.n, ...this.#step(frame)});
             if (this.#call('CLOCK') >= this.#deadline) // Only late steps are left.
                 this.check();

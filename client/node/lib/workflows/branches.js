@@ -44,6 +44,9 @@ let isWrapped = false;
 /** @param {any} timer */
 const isSet = (timer) => !timer._destroyed && timer.hasRef() && !timer._repeat;
 
+/** @param {any} timer */
+const isDeadline = (timer) => isSet(timer) && timer._idleTimeout > SHORT_MS;
+
 /** @type {Record<string, (resource: any) => boolean>} */
 const IS_UNDER_WAY = {
     Timeout: (timer) => isSet(timer) && timer._idleTimeout < PATIENCE_MS,
@@ -57,7 +60,7 @@ function note(thing, probe) {
     if (probes === undefined || inside.getStore()?.flow.run === run)
         return;
     probes.set(thing, probe);
-    if (thing._idleTimeout > SHORT_MS && timersOf(run).length < PROBES_MAX)
+    if (thing._idleTimeout > 0 && timersOf(run).length < PROBES_MAX)
         timersOf(run).push(thing);
     if (probes.size > PROBES_MAX)
         probes.delete(probes.keys().next().value);
@@ -143,7 +146,21 @@ function endNote(run) {
 /** Returns the list of the timers that the handler starts until it gets the next outcome.
  * @param {Run} run @returns {any[]} */
 function timersOf(run) {
-    return watched.has(run) ? watched.get(run).timers ??= [] : [];
+    const noted = watched.get(run);
+    return noted === undefined ? [] : noted.timers ??= [];
+}
+
+/** Returns the ms of the longest of these timers that has fired, or 0. One that was cleared before
+ * its time has -1.
+ * @param {any[]} timers */
+function longestFired(timers) {
+    return timers.reduce((ms, one) => one._destroyed ? Math.max(ms, one._idleTimeout) : ms, 0);
+}
+
+/** Tells whether one of these timers has at most so many ms, and is still to fire.
+ * @param {any[]} timers @param {number} ms */
+function isOneDue(timers, ms) {
+    return timers.some((one) => !one._destroyed && !one._repeat && one._idleTimeout <= ms);
 }
 
 /** Is told that the handler gets the outcome of a step.
@@ -176,5 +193,6 @@ function isFileBusy() {
         .some((kind) => /^(FSReq|CloseReq)/.test(kind));
 }
 
-module.exports = {LOOK_MS, PATIENCE_MS, endNote, handlerNote, hasTime, inside, isFileBusy,
-                  isOutside, isSet, outcomeNote, restartNote, timersOf, workflowNote};
+module.exports = {LOOK_MS, PATIENCE_MS, endNote, handlerNote, hasTime, inside, isDeadline,
+                  isFileBusy, isOneDue, isOutside, longestFired, outcomeNote, restartNote, timersOf,
+                  workflowNote};

@@ -40,9 +40,9 @@ class DirectWorkflow extends Workflow {
     }
 
     /** @param {string} kind @param {string} given
-     * @param {(name: string) => Promise<unknown>} work */
+     * @param {import('./workflow.js').Work} work */
     async begin(kind, given, work) {
-        return work(this.counted(given)).catch((err) => {
+        return work(this.counted(given), []).catch((err) => {
             throw err instanceof Trouble ? err.error : err;
         });
     }

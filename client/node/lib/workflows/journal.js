@@ -24,6 +24,8 @@ const LEAVES = Symbol('the run leaves');
 // A step throws this if it cannot end in this run.
 const WAITS = Symbol('the step waits');
 
+const REPLAY_TICK_MS = 10; // A replay tells the worker of one step in this time.
+
 class Journal {
     /** @type {Map<string, Step>} the steps that earlier runs have stored */
     steps = new Map();
@@ -42,6 +44,7 @@ class Journal {
     open = new Map();
     #lateMs = Infinity; // No open step is late before this time.
     #retryMs = Infinity; // when the first retry is due
+    #replayMs = performance.now() + REPLAY_TICK_MS; // when to tell of the next stored step
     clockOffsetMs = 0; // Redis's clock less ours
     isChanged = false; // this run has sent a step, and has not only replayed some
     mustLeave = false; // no new step may begin
@@ -130,6 +133,20 @@ class Journal {
             timeoutMs ? `,"timeout_ms":${timeoutMs}` : ''}}`);
     }
 
+    /** Begins the timeout anew after a stored step, which sends no frame. Most replays are so
+     * quick that they need not tell the worker.
+     * @param {string} name */
+    replayedNote(name) {
+        const nowMs = performance.now();
+        if (this.restartClock === undefined || this.open.size > 0 || nowMs < this.#replayMs ||
+            this.#end !== undefined)
+            return;
+        this.#replayMs = nowMs + REPLAY_TICK_MS;
+        this.restartClock();
+        this.#send(`{"type":"step","run":${this.#runId},"n":${this.#n++},"op":"abandon","name":${
+            JSON.stringify(name)}}`);
+    }
+
     /** @param {string} members @returns {Promise<Record<string, any>>} */
     #exchange(members) {
         return new Promise((resolve, reject) => {
@@ -156,14 +173,17 @@ class Journal {
     /** Stores the JSON of a step's result. If the step has that result now, the answer may lack
      * `step`. Throws if the run is cancelled, because that may have cut the step short.
      * @param {string} name @param {number} ms @param {string} result
+     * @param {number} outlasted the ms of the longest timer that has begun with the step and has
+     *     fired meanwhile, or 0
      * @returns {Promise<{step?: Step}>} */
-    complete(name, ms, result) {
+    complete(name, ms, result, outlasted) {
         if (!this.isStopEarly)
             this.check();
         this.isChanged = true;
         this.open.delete(name);
         return this.#exchange(`"op":"complete","brief":true,"name":${JSON.stringify(name)
-            },"detail":"${ms} seen=${this.seen.get(name)}","value":{"result":${result}}`);
+            },"detail":"${ms} seen=${this.seen.get(name)}","value":{"result":${result}${
+            outlasted ? `,"outlasted":${outlasted}` : ''}}`);
     }
 
     /** Returns the step as it stands after the operation. It may lack the value just sent.

@@ -5,7 +5,8 @@
 // a pause.
 'use strict';
 const {clearTimeout, nextTick, setTimeout} = require('../base/real_timers.js');
-const {hasTime, inside, isFileBusy, isOutside, isSet, LOOK_MS, PATIENCE_MS} = require('./branches.js');
+const {hasTime, inside, isDeadline, isFileBusy, isOutside, LOOK_MS,
+       PATIENCE_MS} = require('./branches.js');
 const {warn} = require('./racing_waits.js');
 
 const FILE_LOOKS = 200; // how long a pause waits for files
@@ -74,7 +75,7 @@ class Pause {
 
     // Warns of a timer that seems meant to end a wait.
     #timersCheck() {
-        const [wait] = [...this.timers].find(([, all]) => all.some(isSet)) ?? [];
+        const [wait] = [...this.timers].find(([, all]) => all.some(isDeadline)) ?? [];
         if (wait === undefined)
             return;
         this.timers.clear();

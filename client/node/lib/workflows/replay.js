@@ -132,8 +132,11 @@ class Replay {
 
 const OPEN = 1e15; // later than any step has ended, in ms
 
+/** @typedef {() => Promise<void> | undefined} Delay may put off a turn, and all later ones */
+
 class Turns {
-    /** @type {{stop: number, index: number, give: () => void}[]} the next one is the last */
+    /** @type {{stop: number, index: number, give: () => void, delay?: Delay}[]} the next one is
+     *     the last */
     #waiting = [];
     #n = 0;
     #isGiving = false;
@@ -141,14 +144,15 @@ class Turns {
 
     /** Calls `give` in its turn.
      * @param {import('./journal.js').Step | undefined} stored the step as the run has loaded it
-     * @param {() => void} give */
-    take(stored, give) {
+     * @param {() => void} give @param {Delay} [delay] */
+    take(stored, give, delay) {
         const {stop, index} = hasEnded(stored) ? stored : {stop: Infinity, index: this.#n++};
-        this.#add(stop, index, give);
+        this.#add(stop, index, give, delay);
     }
 
-    /** @param {number} stop @param {number} index @param {() => void} give */
-    #add(stop, index, give) {
+    /** @param {number} stop @param {number} index @param {() => void} give
+     * @param {Delay} [delay] */
+    #add(stop, index, give, delay) {
         let low = 0;
         for (let high = this.#waiting.length; low < high;) {
             const middle = (low + high) >> 1, other = this.#waiting[middle];
@@ -157,7 +161,7 @@ class Turns {
             else
                 high = middle;
         }
-        this.#waiting.splice(low, 0, {stop, index, give});
+        this.#waiting.splice(low, 0, {stop, index, give, delay});
         this.#giveSoon();
     }
 
@@ -188,6 +192,11 @@ class Turns {
             this.#isGiving = false;
             if (this.#isHeld)
                 return;
+            const delay = this.#waiting.at(-1).delay?.();
+            if (delay !== undefined) {
+                this.hold(delay);
+                return;
+            }
             const {give} = this.#waiting.pop();
             this.#giveSoon();
             give();

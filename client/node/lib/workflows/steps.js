@@ -92,8 +92,8 @@ class Steps {
                 schemaCheck(`step ${name}: result`, options.result);
             const rules = options === undefined ? NO_RULES : rulesRead(name, options);
             this.flow.names.functionNote(name, fn);
-            return this.flow.begin('step', name, (counted) =>
-                this.flow.step(counted, fn, options?.result, rules));
+            return this.flow.begin('step', name, (counted, timers) =>
+                this.flow.step(counted, fn, options?.result, rules, timers));
         });
     }
 

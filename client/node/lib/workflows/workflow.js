@@ -8,11 +8,13 @@ const {createHash} = require('node:crypto');
 const {StepFailed, StintError} = require('../base/errors.js');
 const {ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX} = require('../base/generated.js');
 const {HALVES, jsonRead, jsonWrite} = require('../base/json.js');
+const {setTimeout} = require('../base/real_timers.js');
 const {causeBuilt, causeStored} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
 const {argsWrite} = require('../functions/typed_values.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
-const {inside, outcomeNote, timersOf} = require('./branches.js');
+const {LOOK_MS, inside, isOneDue, longestFired, outcomeNote,
+       timersOf} = require('./branches.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
 const {Overlaps, warn} = require('./racing_waits.js');
@@ -27,6 +29,8 @@ const {StoredWaits, signalOf} = require('./wait_signals.js');
 /** @typedef {{error?: unknown, value?: unknown, again?: string}} Outcome of a handler, or the
  *     frame with which its run ends at a step */
 /** @typedef {import('./step_retries.js').Rules} Rules */
+/** @typedef {(name: string, timers: any[]) => Promise<unknown>} Work does a step. It gets the name
+ *     with its count, and the timers that the handler starts together with the step */
 
 const METHODS = {step: 'run.step', sleep: 'run.sleep', signal: 'run.waitFor',
                  call: 'run.call or run.map'};
@@ -207,7 +211,7 @@ class Workflow {
 
     /** Does a step.
      * @param {string} kind @param {string} given its name
-     * @param {(name: string) => Promise<unknown>} work gets the name with its count
+     * @param {Work} work
      * @returns {Promise<unknown>} */
     begin(kind, given, work) {
         const promise = new StepPromise((resolve, reject) => {
@@ -227,6 +231,8 @@ class Workflow {
                 if (this.#stop === undefined) {
                     this.replay?.stepNote(name, this.journal.steps, true);
                     const stored = this.journal.steps.get(name);
+                    if (stored !== undefined)
+                        this.journal.replayedNote(name);
                     if (stored !== undefined && stored.status !== 'RETRYING')
                         this.names.storedNote(stored, passed);
                     else
@@ -255,18 +261,20 @@ class Workflow {
                     go();
                 else
                     this.#turns.take(this.#lastWait?.name === name ? this.#lastWait
-                                                                   : this.journal.steps.get(name), go);
+                                                                   : this.journal.steps.get(name),
+                                     go, () => this.#timersAwait(name, timers));
             };
             if (kind === 'step')
                 this.#working.add(name);
             else
                 this.#overlaps.begin(kind, name);
+            const timers = timersOf(this.run);
             if (kind === 'signal' || kind === 'call')
-                this.#pause.timers.set(name, timersOf(this.run));
+                this.#pause.timers.set(name, timers);
             this.journal.seen.set(name, this.#seen);
             this.#hasHandled ||= this.#seen > 0;
             this.#nBusy++;
-            this.#do(kind, name, work).then((value) => leave(resolve, value), (err) => {
+            this.#do(kind, name, work, timers).then((value) => leave(resolve, value), (err) => {
                 if (err === WAITS && kind === 'call')
                     this.#openCall = name;
                 if (err === WAITS && kind !== 'step')
@@ -285,6 +293,16 @@ class Workflow {
         return promise;
     }
 
+    /** A stored step returns at once, and would win a race that it has lost against a timer. Returns
+     * a promise while its outcome has to wait for such a timer.
+     * @param {string} name @param {any[]} timers @returns {Promise<void> | undefined} */
+    #timersAwait(name, timers) {
+        const ms = this.journal.steps.get(name)?.outlasted;
+        return ms && !this.run.isCancelled && isOneDue(timers, ms)
+            ? new Promise((go) => inside.run({flow: this, name}, setTimeout, go, LOOK_MS))
+            : undefined;
+    }
+
     // Gives the handler a failure when no run.step is under way or waits for its retry, so that it
     // cannot undo what is still being done. The turn lets the other branches begin their next steps
     // first.
@@ -301,16 +319,14 @@ class Workflow {
     }
 
     /** Each promise costs much, so a run that has nothing to replay only does the work.
-     * @param {string} kind @param {string} name
-     * @param {(name: string) => Promise<unknown>} work */
-    #do(kind, name, work) {
-        return this.replay === undefined && kind === 'step' ? work(name)
-                                                            : this.#doChecked(kind, name, work);
+     * @param {string} kind @param {string} name @param {Work} work @param {any[]} timers */
+    #do(kind, name, work, timers) {
+        return this.replay === undefined && kind === 'step'
+            ? work(name, timers) : this.#doChecked(kind, name, work, timers);
     }
 
-    /** @param {string} kind @param {string} name
-     * @param {(name: string) => Promise<unknown>} work */
-    async #doChecked(kind, name, work) {
+    /** @param {string} kind @param {string} name @param {Work} work @param {any[]} timers */
+    async #doChecked(kind, name, work, timers) {
         if (this.replay !== undefined)
             await (this.#loading ??= this.journal.load());
         this.journal.check();
@@ -322,7 +338,8 @@ class Workflow {
             this.#turns.next().then(() => this.#passNote(name));
         if (stored === undefined || stored.status === 'RETRYING')
             this.replay?.stepNote(name, this.journal.steps);
-        return kind === 'call' ? inside.run({flow: this, name}, work, name) : work(name);
+        return kind === 'call' ? inside.run({flow: this, name}, work, name, timers)
+                               : work(name, timers);
     }
 
     /** Warns if a try goes on without the step that ran last. Call it when the stored steps have
@@ -474,8 +491,8 @@ class Workflow {
     }
 
     /** @param {string} name @param {(step: {key: string}) => unknown} fn
-     * @param {Schema | undefined} schema @param {Rules} rules */
-    async step(name, fn, schema, rules) {
+     * @param {Schema | undefined} schema @param {Rules} rules @param {any[]} timers */
+    async step(name, fn, schema, rules, timers) {
         let step = this.journal.steps.get(name), cause;
         if (step?.status === 'RETRYING' && step.until) {
             await this.journal.ask('sleep', name, 'retry');
@@ -498,8 +515,9 @@ class Workflow {
             }
             within.hasEnded = true;
             const ms = Math.floor(performance.now() - startMs);
-            step = cause ? await this.#fail(name, String(ms), cause.cause, rules)
-                         : (await this.journal.complete(name, ms, text)).step;
+            const outlasted = longestFired(timers);
+            step = cause ? await this.#fail(name, String(ms), cause.cause, rules, outlasted)
+                         : (await this.journal.complete(name, ms, text, outlasted)).step;
             if (step === undefined || (step.status === 'COMPLETED' && !('result' in step)))
                 return decoded(schema, name, jsonRead(text ?? 'null'));
         }
@@ -518,12 +536,13 @@ class Workflow {
         return WAITS;
     }
 
-    /** @param {string} name @param {string} took @param {unknown} err @param {Rules} rules */
-    async #fail(name, took, err, rules) {
+    /** @param {string} name @param {string} took @param {unknown} err @param {Rules} rules
+     * @param {number} outlasted see Journal.complete */
+    async #fail(name, took, err, rules, outlasted) {
         this.journal.check(); // the cancel may have caused the error
         const {error, error_class, retry} =
             failureFrame(err, this.#tryOf(name, rules)?.isLast ?? this.run.isLastAttempt);
-        const value = {error, error_class, cause: causeStored(err)};
+        const value = {error, error_class, cause: causeStored(err), ...outlasted && {outlasted}};
         const retryOn = rules.retryOn ?? registry.tasks.get(this.run.function)?.retryOn;
         const isLast = retry === undefined ? isFinal(err, retryOn) : retry === 'never';
         const detail = isLast ? ' never' : this.journal.restartClock ? detailOf(rules, retry) : '';
