@@ -103,15 +103,18 @@ function commands.TICK(name, op, step, detail, ms)
         run.open[#run.open + 1] = {name = step, detail = detail, began = clock, ms = ms + 0,
                                    due = clock + ms}
     end
-    local last
+    local last, has_later
     for i = #run.open, 1, -1 do
         if ENDS_WORK[op] and run.open[i].name == step then
+            has_later = last and last.due >= run.open[i].due
             table.remove(run.open, i)
         elseif not last or run.open[i].due > last.due then
             last = run.open[i]
         end
     end
-    run.due, run.ms = last and last.due or clock + ms, last and last.ms or ms + 0
+    run.freed = has_later and clock or run.freed or 0
+    run.due = last and math.max(last.due, run.freed + last.ms) or clock + ms
+    run.ms = last and last.ms or ms + 0
     return {run.due, run.ms}
 end
 

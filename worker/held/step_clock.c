@@ -4,6 +4,9 @@
  *
  * A timeout ends the whole run, so the time is up only when all steps under way
  * are late. Otherwise a healthy step would be cut short, and would run again.
+ * A late step may also have waited for an earlier one, as for its thread. So
+ * the run gets one more timeout when such an earlier step ends.
+ *
  * Meanwhile the log and Redis are told which step is late. Redis is also told
  * of a step that is only slow, because it stores no step that is under way.
  *
@@ -47,6 +50,12 @@ static int64_t show_due_ms(const struct step_clock *clock)
                   (clock->first->began_ms / SLOW_MS + 2) * SLOW_MS);
 }
 
+static int64_t open_due_ms(const struct step_clock *clock)
+{
+    int64_t spared_ms = clock->freed_ms + clock->last->timeout_ms;
+    return clock->last->due_ms > spared_ms ? clock->last->due_ms : spared_ms;
+}
+
 /* Tells the executor when the run times out. */
 static void due_update(struct held *h)
 {
@@ -54,7 +63,7 @@ static void due_update(struct held *h)
     struct step_clock *clock = &h->step.caller->clock;
     struct executor *e = h->config->executors[h->type->runs_on];
     clock->due_ms = clock->saving_ms != 0         ? INT64_MAX
-                    : clock->last != NULL         ? clock->last->due_ms
+                    : clock->last != NULL         ? open_due_ms(clock)
                     : h->step.caller->n_calls > 0 ? INT64_MAX
                                                   : clock->stretch_due_ms;
     if (e->ops->set_due != NULL)
@@ -87,13 +96,16 @@ static void open_add(struct step_clock *clock, const struct step_ask *ask,
     clock->n_open++;
 }
 
-static void open_remove(struct step_clock *clock, const char *name)
+static void open_remove(struct step_clock *clock, const char *name,
+                        int64_t now_ms)
 {
     struct open_step *step = clock->first;
     while (step != NULL && strcmp(step->name, name) != 0)
         step = step->next;
     if (step == NULL)
         return;
+    if (step != clock->last && step->began_ms <= clock->last->began_ms)
+        clock->freed_ms = now_ms;
     if (step == clock->shown) {
         clock->shown = NULL;
         clock->is_late = 0;
@@ -131,7 +143,7 @@ void step_clock_hear(const struct worker *w, struct held *h,
                  now_ms);
     if (op == STEP_OP_COMPLETE || op == STEP_OP_FAIL || op == STEP_OP_JOIN ||
         op == STEP_OP_ABANDON)
-        open_remove(clock, ask->name);
+        open_remove(clock, ask->name, now_ms);
     clock->stretch_due_ms = now_ms + h->run.timeout_ms;
     due_update(h);
 }
@@ -150,6 +162,7 @@ void step_clock_set_saving(const struct worker *w, struct held *h,
         for (struct open_step *step = clock->first; step; step = step->next)
             step->due_ms += waited_ms;
         clock->stretch_due_ms += waited_ms;
+        clock->freed_ms += waited_ms;
     }
     clock->saving_ms = is_saving ? now_ms : 0;
     due_update(h);

@@ -27,6 +27,8 @@ struct step_clock {
     struct open_step *first,
         *last; /* An owned list. The step that is due first comes first. */
     int n_open;
+    /* When a step has last ended for which a later one may have waited. */
+    int64_t freed_ms;
     /* The timeout that holds while no step is under way. */
     int64_t stretch_due_ms;
     int64_t saving_ms; /* since when a state waits for Redis, or 0 */

@@ -381,6 +381,21 @@ class Timeouts(Case):
         self.assertEqual(sorted(self.steps(job)),
                          ["charge COMPLETED", "quote FAILED"])
 
+    def test_steps_that_queue_within_them_do_not_time_out(self):
+        async def fan_out(run):
+            slot = asyncio.Lock()
+
+            async def fetch(i):
+                async with slot:
+                    await asyncio.sleep(0.01)
+                    self.t.skip(40)
+                return i
+
+            return await asyncio.gather(
+                *(run.step("fetch-%d" % i, fetch, i) for i in range(4)))
+
+        self.assertEqual(self.queue(fan_out).get(), [0, 1, 2, 3])
+
     def test_a_task_as_a_step_has_its_own_timeout_and_retries(self):
         self.queue(lambda run: run.step("a", patient,
                                         lambda: self.t.skip(599))).get()

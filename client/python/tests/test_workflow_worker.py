@@ -140,6 +140,16 @@ class Workflows(WithServer):
             self.assertIs(self.result(job), True)
             self.assertEqual(self.shown(job.id)["times_failed"], 0)
 
+    def test_steps_that_queue_for_a_thread_do_not_time_out(self):
+        self.worker()
+        self.assertIsNone(self.result(self.job("queues", False, timeout=1)))
+        job = self.job("queues", True, timeout=1)
+        self.assertRaisesRegex(stint.TaskFailed, "step last failed: timeout",
+                               self.result, job)
+        self.assertEqual(
+            [step["status"] for step in self.client.task_steps(job.id)],
+            ["COMPLETED"] * 6 + ["FAILED"])
+
     def test_why_names_the_step_that_is_under_way(self):
         self.worker()
         path = self.folder / "notes"

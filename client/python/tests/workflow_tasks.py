@@ -182,6 +182,17 @@ async def paces_async():
 
 
 @task
+async def queues(hangs):
+    """Each step is within a timeout of 1 s once it has the only thread."""
+    run, loop = current_run(), asyncio.get_running_loop()
+    with ThreadPoolExecutor(1) as pool:
+        await asyncio.gather(
+            *(run.step("s%d" % i, loop.run_in_executor, pool, time.sleep, 0.25)
+              for i in range(6)),
+            run.step("last", asyncio.sleep, 600 * hangs))
+
+
+@task
 def encodes(path):
     run = current_run()
     run.progress(40)
