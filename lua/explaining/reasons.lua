@@ -21,6 +21,7 @@ local NO_DEADLINE_MS = 315576000000 -- Clients send ten years for a wait without
 local PARENTS_NAMED = 5
 local CHILDREN_NAMED = 3 -- Their ids are long, and the first cause needs room behind them.
 local SIGNALS_NAMED = 2
+local BRANCHES_NAMED, BRANCHES_SEEN = 3, 50 -- waits, and the last steps that are searched for them
 local PARENTS_BYTES = 400 -- The C client has room for only 600 bytes of sentences.
 
 local reasons = {}
@@ -338,6 +339,19 @@ local function explain_step(e)
     end
 end
 
+-- Names the latest of the other waits. The one that counts first may have lost a race long ago.
+local function explain_branches(e)
+    local count_all, n = count(e.r.step_count), 0
+    local all = journal.range(e.t.base, e.t.id, e.r, math.max(count_all - BRANCHES_SEEN, 0),
+                              count_all) or {}
+    for i = #all, 1, -1 do
+        if all[i].status == 'WAITING' and all[i].index ~= e.r.waits_at and n < BRANCHES_NAMED then
+            n = n + 1
+            say(e, 'also_waits_at_step', {step = all[i].name})
+        end
+    end
+end
+
 -- Names some of the kept signals, because their sender may have misspelt a name.
 local function explain_named_signals(e)
     local seen, n = e.step and signals.names_for(e.step) or {}, 0
@@ -372,6 +386,9 @@ function reasons.choose(t, fleet)
     end
     if r.step_count then
         explain_step(e)
+    end
+    if r.has_branches and r.status == 'QUEUED' then
+        explain_branches(e)
     end
     if r.caller and not r.detached and (r.status == 'FAILED' or r.status == 'TIMEOUT') then
         local group, id = string.match(callers.option(r), '^([^~/]*)[^/]*/([^@]*)')

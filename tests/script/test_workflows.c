@@ -703,6 +703,17 @@ TEST(test_why_names_a_slow_step_and_the_progress_stays)
     assert_why("last_step,step,first");
 }
 
+TEST(test_why_names_the_other_waits)
+{
+    flow_start("");
+    STEP_OK("await_signal", "cancel", "", "");
+    STEP_OK("sleep_step", "month", "+5000", "");
+    PAUSES();
+    assert_why("waits_for_named_signal,signal,cancel,step,cancel");
+    assert_why("also_waits_at_step,step,month");
+    assert_false(why_has("also_waits_at_step,step,cancel"));
+}
+
 TEST(test_why_tells_that_a_failure_waits_for_other_steps)
 {
     flow_start("");

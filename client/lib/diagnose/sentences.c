@@ -16,6 +16,7 @@ const struct sentence sentences[] = {
     {"sleeps_at_step", "At step {step}, it sleeps for another {left:span}."},
     {"waits_for_children", "At step {step}, it waits for its children: {parents:parents}."},
     {"waits_for_more_children", "At step {step}, it waits for its children: {parents:parents} … and more."},
+    {"also_waits_at_step", "It also waits at step {step}."},
     {"goes_on_at_step", "It will go on at step {step}."},
     {"step_has_failed", "Step {step} has failed {attempts:time|times}."},
     {"step_retry_due", "Step {step} has failed {attempts:time|times}, and is tried again in {left:span}."},
