@@ -4,6 +4,7 @@ import asyncio
 import sqlite3
 import unittest
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from test_workflows import Case
 
@@ -22,6 +23,23 @@ class Agent:
 
     def think(self):
         self.messages.append("hm")
+
+
+class Order:
+    payment = None
+
+    def __init__(self):
+        self.n_calls = 0
+
+    def charge(self):
+        self.payment = "paid"
+
+    @cached_property
+    def total(self):
+        return 5
+
+    def look(self):
+        self.n_calls, self._cache = self.n_calls + 1, self.total
 
 
 def rebinds(run):
@@ -55,6 +73,7 @@ class Changes(Case):
                 ("the variable total", rebinds),
                 ("the variable messages", appends),
                 ("its Agent", lambda run: run.step("s", Agent().think)),
+                ("its Order", lambda run: run.step("s", Order().charge)),
                 ("its list", lambda run: run.step("s", [].append, 1)),
                 ("a dict among its arguments", lambda run: run.step(
                     "s", pay, order={"lines": [{"paid": False}]}))]:
@@ -71,6 +90,7 @@ class Changes(Case):
             agent = Agent(["hello"])
             run.step("a", lambda: calls.append(len(agent.messages)))
             run.step("b", len, circle)
+            run.step("c", Order().look)
 
         self.assertEqual(self.outputs(reads), ["", ""])
 

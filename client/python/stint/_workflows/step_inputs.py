@@ -10,13 +10,14 @@ import zlib
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import islice
 from operator import is_
-from types import CellType, CodeType, FunctionType
+from types import CellType, CodeType, FunctionType, ModuleType
 from typing import Any
 
 from .instances import is_kept
 
 _SEEN_MAX = 200  # members of one input
 _SCALARS = frozenset((str, int, float, bool, type(None)))
+_DATA = frozenset((str, int, float, bool, dict, list, tuple))
 
 # What an input is called, the input itself, and its snapshot.
 Input = tuple[str, Any, tuple[list[int], list[Any]]]
@@ -29,6 +30,20 @@ def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
                if type(value) in _SCALARS]
     # In version 2, the bytes do not depend on how the values were made.
     return zlib.crc32(marshal.dumps(scalars, 2)) >> 16 if scalars else 0
+
+
+def _count_set(value: object) -> int:
+    """Returns how many public attributes of an object have plain data. Counters
+    and the like do not change that, and descriptors may only load or cache."""
+    try:
+        fields = list(islice(
+            object.__getattribute__(value, "__dict__").items(), _SEEN_MAX))
+    except Exception:  # A proxy may hide them.
+        return 0
+    return sum(type(one) in _DATA and str(name)[:1] != "_"
+               and not any(hasattr(type(vars(kind).get(name)), "__get__")
+                           for kind in type(value).__mro__)
+               for name, one in fields)
 
 
 def _members(value: Any) -> tuple[int, Iterator[Any]]:
@@ -44,6 +59,8 @@ def _members(value: Any) -> tuple[int, Iterator[Any]]:
         return len(value), iter(value)
     elif is_kept(kind) and kind.__dictoffset__:
         return _members(vars(value))
+    elif kind.__dictoffset__ and not issubclass(kind, (type, ModuleType)):
+        return _count_set(value), iter(())
     return 0, iter(())
 
 
