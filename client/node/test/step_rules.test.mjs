@@ -70,6 +70,19 @@ scenario('the last timeout of a step throws StepFailed', async () => {
     assert.deepEqual([status, error], ['TIMEOUT', 'step hotel failed: timeout after 60 s']);
 });
 
+scenario('steps that queue within them do not time out', async () => {
+    assert.deepEqual(await resultOf((run) => {
+        let turn = Promise.resolve();
+        return Promise.all([0, 1, 2, 3].map((i) =>
+            run.step(`fetch-${i}`, () => turn = turn.then(() => hang(run, 40)).then(() => i))));
+    }), [0, 1, 2, 3]);
+});
+
+scenario('a step that is taken from its run says so', async () => {
+    const {error} = await failureOf(await queue(({step}) => step('a', () => 1)));
+    assert.match(error, /do not destructure them/);
+});
+
 scenario('a late step lets the step beside it finish', async () => {
     const {error} = await failureOf(await queue((run) => Promise.all([
         run.step('quote', () => once(run.signal, 'abort')),

@@ -182,31 +182,39 @@ class Run {
     }
 
     step(name, fn, options) {
-        return this.#stepsGet().step(name, fn, options);
+        return Run.#stepsOf(this).step(name, fn, options);
     }
 
     sleep(name, until) {
-        return this.#stepsGet().sleep(name, until);
+        return Run.#stepsOf(this).sleep(name, until);
     }
 
     waitFor(name, options) {
-        return this.#stepsGet().waitFor(name, options);
+        return Run.#stepsOf(this).waitFor(name, options);
     }
 
     waitAny(names, options) {
-        return this.#stepsGet().waitAny(names, options);
+        return Run.#stepsOf(this).waitAny(names, options);
     }
 
     startOver(...args) {
-        return this.#stepsGet().startOver(...args);
+        return Run.#stepsOf(this).startOver(...args);
     }
 
     call(name, task, ...args) {
-        return this.#stepsGet().call(name, task, ...args);
+        return Run.#stepsOf(this).call(name, task, ...args);
     }
 
     map(name, task, items) {
-        return this.#stepsGet().map(name, task, items);
+        return Run.#stepsOf(this).map(name, task, items);
+    }
+
+    /** @param {Run | undefined} run */
+    static #stepsOf(run) {
+        if (run === undefined)
+            throw markFinal(new TypeError('call steps as methods of the run, as in ' +
+                'run.step(name, fn), and do not destructure them'));
+        return run.#stepsGet();
     }
 
     #stepsGet() {
