@@ -78,6 +78,15 @@ scenario('steps that queue within them do not time out', async () => {
     }), [0, 1, 2, 3]);
 });
 
+scenario('a retry that can only replay a bad value warns', async () => {
+    for (const retries of [0, 2]) {
+        const job = await queue(async (run) => assert.equal(await run.step('get', () => 503), 200),
+                                {retry_failed: retries});
+        await failureOf(job);
+        assert.equal((await outputOf(job)).split('--from-step get.').length - 1, retries);
+    }
+});
+
 scenario('a step that is taken from its run says so', async () => {
     const {error} = await failureOf(await queue(({step}) => step('a', () => 1)));
     assert.match(error, /do not destructure them/);

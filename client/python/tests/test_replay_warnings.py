@@ -23,6 +23,17 @@ class Warnings(Case):
             self.assertEqual(self.output(job).count("has read run.state"),
                              n_warnings)
 
+    def test_a_retry_that_can_only_replay_a_bad_value_warns(self):
+        def poll(run):
+            if run.step("get", int, 503) != 200:
+                raise OSError("it is down")
+
+        for retries in 0, 2:
+            job = self.queue(poll, retry_failed=retries)
+            self.failure(job)
+            self.assertEqual(self.output(job).count("--from-step get."),
+                             retries)
+
     def test_a_delay_that_a_replay_repeats_warns(self):
         def mails(run):
             double.delay(1)

@@ -23,7 +23,7 @@ const SENTENCES = {
     "failure_waits": "The workflow gets that failure only when no other step is under way, so a loop of steps beside it has to end first.",
     "failure_stays": "A requeue keeps the failure of step {step}, because later steps may have undone the work. To do the work again, requeue with --reset, or with --from-step and the first step that was undone. If none was undone, name the failed step. The later steps then run again too, with new keys.",
     "last_step": "Its last step was {step}.",
-    "failed_between_steps": "No step has failed, so a requeue relies on all steps. If a handler has undone their work, requeue with --reset.",
+    "failed_between_steps": "No step has failed, so a requeue relies on all steps and their stored values. To run a step again, name it with --from-step. If a handler has undone their work, requeue with --reset.",
     "child_failed": "It is a child of the workflow {workflow}. Requeue that instead, because it may have given up this work. A child that is requeued alone runs in any case.",
     "keeps_named_signal": "It keeps the signal {signal} for a later wait.",
     "signal_unread": "It has not read the signal {signal}.",

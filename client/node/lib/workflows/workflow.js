@@ -465,6 +465,11 @@ class Workflow {
         if (outcome?.error instanceof StepFailed && this.#openCall !== undefined)
             warn(this.run, `the workflow fails while the children of step ${this.#openCall} go ` +
                 'on, and nothing undoes their work.');
+        if (!this.#trouble && 'error' in (outcome ?? {}) && !(outcome.error instanceof StepFailed) &&
+            !this.#hasHandled && this.replay?.last && !this.journal.isChanged)
+            warn(this.run, 'this run has only replayed its steps, and fails. A retry gets the ' +
+                'stored values, so check a value within its step. To run the last step again, ' +
+                `requeue with --from-step ${this.replay.last.name}.`);
         if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome &&
             !this.#overlaps.isOutrun(this.#pause.wait))
             this.run.log(`stint: ${this.run.function} has returned while step ${

@@ -585,6 +585,13 @@ class Workflow:
                          "Again once more. Again keeps the steps, so they do "
                          "not run again. To poll, loop with run.sleep, or use "
                          "run.start_over." % self.run.function)
+        if (isinstance(raised, Exception) and not isinstance(raised, StepFailed)
+                and not self._has_handled and self.replay.last
+                and not self.journal.is_changed):
+            warn(self.run, "this run has only replayed its steps, and fails. "
+                 "A retry gets the stored values, so check a value within its "
+                 "step. To run the last step again, requeue with "
+                 "--from-step %s." % self.replay.last)
         if self._overlaps.level and raised is None:
             self.run.log("stint: %s has returned while step %s waits, and ends "
                          "without it." % (self.run.function,
