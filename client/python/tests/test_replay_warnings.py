@@ -34,6 +34,27 @@ class Warnings(Case):
             self.assertEqual(self.output(job).count("--from-step get."),
                              retries)
 
+    def test_a_save_warns_after_a_pause_and_not_after_a_shutdown(self):
+        def saves(leaves, run):
+            run._must_leave = leaves.pop()
+            try:
+                run.step("a", int)
+            finally:
+                run.save(1)
+
+        def sleeps(run):
+            try:
+                run.sleep("s", 1)
+            finally:
+                run.save(1)
+
+        for fn, warns in ((functools.partial(saves, [False, True]), False),
+                          (sleeps, True)):
+            job = self.queue(fn)
+            job.get()
+            self.assertEqual(len(self.runs(job)), 2)
+            self.assertIs("run.save is called" in self.output(job), warns)
+
     def test_a_delay_that_a_replay_repeats_warns(self):
         def mails(run):
             double.delay(1)

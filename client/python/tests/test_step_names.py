@@ -160,6 +160,12 @@ class Names(Case):
         self.assertEqual(job.get(), [right, None, right])
         self.assertEqual((orders, self.output(job)), ([], ""))
 
+    def test_a_set_of_numbers_keeps_the_order_of_earlier_releases(self):
+        job = self.queue(lambda run: run.map("all", double, set(range(12))))
+        job.get()
+        self.assertEqual(self.client.task_steps(job.id)[0]["result"],
+                         list(range(0, 24, 2)))
+
     def test_a_slow_branch_does_not_warn(self):
         def slow(seconds):
             async def both(run):

@@ -7,8 +7,10 @@ import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 from functools import partial
+from numbers import Number
 from types import FrameType
 from typing import Any
+from uuid import UUID
 
 from .._base.generated import MAP_CHILDREN_MAX, TEN_YEARS_S
 from .._base.time import date_read, time_read
@@ -58,6 +60,14 @@ def _check_listed(names: Sequence[str]) -> None:
         raise outcome.final(ValueError(
             "the wait takes one or more names without |, each as an argument, "
             "not %.120r" % (names,)))
+
+
+def _has_fixed_hash(item: object) -> bool:
+    """A set of such items has the same order in each process. Workers of
+    earlier releases rely on that order, so a map must not sort it."""
+    if isinstance(item, tuple):
+        return all(map(_has_fixed_hash, item))
+    return isinstance(item, (Number, UUID))
 
 
 class Steps:
@@ -127,8 +137,10 @@ class Steps:
         return self._children(name, task, [(args, vars)], False)
 
     def map(self, name: str, task: Any, items: Iterable[Any]) -> Any:
+        is_set = (isinstance(items, (set, frozenset))
+                  and not all(map(_has_fixed_hash, items)))
         return self._children(name, task, [((item,), {}) for item in items],
-                              True, isinstance(items, (set, frozenset)))
+                              True, is_set)
 
 
 def steps_of(line: Line, run: Run, is_async: bool | None) -> Steps:
