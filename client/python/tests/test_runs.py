@@ -465,6 +465,16 @@ class Outlets(unittest.TestCase):
             ours.shutdown(socket.SHUT_WR)
             self.assertEqual(read.result(), b"".join(pieces))
 
+    def test_a_short_frame_is_written_whole_or_not_at_all(self):
+        for threads in (False, True):
+            ours, theirs = self.pair()
+            ours.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1)
+            outlet, n = Outlet(ours, threads=threads), 0
+            self.assertFalse(outlet.write_at_once(b"x" * 2049))
+            while outlet.write_at_once(b"x" * 2048):
+                n += 2048
+            self.assertEqual(len(theirs.recv(1 << 20)), n)
+
     def test_nothing_goes_to_a_socket_that_has_got_its_number(self):
         for threads in (False, True):
             (ours, _), (other, _) = self.pair(), self.pair()

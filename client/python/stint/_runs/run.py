@@ -231,8 +231,8 @@ class Run:
     def deadline(self, at: float | None) -> None:
         self._deadline = at, self._until
 
-    def _restart_clock(self, ms: int | None = None) -> None:
-        self._until = time.monotonic() + (ms / 1000 if ms else self._timeout_s)
+    def _restart_clock(self) -> None:
+        self._until = time.monotonic() + self._timeout_s
 
     def _is_replayed(self, frame: dict[str, Any]) -> bool:
         """Returns True if a replay holds the frame back."""

@@ -126,7 +126,7 @@ class Held:
         self.ask_step(run, text, 0)
         return False
 
-    def ask_step(self, run: Run, text: str, n: int, **_: bool) -> None:
+    def ask_step(self, run: Run, text: str, n: int, *_: bool) -> None:
         if self._is_over or run._flow is None:
             return
         asked = json.loads(text)

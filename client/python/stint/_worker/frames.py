@@ -80,7 +80,7 @@ class Frames:
 
 _SO_COOKIE = 57  # Linux gives no two sockets the same one
 _AT_ONCE = int(socket.MSG_DONTWAIT | socket.MSG_NOSIGNAL)
-_SHORT_BYTES = 4096
+_SHORT_BYTES = 2048  # Linux takes so many whole, or else not at all.
 
 
 def _libc_send() -> Callable[[int, bytes, int, int], int] | None:
@@ -129,12 +129,23 @@ class Outlet:
             pass
         raise OSError("the task has closed it")
 
+    def write_at_once(self, data: bytes) -> bool:
+        """Writes a short frame by one system call, which no cancel can cut in
+        half. Returns False if it has written nothing."""
+        sock, size = self._sock, len(data)
+        try:
+            if size > _SHORT_BYTES or self._identity() != self._id:
+                return False
+            n = (sock.send(data, _AT_ONCE) if self._send is None
+                 else self._send(sock.fileno(), data, size, _AT_ONCE))
+            if 0 < n < size:  # a sandbox may differ from Linux
+                sock.sendall(data[n:])
+        except OSError:
+            return False
+        return n > 0
+
     def write(self, data: bytes) -> None:
         """Raises OSError. The caller keeps other threads from writing."""
-        self.check()
-        if self._send is not None and len(data) <= _SHORT_BYTES:
-            n = self._send(self._sock.fileno(), data, len(data), _AT_ONCE)
-            if n == len(data):
-                return
-            data = data[max(n, 0):]
-        self._sock.sendall(data)
+        if not self.write_at_once(data):
+            self.check()
+            self._sock.sendall(data)

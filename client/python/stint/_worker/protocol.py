@@ -141,6 +141,17 @@ class Session:
         self._send_data(_data_of(o, run), run)
 
     def _send_data(self, data: bytes, run: Run | None) -> None:
+        """A short frame needs no shield, which costs more than the write."""
+        try:
+            self._lock.acquire()
+            if (run is not None and run._is_over or not self._unsent
+                    and self._outlet.write_at_once(data)):
+                return
+        finally:
+            try:
+                self._lock.release()
+            except RuntimeError:  # A cancel has ended the wait for the lock.
+                pass
         cancel_shield.enter()
         try:
             with self._lock:
@@ -175,7 +186,7 @@ class Session:
         self._send_data(frame(text), run)
         return False
 
-    def ask_step(self, run: Run, text: str, n: int, *, blocks: bool,
+    def ask_step(self, run: Run, text: str, n: int, blocks: bool,
                  is_urgent: bool, is_only: bool) -> Frame | None:
         """See Line in _workflows/journal.py. Getting the answer from the reader
         takes longer than an empty step, so this thread reads it if it can."""

@@ -28,7 +28,7 @@ class _NoWorker:
     def tell_step(self, run: Run, text: str, awaits: bool) -> bool:
         return False
 
-    def ask_step(self, run: Run, text: str, n: int, **_: bool) -> None:
+    def ask_step(self, run: Run, text: str, n: int, *_: bool) -> None:
         return None
 
 

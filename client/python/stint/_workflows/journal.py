@@ -40,7 +40,7 @@ class Line(Protocol):
         """Sends a frame that gets no answer. With `awaits`, it may return True,
         and then writes the frame in the next turn of the event loop."""
 
-    def ask_step(self, run: Run, text: str, n: int, *, blocks: bool,
+    def ask_step(self, run: Run, text: str, n: int, blocks: bool,
                  is_urgent: bool, is_only: bool) -> dict[str, Any] | None:
         """Sends the frame with the number n. Returns its answer, or else puts
         that into its box later. An urgent frame does not wait to share a write
@@ -54,7 +54,8 @@ def _client_of(run: Run) -> Client:
 class Manner:
     """How a step waits: by blocking its thread."""
 
-    is_async = False
+    def __init__(self, *, is_async: bool) -> None:
+        self.is_async = is_async
 
     def box(self) -> Box:
         return queue.SimpleQueue()  # gevent may have replaced the class
@@ -69,8 +70,6 @@ class Manner:
 class _Awaiting(Manner):
     """How a step waits in asyncio."""
 
-    is_async = True
-
     def box(self) -> Box:
         return asyncio.get_running_loop().create_future()
 
@@ -81,7 +80,7 @@ class _Awaiting(Manner):
         await asyncio.sleep(seconds)
 
 
-BLOCKING, AWAITING = Manner(), _Awaiting()
+BLOCKING, AWAITING = Manner(is_async=False), _Awaiting(is_async=True)
 
 
 def _settle(values: list[tuple[asyncio.Future[Any], Any]]) -> None:
@@ -192,7 +191,7 @@ class Journal:
         return time.monotonic() >= self._retry_due
 
     def begin(self, name: str, op: str, detail: str = "",
-              timeout_ms: int | None = None, *, awaits: bool = False) -> bool:
+              timeout_ms: int | None = None, awaits: bool = False) -> bool:
         """Tells the worker that the work of a step begins. Raises Leaves.
         Returns True if the caller must first give the event loop a turn, in
         which the frame is written together with those of other runs."""
@@ -205,9 +204,8 @@ class Journal:
             raise Leaves
         if not run._has_step_clock:
             return False
-        self.open[name] = math.inf if op == "begin_call" else now + (
-            timeout_ms / 1000 if timeout_ms else run._timeout_s)
-        run._restart_clock(timeout_ms)
+        run._until = now + (timeout_ms / 1000 if timeout_ms else run._timeout_s)
+        self.open[name] = math.inf if op == "begin_call" else run._until
         own = f',"timeout_ms":{timeout_ms}' if timeout_ms else ""
         return self._line.tell_step(run, (
             f'{self._head}0,"op":"{op}","name":{encode_basestring(name)},'
@@ -231,16 +229,15 @@ class Journal:
             run._restart_clock()
             self.abandon(name)
 
-    async def _exchange(self, manner: Manner, members: str, *,
+    async def _exchange(self, manner: Manner, members: str,
                         is_urgent: bool = False) -> dict[str, Any]:
         run, n, blocks = self._run, next(self._numbers), not manner.is_async
         box: Any = manner.box()
         self.asked[n] = box
         try:
             # A cancelled run still stores its children, but does not wait.
-            answer = self._line.ask_step(
-                run, f"{self._head}{n},{members}}}", n, blocks=blocks,
-                is_urgent=is_urgent, is_only=len(self.seen) == 1)
+            answer = self._line.ask_step(run, f"{self._head}{n},{members}}}", n,
+                                         blocks, is_urgent, len(self.seen) == 1)
             if answer is None and not (run.cancel_reason or run._is_over):
                 answer = box.get() if blocks else await box
             elif answer is not None and not blocks:
@@ -277,7 +274,8 @@ class Journal:
         Otherwise pass the answer to `step_of`.
         Raises Cancelled if the run is cancelled, because that may have cut the
         step short."""
-        if not self.is_stop_early:
+        run = self._run
+        if (run.cancel_reason or run._is_over) and not self.is_stop_early:
             self.check()
         self.is_changed = True
         self.open.pop(name, None)
@@ -289,7 +287,7 @@ class Journal:
         return self._exchange(manner, (
             f'"op":"complete","brief":true,"name":{encode_basestring(name)},'
             f'"detail":"{ms} seen={self.seen[name]}",'
-            f'"value":{{"result":{result}}}'), is_urgent=ms > 0)
+            f'"value":{{"result":{result}}}'), ms > 0)
 
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",
                   value: str = "", children: Sequence[str] = ()) -> Step:

@@ -204,9 +204,10 @@ class Workflow:
                   work: Work) -> Any:
         if manner.is_async:
             self._unbegun.pop(name, None)
-        self.journal.check()
+        journal = self.journal
+        journal.check()
         if self._pause is None:
-            self.journal.seen[name] = self._seen
+            journal.seen[name] = self._seen
             if self._seen:
                 self._has_handled = True
             try:
@@ -220,7 +221,7 @@ class Workflow:
                     work = partial(self._replayed, work)
                 value = await (self._in_turn(name, work) if manner.is_async
                                else work(manner, name))
-                if self.journal.failed:
+                if journal.failed:
                     self._note_outcome(name)
                 if self._overlaps.has_lost:
                     self._overlaps.report()
@@ -246,11 +247,11 @@ class Workflow:
                 self._stop(name, outcome.final(why.error) if why.is_final
                            else why.error)
             finally:
-                if name in self.journal.open:
-                    self.journal.abandon(name)
-                elif name in self.journal.steps:
-                    self.journal.note_replayed(name)
-                del self.journal.seen[name]
+                if name in journal.open:
+                    journal.abandon(name)
+                elif name in journal.steps:
+                    journal.note_replayed(name)
+                del journal.seen[name]
                 self._working.discard(name)
                 if self._held or self._watchers and self.is_idle():
                     self._tell()
@@ -658,8 +659,8 @@ class Workflow:
                    vars: Mapping[str, Any], caller: CodeType, manner: Manner,
                    name: str) -> Any:
         journal, cause = self.journal, None
-        inner = args[0] if fn is asyncio.to_thread and args else fn
         codec, step = codec_of(fn), journal.steps.get(name)
+        inner = args[0] if args and fn is asyncio.to_thread else fn
         inner = inner.func if type(inner) is partial else inner
         rules = rules_of(inner) if hasattr(inner, "options") else NONE
         digest = digest_of(args, vars) if args or vars else 0
@@ -668,7 +669,7 @@ class Workflow:
                 await journal.ask(manner, "sleep", name, "retry")
                 raise self._retry_of(name, step)
             if journal.begin(name, "begin", rules.detail, rules.timeout_ms,
-                             awaits=manner.is_async):
+                             manner.is_async):
                 await asyncio.sleep(0)
                 journal.check()
             if rules.unused:
