@@ -742,7 +742,8 @@ class AtOnce(Case):
             job = self.queue(race, cancels)
             job.get()
             self.assertEqual(done, ["slow", "fast", "fast"])
-            self.assertEqual("was cancelled" in self.output(job), cancels)
+            self.assertIn("slow FAILED" if cancels else "slow COMPLETED",
+                          self.steps(job))
 
     def test_a_child_holds_up_no_other_branch(self):
         async def after(run, name, wait):

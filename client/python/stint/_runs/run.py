@@ -83,11 +83,12 @@ class Run:
     """One execution of a task. `current_run()` returns it."""
 
     # Python is slow to make an object with 30 attributes or more in its dict.
-    __slots__ = ("__dict__", "__weakref__", "_awaited", "_deadline", "_error",
-                 "_has_step_clock", "_has_steps", "_has_workflows", "_is_guest",
-                 "_is_in_function", "_is_last", "_is_over", "_must_leave",
-                 "_overlaps", "_read_last_at", "_saved", "_saving", "_send",
-                 "_started", "_steps_of", "_timeout_s", "_until")
+    __slots__ = ("__dict__", "__weakref__", "_awaited", "_began", "_deadline",
+                 "_error", "_has_step_clock", "_has_steps", "_has_workflows",
+                 "_is_guest", "_is_in_function", "_is_last", "_is_over",
+                 "_must_leave", "_overlaps", "_read_last_at", "_saved",
+                 "_saving", "_send", "_started", "_steps_of", "_timeout_s",
+                 "_until")
 
     _flow: Workflow | None = None  # from its first step on
     _n_unawaited = 0  # saves that _workflows/replay.py has sent
@@ -141,11 +142,12 @@ class Run:
         self._saved: queue.SimpleQueue[bool] = queue.SimpleQueue()
         #: "timeout", "stopped" or "shutdown", once the run has to end.
         self.cancel_reason: str | None = None
+        self._began = time.monotonic()
         self._until: float | None = None
         self._timeout_s: float = 0
         if isinstance(frame.get("timeout"), (int, float)):
             self._timeout_s = frame["timeout"]
-            self._until = time.monotonic() + self._timeout_s
+            self._until = self._began + self._timeout_s
         ms = frame.get("deadline")
         self._deadline: tuple[float | None, float | None] = (
             ms / 1000 if isinstance(ms, (int, float)) else None, self._until)

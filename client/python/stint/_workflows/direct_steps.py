@@ -34,7 +34,8 @@ class _NoWorker:
 
 class _Forgetful(Journal):
     async def complete(self, manner: Manner, name: str, ms: int, result: str,
-                       digest: int, change: str | None) -> dict[str, Any]:
+                       digest: int, change: str | None,
+                       outlasted: int) -> dict[str, Any]:
         return {"stored": True}
 
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",

@@ -17,6 +17,7 @@ from .journal import Step
 from .racing_waits import warn
 
 SETTLE_TURNS = 8  # of the loop, for an outcome to pass through gather and such
+_LOOK_S = 0.005
 _ENDED = "COMPLETED", "FAILED"
 _OPEN = 10**15  # later than any step has ended, in ms
 
@@ -31,6 +32,8 @@ class Turns:
         """is_fresh: no step is replayed, so the first outcome need not wait."""
         self._loop, self._is_fresh = loop, is_fresh
         self._waiting: list[tuple[float, int, asyncio.Future[None]]] = []
+        # The turns that are put off for as long as their functions return True.
+        self._put_off: dict[asyncio.Future[None], Callable[[], bool]] = {}
         self._numbers = itertools.count()
         self._is_giving = self._is_held = False
         self.last: object = None  # the asyncio task that had the last turn
@@ -48,6 +51,11 @@ class Turns:
         if not self.is_mine():
             await self._await(*((ended["stop"], ended["index"]) if ended
                                 else (math.inf, next(self._numbers))))
+
+    async def take_after(self, ended: Step, holds: Callable[[], bool]) -> None:
+        """Does what `take` does. But while `holds()`, this turn and the later
+        ones wait."""
+        await self._await(ended["stop"], ended["index"], holds)
 
     async def take_before_open(self) -> None:
         """Waits only until the steps that have ended have had their turns."""
@@ -69,8 +77,11 @@ class Turns:
             self._is_held = False
             self._give_soon()
 
-    async def _await(self, time: float, index: int) -> None:
+    async def _await(self, time: float, index: int,
+                     holds: Callable[[], bool] | None = None) -> None:
         turn = self._loop.create_future()
+        if holds is not None:
+            self._put_off[turn] = holds
         heapq.heappush(self._waiting, (time, index, turn))
         self._give_soon()
         await turn
@@ -83,7 +94,14 @@ class Turns:
 
     def _give(self, delay: int) -> None:
         if delay == 0 and not self._is_held:
-            turn = heapq.heappop(self._waiting)[2]
+            turn = self._waiting[0][2]
+            if turn in self._put_off:
+                # Then the function gets time to act on its timer.
+                if turn.cancelled() or not self._put_off[turn]():
+                    del self._put_off[turn]
+                self._loop.call_later(_LOOK_S, self._give, SETTLE_TURNS)
+                return
+            heapq.heappop(self._waiting)
             if not turn.cancelled():
                 turn.set_result(None)
                 delay = SETTLE_TURNS

@@ -27,6 +27,7 @@ from .._base.generated import ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX
 from .._functions.registry import handlers
 from .._runs import hooks, outcome
 from .._runs.run import Again, Run
+from . import lost_races
 from .branches import POLL_S, Branches
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
                       Step, Trouble, deliver, finish)
@@ -124,6 +125,9 @@ class Workflow:
         # The steps that wait for their retries, each with its error if it has
         # failed in this run.
         self._retrying: dict[str, Exception | None] = {}
+        # The steps that asyncio has cancelled, each with its ms and its
+        # `outlasted`. They are stored when the function goes on to a step.
+        self._cancelled: dict[str, tuple[int, int]] = {}
         self._pause: Pause | None = None
         self._overlaps = Overlaps(run)
         # Until a wait is told WAITING, the others ask one by one.
@@ -217,6 +221,9 @@ class Workflow:
                     self._overlaps.begin(kind, name)
                 if not self._is_fresh:
                     await self._prepare(manner, kind, name)
+                if self._cancelled:
+                    await self._store_cancelled(manner)
+                    journal.seen[name] = self._seen
                 if self.replay.goes_on:
                     work = partial(self._replayed, work)
                 value = await (self._in_turn(name, work) if manner.is_async
@@ -299,6 +306,18 @@ class Workflow:
             with self._lock:
                 del self._held[name]
 
+    async def _store_cancelled(self, manner: Manner) -> None:
+        """Stores the cancelled steps as failures that the function has seen. If
+        it fails with their timeout instead, its retry begins them again."""
+        while self._cancelled and not (self._has_ended
+                                       or self.run.is_cancelled()):
+            name = next(iter(self._cancelled))
+            ms, outlasted = self._cancelled.pop(name)
+            await self.journal.ask(
+                manner, "fail", name, "%d never" % ms,
+                json.dumps({**lost_races.CANCELLED, "outlasted": outlasted}))
+            self._note_outcome(name)
+
     async def _replayed(self, work: Work, manner: Manner, name: str) -> Any:
         self.replay.note_step(name, self.journal.steps)
         return await work(manner, name)
@@ -315,7 +334,8 @@ class Workflow:
         turns = self._turns.get(loop) or self._turns.setdefault(
             loop, Turns(loop, self._is_fresh))
         if stored and stored["status"] in ("COMPLETED", "FAILED"):
-            await turns.take(stored)
+            await (self._lose_again(turns, stored) if "outlasted" in stored
+                   else turns.take(stored))
             return await work(AWAITING, name)
         if self.journal.steps:  # a branch that has lost a race may be cancelled
             is_dated = bool(stored and stored.get("until"))
@@ -337,6 +357,15 @@ class Workflow:
         if not turns.is_mine():
             await turns.take(None)
         return value
+
+    async def _lose_again(self, turns: Turns, step: Step) -> None:
+        try:
+            await turns.take_after(step, lost_races.holder(self.journal, step))
+        except asyncio.CancelledError:
+            self._note_outcome(step["name"])
+            if self.replay.goes_on:
+                self.replay.note_step(step["name"], self.journal.steps)
+            raise
 
     @cached_property
     def _branches(self) -> Branches:
@@ -679,17 +708,26 @@ class Workflow:
             inputs = (inputs_of(fn, args, vars, caller)
                       if len(journal.seen) <= 1 else None)
             n_begun = self._names.n_begun
+            task = asyncio.current_task() if manner.is_async else None
+            waiters = task and lost_races.waiters(task)
             try:
                 returned = await self._call(manner, name, rules, fn, args, vars)
                 text, value = stored_form(self.run, codec, name, returned)
             except Exception as e:
                 cause = e
             except asyncio.CancelledError:
-                self._note_cancel(name)
+                self._cancelled[name] = (int((time.monotonic() - start) * 1000),
+                                         lost_races.age_ms(self.run))
+                if (n_begun != self._names.n_begun
+                        and lost_races.is_left_behind(self.run, task)):
+                    await self._store_cancelled(manner)  # It has gone on.
                 raise
             ms = int((time.monotonic() - start) * 1000)
+            outlasted = (lost_races.age_ms(self.run) if waiters
+                         and lost_races.has_one_left(task, waiters) else 0)
             if cause is not None:
-                step = await self._fail(manner, name, str(ms), cause, rules)
+                step = await self._fail(manner, name, str(ms), cause, rules,
+                                        outlasted)
             else:
                 change = (change_of(inputs, returned) if inputs
                           and n_begun == self._names.n_begun else None)
@@ -698,7 +736,7 @@ class Workflow:
                 if change:
                     self._note_change(name, change)
                 answer = await journal.complete(manner, name, ms, text, digest,
-                                                change)
+                                                change, outlasted)
                 if "stored" in answer:
                     return value
                 step = journal.step_of(name, answer)
@@ -739,12 +777,6 @@ class Workflow:
             "Use run.call to queue it as a task."
             % (name.partition("#")[0], ", ".join(rules.unused)))
 
-    def _note_cancel(self, name: str) -> None:
-        if not self.run.is_cancelled():
-            self.run.log("stint: step %s was cancelled and is not stored, so a "
-                         "replay may begin it again. A timeout belongs inside "
-                         "the step." % name)
-
     def _retry_of(self, name: str, step: Step,
                   error: Exception | None = None) -> Waits:
         self._retrying[name] = error
@@ -752,14 +784,15 @@ class Workflow:
         return Waits()
 
     async def _fail(self, manner: Manner, name: str, took: str,
-                    e: Exception, rules: Rules) -> Step:
+                    e: Exception, rules: Rules, outlasted: int) -> Step:
         self.journal.check()  # the cancel may have caused the error
         handler = handlers.get(self.run.function)
         frame = outcome.failed(e, rules.retry_on if rules.retry_on is not None
                                else handler.retry_on if handler else None,
                                self._try_of(name, rules)[1])
         value = {"error": frame["error"], "error_class": frame["error_class"],
-                 "cause": stored_error.stored(e)}
+                 "cause": stored_error.stored(e),
+                 **({"outlasted": outlasted} if outlasted else {})}
         step = await self.journal.ask(
             manner, "fail", name,
             took + (" never" if frame.get("retry") == "never"

@@ -1,0 +1,189 @@
+# SPDX-License-Identifier: MIT
+"""A step that has lost against a timer of asyncio loses in each replay."""
+import asyncio
+import sys
+import time
+import unittest
+
+from stint import StepFailed
+from test_workflows import Case, done, note
+
+TIMER_S = 0.1
+
+
+async def slow(seconds=60):
+    """Only its first call is slow."""
+    is_first = "slow" not in done
+    note("slow")
+    await asyncio.sleep(seconds if is_first else 0)
+    return "slow"
+
+
+async def by_timeout(step):
+    async with asyncio.timeout(TIMER_S):
+        return await step
+
+
+async def by_wait_for(step):
+    return await asyncio.wait_for(step, TIMER_S)
+
+
+async def by_shield(step):
+    return await asyncio.wait_for(asyncio.shield(step), TIMER_S)
+
+
+async def by_wait(step):
+    ended, _ = await asyncio.wait([asyncio.ensure_future(step)],
+                                  timeout=TIMER_S)
+    if not ended:
+        raise asyncio.TimeoutError
+    return ended.pop().result()
+
+
+async def by_cancel(step):
+    step = asyncio.ensure_future(step)
+    await asyncio.wait([step], timeout=TIMER_S)
+    if step.cancel():
+        raise asyncio.TimeoutError
+    return step.result()
+
+
+async def by_sleep(step):
+    step = asyncio.ensure_future(step)
+    await asyncio.wait([step, asyncio.ensure_future(asyncio.sleep(TIMER_S))],
+                       return_when=asyncio.FIRST_COMPLETED)
+    if not step.done():
+        raise asyncio.TimeoutError
+    return step.result()
+
+
+CANCELLING = [by_wait_for, by_cancel] + [by_timeout] * (
+    sys.version_info >= (3, 11))
+
+
+async def with_fallback(run, bounded, *args):
+    try:
+        value = await bounded(run.step("first", slow, *args))
+    except asyncio.TimeoutError:
+        value = await run.step("second", note, "fallback")
+    await run.sleep("one", 1)
+    await run.sleep("two", 1)
+    return value
+
+
+class LostRaces(Case):
+    def begin(self, fn, *args, **options):
+        async def handler(run):
+            return await fn(run, *args)
+
+        done.clear()
+        return self.queue(handler, **options)
+
+    def test_a_cancelled_step_is_cancelled_again_and_does_not_run(self):
+        for bounded in CANCELLING:
+            with self.subTest(bounded.__name__):
+                job = self.begin(with_fallback, bounded)
+                self.assertEqual(job.get(), "fallback")
+                self.assertEqual(done, ["slow", "fallback"])
+                self.assertCountEqual(self.steps(job)[:2],
+                                      ["first FAILED", "second COMPLETED"])
+                self.assertEqual(self.output(job), "")
+
+    def test_a_step_that_goes_on_is_late_again(self):
+        for bounded in by_wait, by_shield, by_sleep:
+            with self.subTest(bounded.__name__):
+                job = self.begin(with_fallback, bounded, 0.5)
+                self.assertEqual(job.get(), "fallback")
+                self.assertEqual(done, ["slow", "fallback"])
+                self.assertIn("first COMPLETED", self.steps(job))
+
+    def test_a_step_that_is_in_time_waits_for_no_timer(self):
+        async def in_time(run):
+            await asyncio.wait([asyncio.ensure_future(
+                run.step("first", note, "first"))], timeout=60)
+            await run.sleep("one", 1)
+
+        job = self.begin(in_time)
+        job.get()
+        self.assertNotIn("outlasted", self.client.task_steps(job.id)[0])
+
+    def test_a_late_step_still_wins_against_its_slower_fallback(self):
+        async def hedged(run):
+            first = asyncio.ensure_future(run.step("first", slow, 0.3))
+            ended, _ = await asyncio.wait([first], timeout=TIMER_S)
+            self.assertFalse(ended)
+            ended, _ = await asyncio.wait(
+                [first, asyncio.ensure_future(
+                    run.step("second", asyncio.sleep, 0.8, "second"))],
+                return_when=asyncio.FIRST_COMPLETED)
+            note([one.result() for one in ended])
+            await run.sleep("one", 1)
+
+        self.begin(hedged).get()
+        self.assertEqual(done, ["slow", ["slow"], ["slow"]])
+
+    def test_a_timer_may_span_several_steps(self):
+        async def both(run):
+            await run.step("before", asyncio.sleep, 1.3)
+            await run.step("first", slow)
+
+        async def spanning(run):
+            try:
+                await asyncio.wait_for(both(run), 1.6)
+            except asyncio.TimeoutError:
+                note("late")
+            await run.sleep("one", 1)
+
+        self.begin(spanning).get()
+        self.assertEqual(done, ["slow", "late", "late"])
+
+    def test_a_timeout_that_fails_the_run_lets_its_retry_do_the_step(self):
+        async def uncaught(run, bounded):
+            return await asyncio.gather(
+                bounded(run.step("first", slow)),
+                run.step("beside", asyncio.sleep, 0.2, "beside"))
+
+        for bounded in CANCELLING:
+            with self.subTest(bounded.__name__):
+                job = self.begin(uncaught, bounded, retry_failed=1)
+                self.assertEqual(job.get(), ["slow", "beside"])
+                self.assertEqual(done, ["slow", "slow"])
+
+    def test_without_its_timer_a_cancelled_step_fails(self):
+        async def deployed(step):
+            if not done:
+                return await by_wait_for(step)
+            try:
+                return await step
+            except StepFailed as e:
+                note(e.error)
+                raise asyncio.TimeoutError from None
+
+        began = time.monotonic()
+        self.assertEqual(self.begin(with_fallback, deployed).get(), "fallback")
+        self.assertEqual(
+            done, ["slow", "fallback"] + ["asyncio has cancelled it"] * 2)
+        self.assertLess(time.monotonic() - began, 30)
+
+    def test_a_requeue_keeps_the_branch_that_the_workflow_has_taken(self):
+        def second():
+            if done.count(note("second")) == 1:
+                raise OSError("down")
+            return "second"
+
+        async def failing(run):
+            try:
+                return await by_wait_for(run.step("first", slow))
+            except asyncio.TimeoutError:
+                return await run.step("second", second)
+
+        job = self.begin(failing)
+        self.failure(job)
+        with self.assertLogs("stint", "WARNING"):
+            self.client.requeue_task(job.id)
+        self.assertEqual(job.get(), "second")
+        self.assertEqual(done, ["slow", "second", "second"])
+
+
+if __name__ == "__main__":
+    unittest.main()
