@@ -199,6 +199,8 @@ scenario('a step keeps numbers and texts that JSON lacks', async () => {
     }
     const job = await queue(async (run) => (await run.step('a', () => [NaN, new Map()]))[0]);
     assert.match((await failureOf(job)).error, /was not stored/);
+    const returns = await queue((run) => run.step('a', () => new Set([1])));
+    assert.match((await failureOf(returns)).error, /^(TypeError: )?the value of step a was not/);
 });
 
 scenario('a response may be returned, but is never read as an empty object', async () => {

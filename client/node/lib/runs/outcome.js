@@ -133,6 +133,8 @@ function resultText(value, warn) {
         if (text === undefined && value !== undefined)
             loss = `is a ${typeof value}`;
     } catch (err) {
+        if (isFinal(err)) // The stand-in for the value of a step has a sentence of its own.
+            throw err;
         if (!isCircular(value))
             throw markFinal(new TypeError(`the result ${err.message}`, {cause: err}));
         loss = 'refers to itself, as a timer or a connection does';
