@@ -3,14 +3,25 @@
 client/node/test/step_rules.test.mjs has the same cases."""
 import asyncio
 import unittest
+from dataclasses import dataclass
 
-from stint import Again
+from stint import Again, task
 from test_workflows import Case, body, double
 
 
 def steps(*names):
     return lambda run: [*(run.step(name, int) for name in names),
                         run.wait_for("go"), run.sleep("nap", 1)]
+
+
+@dataclass(frozen=True)
+class Point:
+    x: int
+
+
+@task
+def x_of(point: Point) -> int:
+    return point.x
 
 
 class Names(Case):
@@ -165,6 +176,13 @@ class Names(Case):
         job.get()
         self.assertEqual(self.client.task_steps(job.id)[0]["result"],
                          list(range(0, 24, 2)))
+
+    def test_a_set_of_dataclasses_of_numbers_keeps_that_order_too(self):
+        points = {Point(x) for x in range(12)}
+        job = self.queue(lambda run: run.map("all", x_of, points))
+        job.get()
+        self.assertEqual(self.client.task_steps(job.id)[0]["result"],
+                         [point.x for point in points])
 
     def test_a_slow_branch_does_not_warn(self):
         def slow(seconds):

@@ -3,6 +3,7 @@
 run.call and run.map, and hands each step to the run's Workflow."""
 from __future__ import annotations
 
+import dataclasses
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
@@ -65,6 +66,9 @@ def _check_listed(names: Sequence[str]) -> None:
 def _has_fixed_hash(item: object) -> bool:
     """A set of such items has the same order in each process. Workers of
     earlier releases rely on that order, so a map must not sort it."""
+    if dataclasses.is_dataclass(item) and type(item).__eq__ != object.__eq__:
+        item = tuple(getattr(item, field.name)
+                     for field in dataclasses.fields(item) if field.compare)
     if isinstance(item, tuple):
         return all(map(_has_fixed_hash, item))
     return isinstance(item, (Number, UUID))
