@@ -107,6 +107,21 @@ class Changes(Case):
 
         self.assertEqual(self.outputs(returns), ["", ""])
 
+    def test_going_on_with_the_input_instead_of_the_value_warns(self):
+        def add(cart, item):
+            cart.append(item)
+            return cart
+
+        def fills(run, takes_value):
+            cart = []
+            for item in "ab":
+                value = run.step("add", add, cart, item)
+                cart = value if takes_value else cart
+
+        self.assertIn("step add has changed and returned its input",
+                      self.outputs(lambda run: fills(run, False))[0])
+        self.assertEqual(self.outputs(lambda run: fills(run, True)), ["", ""])
+
     def test_a_step_that_leaves_a_shared_transaction_open_warns(self):
         def writes(run, commits):
             db = sqlite3.connect(":memory:")

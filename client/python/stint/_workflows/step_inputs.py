@@ -105,27 +105,37 @@ def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
     return found
 
 
-def change_of(inputs: list[Input], returned: Any) -> str | None:
-    """Returns what has changed since, in words. The step may change what it
-    returns."""
+def _shared(one: Input) -> Any:
+    """Returns the input itself, or what its variable held before the step."""
+    _, value, (_, parts) = one
+    return parts[1] if type(value) is CellType and parts[1:] else value
+
+
+def is_among(value: object, inputs: list[Input]) -> bool:
+    return type(value) not in _SCALARS and any(
+        _shared(one) is value for one in inputs)
+
+
+def change_of(inputs: list[Input], returned: Any) -> tuple[str, bool] | None:
+    """Returns what has changed since, in words, and whether the step has
+    returned that. Another change comes first."""
+    found = None
     for words, value, (sizes, parts) in inputs:
         try:
             sizes_now, parts_now = _snapshot(value)
         except RuntimeError:
             return None
-        if value is returned or (type(value) is CellType and parts_now[1:]
-                                 and parts_now[1] is returned):
-            continue
         if sizes != sizes_now or not all(map(is_, parts, parts_now)):
-            return words
-    return None
+            if _shared((words, value, (sizes_now, parts_now))) is not returned:
+                return words, False
+            found = words, True
+    return found
 
 
 def has_transaction(inputs: list[Input]) -> bool:
     """Tells whether the workflow shares a connection or a session with the step
     that has an open transaction, as those of SQLAlchemy and sqlite3 tell."""
-    for _, value, (_, parts) in inputs:
-        shared = parts[1] if type(value) is CellType and parts[1:] else value
+    for shared in map(_shared, inputs):
         if hasattr(type(shared), "in_transaction"):
             with contextlib.suppress(Exception):  # It may be closed.
                 is_open = shared.in_transaction

@@ -34,7 +34,8 @@ from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
 from .pause import Pause, Paused
 from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
-from .step_inputs import change_of, digest_of, has_transaction, inputs_of
+from .step_inputs import (Input, change_of, digest_of, has_transaction,
+                          inputs_of, is_among)
 from .step_names import Place, StepNames
 from .step_retries import NONE, Rules, detail_of, rules_of
 from .step_values import codec_of, decoded, stored_form
@@ -108,6 +109,9 @@ def _may_be_expected(failure: StepFailed) -> bool:
 
 
 class Workflow:
+    # The last step that has changed its input and returned it, with that input.
+    _outdated: tuple[str, object] | None = None
+
     def __init__(self, run: Run, line: Line) -> None:
         self.run, self.journal = run, Journal(run, line)
         self.replay = Replay(run, _is_in_step)
@@ -729,12 +733,8 @@ class Workflow:
                 step = await self._fail(manner, name, str(ms), cause, rules,
                                         outlasted)
             else:
-                change = (change_of(inputs, returned) if inputs
-                          and n_begun == self._names.n_begun else None)
-                if inputs and has_transaction(inputs):
-                    self._note_transaction(name)
-                if change:
-                    self._note_change(name, change)
+                change = (self._check_inputs(name, inputs, returned, n_begun)
+                          if inputs else None)
                 answer = await journal.complete(manner, name, ms, text, digest,
                                                 change, outlasted)
                 if "stored" in answer:
@@ -754,6 +754,26 @@ class Workflow:
         if "changed" in step:
             self._note_change(name, step["changed"])
         return decoded(codec, name, step.get("result"))
+
+    def _check_inputs(self, name: str, inputs: list[Input], returned: object,
+                      n_begun: int) -> str | None:
+        """Warns of what a replay will lack. Returns the step's change."""
+        if has_transaction(inputs):
+            self._note_transaction(name)
+        if self._outdated and is_among(self._outdated[1], inputs):
+            self._names.warn_once(
+                "step %s has changed and returned its input, and a later step "
+                "gets that input. In a replay it lacks the change. Go on with "
+                "the value of the step." % self._outdated[0].partition("#")[0])
+        found = n_begun == self._names.n_begun and change_of(inputs, returned)
+        if not found:
+            return None
+        change, is_returned = found
+        if is_returned:
+            self._outdated = name, returned
+            return None
+        self._note_change(name, change)
+        return change
 
     def _note_change(self, name: str, change: str) -> None:
         self._names.warn_once(
