@@ -35,11 +35,11 @@ from .._queueing.options import defaults_read
 from .._queueing.parents import deliver
 from .._queueing.record import unique_key
 from .._runs import outcome
-from .journal import Manner, Step, Trouble
+from .journal import Manner, Step, Trouble, Waits
 from .racing_waits import warn
 from .step_inputs import digest_of
 from .step_values import decoded
-from .workflow import Waits, Workflow, step_key
+from .workflow import Workflow, step_key
 
 FULL_S = 1.0
 _FULL = ("OOM", "MISCONF")

@@ -125,6 +125,10 @@ class Trouble(Exception):
         self.error, self.is_final = error, is_final
 
 
+class Waits(Exception):
+    """A step cannot end in this run."""
+
+
 class Leaves(Exception):
     """A step must not begin, because the run has to end: the worker shuts down,
     another step is late, or a retry is due and no step is under way."""

@@ -20,6 +20,7 @@ from .._runs import outcome
 from .._runs.run import Run
 from .children import Call, Callee, Children
 from .journal import Line, Manner
+from .step_work import do_step
 from .workflow import Workflow
 
 
@@ -95,7 +96,7 @@ class Steps:
                     "run.step(name, function, argument, ...)")))
         flow, code = self._flow, caller.f_code
         return flow.begin("step", name,
-                          partial(flow.step, fn, args, vars, code),
+                          partial(do_step, flow, fn, args, vars, code),
                           self._is_async, (code, caller.f_lineno))
 
     def sleep(self, name: str,

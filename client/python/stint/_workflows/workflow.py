@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Does the steps of one run of a workflow (docs/guides/workflows.md). Redis
-decides what becomes of a step. This file replays what is stored, and ends the
-run when a step has to wait. A run gets its Workflow at its first step."""
+decides what becomes of a step. This file gives the steps their turns, and ends
+the run when one has to wait. A run gets its Workflow at its first step."""
 from __future__ import annotations
 
 import asyncio
@@ -12,16 +12,13 @@ import queue
 import re
 import sys
 import threading
-import time
 import traceback
 import weakref
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
-from contextvars import ContextVar
 from functools import cached_property, lru_cache, partial
-from types import CodeType
 from typing import Any
 
-from .._base import json as _json, stored_error
+from .._base import json as _json
 from .._base.errors import Error, StepFailed
 from .._base.generated import ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX
 from .._functions.registry import handlers
@@ -30,15 +27,13 @@ from .._runs.run import Again, Run
 from . import lost_races
 from .branches import POLL_S, Branches
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
-                      Step, Trouble, deliver, finish)
+                      Step, Trouble, Waits, deliver, finish)
 from .pause import Pause, Paused
 from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
-from .step_inputs import (Input, change_of, digest_of, has_transaction,
-                          inputs_of, is_among)
 from .step_names import Place, StepNames
-from .step_retries import NONE, Rules, detail_of, rules_of
-from .step_values import codec_of, decoded, stored_form
+from .step_retries import NONE, rules_of
+from .step_work import inside, try_of
 from .wait_signals import StoredWaits, signal_of
 
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
@@ -48,17 +43,8 @@ _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
 # Does a step. It gets its manner, and its name with the count.
 Work = Callable[[Manner, str], Awaitable[Any]]
 
-# The step that this code belongs to: its workflow, name, rules and function.
-_inside: ContextVar[tuple[Workflow, str, Rules, object] | None] = ContextVar(
-    "stint.step", default=None)
-
-
 def _is_in_step() -> bool:
-    return _inside.get() is not None
-
-
-class Waits(Exception):
-    """A step cannot end in this run."""
+    return inside.get() is not None
 
 
 def step_key(task: Mapping[str, Any], name: str) -> str:
@@ -92,12 +78,6 @@ def _not_awaited(name: str) -> BaseException:
         "step %s has not run: in an async def, await it" % name))
 
 
-def _may_be_cancelled() -> bool:
-    """Has somebody cancelled the current task? Python 3.10 does not tell."""
-    cancelling = getattr(asyncio.current_task(), "cancelling", None)
-    return cancelling is None or cancelling() > 0
-
-
 def _may_be_expected(failure: StepFailed) -> bool:
     """Does a function that the failure has left name the class of its cause, as
     in `except CardDeclined`?"""
@@ -110,7 +90,7 @@ def _may_be_expected(failure: StepFailed) -> bool:
 
 class Workflow:
     # The last step that has changed its input and returned it, with that input.
-    _outdated: tuple[str, object] | None = None
+    outdated: tuple[str, object] | None = None
 
     def __init__(self, run: Run, line: Line) -> None:
         self.run, self.journal = run, Journal(run, line)
@@ -118,9 +98,9 @@ class Workflow:
         self._lock = threading.Lock()
         # No earlier run has stored a step, so there is nothing to replay.
         self._is_fresh = run._has_workflows and self.journal.is_loaded
-        self._names = StepNames(run)
+        self.names = StepNames(run)
         # Each StepFailed of this run, with the exception as it was raised.
-        self._raised: list[tuple[StepFailed, Exception]] = []
+        self.raised: list[tuple[StepFailed, Exception]] = []
         self._is_loading = False
         self._watchers: list[Box] = []  # they wait for a load or for is_idle
         self._working: set[str] = set()  # each run.step without an outcome
@@ -128,10 +108,10 @@ class Workflow:
         self._held: dict[str, list[Box]] = {}
         # The steps that wait for their retries, each with its error if it has
         # failed in this run.
-        self._retrying: dict[str, Exception | None] = {}
+        self.retrying: dict[str, Exception | None] = {}
         # The steps that asyncio has cancelled, each with its ms and its
         # `outlasted`. They are stored when the function goes on to a step.
-        self._cancelled: dict[str, tuple[int, int]] = {}
+        self.cancelled: dict[str, tuple[int, int]] = {}
         self._pause: Pause | None = None
         self._overlaps = Overlaps(run)
         # Until a wait is told WAITING, the others ask one by one.
@@ -157,15 +137,15 @@ class Workflow:
             self._pause.note_step()
         if not (isinstance(given, str) and _is_name(given)):
             raise _wrong_name(given)
-        if _inside.get() is not None:
+        if inside.get() is not None:
             self._check_outside(given)
         with self._lock:
-            name = self._names.count(given, place, self._working)
+            name = self.names.count(given, place, self._working)
         if self._overlaps.has_lost:
             self._overlaps.note_action()
         if hooks.transaction_checks and any(
                 is_open() for is_open in hooks.transaction_checks):
-            self._note_transaction(name)
+            self.note_transaction(name)
         if not (self._is_async() if is_async is None else is_async):
             return finish(self._do(BLOCKING, kind, name, work))
         if self._unbegun:
@@ -189,7 +169,7 @@ class Workflow:
         else:
             self._unbegun[name] = made
 
-    def _note_transaction(self, name: str) -> None:
+    def note_transaction(self, name: str) -> None:
         if not self._has_noted_transaction:
             self._has_noted_transaction = True
             warn(self.run,
@@ -201,12 +181,12 @@ class Workflow:
         return asyncio._get_running_loop() is not None
 
     def _check_outside(self, name: str) -> None:
-        inside = _inside.get()
-        if inside is not None and inside[0] is self:
+        step = inside.get()
+        if step is not None and step[0] is self:
             raise outcome.final(RuntimeError(
                 "step %s is inside step %s: a replay would skip it. Move it "
                 "out, or make the outer one a task for run.call"
-                % (name, inside[1])))
+                % (name, step[1])))
 
     async def _do(self, manner: Manner, kind: str, name: str,
                   work: Work) -> Any:
@@ -225,8 +205,8 @@ class Workflow:
                     self._overlaps.begin(kind, name)
                 if not self._is_fresh:
                     await self._prepare(manner, kind, name)
-                if self._cancelled:
-                    await self._store_cancelled(manner)
+                if self.cancelled:
+                    await self.store_cancelled(manner)
                     journal.seen[name] = self._seen
                 if self.replay.goes_on:
                     work = partial(self._replayed, work)
@@ -243,7 +223,7 @@ class Workflow:
                 self._overlaps.forget(name)
                 self._overlaps.report()
                 await self._hold(manner, name)
-                if self._pause is None and not self._retrying:
+                if self._pause is None and not self.retrying:
                     self._note_outcome(name)
                     raise
             except asyncio.CancelledError:
@@ -271,7 +251,7 @@ class Workflow:
         except asyncio.CancelledError:
             self._overlaps.forget(name)
             if self._pause is None:
-                self._retrying.pop(name, None)
+                self.retrying.pop(name, None)
             raise
         if self._has_returned and manner.is_async:
             raise asyncio.CancelledError  # nobody awaits this branch
@@ -310,13 +290,13 @@ class Workflow:
             with self._lock:
                 del self._held[name]
 
-    async def _store_cancelled(self, manner: Manner) -> None:
+    async def store_cancelled(self, manner: Manner) -> None:
         """Stores the cancelled steps as failures that the function has seen. If
         it fails with their timeout instead, its retry begins them again."""
-        while self._cancelled and not (self._has_ended
+        while self.cancelled and not (self._has_ended
                                        or self.run.is_cancelled()):
-            name = next(iter(self._cancelled))
-            ms, outlasted = self._cancelled.pop(name)
+            name = next(iter(self.cancelled))
+            ms, outlasted = self.cancelled.pop(name)
             await self.journal.ask(
                 manner, "fail", name, "%d never" % ms,
                 json.dumps({**lost_races.CANCELLED, "outlasted": outlasted}))
@@ -377,7 +357,7 @@ class Workflow:
 
     def note_task(self, task: object) -> None:
         """Is told that the calling code has started an asyncio task."""
-        if _inside.get() is not None:
+        if inside.get() is not None:
             self._branches.of_steps.add(task)
 
     async def _settle(self, manner: Manner, name: str) -> None:
@@ -398,9 +378,9 @@ class Workflow:
                 if (self._pause or self._has_ended or self.run.is_cancelled()
                         or self.journal.is_retry_due()):
                     return None
-                if not self._retrying:
+                if not self.retrying:
                     self._note_timer(name)
-                if not branches.may_go_on(self._names.n_begun):
+                if not branches.may_go_on(self.names.n_begun):
                     return None
                 await asyncio.sleep(POLL_S)
         finally:
@@ -450,7 +430,7 @@ class Workflow:
                 "name" % (name, _METHODS[stored["kind"]], _METHODS[kind]),
                 "INVALID"))
         if stored["status"] != "RETRYING":
-            self._names.note_stored(stored)
+            self.names.note_stored(stored)
 
     def has_ended(self) -> bool:
         return self._has_ended
@@ -496,11 +476,11 @@ class Workflow:
     def _put_retries_first(self, pause: Pause) -> None:
         """A workflow neither ends nor starts over while a step waits for its
         retry. The run fails with the error of such a step, or else pauses."""
-        if self._retrying and ("left" not in pause.ending
+        if self.retrying and ("left" not in pause.ending
                                or self.journal.is_retry_due()):
             pause.ending = {}
             pause.error = pause.error or next(
-                (e for e in list(self._retrying.values()) if e is not None),
+                (e for e in list(self.retrying.values()) if e is not None),
                 None)
 
     def _arguments(self, args: Sequence[Any],
@@ -538,12 +518,12 @@ class Workflow:
     def is_unwinding(self) -> bool:
         """Tells whether the caller goes on after the pause, as a `finally`
         does."""
-        return self._pause is not None and _inside.get() is None
+        return self._pause is not None and inside.get() is None
 
     def note_save(self) -> None:
         if (self._pause and "left" not in self._pause.ending
                 and self.is_unwinding()):
-            self._names.warn_once(
+            self.names.warn_once(
                 "run.save is called after a step has ended the run. A finally "
                 "runs at each pause, so save within a step there.")
 
@@ -558,7 +538,7 @@ class Workflow:
         step waits for its retry."""
         if manner.is_async and self._pause is None:
             await asyncio.sleep(0)  # The function may just have cancelled it.
-        name = next(iter(self._retrying), None)
+        name = next(iter(self.retrying), None)
         if name is None:
             return raised
         if self._has_returned:
@@ -587,7 +567,7 @@ class Workflow:
         if self._pause is None:
             self._overlaps.note_action()
         await self._until(manner, self.is_idle)
-        if self._retrying:
+        if self.retrying:
             raised = await self._await_retries(manner, raised)
         self._overlaps.report()
         for made in self._unbegun.values():
@@ -595,9 +575,9 @@ class Workflow:
         pause = self._pause
         if self.journal.steps and not (
                 pause and (pause.error or "left" in pause.ending)):
-            self._names.note_end(self.journal.steps, self.replay, (
+            self.names.note_end(self.journal.steps, self.replay, (
                 "start_over" in pause.ending if pause else raised is None))
-        for failure, cause in self._raised:  # for the traceback
+        for failure, cause in self.raised:  # for the traceback
             failure.__cause__ = cause
             if pause or raised is None:  # Otherwise the run's traceback has it.
                 self._show(failure.step, cause)
@@ -633,195 +613,35 @@ class Workflow:
         if forgotten and raised is None:
             raise _not_awaited(forgotten[0])
 
-    # ---- run.step, and the waits --------------------------------------------
+    # ---- Within a run.step --------------------------------------------------
 
     def key(self) -> str:
-        inside = _inside.get()
-        if inside is None or inside[0] is not self:
+        step = inside.get()
+        if step is None or step[0] is not self:
             raise RuntimeError("only the function of a run.step has a "
                                "step_key. A task, also one that run.call has "
                                "queued, can use current_run().id")
-        return step_key(self.run.task, inside[1])
-
-    def _try_of(self, name: str, rules: Rules) -> tuple[int, bool]:
-        run = self.run
-        if not run._has_step_clock:  # Such a worker counts only for the task.
-            return run._attempt, run._is_last
-        n_failed = self.journal.steps.get(name, {}).get("attempts", 0)
-        retries = (run.task.get("retry_failed", 0) if rules.retries is None
-                   else rules.retries)
-        return n_failed + 1, 0 <= retries <= n_failed
+        return step_key(self.run.task, step[1])
 
     def current_try(self) -> tuple[int, bool] | None:
         """Returns which try of its step the calling code is, and whether that
         is the last. Returns None outside a step."""
-        inside = _inside.get()
-        if inside is None or inside[0] is not self:
+        step = inside.get()
+        if step is None or step[0] is not self:
             return None
-        return self._try_of(inside[1], inside[2])
-
-    async def _call(self, manner: Manner, name: str, rules: Rules,
-                    fn: Callable[..., Any], args: Sequence[Any],
-                    vars: Mapping[str, Any]) -> Any:
-        token = _inside.set((self, name, rules, fn))
-        try:
-            value = fn(*args, **vars)
-            while value is not None and issubclass(type(value), Awaitable):
-                if not manner.is_async:
-                    getattr(value, "close", lambda: None)()
-                    raise outcome.final(TypeError(
-                        "its function is async, so the workflow must be an "
-                        "async def"))
-                value = await value
-            return value
-        except SystemExit as e:  # it ends the step, not the workflow
-            self.journal.check()
-            if e.code is None or e.code == 0:
-                return None
-            raise RuntimeError("it has called sys.exit(%r)" % (e.code,)) from e
-        except asyncio.CancelledError as e:
-            self.journal.check()
-            if manner.is_async and _may_be_cancelled():
-                raise
-            raise RuntimeError("it has awaited something that was "
-                               "cancelled") from e
-        finally:
-            _inside.reset(token)
-
-    async def step(self, fn: Callable[..., Any], args: Sequence[Any],
-                   vars: Mapping[str, Any], caller: CodeType, manner: Manner,
-                   name: str) -> Any:
-        journal, cause = self.journal, None
-        codec, step = codec_of(fn), journal.steps.get(name)
-        inner = args[0] if args and fn is asyncio.to_thread else fn
-        inner = inner.func if type(inner) is partial else inner
-        rules = rules_of(inner) if hasattr(inner, "options") else NONE
-        digest = digest_of(args, vars) if args or vars else 0
-        if step is None or step["status"] == "RETRYING":
-            if step is not None and step.get("until"):
-                await journal.ask(manner, "sleep", name, "retry")
-                raise self._retry_of(name, step)
-            if journal.begin(name, "begin", rules.detail, rules.timeout_ms,
-                             manner.is_async):
-                await asyncio.sleep(0)
-                journal.check()
-            if rules.unused:
-                self._note_unused(name, rules)
-            start = time.monotonic()
-            # Beside other steps, another branch may make the change.
-            inputs = (inputs_of(fn, args, vars, caller)
-                      if len(journal.seen) <= 1 else None)
-            n_begun = self._names.n_begun
-            task = asyncio.current_task() if manner.is_async else None
-            waiters = task and lost_races.waiters(task)
-            try:
-                returned = await self._call(manner, name, rules, fn, args, vars)
-                text, value = stored_form(self.run, codec, name, returned)
-            except Exception as e:
-                cause = e
-            except asyncio.CancelledError:
-                self._cancelled[name] = (int((time.monotonic() - start) * 1000),
-                                         lost_races.age_ms(self.run))
-                if (n_begun != self._names.n_begun
-                        and lost_races.is_left_behind(self.run, task)):
-                    await self._store_cancelled(manner)  # It has gone on.
-                raise
-            ms = int((time.monotonic() - start) * 1000)
-            outlasted = (lost_races.age_ms(self.run) if waiters
-                         and lost_races.has_one_left(task, waiters) else 0)
-            if cause is not None:
-                step = await self._fail(manner, name, str(ms), cause, rules,
-                                        outlasted)
-            else:
-                change = (self._check_inputs(name, inputs, returned, n_begun)
-                          if inputs else None)
-                answer = await journal.complete(manner, name, ms, text, digest,
-                                                change, outlasted)
-                if "stored" in answer:
-                    return value
-                step = journal.step_of(name, answer)
-                if step["status"] == "COMPLETED" and "result" not in step:
-                    return value
-        if step["status"] == "FAILED":
-            failure = StepFailed(name, step["error"], step.get("error_class"),
-                                 "TIMEOUT" if step.get("timeout") else "FAILED",
-                                 step.get("cause"))
-            if cause is not None:
-                self._raised.append((failure, cause))
-            raise failure
-        if step.get("digest", digest) != digest:
-            self._names.with_other_arguments.append(name)
-        if "changed" in step:
-            self._note_change(name, step["changed"])
-        return decoded(codec, name, step.get("result"))
-
-    def _check_inputs(self, name: str, inputs: list[Input], returned: object,
-                      n_begun: int) -> str | None:
-        """Warns of what a replay will lack. Returns the step's change."""
-        if has_transaction(inputs):
-            self._note_transaction(name)
-        if self._outdated and is_among(self._outdated[1], inputs):
-            self._names.warn_once(
-                "step %s has changed and returned its input, and a later step "
-                "gets that input. In a replay it lacks the change. Go on with "
-                "the value of the step." % self._outdated[0].partition("#")[0])
-        found = n_begun == self._names.n_begun and change_of(inputs, returned)
-        if not found:
-            return None
-        change, is_returned = found
-        if is_returned:
-            self._outdated = name, returned
-            return None
-        self._note_change(name, change)
-        return change
-
-    def _note_change(self, name: str, change: str) -> None:
-        self._names.warn_once(
-            "step %s has changed %s. A replay does not call the step, and so "
-            "lacks that change. Let the step return it."
-            % (name.partition("#")[0], change))
+        return try_of(self, step[1], step[2])
 
     def note_plain_call(self, fn: Callable[..., Any]) -> None:
         """Is told that the run calls a function under @task directly."""
-        inside = _inside.get()
-        if (inside and getattr(inside[3], "__name__", "") == "<lambda>"
+        step = inside.get()
+        if (step and getattr(step[3], "__name__", "") == "<lambda>"
                 and rules_of(fn)._replace(unused=()) != NONE):
-            self._names.warn_once(
+            self.names.warn_once(
                 "step %s calls %s in a lambda, and so without its timeout and "
                 "retries. Write run.step(name, %s, argument, ...)."
-                % (inside[1].partition("#")[0], fn.__name__, fn.__name__))
+                % (step[1].partition("#")[0], fn.__name__, fn.__name__))
 
-    def _note_unused(self, name: str, rules: Rules) -> None:
-        self._names.warn_once(
-            "step %s runs within its workflow, and so without its options %s. "
-            "Use run.call to queue it as a task."
-            % (name.partition("#")[0], ", ".join(rules.unused)))
-
-    def _retry_of(self, name: str, step: Step,
-                  error: Exception | None = None) -> Waits:
-        self._retrying[name] = error
-        self.journal.note_retry(step.get("until", 0))
-        return Waits()
-
-    async def _fail(self, manner: Manner, name: str, took: str,
-                    e: Exception, rules: Rules, outlasted: int) -> Step:
-        self.journal.check()  # the cancel may have caused the error
-        handler = handlers.get(self.run.function)
-        frame = outcome.failed(e, rules.retry_on if rules.retry_on is not None
-                               else handler.retry_on if handler else None,
-                               self._try_of(name, rules)[1])
-        value = {"error": frame["error"], "error_class": frame["error_class"],
-                 "cause": stored_error.stored(e),
-                 **({"outlasted": outlasted} if outlasted else {})}
-        step = await self.journal.ask(
-            manner, "fail", name,
-            took + (" never" if frame.get("retry") == "never"
-                    else detail_of(rules, e) if self.run._has_step_clock
-                    else ""),
-            json.dumps(value, ensure_ascii=False, separators=(",", ":")))
-        if step["status"] == "RETRYING":
-            raise self._retry_of(name, step, e)
-        return step if "error" in step else {**value, **step}
+    # ---- The waits ----------------------------------------------------------
 
     async def _waited(self, manner: Manner, name: str, op: str,
                       detail: str) -> Step:
@@ -855,7 +675,7 @@ class Workflow:
                 self._check_worker()
             if name not in self.journal.steps:
                 name = self._stored_waits.name_of(name, listed, own,
-                                                  self._names.counts)
+                                                  self.names.counts)
             step = await self._waited(manner, name, "signal", detail)
             if "result" not in step:
                 return None

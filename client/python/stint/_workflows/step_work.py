@@ -1,0 +1,207 @@
+# SPDX-License-Identifier: MIT
+"""Does the work of one run.step: calls its function and stores the outcome, or
+else returns what is stored. workflow.py decides when that happens."""
+from __future__ import annotations
+
+import asyncio
+import json
+import time
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextvars import ContextVar
+from functools import partial
+from types import CodeType
+from typing import TYPE_CHECKING, Any
+
+from .._base import stored_error
+from .._base.errors import StepFailed
+from .._functions.registry import handlers
+from .._runs import outcome
+from . import lost_races
+from .journal import Manner, Step, Waits
+from .step_inputs import (Input, change_of, digest_of, has_transaction,
+                          inputs_of, is_among)
+from .step_retries import NONE, Rules, detail_of, rules_of
+from .step_values import codec_of, decoded, stored_form
+
+if TYPE_CHECKING:
+    from .workflow import Workflow
+
+# The step that this code belongs to: its workflow, name, rules and function.
+inside: ContextVar[tuple[Workflow, str, Rules, object] | None] = ContextVar(
+    "stint.step", default=None)
+
+
+def _may_be_cancelled() -> bool:
+    """Has somebody cancelled the current task? Python 3.10 does not tell."""
+    cancelling = getattr(asyncio.current_task(), "cancelling", None)
+    return cancelling is None or cancelling() > 0
+
+
+def try_of(flow: Workflow, name: str, rules: Rules) -> tuple[int, bool]:
+    run = flow.run
+    if not run._has_step_clock:  # Such a worker counts only for the task.
+        return run._attempt, run._is_last
+    n_failed = flow.journal.steps.get(name, {}).get("attempts", 0)
+    retries = (run.task.get("retry_failed", 0) if rules.retries is None
+               else rules.retries)
+    return n_failed + 1, 0 <= retries <= n_failed
+
+
+async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
+                fn: Callable[..., Any], args: Sequence[Any],
+                vars: Mapping[str, Any]) -> Any:
+    token = inside.set((flow, name, rules, fn))
+    try:
+        value = fn(*args, **vars)
+        while value is not None and issubclass(type(value), Awaitable):
+            if not manner.is_async:
+                getattr(value, "close", lambda: None)()
+                raise outcome.final(TypeError(
+                    "its function is async, so the workflow must be an "
+                    "async def"))
+            value = await value
+        return value
+    except SystemExit as e:  # it ends the step, not the workflow
+        flow.journal.check()
+        if e.code is None or e.code == 0:
+            return None
+        raise RuntimeError("it has called sys.exit(%r)" % (e.code,)) from e
+    except asyncio.CancelledError as e:
+        flow.journal.check()
+        if manner.is_async and _may_be_cancelled():
+            raise
+        raise RuntimeError("it has awaited something that was "
+                           "cancelled") from e
+    finally:
+        inside.reset(token)
+
+
+async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
+                  vars: Mapping[str, Any], caller: CodeType, manner: Manner,
+                  name: str) -> Any:
+    journal, cause = flow.journal, None
+    codec, step = codec_of(fn), journal.steps.get(name)
+    inner = args[0] if args and fn is asyncio.to_thread else fn
+    inner = inner.func if type(inner) is partial else inner
+    rules = rules_of(inner) if hasattr(inner, "options") else NONE
+    digest = digest_of(args, vars) if args or vars else 0
+    if step is None or step["status"] == "RETRYING":
+        if step is not None and step.get("until"):
+            await journal.ask(manner, "sleep", name, "retry")
+            raise _retry_of(flow, name, step)
+        if journal.begin(name, "begin", rules.detail, rules.timeout_ms,
+                         manner.is_async):
+            await asyncio.sleep(0)
+            journal.check()
+        if rules.unused:
+            _note_unused(flow, name, rules)
+        start = time.monotonic()
+        # Beside other steps, another branch may make the change.
+        inputs = (inputs_of(fn, args, vars, caller)
+                  if len(journal.seen) <= 1 else None)
+        n_begun = flow.names.n_begun
+        task = asyncio.current_task() if manner.is_async else None
+        waiters = task and lost_races.waiters(task)
+        try:
+            returned = await _call(flow, manner, name, rules, fn, args, vars)
+            text, value = stored_form(flow.run, codec, name, returned)
+        except Exception as e:
+            cause = e
+        except asyncio.CancelledError:
+            flow.cancelled[name] = (int((time.monotonic() - start) * 1000),
+                                    lost_races.age_ms(flow.run))
+            if (n_begun != flow.names.n_begun
+                    and lost_races.is_left_behind(flow.run, task)):
+                await flow.store_cancelled(manner)  # It has gone on.
+            raise
+        ms = int((time.monotonic() - start) * 1000)
+        outlasted = (lost_races.age_ms(flow.run) if waiters
+                     and lost_races.has_one_left(task, waiters) else 0)
+        if cause is not None:
+            step = await _fail(flow, manner, name, str(ms), cause, rules,
+                               outlasted)
+        else:
+            change = (_check_inputs(flow, name, inputs, returned, n_begun)
+                      if inputs else None)
+            answer = await journal.complete(manner, name, ms, text, digest,
+                                            change, outlasted)
+            if "stored" in answer:
+                return value
+            step = journal.step_of(name, answer)
+            if step["status"] == "COMPLETED" and "result" not in step:
+                return value
+    if step["status"] == "FAILED":
+        failure = StepFailed(name, step["error"], step.get("error_class"),
+                             "TIMEOUT" if step.get("timeout") else "FAILED",
+                             step.get("cause"))
+        if cause is not None:
+            flow.raised.append((failure, cause))
+        raise failure
+    if step.get("digest", digest) != digest:
+        flow.names.with_other_arguments.append(name)
+    if "changed" in step:
+        _note_change(flow, name, step["changed"])
+    return decoded(codec, name, step.get("result"))
+
+
+def _check_inputs(flow: Workflow, name: str, inputs: list[Input],
+                  returned: object, n_begun: int) -> str | None:
+    """Warns of what a replay will lack. Returns the step's change."""
+    if has_transaction(inputs):
+        flow.note_transaction(name)
+    if flow.outdated and is_among(flow.outdated[1], inputs):
+        flow.names.warn_once(
+            "step %s has changed and returned its input, and a later step "
+            "gets that input. In a replay it lacks the change. Go on with "
+            "the value of the step." % flow.outdated[0].partition("#")[0])
+    found = n_begun == flow.names.n_begun and change_of(inputs, returned)
+    if not found:
+        return None
+    change, is_returned = found
+    if is_returned:
+        flow.outdated = name, returned
+        return None
+    _note_change(flow, name, change)
+    return change
+
+
+def _note_change(flow: Workflow, name: str, change: str) -> None:
+    flow.names.warn_once(
+        "step %s has changed %s. A replay does not call the step, and so "
+        "lacks that change. Let the step return it."
+        % (name.partition("#")[0], change))
+
+
+def _note_unused(flow: Workflow, name: str, rules: Rules) -> None:
+    flow.names.warn_once(
+        "step %s runs within its workflow, and so without its options %s. "
+        "Use run.call to queue it as a task."
+        % (name.partition("#")[0], ", ".join(rules.unused)))
+
+
+def _retry_of(flow: Workflow, name: str, step: Step,
+              error: Exception | None = None) -> Waits:
+    flow.retrying[name] = error
+    flow.journal.note_retry(step.get("until", 0))
+    return Waits()
+
+
+async def _fail(flow: Workflow, manner: Manner, name: str, took: str,
+                e: Exception, rules: Rules, outlasted: int) -> Step:
+    flow.journal.check()  # the cancel may have caused the error
+    handler = handlers.get(flow.run.function)
+    frame = outcome.failed(e, rules.retry_on if rules.retry_on is not None
+                           else handler.retry_on if handler else None,
+                           try_of(flow, name, rules)[1])
+    value = {"error": frame["error"], "error_class": frame["error_class"],
+             "cause": stored_error.stored(e),
+             **({"outlasted": outlasted} if outlasted else {})}
+    step = await flow.journal.ask(
+        manner, "fail", name,
+        took + (" never" if frame.get("retry") == "never"
+                else detail_of(rules, e) if flow.run._has_step_clock
+                else ""),
+        json.dumps(value, ensure_ascii=False, separators=(",", ":")))
+    if step["status"] == "RETRYING":
+        raise _retry_of(flow, name, step, e)
+    return step if "error" in step else {**value, **step}
