@@ -140,6 +140,15 @@ class Workflows(WithServer):
             self.assertIs(self.result(job), True)
             self.assertEqual(self.shown(job.id)["times_failed"], 0)
 
+    def test_a_replay_waits_for_a_timer_without_timing_out(self):
+        self.worker()
+        job = self.job("falls_back", timeout=1)
+        self.assertEqual(self.result(job), "fallback")
+        self.assertEqual(self.shown(job.id)["times_failed"], 0)
+        self.assertEqual([(step["status"], step["attempts"])
+                          for step in self.client.task_steps(job.id)[:2]],
+                         [("FAILED", 1), ("COMPLETED", 1)])
+
     def test_steps_that_queue_for_a_thread_do_not_time_out(self):
         self.worker()
         self.assertIsNone(self.result(self.job("queues", False, timeout=1)))

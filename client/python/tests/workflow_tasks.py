@@ -278,3 +278,19 @@ async def crashes_beside(path):
 
     run = current_run()
     await asyncio.gather(run.step("a", works), run.step("b", crashes))
+
+
+@task(timeout=600)
+async def never_answers():
+    await asyncio.sleep(600)
+
+
+@task
+async def falls_back():
+    run = current_run()
+    try:
+        return await asyncio.wait_for(run.step("first", never_answers), 2)
+    except asyncio.TimeoutError:
+        value = await run.step("second", str, "fallback")
+    await run.sleep("nap", 0.1)
+    return value
