@@ -35,6 +35,14 @@ function serving(t, file, source, ...flags) {
     return {client, end, stop, closed, printed};
 }
 
+test('the copy of an error of zod is an instance of its class', async (t) => {
+    const queue = await testing();
+    t.after(() => queue.close());
+    const checks = task('checks', (run) => run.step('parse', () => z.string().parse(1)).catch(
+        ({cause}) => [cause instanceof z.ZodError, cause instanceof z.ZodString, cause.issues[0].code]));
+    assert.deepEqual(await (await checks.delay()).result(), [true, false, 'invalid_type']);
+});
+
 const LIBRARIES = {
     zod: [z.object({at: z.date(), n: z.bigint(), bytes: z.instanceof(Buffer), text: z.string(),
                     more: z.object({full: z.boolean().default(false)}).optional()}),

@@ -223,6 +223,8 @@ function causeBuilt({classes, name, message, fields, value, cause, is_function: 
         Object.defineProperty(err, key, own(valueOf(v), true));
     if (isFunction && !classes.includes('DOMException'))
         Reflect.setPrototypeOf(err, prototypeFind(classes) ?? Object.getPrototypeOf(err));
+    if (classes.some((one) => /^\$?ZodError$/.test(one))) // zod 4 answers `instanceof` by this.
+        Object.defineProperty(err, '_zod', own({traits: new Set([...classes, '$ZodError'])}, false));
     originals.set(err, classes);
     if (!Object.hasOwn(Error, Symbol.hasInstance))
         Reflect.defineProperty(Error, Symbol.hasInstance, own(hasInstance, false));
