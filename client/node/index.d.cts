@@ -115,8 +115,11 @@ export interface Run {
 
 /** What a step can have of its own. They mean the same as for a task, and the workflow's
  * options are their defaults. */
-export interface StepOptions extends Pick<TaskOptions,
-        'timeout' | 'retry_failed' | 'retry_delay' | 'retry_backoff' | 'retry_max_delay'> {
+export interface StepOptions extends Pick<TaskOptions, 'retry_failed' | 'retry_backoff'> {
+    /** This and the two delays are seconds, or a span such as `90s` or `2h`. */
+    timeout?: TaskOptions['timeout'] | string;
+    retry_delay?: TaskOptions['retry_delay'] | string;
+    retry_max_delay?: TaskOptions['retry_max_delay'] | string;
     /** Only errors of these classes, or for which these functions return true, are retried. */
     retry_on?: Retried | readonly Retried[];
 }

@@ -271,6 +271,10 @@ scenario('a step has a timeout and retries of its own', async () => {
     await tries({retry_failed: 2, retry_on: TypeError});
     assert.equal(done.length, 4);
     assert.match((await tries({timeout: 'soon'})).error, /step a: timeout: must be/);
+    await resultOf((run) => run.step('a', () => hang(run, 599), {timeout: '10m'}));
+    const beforeMs = +t.now;
+    await tries({retry_failed: 2, retry_delay: '1m', retry_max_delay: '2m'});
+    assert.equal(t.now - beforeMs, 120000);
 });
 
 scenario('the cause is the same in every run', async () => {

@@ -2,9 +2,11 @@
 // Reads the timeout and the retries that a step has of its own.
 'use strict';
 const {TEN_YEARS_S} = require('../base/generated.js');
+const {timeRead} = require('../base/time.js');
 const {valueRead} = require('../queueing/options.js');
 
 const RETRY_OPTIONS = ['retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay'];
+const SPAN_OPTIONS = ['timeout', 'retry_delay', 'retry_max_delay'];
 
 const RULE_OPTIONS = ['timeout', 'retry_on', ...RETRY_OPTIONS];
 
@@ -22,12 +24,22 @@ function msOf(seconds) {
     return seconds === undefined ? undefined : Math.ceil(Math.round(Number(seconds) * 1e6) / 1e3);
 }
 
+/** Returns the seconds of a text such as 90s or +2h, and NaN for another text.
+ * @param {string} span */
+function secondsOf(span) {
+    return timeRead(`+${span.replace(/^\+/, '')}`)?.ms / 1000;
+}
+
 /** @param {string} name of the step @param {Record<string, any>} options @returns {Rules} */
 function rulesRead(name, options) {
     /** @type {Record<string, any>} */
     const own = {}, errors = {};
-    for (const key of ['timeout', ...RETRY_OPTIONS])
-        valueRead(key, options[key] ?? undefined, own, errors);
+    for (const key of ['timeout', ...RETRY_OPTIONS]) {
+        const given = options[key] ?? undefined;
+        const seconds = SPAN_OPTIONS.includes(key) && typeof given === 'string'
+            ? secondsOf(given) : NaN;
+        valueRead(key, Number.isNaN(seconds) ? given : seconds, own, errors);
+    }
     const retryOn = options.retry_on == null ? undefined : [options.retry_on].flat();
     if (retryOn?.some((one) => typeof one !== 'function'))
         errors.retry_on = 'must be classes of errors, or functions';
@@ -46,4 +58,4 @@ function detailOf(rules, advice) {
         advice === 'now' ? 0 : msOf(Math.min(advice, TEN_YEARS_S))},1,0`;
 }
 
-module.exports = {NO_RULES, RULE_OPTIONS, detailOf, rulesRead};
+module.exports = {NO_RULES, RULE_OPTIONS, detailOf, rulesRead, secondsOf};

@@ -6,19 +6,18 @@ const {isGeneratorFunction} = require('node:util').types;
 
 const {MAP_CHILDREN_MAX, TEN_YEARS_S} = require('../base/generated.js');
 const {namesCheck} = require('../base/option_names.js');
-const {TIME_MS_MAX, dateRead, timeRead} = require('../base/time.js');
+const {TIME_MS_MAX, dateRead} = require('../base/time.js');
 const {warnOfMilliseconds} = require('../base/warn.js');
 const {defaultClient} = require('../client/default_client.js');
 const {schemaCheck} = require('../functions/typed_values.js');
 const {markFinal} = require('../runs/outcome.js');
 const {calleeRead, Children} = require('./children.js');
-const {NO_RULES, RULE_OPTIONS, rulesRead} = require('./step_retries.js');
+const {NO_RULES, RULE_OPTIONS, rulesRead, secondsOf} = require('./step_retries.js');
 
 /** Returns +MS. A span that is over already counts as none.
  * @param {unknown} span seconds, or a text such as 90s or +2h @param {string} what */
 function spanWrite(span, what) {
-    const seconds = typeof span === 'string'
-        ? timeRead(`+${span.replace(/^\+/, '')}`)?.ms / 1000 : span;
+    const seconds = typeof span === 'string' ? secondsOf(span) : span;
     if (typeof seconds !== 'number' || !(seconds <= TEN_YEARS_S))
         throw new RangeError(`${what} must be seconds or a text such as 90s, 5m, 2h or 7d, at ` +
                              `most ten years, or a Date, not ${String(span)}`);

@@ -474,7 +474,7 @@ class Workflow {
             !this.#overlaps.isOutrun(this.#pause.wait))
             this.run.log(`stint: ${this.run.function} has returned while step ${
                 this.#pause.wait} waits, and ends without it. Is an await missing, or has that ` +
-                'step lost a race?\n');
+                'step lost a race? A wait never wins against a run.step that is under way.\n');
         this.#end(outcome ?? this.#pause.begin());
     }
 
