@@ -5,8 +5,8 @@ import sys
 import time
 import unittest
 
-from stint import StepFailed
-from test_workflows import Case, done, note
+from stint import StepFailed, task
+from test_workflows import Case, done, double, fail, note
 
 TIMER_S = 0.1
 
@@ -17,6 +17,11 @@ async def slow(seconds=60):
     note("slow")
     await asyncio.sleep(seconds if is_first else 0)
     return "slow"
+
+
+@task(retry_failed=1, retry_delay=5)
+def flaky():
+    return "ok" if done else fail()
 
 
 async def by_timeout(step):
@@ -87,7 +92,8 @@ class LostRaces(Case):
                 self.assertEqual(done, ["slow", "fallback"])
                 self.assertCountEqual(self.steps(job)[:2],
                                       ["first FAILED", "second COMPLETED"])
-                self.assertEqual(self.output(job), "")
+                self.assertRegex(self.output(job),
+                                 r"\Astint: step first was cancelled.*\n\Z")
 
     def test_a_step_that_goes_on_is_late_again(self):
         for bounded in by_wait, by_shield, by_sleep:
@@ -96,6 +102,7 @@ class LostRaces(Case):
                 self.assertEqual(job.get(), "fallback")
                 self.assertEqual(done, ["slow", "fallback"])
                 self.assertIn("first COMPLETED", self.steps(job))
+                self.assertEqual(self.output(job), "")
 
     def test_a_step_that_is_in_time_waits_for_no_timer(self):
         async def in_time(run):
@@ -183,6 +190,41 @@ class LostRaces(Case):
             self.client.requeue_task(job.id)
         self.assertEqual(job.get(), "second")
         self.assertEqual(done, ["slow", "second", "second"])
+
+    def test_a_timer_that_fires_between_steps_warns(self):
+        async def late(run, bounded):
+            try:
+                await bounded(asyncio.sleep(60))
+            except asyncio.TimeoutError:
+                await run.step("second", note, "fallback")
+
+        job = self.begin(late, by_wait_for)
+        job.get()
+        self.assertIn("step second follows a timer of asyncio",
+                      self.output(job))
+
+    def test_a_timer_around_a_step_that_is_retried_warns(self):
+        async def retried(run):
+            return await asyncio.wait_for(run.step("first", flaky), 1000)
+
+        job = self.begin(retried)
+        self.assertEqual(job.get(), "ok")
+        self.assertIn("step first waits beside a timer", self.output(job))
+
+    def test_cancelling_a_call_warns_that_its_child_goes_on(self):
+        async def undoes(run):
+            child = asyncio.ensure_future(run.call(
+                "hotel", double.options(start_time="+1d"), 1))
+            try:
+                await run.step("flight", fail)
+            except StepFailed:
+                child.cancel()
+                await run.step("undo", int)
+
+        job = self.begin(undoes)
+        job.get()
+        self.assertIn("asyncio has cancelled step hotel, but its children",
+                      self.output(job))
 
 
 if __name__ == "__main__":

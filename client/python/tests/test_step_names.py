@@ -147,6 +147,15 @@ class Names(Case):
         for before, after in ("a", "b"), ("ab", "abc"), ("a\ud800",) * 2:
             self.assertEqual(self.deployed(mails(*before), mails(*after)), "")
 
+    def test_a_call_in_a_loop_with_other_arguments_warns(self):
+        def calls(*items):
+            return lambda run: [*(run.call("c", double, one) for one in items),
+                                run.wait_for("go")]
+
+        self.assertIn("step c was stored with other arguments",
+                      self.deployed(calls(1, 2), calls(2, 1)))
+        self.assertEqual(self.deployed(calls(1, 2), calls(1, 2)), "")
+
     def test_a_map_over_more_items_warns(self):
         def doubles(*items):
             return lambda run: [run.map("all", double, items),

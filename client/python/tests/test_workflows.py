@@ -722,6 +722,22 @@ class AtOnce(Case):
             warning.assert_not_called()
             self.assertEqual("went on after" in self.output(job), fn is late)
 
+    def test_a_gather_never_returns_the_pause_among_its_results(self):
+        async def both(run, name):
+            return note(await asyncio.gather(
+                run.sleep(name, 5), run.call(name + "-child", double, name),
+                return_exceptions=True))
+
+        async def nested(run):
+            note(await asyncio.gather(both(run, "a"), both(run, "b"),
+                                      return_exceptions=True))
+
+        job = self.queue(nested)
+        job.get()
+        a, b = [None, "aa"], [None, "bb"]
+        self.assertCountEqual(done, ["a", "b", a, b, [a, b]])
+        self.assertEqual(self.output(job), "")
+
     def test_a_race_of_steps_keeps_its_winner(self):
         async def slow(gate):
             note("slow")
@@ -742,6 +758,7 @@ class AtOnce(Case):
             job = self.queue(race, cancels)
             job.get()
             self.assertEqual(done, ["slow", "fast", "fast"])
+            self.assertEqual("was cancelled" in self.output(job), cancels)
             self.assertIn("slow FAILED" if cancels else "slow COMPLETED",
                           self.steps(job))
 

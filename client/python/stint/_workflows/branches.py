@@ -145,7 +145,24 @@ class Branches:
                 else getattr(outside.get_coro(), "__qualname__", "a task")))
         return False
 
-    def note_pause(self) -> None:
+    def _fail_gathers(self, tasks: set[asyncio.Task[Any]],
+                      pause: BaseException) -> None:
+        """With return_exceptions, a gather would return the pause among its
+        results, and the function would take it for a failure."""
+        paused = {asyncio.current_task(), *self.waiting}
+
+        def awaits_pause(future: Any) -> bool:
+            return future is not None and (future in paused or any(
+                map(awaits_pause, getattr(future, "_children", None)
+                    or [_waiter(future)])))
+
+        gathers = {one for one in map(_waiter, tasks)
+                   if hasattr(one, "_children") and not one.done()
+                   and awaits_pause(one)}
+        for one in gathers:
+            one.set_exception(pause)
+
+    def note_pause(self, pause: BaseException) -> None:
         """Is told that the current task gets the pause."""
         main, task = self._main(), asyncio.current_task()
         if main is None or task is None or task is main:
@@ -154,6 +171,7 @@ class Branches:
         task.add_done_callback(lambda _: task.cancelled() or task.exception())
         if not self._is_watching:
             self._is_watching = True
+            self._fail_gathers(self._tasks(main), pause)
             self._watch(main, _waiter(main), time.monotonic() + PATIENCE_S)
 
     def _watch(self, main: asyncio.Task[Any], first: Any, until: float) -> None:

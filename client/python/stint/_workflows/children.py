@@ -271,8 +271,11 @@ class Children:
             self._places.sort(key=lambda i: repr(calls[i]))
             self._calls = [calls[i] for i in self._places]
             self._kind["sorted"] = True
-        self._digest = digest_of([args[0] for args, _ in self._calls],
-                                 {}) if is_map else 0
+        self._digest = (digest_of([args[0] for args, _ in self._calls], {})
+                        if is_map else digest_of(*calls[0]))
+        if not is_map and self._stored.get("digest") not in (None,
+                                                             self._digest):
+            flow.names.with_other_arguments.append(name)
         if self._digest:
             self._kind["digest"] = self._stored.get("digest", self._digest)
         self._refusal: Refused | None = None  # then no more are queued
@@ -309,7 +312,7 @@ class Children:
             warn(self._run, "step %s was stored with %d items, and now has %d. "
                  "It returns what is stored."
                  % (self._name, len(outcomes), len(self._calls)))
-        elif self._kind.get("digest", 0) != self._digest:
+        elif self._is_map and self._kind.get("digest", 0) != self._digest:
             warn(self._run, "step %s was stored with other items, or in "
                  "another order. It returns what is stored. If the items come "
                  "from a set, sort them." % self._name)

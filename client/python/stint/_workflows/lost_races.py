@@ -9,6 +9,7 @@ that long."""
 from __future__ import annotations
 
 import asyncio
+import sys
 import time
 from collections.abc import Callable
 from typing import Any
@@ -45,6 +46,13 @@ def is_left_behind(run: Run, task: object) -> bool:
 
 def is_cancelled(step: Step) -> bool:
     return "outlasted" in step and step.get("error") == CANCELLED["error"]
+
+
+def is_after_timer() -> bool:
+    """Tells whether the caller handles a timeout of asyncio."""
+    error = sys.exc_info()[1]
+    return (isinstance(error, asyncio.TimeoutError)
+            and isinstance(error.__cause__, asyncio.CancelledError))
 
 
 def holder(journal: Journal, step: Step) -> Callable[[], bool]:

@@ -90,7 +90,8 @@ class StepNames:
                 warn(self._run,
                      "step %s was stored with other arguments, and returns "
                      "what is stored. If the items of its loop have changed, "
-                     "one has been skipped or repeated." % name)
+                     "one has been skipped or repeated. Sort a set, such as "
+                     "those of asyncio.wait." % name)
                 break
         names = [(name, *name.partition("#")) for name, step in steps.items()
                  if step.get("kind", "part") != "part"]

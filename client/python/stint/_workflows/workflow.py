@@ -148,6 +148,14 @@ class Workflow:
             self.note_transaction(name)
         if not (self._is_async() if is_async is None else is_async):
             return finish(self._do(BLOCKING, kind, name, work))
+        if lost_races.is_after_timer() and not (
+                self._working or self.cancelled or self.journal.failed
+                or self._has_noted_timer):
+            self._has_noted_timer = True
+            warn(self.run,
+                 "step %s follows a timer of asyncio that has fired outside a "
+                 "step. That is not stored, and a replay is quicker, so it may "
+                 "take the other branch, too. Let a step read the time." % name)
         if self._unbegun:
             self._stop_if_dropped(self._latest)
         self._latest = name
@@ -227,7 +235,7 @@ class Workflow:
                     self._note_outcome(name)
                     raise
             except asyncio.CancelledError:
-                self._overlaps.forget(name)
+                self._note_cancel(kind, name)
                 raise
             except Waits:
                 if kind == "call":
@@ -249,17 +257,27 @@ class Workflow:
         try:
             await self._settle(manner, name)
         except asyncio.CancelledError:
-            self._overlaps.forget(name)
+            self._note_cancel(kind, name)
             if self._pause is None:
                 self.retrying.pop(name, None)
             raise
         if self._has_returned and manner.is_async:
             raise asyncio.CancelledError  # nobody awaits this branch
-        if manner.is_async:
-            self._branches.note_pause()
         pause = self._stop(name)
         self._put_retries_first(pause)
+        if manner.is_async:
+            self._branches.note_pause(Paused(pause.name))
         raise pause.exception()
+
+    def _note_cancel(self, kind: str, name: str) -> None:
+        self._overlaps.forget(name)
+        is_open = name in self.journal.callers or self.journal.steps.get(
+            name, {}).get("status") == "WAITING"
+        if kind == "call" and is_open and not (self._pause
+                                               or self.run.is_cancelled()):
+            warn(self.run, "asyncio has cancelled step %s, but its children go "
+                 "on. Before you undo their work, let them end, as gather does "
+                 "with return_exceptions=True." % name)
 
     async def _hold(self, manner: Manner, name: str) -> None:
         """Holds a failure back until no run.step is under way, so that the
@@ -297,6 +315,9 @@ class Workflow:
                                        or self.run.is_cancelled()):
             name = next(iter(self.cancelled))
             ms, outlasted = self.cancelled.pop(name)
+            self.run.log("stint: step %s was cancelled, and is stored as "
+                         "failed. Each replay waits until it is cancelled "
+                         "again." % name)
             await self.journal.ask(
                 manner, "fail", name, "%d never" % ms,
                 json.dumps({**lost_races.CANCELLED, "outlasted": outlasted}))
@@ -378,8 +399,7 @@ class Workflow:
                 if (self._pause or self._has_ended or self.run.is_cancelled()
                         or self.journal.is_retry_due()):
                     return None
-                if not self.retrying:
-                    self._note_timer(name)
+                self._note_timer(name)
                 if not branches.may_go_on(self.names.n_begun):
                     return None
                 await asyncio.sleep(POLL_S)
@@ -393,9 +413,9 @@ class Workflow:
             self._has_noted_timer = True
             warn(self.run,
                  "step %s waits beside a timer of asyncio. A timer is not "
-                 "stored, so it cannot end a wait once the workflow has "
-                 "paused. Give run.wait_for a timeout, or use run.wait_any or "
-                 "run.sleep." % wait)
+                 "stored, so it begins anew after each pause and each retry. "
+                 "Give run.wait_for a timeout, use run.wait_any or run.sleep, "
+                 "or bound the retries of a step." % wait)
 
     def _too_old(self) -> Trouble:
         return Trouble(outcome.unrun(RuntimeError(
@@ -512,7 +532,7 @@ class Workflow:
             except (RuntimeError, TypeError, ValueError) as why:
                 return outcome.final(why)
         if self._is_async():
-            self._branches.note_pause()
+            self._branches.note_pause(Paused("start_over"))
         return self._stop("start_over").exception()
 
     def is_unwinding(self) -> bool:
