@@ -837,6 +837,28 @@ async function deployed(before, after) {
     return (await runsOf(job)).at(-1).output ?? '';
 }
 
+scenario('a return before the first step warns', async () => {
+    const waits = (run) => run.waitFor('go');
+    assert.match(await deployed(waits, () => 'handled'), /has returned before its first step/);
+    assert.equal(await deployed(waits, (run) => run.state), '');
+});
+
+scenario('a save keeps the order of the branches', async () => {
+    const all = [0, 1, 2, 3, 4, 5];
+    await resultOf(async (run) => {
+        const order = [];
+        await Promise.all(all.map(async (i) => {
+            await run.step(`s${i}`, () => {});
+            if (i % 2 === 0)
+                await run.save(i);
+            order.push(i);
+        }));
+        note(order);
+        await run.sleep('nap', 1);
+    });
+    assert.deepEqual(done, [all, all]);
+});
+
 scenario('a step that takes the name of a removed one warns', async () => {
     assert.match(await deployed(async (run) => {
         await run.step('mail', () => 'welcome');

@@ -148,7 +148,8 @@ class Run {
         const text = stateText({type: 'save', run: this.runId}, state);
         if (this.#replay?.holds('save', () => this.#saveSend(text)))
             return Promise.resolve(!this.#isOver && !this.isCancelled);
-        return this.#saveSend(text);
+        const saved = this.#saveSend(text);
+        return this.#steps?.flow.turnKept(saved) ?? saved;
     }
 
     /** @param {string} text of the frame */
@@ -258,6 +259,8 @@ class Run {
             this.log(`stint: ${this.function} has only replayed its steps, and calls again() ` +
                      'once more. again() keeps the steps, so they do not run again. To poll, ' +
                      'loop with run.sleep, or use run.startOver.\n');
+        if ('value' in outcome && journal === undefined && this.#again === null)
+            this.#replay?.skipNote();
         if ('value' in outcome)
             this.#replay?.end();
         return this.#resolve?.(outcome.value);

@@ -118,6 +118,15 @@ class Replay {
         }
     }
 
+    // Is told that the handler has returned without a step. After it has read its state, it may
+    // skip them on purpose.
+    skipNote() {
+        if (!this.hasReadState)
+            warn(this.#run, 'this run has returned before its first step, and the rest of the ' +
+                'workflow does not run. If the function checks something that its steps change, ' +
+                'let a step read that.');
+    }
+
     end() {
         this.goesOn = false;
         this.#held.forEach((send) => send());
@@ -140,7 +149,7 @@ class Turns {
     #waiting = [];
     #n = 0;
     #isGiving = false;
-    #isHeld = false;
+    #nHolders = 0;
 
     /** Calls `give` in its turn.
      * @param {import('./journal.js').Step | undefined} stored the step as the run has loaded it
@@ -176,9 +185,9 @@ class Turns {
     /** Lets the caller keep its turn until Redis has answered.
      * @template T @param {Promise<T>} answer */
     hold(answer) {
-        this.#isHeld = true;
+        this.#nHolders++;
         return answer.finally(() => {
-            this.#isHeld = false;
+            this.#nHolders--;
             this.#giveSoon();
         });
     }
@@ -190,7 +199,7 @@ class Turns {
         this.#isGiving = true;
         Promise.resolve().then(() => nextTick(() => {
             this.#isGiving = false;
-            if (this.#isHeld)
+            if (this.#nHolders > 0)
                 return;
             const delay = this.#waiting.at(-1).delay?.();
             if (delay !== undefined) {

@@ -257,7 +257,7 @@ class Workflow {
                         give(how, what);
                     this.#releaseSoon();
                 };
-                if (this.#nBusy === 1 && this.replay === undefined) // It has no rival.
+                if (this.#nBusy === 1 && this.replay === undefined && !this.isSaving()) // no rival
                     go();
                 else
                     this.#turns.take(this.#lastWait?.name === name ? this.#lastWait
@@ -301,6 +301,12 @@ class Workflow {
         return ms && !this.run.isCancelled && isOneDue(timers, ms)
             ? new Promise((go) => inside.run({flow: this, name}, setTimeout, go, LOOK_MS))
             : undefined;
+    }
+
+    /** Lets no other branch get an outcome while the caller waits for what takes no time in a replay.
+     * @template T @param {Promise<T>} answer */
+    turnKept(answer) {
+        return inside.getStore()?.flow === this ? answer : this.#turns.hold(answer);
     }
 
     // Gives the handler a failure when no run.step is under way or waits for its retry, so that it
