@@ -29,7 +29,10 @@ class Order:
     payment = None
 
     def __init__(self):
-        self.n_calls = 0
+        self.n_calls, self.label = 0, ""
+
+    def print(self):
+        self.label = "A1"
 
     def charge(self):
         self.payment = "paid"
@@ -74,6 +77,7 @@ class Changes(Case):
                 ("the variable messages", appends),
                 ("its Agent", lambda run: run.step("s", Agent().think)),
                 ("its Order", lambda run: run.step("s", Order().charge)),
+                ("its Order", lambda run: run.step("s", Order().print)),
                 ("its list", lambda run: run.step("s", [].append, 1)),
                 ("a dict among its arguments", lambda run: run.step(
                     "s", pay, order={"lines": [{"paid": False}]}))]:

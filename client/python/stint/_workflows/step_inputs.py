@@ -40,7 +40,7 @@ def _count_set(value: object) -> int:
             object.__getattribute__(value, "__dict__").items(), _SEEN_MAX))
     except Exception:  # A proxy may hide them.
         return 0
-    return sum(type(one) in _DATA and str(name)[:1] != "_"
+    return sum(type(one) in _DATA and one != "" and str(name)[:1] != "_"
                and not any(hasattr(type(vars(kind).get(name)), "__get__")
                            for kind in type(value).__mro__)
                for name, one in fields)
