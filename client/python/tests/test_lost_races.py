@@ -2,7 +2,6 @@
 """A step that has lost against a timer of asyncio loses in each replay."""
 import asyncio
 import sys
-import time
 import unittest
 
 from stint import StepFailed, task
@@ -90,8 +89,8 @@ class LostRaces(Case):
                 job = self.begin(with_fallback, bounded)
                 self.assertEqual(job.get(), "fallback")
                 self.assertEqual(done, ["slow", "fallback"])
-                self.assertCountEqual(self.steps(job)[:2],
-                                      ["first FAILED", "second COMPLETED"])
+                self.assertCountEqual(self.steps(job, "name")[:2],
+                                      ["cancelled by asyncio#1", "second"])
                 self.assertRegex(self.output(job),
                                  r"\Astint: step first was cancelled.*\n\Z")
 
@@ -156,21 +155,46 @@ class LostRaces(Case):
                 self.assertEqual(job.get(), ["slow", "beside"])
                 self.assertEqual(done, ["slow", "slow"])
 
-    def test_without_its_timer_a_cancelled_step_fails(self):
-        async def deployed(step):
-            if not done:
-                return await by_wait_for(step)
+    def test_so_does_one_that_is_raised_again_behind_a_step(self):
+        async def alerts(run, fn):
             try:
-                return await step
-            except StepFailed as e:
-                note(e.error)
-                raise asyncio.TimeoutError from None
+                return await by_wait_for(run.step("first", fn))
+            except asyncio.TimeoutError:
+                await run.step("alert", note, "alert")
+                await run.sleep("one", 1)
+                raise
 
-        began = time.monotonic()
-        self.assertEqual(self.begin(with_fallback, deployed).get(), "fallback")
-        self.assertEqual(
-            done, ["slow", "fallback"] + ["asyncio has cancelled it"] * 2)
-        self.assertLess(time.monotonic() - began, 30)
+        async def hangs():
+            await asyncio.sleep(note(60))
+
+        self.assertEqual(self.begin(alerts, slow, retry_failed=1).get(), "slow")
+        self.assertEqual(done, ["slow", "alert", "slow"])
+        self.failure(self.begin(alerts, hangs, retry_failed=2))
+        self.assertEqual(done, [60, "alert", 60, 60])
+
+    def test_without_its_timer_a_cancelled_step_runs_and_warns(self):
+        async def deployed(step):
+            return await (step if done else by_wait_for(step))
+
+        job = self.begin(with_fallback, deployed)
+        self.assertEqual(job.get(), "slow")
+        self.assertIn("an earlier run has given up before step first",
+                      self.output(job))
+
+    def test_a_step_that_is_cancelled_after_its_work_is_cancelled_again(self):
+        async def cancels(run):
+            step = asyncio.ensure_future(run.step(
+                "first", lambda: note(step.cancel())))
+            asyncio.get_running_loop().call_later(TIMER_S, step.cancel)
+            await asyncio.gather(
+                asyncio.wait([step]), run.step("beside", asyncio.sleep, 0))
+            note(step.cancelled())
+            await run.sleep("one", 1)
+
+        job = self.begin(cancels)
+        job.get()
+        self.assertEqual(done, [True] * 3)
+        self.assertIn("first COMPLETED", self.steps(job))
 
     def test_a_requeue_keeps_the_branch_that_the_workflow_has_taken(self):
         def second():
@@ -186,22 +210,28 @@ class LostRaces(Case):
 
         job = self.begin(failing)
         self.failure(job)
-        with self.assertLogs("stint", "WARNING"):
-            self.client.requeue_task(job.id)
+        self.client.requeue_task(job.id)
         self.assertEqual(job.get(), "second")
         self.assertEqual(done, ["slow", "second", "second"])
 
-    def test_a_timer_that_fires_between_steps_warns(self):
-        async def late(run, bounded):
-            try:
-                await bounded(asyncio.sleep(60))
-            except asyncio.TimeoutError:
-                await run.step("second", note, "fallback")
+    def test_a_timer_that_has_fired_between_steps_keeps_back_new_ones(self):
+        async def ships(run):
+            await run.step("pack", asyncio.sleep, 0.4)
+            await asyncio.sleep(0.8)
+            await run.step("ship", note, "ship")
 
-        job = self.begin(late, by_wait_for)
+        async def late(run):
+            try:
+                await asyncio.wait_for(ships(run), 1.1)
+            except asyncio.TimeoutError:
+                await run.step("cancel", note, "cancel")
+                await run.sleep("one", 1)
+                await run.step("mail", note, "mail")
+
+        job = self.begin(late)
         job.get()
-        self.assertIn("step second follows a timer of asyncio",
-                      self.output(job))
+        self.assertEqual((done, self.output(job)), (["cancel", "mail"], ""))
+        self.assertEqual(len(self.steps(job)), 5)
 
     def test_a_timer_around_a_step_that_is_retried_warns(self):
         async def retried(run):

@@ -156,6 +156,11 @@ class Names(Case):
                       self.deployed(calls(1, 2), calls(2, 1)))
         self.assertEqual(self.deployed(calls(1, 2), calls(1, 2)), "")
 
+    def test_a_return_before_the_first_step_warns(self):
+        self.assertIn("has returned before its first step",
+                      self.deployed(steps("a"), lambda run: "handled"))
+        self.assertEqual(self.deployed(steps("a"), lambda run: run.state), "")
+
     def test_a_map_over_more_items_warns(self):
         def doubles(*items):
             return lambda run: [run.map("all", double, items),

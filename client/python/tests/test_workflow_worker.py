@@ -145,9 +145,9 @@ class Workflows(WithServer):
         job = self.job("falls_back", timeout=1)
         self.assertEqual(self.result(job), "fallback")
         self.assertEqual(self.shown(job.id)["times_failed"], 0)
-        self.assertEqual([(step["status"], step["attempts"])
-                          for step in self.client.task_steps(job.id)[:2]],
-                         [("FAILED", 1), ("COMPLETED", 1)])
+        self.assertEqual(
+            [step["name"] for step in self.client.task_steps(job.id)],
+            ["cancelled by asyncio#1", "second", "nap"])
 
     def test_steps_that_queue_for_a_thread_do_not_time_out(self):
         self.worker()

@@ -738,6 +738,23 @@ class AtOnce(Case):
         self.assertCountEqual(done, ["a", "b", a, b, [a, b]])
         self.assertEqual(self.output(job), "")
 
+    def test_a_save_keeps_the_order_of_the_branches(self):
+        async def saves(run):
+            order = []
+
+            async def one(i):
+                await run.step("s%d" % i, int)
+                if i % 2 == 0:
+                    await run.asave(i)
+                order.append(i)
+
+            await asyncio.gather(*map(one, range(10)))
+            note(order)
+            await run.sleep("nap", 1)
+
+        self.queue(saves).get()
+        self.assertEqual(done, [list(range(10))] * 2)
+
     def test_a_race_of_steps_keeps_its_winner(self):
         async def slow(gate):
             note("slow")
@@ -759,8 +776,6 @@ class AtOnce(Case):
             job.get()
             self.assertEqual(done, ["slow", "fast", "fast"])
             self.assertEqual("was cancelled" in self.output(job), cancels)
-            self.assertIn("slow FAILED" if cancels else "slow COMPLETED",
-                          self.steps(job))
 
     def test_a_child_holds_up_no_other_branch(self):
         async def after(run, name, wait):

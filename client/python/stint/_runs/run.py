@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import functools
 import logging
 import math
@@ -264,13 +265,20 @@ class Run:
         """Saves a state for later runs, and waits until Redis has it. Returns
         False if the run is cancelled or over. A workflow that replays does not
         save its old states again."""
+        frame = self._state_frame(state)
+        if self._is_replayed(frame):
+            return not (self.is_cancelled() or self._is_over)
+        return self._save(frame)
+
+    def _state_frame(self, state: Any) -> dict[str, Any]:
         if not self._has_steps:
             raise RuntimeError(NO_STEPS)
         frame = {"type": "save", "state": state_copy(state)}
         if self._flow is not None:
             self._flow.note_save()
-        if self._is_replayed(frame):
-            return not (self.is_cancelled() or self._is_over)
+        return frame
+
+    def _save(self, frame: dict[str, Any]) -> bool:
         with self._saving:
             self._send(self, frame)
             n_answers, self._n_unawaited = self._n_unawaited + 1, 0
@@ -282,7 +290,11 @@ class Run:
 
     async def asave(self, state: Any) -> bool:
         """The same as `save`, for asyncio. Other runs go on meanwhile."""
-        return await asyncio.to_thread(self.save, state)
+        frame = self._state_frame(state)
+        if self._is_replayed(frame):
+            return not (self.is_cancelled() or self._is_over)
+        with self._flow.turn_kept() if self._flow else contextlib.nullcontext():
+            return await asyncio.to_thread(self._save, frame)
 
     def log(self, text: str) -> None:
         """Adds a line to the run's output. If the text contains `!clear!`, all

@@ -17,6 +17,7 @@ from .._runs import hooks, outcome, run as _run, tracing
 from .._runs.outcome import Frame
 from .._runs.run import Run
 from .._workflows.journal import AWAITING, BLOCKING, finish
+from .._workflows.step_names import note_return
 from .._workflows.workflow import Workflow
 from .cancel import Gate, Way, in_this_task
 from .event_loop import Loop
@@ -50,6 +51,8 @@ async def _call_async(gate: Gate, handler: Handler) -> Frame:
         finally:
             run._is_in_function = False
             gate.close()
+    if "workflow" in run.task:
+        note_return(run)
     return outcome.returned(value, run, handler)
 
 
@@ -155,6 +158,8 @@ def _call(gate: Gate, handler: Handler, loop: Loop) -> Frame:
         finally:
             run._is_in_function = False
             gate.close()
+    if "workflow" in run.task:
+        note_return(run)
     return outcome.returned(value, run, handler)
 
 

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from .._runs.run import Run
 
 REPLAY_TICK_S = 0.01  # A replay tells the worker of one step in this time.
+CANCEL = "cancelled by asyncio"  # see lost_races.py
 
 T = TypeVar("T")
 Step = dict[str, Any]
@@ -145,6 +146,8 @@ class Journal:
         self._run, self._line = run, line
         #: The steps that earlier runs have stored, by their names.
         self.steps: dict[str, Step] = {}
+        #: Those of the name CANCEL, which are no steps of the function.
+        self.cancels: list[Step] = []
         self.is_loaded = not run.task.get("workflow", {}).get("steps")
         #: For each call of this run, the option `caller` of its children.
         self.callers: dict[str, str] = {}
@@ -266,6 +269,9 @@ class Journal:
             page = await self._exchange(
                 manner, '"op":"load","detail":"%s"' % page["next"])
             self.steps.update((step["name"], step) for step in page["steps"])
+        while cancel := self.steps.pop(
+                "%s#%d" % (CANCEL, len(self.cancels) + 1), None):
+            self.cancels.append(cancel)
         self.failed.update((name, step["index"])
                            for name, step in self.steps.items()
                            if step["status"] == "FAILED")

@@ -35,7 +35,8 @@ class Turns:
         # The turns that are put off for as long as their functions return True.
         self._put_off: dict[asyncio.Future[None], Callable[[], bool]] = {}
         self._numbers = itertools.count()
-        self._is_giving = self._is_held = False
+        self._is_giving = False
+        self._n_holders = 0
         self.last: object = None  # the asyncio task that had the last turn
 
     def is_mine(self) -> bool:
@@ -43,7 +44,7 @@ class Turns:
         task = asyncio.current_task(self._loop)
         if self._is_fresh:
             self._is_fresh, self.last = False, task
-        return not (self._waiting or self._is_held) and task is self.last
+        return not (self._waiting or self._n_holders) and task is self.last
 
     async def take(self, ended: Step | None) -> None:
         """Waits for the turn of a step that an earlier run has `ended`. With
@@ -70,11 +71,11 @@ class Turns:
     @contextlib.contextmanager
     def held(self) -> Iterator[None]:
         """Lets the caller keep its turn while it asks Redis."""
-        self._is_held = True
+        self._n_holders += 1
         try:
             yield
         finally:
-            self._is_held = False
+            self._n_holders -= 1
             self._give_soon()
 
     async def _await(self, time: float, index: int,
@@ -93,7 +94,7 @@ class Turns:
             self._loop.call_soon(self._give, SETTLE_TURNS)
 
     def _give(self, delay: int) -> None:
-        if delay == 0 and not self._is_held:
+        if delay == 0 and not self._n_holders:
             turn = self._waiting[0][2]
             if turn in self._put_off:
                 # Then the function gets time to act on its timer.
@@ -105,7 +106,7 @@ class Turns:
             if not turn.cancelled():
                 turn.set_result(None)
                 delay = SETTLE_TURNS
-        self._is_giving = bool(self._waiting) and not self._is_held
+        self._is_giving = bool(self._waiting) and not self._n_holders
         if self._is_giving:
             self._loop.call_soon(self._give, max(delay - 1, 0))
 

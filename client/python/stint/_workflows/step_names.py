@@ -28,6 +28,16 @@ def _counted(given: str, count: int) -> str:
     return given if count == 1 else f"{given}#{count}"
 
 
+def note_return(run: Run) -> None:
+    """Is told that the function has returned, and that its task is a
+    workflow. One that has read its state may skip its steps on purpose."""
+    if (run.task["workflow"].get("steps") and "state" not in vars(run)
+            and not (run._flow and run._flow.names.n_begun)):
+        warn(run, "this run has returned before its first step, and the rest "
+             "of the workflow does not run. If the function checks something "
+             "that its steps change, let a step read that.")
+
+
 class StepNames:
     def __init__(self, run: Run) -> None:
         self._run, self._key = run, object()
@@ -65,6 +75,10 @@ class StepNames:
                 "values. Give each a name of its own." % given)
         return _counted(given, count)
 
+    def has_begun(self, name: str) -> bool:
+        given, _, count = name.partition("#")
+        return self.counts.get(given, 0) >= int(count or 1)
+
     def note_stored(self, step: Step) -> None:
         """Is told that the calling branch has come to a stored step. Warns if
         that was stored before a wait that the branch has passed."""
@@ -93,10 +107,9 @@ class StepNames:
                      "one has been skipped or repeated. Sort a set, such as "
                      "those of asyncio.wait." % name)
                 break
-        names = [(name, *name.partition("#")) for name, step in steps.items()
+        names = [name for name, step in steps.items()
                  if step.get("kind", "part") != "part"]
-        strays = [name for name, given, _, count in names
-                  if self.counts.get(given, 0) < int(count or 1)]
+        strays = [name for name in names if not self.has_begun(name)]
         has_new = sum(self.counts.values()) > len(names) - len(strays)
         if len(strays) >= _STRAYS_MIN and has_new:
             self._run.log(

@@ -107,13 +107,6 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             text, value = stored_form(flow.run, codec, name, returned)
         except Exception as e:
             cause = e
-        except asyncio.CancelledError:
-            flow.cancelled[name] = (int((time.monotonic() - start) * 1000),
-                                    lost_races.age_ms(flow.run))
-            if (n_begun != flow.names.n_begun
-                    and lost_races.is_left_behind(flow.run, task)):
-                await flow.store_cancelled(manner)  # It has gone on.
-            raise
         ms = int((time.monotonic() - start) * 1000)
         outlasted = (lost_races.age_ms(flow.run) if waiters
                      and lost_races.has_one_left(task, waiters) else 0)

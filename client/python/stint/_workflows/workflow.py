@@ -5,6 +5,7 @@ the run when one has to wait. A run gets its Workflow at its first step."""
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import hashlib
 import inspect
 import json
@@ -89,6 +90,7 @@ def _may_be_expected(failure: StepFailed) -> bool:
 
 
 class Workflow:
+    _races: lost_races.LostRaces | None = None  # once a step has lost one
     # The last step that has changed its input and returned it, with that input.
     outdated: tuple[str, object] | None = None
 
@@ -109,9 +111,6 @@ class Workflow:
         # The steps that wait for their retries, each with its error if it has
         # failed in this run.
         self.retrying: dict[str, Exception | None] = {}
-        # The steps that asyncio has cancelled, each with its ms and its
-        # `outlasted`. They are stored when the function goes on to a step.
-        self.cancelled: dict[str, tuple[int, int]] = {}
         self._pause: Pause | None = None
         self._overlaps = Overlaps(run)
         # Until a wait is told WAITING, the others ask one by one.
@@ -148,14 +147,8 @@ class Workflow:
             self.note_transaction(name)
         if not (self._is_async() if is_async is None else is_async):
             return finish(self._do(BLOCKING, kind, name, work))
-        if lost_races.is_after_timer() and not (
-                self._working or self.cancelled or self.journal.failed
-                or self._has_noted_timer):
-            self._has_noted_timer = True
-            warn(self.run,
-                 "step %s follows a timer of asyncio that has fired outside a "
-                 "step. That is not stored, and a replay is quicker, so it may "
-                 "take the other branch, too. Let a step read the time." % name)
+        if timeout := lost_races.handled_timeout():
+            self._lost_races().note_timeout(timeout, name)
         if self._unbegun:
             self._stop_if_dropped(self._latest)
         self._latest = name
@@ -203,7 +196,7 @@ class Workflow:
         journal = self.journal
         journal.check()
         if self._pause is None:
-            journal.seen[name] = self._seen
+            journal.seen[name], n_begun = self._seen, self.names.n_begun
             if self._seen:
                 self._has_handled = True
             try:
@@ -213,9 +206,9 @@ class Workflow:
                     self._overlaps.begin(kind, name)
                 if not self._is_fresh:
                     await self._prepare(manner, kind, name)
-                if self.cancelled:
-                    await self.store_cancelled(manner)
-                    journal.seen[name] = self._seen
+                if self._races is not None and not (self._has_ended
+                                                    or name in journal.steps):
+                    await self._races.store(manner)
                 if self.replay.goes_on:
                     work = partial(self._replayed, work)
                 value = await (self._in_turn(name, work) if manner.is_async
@@ -236,6 +229,8 @@ class Workflow:
                     raise
             except asyncio.CancelledError:
                 self._note_cancel(kind, name)
+                if kind == "step" and journal.is_loaded:
+                    await self._lose(manner, name, n_begun)
                 raise
             except Waits:
                 if kind == "call":
@@ -308,20 +303,23 @@ class Workflow:
             with self._lock:
                 del self._held[name]
 
-    async def store_cancelled(self, manner: Manner) -> None:
-        """Stores the cancelled steps as failures that the function has seen. If
-        it fails with their timeout instead, its retry begins them again."""
-        while self.cancelled and not (self._has_ended
-                                       or self.run.is_cancelled()):
-            name = next(iter(self.cancelled))
-            ms, outlasted = self.cancelled.pop(name)
-            self.run.log("stint: step %s was cancelled, and is stored as "
-                         "failed. Each replay waits until it is cancelled "
-                         "again." % name)
-            await self.journal.ask(
-                manner, "fail", name, "%d never" % ms,
-                json.dumps({**lost_races.CANCELLED, "outlasted": outlasted}))
-            self._note_outcome(name)
+    def _lost_races(self) -> lost_races.LostRaces:
+        self._races = self._races or lost_races.LostRaces(
+            self.run, self.journal, self.names)
+        return self._races
+
+    async def _lose(self, manner: Manner, name: str, n_begun: int) -> None:
+        """Is told that asyncio has cancelled a step. n_begun: at its start."""
+        races = self._lost_races()
+        races.note_cancel(name)
+        if self.replay.goes_on and name in self.journal.steps:
+            self.replay.note_step(name, self.journal.steps)
+        if (n_begun != self.names.n_begun and not self._has_ended
+                and any(one != name and one not in self.journal.steps
+                        for one in self.journal.seen)
+                and lost_races.is_left_behind(self.run)):
+            with contextlib.suppress(Trouble):  # The next step will meet it.
+                await races.store(manner)  # The function has gone on already.
 
     async def _replayed(self, work: Work, manner: Manner, name: str) -> Any:
         self.replay.note_step(name, self.journal.steps)
@@ -338,9 +336,10 @@ class Workflow:
         loop, stored = asyncio.get_running_loop(), self.journal.steps.get(name)
         turns = self._turns.get(loop) or self._turns.setdefault(
             loop, Turns(loop, self._is_fresh))
+        if self.journal.cancels or stored and "outlasted" in stored:
+            await self._lost_races().wait(turns, name)
         if stored and stored["status"] in ("COMPLETED", "FAILED"):
-            await (self._lose_again(turns, stored) if "outlasted" in stored
-                   else turns.take(stored))
+            await turns.take(stored)
             return await work(AWAITING, name)
         if self.journal.steps:  # a branch that has lost a race may be cancelled
             is_dated = bool(stored and stored.get("until"))
@@ -363,14 +362,12 @@ class Workflow:
             await turns.take(None)
         return value
 
-    async def _lose_again(self, turns: Turns, step: Step) -> None:
-        try:
-            await turns.take_after(step, lost_races.holder(self.journal, step))
-        except asyncio.CancelledError:
-            self._note_outcome(step["name"])
-            if self.replay.goes_on:
-                self.replay.note_step(step["name"], self.journal.steps)
-            raise
+    def turn_kept(self) -> contextlib.AbstractContextManager[None]:
+        """Lets no other branch get an outcome while the caller waits for what
+        takes no time in a replay."""
+        turns = self._turns.get(asyncio.get_running_loop())
+        return (turns.held() if turns and not _is_in_step()
+                else contextlib.nullcontext())
 
     @cached_property
     def _branches(self) -> Branches:
@@ -602,6 +599,11 @@ class Workflow:
             if pause or raised is None:  # Otherwise the run's traceback has it.
                 self._show(failure.step, cause)
         self.enforce_pause(raised)
+        is_own_error = (isinstance(raised, Exception)
+                        and not isinstance(raised, StepFailed))
+        if is_own_error and (self._races or self.journal.cancels):
+            with contextlib.suppress(Trouble):  # Its own error says more.
+                await self._lost_races().annul(manner)
         if (isinstance(raised, StepFailed) and raised.error_class
                 and not self._has_handled and _may_be_expected(raised)
                 and "the result " not in raised.error):
@@ -619,8 +621,7 @@ class Workflow:
                          "Again once more. Again keeps the steps, so they do "
                          "not run again. To poll, loop with run.sleep, or use "
                          "run.start_over." % self.run.function)
-        if (isinstance(raised, Exception) and not isinstance(raised, StepFailed)
-                and not self._has_handled and self.replay.last
+        if (is_own_error and not self._has_handled and self.replay.last
                 and not self.journal.is_changed):
             warn(self.run, "this run has only replayed its steps, and fails. "
                  "A retry gets the stored values, so check a value within its "
@@ -628,8 +629,10 @@ class Workflow:
                  "--from-step %s." % self.replay.last)
         if self._overlaps.level and raised is None:
             self.run.log("stint: %s has returned while step %s waits, and ends "
-                         "without it." % (self.run.function,
-                                          next(iter(self._overlaps.level))))
+                         "without it. A wait never wins against a run.step "
+                         "that is under way." % (
+                             self.run.function,
+                             next(iter(self._overlaps.level))))
         if forgotten and raised is None:
             raise _not_awaited(forgotten[0])
 
