@@ -107,8 +107,10 @@ class LostRaces:
         if not self._run.is_cancelled():
             self._n_stored += 1
             n = len(self._journal.cancels) + self._n_stored
-            await self._journal.ask(manner, "complete", f"{CANCEL}#{n}", "0",
-                                    json.dumps(value, ensure_ascii=False))
+            # It undoes nothing, so it must not make a requeue keep a failure.
+            await self._journal.ask(
+                manner, "complete", f"{CANCEL}#{n}", "0 seen=0",
+                json.dumps(value, ensure_ascii=False))
 
     async def store(self, manner: Manner) -> None:
         """Call it when the function goes on to a new step. A stored step counts

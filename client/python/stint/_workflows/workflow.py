@@ -90,10 +90,6 @@ def _may_be_expected(failure: StepFailed) -> bool:
 
 
 class Workflow:
-    _races: lost_races.LostRaces | None = None  # once a step has lost one
-    # The last step that has changed its input and returned it, with that input.
-    outdated: tuple[str, object] | None = None
-
     def __init__(self, run: Run, line: Line) -> None:
         self.run, self.journal = run, Journal(run, line)
         self.replay = Replay(run, _is_in_step)
@@ -111,6 +107,9 @@ class Workflow:
         # The steps that wait for their retries, each with its error if it has
         # failed in this run.
         self.retrying: dict[str, Exception | None] = {}
+        # The last step that has changed and returned its input, with that.
+        self.outdated: tuple[str, object] | None = None
+        self._races: lost_races.LostRaces | None = None  # once one is lost
         self._pause: Pause | None = None
         self._overlaps = Overlaps(run)
         # Until a wait is told WAITING, the others ask one by one.
