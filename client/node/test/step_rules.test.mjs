@@ -333,13 +333,36 @@ scenario('a failure waits for the steps beside it', async () => {
         });
         await resultOf(async (run) => {
             await Promise.all([run.step('flight', () => { throw new NoRetry(note('full')); }),
-                               book(run, 'car').then(() => book(run, 'seat'))])
+                               book(run, 'car')])
                 .catch(() => note('caught') && run.step('undo', () => note('undo')));
             await run.sleep('s', 1);
         }, {retry_failed: 1});
-        assert.deepEqual(done, ['full', ...Array(nBusy).fill('busy'), 'car', 'seat', 'caught',
-                                'undo', 'caught']);
+        assert.deepEqual(done, ['full', ...Array(nBusy).fill('busy'), 'car', 'caught', 'undo',
+                                'caught']);
     }
+});
+
+scenario('no step begins before the function has got a failure', async () => {
+    await resultOf(async (run) => {
+        let n = 0, hasFailed = false;
+        run.step('work', () => { throw new Error(note('boom')); })
+            .catch(() => { hasFailed = note('caught'); });
+        while (!hasFailed)
+            await run.step('status', () => note(++n) && sleep(10));
+        note('ended');
+        await run.sleep('s', 1);
+    });
+    assert.deepEqual(done, ['boom', 1, 'caught', 2, 'ended', 'caught', 'ended']);
+});
+
+scenario('a step that beats its timer in a retry is not held up by a slow one', async () => {
+    const flaky = () => done.includes('busy') ? 'ok' : Promise.reject(new Error(note('busy')));
+    assert.deepEqual(await resultOf(async (run) => {
+        const both = await Promise.all([
+            Promise.race([run.step('flaky', flaky), sleep(1000).then(() => 'late')]),
+            run.step('render', () => sleep(1100))]);
+        return both[0];
+    }, {retry_failed: 1}), 'ok');
 });
 
 const race = (run) => Promise.race([run.waitFor('go'), run.sleep('t', 1)]);

@@ -241,6 +241,16 @@ class LostRaces(Case):
         self.assertEqual(job.get(), "ok")
         self.assertIn("step first waits beside a timer", self.output(job))
 
+    def test_a_timer_that_beats_a_waiting_failure_warns(self):
+        async def both(run):
+            await asyncio.gather(by_wait_for(run.step("first", fail)),
+                                 run.step("beside", asyncio.sleep, 0.5))
+
+        job = self.begin(both)
+        self.failure(job)
+        self.assertIn("step first has failed, and was cancelled while",
+                      self.output(job))
+
     def test_cancelling_a_call_warns_that_its_child_goes_on(self):
         async def undoes(run):
             child = asyncio.ensure_future(run.call(

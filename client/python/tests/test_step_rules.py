@@ -563,14 +563,10 @@ class StepsAtOnce(Case):
                 fail("busy")
             note(what)
 
-        async def car(run):
-            await run.step("car", book, "car")
-            await run.step("seat", book, "seat")
-
         async def saga(run):
             try:
                 await asyncio.gather(run.step("flight", picky, OSError),
-                                     car(run))
+                                     run.step("car", book, "car"))
             except StepFailed:
                 note("caught")
                 await run.step("undo", note, "undo")
@@ -579,8 +575,77 @@ class StepsAtOnce(Case):
         for n_busy in 0, 1:
             done.clear()
             self.queue(saga, retry_failed=1).get()
-            self.assertEqual(done, ["picky", *["busy"] * n_busy, "car", "seat",
+            self.assertEqual(done, ["picky", *["busy"] * n_busy, "car",
                                     "caught", "undo", "caught"])
+
+    @unittest.skipUnless(hasattr(asyncio, "TaskGroup"), "needs Python 3.11")
+    def test_no_step_begins_before_the_function_has_got_a_failure(self):
+        async def reserve():
+            await asyncio.sleep(0.02)
+            if done.count("busy") < n_busy:
+                fail("busy")
+            note("reserve")
+
+        async def books(run):
+            await run.step("reserve", reserve)
+            await run.step("charge", note, "charge")
+
+        async def beside(run):
+            await run.step("look", asyncio.sleep, 0.01)
+            await run.call("ship", double, "ship")
+
+        async def checks(run):
+            try:
+                async with asyncio.TaskGroup() as group:
+                    group.create_task(run.step("fraud", picky, OSError))
+                    group.create_task(books(run))
+                    group.create_task(beside(run))
+            except Exception:
+                await run.step("undo", note, "undo")
+            await run.sleep("s", 1)
+
+        for n_busy in 0, 1:
+            done.clear()
+            self.queue(checks, retry_failed=1).get()
+            self.assertEqual(done, ["picky", *["busy"] * n_busy, "reserve",
+                                    "undo"])
+
+    def test_a_loop_of_steps_sees_the_failure_beside_it(self):
+        async def monitors(run):
+            work = asyncio.ensure_future(run.step("work", fail))
+            n = 0
+            while not work.done():
+                n += 1
+                await run.step("status", asyncio.sleep, 0.01)
+            note((n, work.exception().step))
+            await run.sleep("s", 1)
+
+        self.queue(monitors).get()
+        self.assertEqual(done, ["boom", (2, "work"), (2, "work")])
+
+    def test_a_handled_failure_does_not_keep_a_later_one(self):
+        async def optional(run):
+            try:
+                await run.step("avatar", fail)
+            except StepFailed:
+                await run.step("default", int)
+
+        async def bill():
+            await asyncio.sleep(0.02)
+            return "billed" if "outage" in done else fail("outage")
+
+        async def main(run):
+            await run.step("account", asyncio.sleep, 0.02)
+            return await run.step("bill", bill)
+
+        async def both(run):
+            return await asyncio.gather(optional(run), main(run))
+
+        job = self.queue(both)
+        self.failure(job)
+        with self.assertLogs("stint", "WARNING"):
+            self.client.requeue_task(job.id)
+        self.assertEqual(job.get(), [None, "billed"])
 
     def test_failures_keep_their_order_in_a_replay(self):
         async def late():

@@ -174,6 +174,12 @@ class Turns {
         this.#giveSoon();
     }
 
+    /** Calls `give` in the next turn, before all outcomes.
+     * @param {() => void} give */
+    takeFirst(give) {
+        this.#add(-1, this.#n++, give);
+    }
+
     /** Waits until all stored outcomes have had their turns. WAITING steps with an `until` come
      * next, in the order of their events.
      * @param {import('./journal.js').Step} [wait] @returns {Promise<void>} */

@@ -34,7 +34,7 @@ class StepNames {
     }
 
     /** Returns the name with its count.
-     * @param {string} given @param {Set<string>} working the names of the steps under way */
+     * @param {string} given @param {Map<string, unknown>} working the names of the steps under way */
     count(given, working) {
         const count = (this.counts.get(given) ?? 0) + 1;
         this.counts.set(given, count);

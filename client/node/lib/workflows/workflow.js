@@ -3,6 +3,7 @@
 // becomes of a step. This file replays what is stored, and pause.js ends the run when a step has
 // to wait. A run gets its Workflow at its first step.
 'use strict';
+const {AsyncResource} = require('node:async_hooks');
 const {createHash} = require('node:crypto');
 
 const {StepFailed, StintError} = require('../base/errors.js');
@@ -126,10 +127,13 @@ class Workflow {
     #hasNotedPass = false;
     #pause;
     #overlaps;
-    /** @type {Set<string>} each run.step whose turn has not come */
-    #working = new Set();
+    /** @type {Map<string, any[]>} each run.step whose turn has not come, with its timers */
+    #working = new Map();
     /** @type {{name: string, give: () => void}[]} the failures that wait for those, in order */
     #held = [];
+    /** @type {(() => void)[]} what starts each step that has to follow those failures */
+    #following = [];
+    #withholds = false; // a failure, until a later run
     /** The steps that wait for their retries, each with its error if it has failed in this run.
      * @type {Map<string, Outcome | undefined> | undefined} */
     #retrying;
@@ -251,8 +255,10 @@ class Workflow {
                 const go = () => {
                     this.#working.delete(name);
                     if (what instanceof StepFailed)
-                        this.#held.push(
-                            {name, give: () => give(this.#retrying ? undefined : how, what)});
+                        this.#held.push({name, give: () => {
+                            this.#withholds ||= this.#retrying !== undefined;
+                            give(this.#withholds ? undefined : how, what);
+                        }});
                     else
                         give(how, what);
                     this.#releaseSoon();
@@ -264,17 +270,11 @@ class Workflow {
                                                                    : this.journal.steps.get(name),
                                      go, () => this.#timersAwait(name, timers));
             };
-            if (kind === 'step')
-                this.#working.add(name);
-            else
-                this.#overlaps.begin(kind, name);
             const timers = timersOf(this.run);
-            if (kind === 'signal' || kind === 'call')
-                this.#pause.timers.set(name, timers);
             this.journal.seen.set(name, this.#seen);
             this.#hasHandled ||= this.#seen > 0;
             this.#nBusy++;
-            this.#do(kind, name, work, timers).then((value) => leave(resolve, value), (err) => {
+            const fail = (err) => {
                 if (err === WAITS && kind === 'call')
                     this.#openCall = name;
                 if (err === WAITS && kind !== 'step')
@@ -288,17 +288,34 @@ class Workflow {
                     promise.putOff();
                 }
                 leave(err === WAITS ? undefined : reject, err);
-            });
+            };
+            const start = () => {
+                if (this.#held.length > 0) // The handler gets those failures first.
+                    return this.#following.push(AsyncResource.bind(start));
+                if (this.#withholds || this.#stop !== undefined)
+                    return leave(undefined, WAITS);
+                if (kind === 'step')
+                    this.#working.set(name, timers);
+                else
+                    this.#overlaps.begin(kind, name);
+                if (kind === 'signal' || kind === 'call')
+                    this.#pause.timers.set(name, timers);
+                return this.#do(kind, name, work, timers).then((value) => leave(resolve, value), fail);
+            };
+            start();
         });
         return promise;
     }
 
     /** A stored step returns at once, and would win a race that it has lost against a timer. Returns
-     * a promise while its outcome has to wait for such a timer.
+     * a promise while its outcome has to wait for such a timer. It must not hold up a step that has
+     * begun with the same timers, and has beaten them in a later try.
      * @param {string} name @param {any[]} timers @returns {Promise<void> | undefined} */
     #timersAwait(name, timers) {
-        const ms = this.journal.steps.get(name)?.outlasted;
-        return ms && !this.run.isCancelled && isOneDue(timers, ms)
+        const outlasted = (one) => this.journal.steps.get(one)?.outlasted;
+        const ms = outlasted(name);
+        return ms && !this.run.isCancelled && isOneDue(timers, ms) &&
+            [...this.#working].every(([other, own]) => own !== timers || outlasted(other))
             ? new Promise((go) => inside.run({flow: this, name}, setTimeout, go, LOOK_MS))
             : undefined;
     }
@@ -310,7 +327,7 @@ class Workflow {
     }
 
     // Gives the handler a failure when no run.step is under way or waits for its retry, so that it
-    // cannot undo what is still being done. The turn lets the other branches begin their next steps
+    // cannot undo what is still being done. The turn lets the other branches act on their outcomes
     // first.
     #releaseSoon() {
         if (this.#held.length === 0 || this.#working.size > 0 || this.#isReleasing)
@@ -320,6 +337,8 @@ class Workflow {
             this.#isReleasing = false;
             if (this.#working.size === 0)
                 this.#held.shift().give();
+            if (this.#held.length === 0 && this.#following.length > 0)
+                this.#turns.takeFirst(() => this.#following.splice(0).forEach((start) => start()));
             this.#releaseSoon();
         });
     }

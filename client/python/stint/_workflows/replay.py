@@ -58,6 +58,16 @@ class Turns:
         ones wait."""
         await self._await(ended["stop"], ended["index"], holds)
 
+    async def take_first(self) -> None:
+        """Waits for the next turn, before all outcomes."""
+        await self._await(-1, next(self._numbers))
+
+    def skip(self) -> None:
+        """Lets the next turn pass, so that others can ask for theirs."""
+        heapq.heappush(self._waiting, (-1, next(self._numbers),
+                                       self._loop.create_future()))
+        self._give_soon()
+
     async def take_before_open(self) -> None:
         """Waits only until the steps that have ended have had their turns."""
         if not self.is_mine():

@@ -104,6 +104,7 @@ class Workflow:
         self._working: set[str] = set()  # each run.step without an outcome
         # The failures that wait for those, in order, each with its watchers.
         self._held: dict[str, list[Box]] = {}
+        self._withholds = False  # a failure, until a later run
         # The steps that wait for their retries, each with its error if it has
         # failed in this run.
         self.retrying: dict[str, Exception | None] = {}
@@ -199,6 +200,8 @@ class Workflow:
             if self._seen:
                 self._has_handled = True
             try:
+                if self._held or self._withholds:
+                    await self._follow_failures(manner)
                 if kind == "step":
                     self._working.add(name)
                 else:
@@ -226,9 +229,10 @@ class Workflow:
                 if self._pause is None and not self.retrying:
                     self._note_outcome(name)
                     raise
+                self._withholds = True
             except asyncio.CancelledError:
                 self._note_cancel(kind, name)
-                if kind == "step" and journal.is_loaded:
+                if name in self._working and journal.is_loaded:
                     await self._lose(manner, name, n_begun)
                 raise
             except Waits:
@@ -276,7 +280,7 @@ class Workflow:
     async def _hold(self, manner: Manner, name: str) -> None:
         """Holds a failure back until no run.step is under way, so that the
         function cannot undo what is still being done. The turn lets the other
-        branches begin their next steps first."""
+        branches act on their outcomes first."""
 
         def is_due() -> bool:
             with self._lock:
@@ -293,14 +297,32 @@ class Workflow:
             while not is_due():
                 await self._until(manner, is_due, watchers)
                 stored = self.journal.steps.get(name)
-                turns = manner.is_async and self._turns.get(
-                    asyncio.get_running_loop())
-                if turns:
-                    await turns.take(stored if stored and stored["status"]
-                                     == "FAILED" else None)
+                if manner.is_async:
+                    await self._turns_here().take(
+                        stored if stored and stored["status"] == "FAILED"
+                        else None)
+        except asyncio.CancelledError:
+            if self._working and not self.run.is_cancelled():
+                warn(self.run, "step %s has failed, and was cancelled while "
+                     "that failure waited for the steps beside it. Give it a "
+                     "timeout of its own instead of a timer." % name)
+            raise
         finally:
             with self._lock:
                 del self._held[name]
+            self._tell()
+            if manner.is_async and len(self.journal.seen) > 1:
+                self._turns_here().skip()  # for the steps that follow it
+
+    async def _follow_failures(self, manner: Manner) -> None:
+        """Lets a step begin only when the function has got the failures, and
+        has had the time to cancel it."""
+        while self._held:
+            await self._until(manner, lambda: not self._held)
+            if manner.is_async:
+                await self._turns_here().take_first()
+        if self._withholds or self._pause is not None:
+            raise Waits
 
     def _lost_races(self) -> lost_races.LostRaces:
         self._races = self._races or lost_races.LostRaces(
@@ -331,10 +353,13 @@ class Workflow:
             self._seen = max(0 if self._has_ended else self._seen,
                              self.journal.failed.get(name, -1) + 1)
 
-    async def _in_turn(self, name: str, work: Work) -> Any:
-        loop, stored = asyncio.get_running_loop(), self.journal.steps.get(name)
-        turns = self._turns.get(loop) or self._turns.setdefault(
+    def _turns_here(self) -> Turns:
+        loop = asyncio.get_running_loop()
+        return self._turns.get(loop) or self._turns.setdefault(
             loop, Turns(loop, self._is_fresh))
+
+    async def _in_turn(self, name: str, work: Work) -> Any:
+        turns, stored = self._turns_here(), self.journal.steps.get(name)
         if self.journal.cancels or stored and "outlasted" in stored:
             await self._lost_races().wait(turns, name)
         if stored and stored["status"] in ("COMPLETED", "FAILED"):
