@@ -32,7 +32,7 @@ class BrokenFrame(Exception):
 
 def frame(text: str) -> bytes:
     """Makes a frame of the text of a JSON object."""
-    data = text.encode("utf-8")
+    data = text.encode()
     return _HEAD.pack(len(data)) + data
 
 
@@ -101,7 +101,7 @@ class Outlet:
     make the calls that cannot block without letting go of it."""
 
     def __init__(self, sock: socket.socket, *, threads: bool) -> None:
-        self._sock = sock
+        self._sock, self._fd = sock, sock.fileno()
         self._send = _libc_send() if threads else None
         self._identity: Callable[[], object] = partial(
             sock.getsockopt, socket.SOL_SOCKET, _SO_COOKIE, 8)
@@ -132,14 +132,16 @@ class Outlet:
     def write_at_once(self, data: bytes) -> bool:
         """Writes a short frame by one system call, which no cancel can cut in
         half. Returns False if it has written nothing."""
-        sock, size = self._sock, len(data)
+        send, identity, size = self._send, self._identity, len(data)
         try:
-            if size > _SHORT_BYTES or self._identity() != self._id:
+            if size > _SHORT_BYTES or identity() != self._id:
                 return False
-            n = (sock.send(data, _AT_ONCE) if self._send is None
-                 else self._send(sock.fileno(), data, size, _AT_ONCE))
-            if 0 < n < size:  # a sandbox may differ from Linux
-                sock.sendall(data[n:])
+            n = (self._sock.send(data, _AT_ONCE) if send is None
+                 else send(self._fd, data, size, _AT_ONCE))
+            if n == size:
+                return True
+            if n > 0:  # A sandbox may differ from Linux.
+                self._sock.sendall(data[n:])
         except OSError:
             return False
         return n > 0

@@ -219,8 +219,6 @@ def _with_private(run: Run, name: str, value: Any, text: str,
 def stored_form(run: Run, codec: Codec, name: str,
                 value: Any) -> tuple[str, Any]:
     """Returns the JSON of a step's value, and the value as a replay gets it."""
-    if value is None:
-        return "null", None
     loss = None
     try:
         text, loss = _text(codec, value)

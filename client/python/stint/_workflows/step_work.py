@@ -9,7 +9,7 @@ import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextvars import ContextVar
 from functools import partial
-from types import CodeType
+from types import CodeType, FunctionType
 from typing import TYPE_CHECKING, Any
 
 from .._base import stored_error
@@ -80,7 +80,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                   vars: Mapping[str, Any], caller: CodeType, manner: Manner,
                   name: str) -> Any:
     journal, cause = flow.journal, None
-    codec, step = codec_of(fn), journal.steps.get(name)
+    step = journal.steps.get(name)
     inner = args[0] if args and fn is asyncio.to_thread else fn
     inner = inner.func if type(inner) is partial else inner
     rules = rules_of(inner) if hasattr(inner, "options") else NONE
@@ -98,13 +98,16 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         start = time.monotonic()
         # Beside other steps, another branch may make the change.
         inputs = (inputs_of(fn, args, vars, caller)
-                  if len(journal.seen) <= 1 else None)
+                  if (args or vars or type(fn) is not FunctionType
+                      or fn.__closure__)
+                  and len(journal.seen) <= 1 else None)
         n_begun = flow.names.n_begun
         task = asyncio.current_task() if manner.is_async else None
         waiters = task and lost_races.waiters(task)
         try:
             returned = await _call(flow, manner, name, rules, fn, args, vars)
-            text, value = stored_form(flow.run, codec, name, returned)
+            text, value = (("null", None) if returned is None else stored_form(
+                flow.run, codec_of(fn), name, returned))
         except Exception as e:
             cause = e
         ms = int((time.monotonic() - start) * 1000)
@@ -134,7 +137,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         flow.names.with_other_arguments.append(name)
     if "changed" in step:
         _note_change(flow, name, step["changed"])
-    return decoded(codec, name, step.get("result"))
+    return decoded(codec_of(fn), name, step.get("result"))
 
 
 def _check_inputs(flow: Workflow, name: str, inputs: list[Input],

@@ -145,7 +145,7 @@ class Workflow:
         if hooks.transaction_checks and any(
                 is_open() for is_open in hooks.transaction_checks):
             self.note_transaction(name)
-        if not (self._is_async() if is_async is None else is_async):
+        if not (is_async or asyncio._get_running_loop() and self._is_async()):
             return finish(self._do(BLOCKING, kind, name, work))
         if timeout := lost_races.handled_timeout():
             self._lost_races().note_timeout(timeout, name)
