@@ -51,6 +51,15 @@ task('blocks', (run, throws) => run.step('convert', () => throws
     .catch((err) => err.status));
 task('crashesBeside', (run) => Promise.all([run.step('a', () => sleep(1e6)),
     run.step('b', () => process.kill(process.pid, 9))]).catch((err) => err.error));
+task('orders', async (run) => {
+    const order = [];
+    await Promise.all([
+        run.step('fails', () => null.x).catch(() => order.push('failed')),
+        run.step('get', () => {}).then(() => run.step('put', () => {})).then(() => order.push('put'))]);
+    const first = await run.step('first', () => order);
+    await run.sleep('s', 0.01);
+    return [first, order];
+});
 task('strays', (run, waits) => run.step('hotel', async () => {
     Promise.reject(new Error('audit is down'));
     if (waits)
@@ -118,6 +127,10 @@ test('workflows through a worker', async (context) => {
     const saves = await client.queueTask('saves');
     await client.wait(saves, {timeout: 30});
     assert.equal((await end(saves)).result, 'done');
+    // The answers to a failure and to a success come together, and a replay has their order.
+    for (let i = 0; i < 10; i++)
+        assert.deepEqual((await end(await client.queueTask('orders'))).result,
+                         [['failed', 'put'], ['failed', 'put']]);
     for (const name of ['every', 'alone']) {
         const id = await client.queueTask(name, [file(name)], {retry_failed: 1, retry_delay: 0});
         await client.signalTask(id, {n: 1}, {name: 'go'});

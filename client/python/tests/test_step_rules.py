@@ -28,6 +28,7 @@ from zoneinfo import ZoneInfo
 
 import stint
 from stint import StepFailed, current_run, task
+from stint._workflows.replay import Turns
 from test_workflows import Case, body, done, double, fail, flow, note
 
 
@@ -663,6 +664,28 @@ class StepsAtOnce(Case):
 
         self.queue(both).get()
         self.assertEqual(done[2:], ["early", "early"])
+
+
+class OrderOfTurns(unittest.TestCase):
+    def test_the_last_taker_does_not_overtake_one_that_is_waking(self):
+        async def race(n_turns):
+            turns, order = Turns(asyncio.get_running_loop(), True), []
+
+            async def take(name):
+                await turns.take(None)
+                order.append(name)
+
+            await take("mine")
+            other = asyncio.ensure_future(take("other"))
+            for _ in range(n_turns):
+                await asyncio.sleep(0)
+            await take("mine")
+            await other
+            return order
+
+        for n_turns in range(1, 20):
+            self.assertEqual(asyncio.run(race(n_turns)),
+                             ["mine", "other", "mine"])
 
 
 class Races(Case):

@@ -42,6 +42,11 @@ class Journal {
      * is late. The worker's time is never earlier.
      * @type {Map<string, number>} */
     open = new Map();
+    /** For each step under way, the `place` of its last answer. The code behind an answer
+     * takes more microtasks for a failure, so it does not tell the order in which Redis has them.
+     * @type {Map<string, number>} */
+    heard = new Map();
+    place = () => 0; // see Turns.place
     #lateMs = Infinity; // No open step is late before this time.
     #retryMs = Infinity; // when the first retry is due
     #replayMs = performance.now() + REPLAY_TICK_MS; // when to tell of the next stored step
@@ -56,7 +61,8 @@ class Journal {
     #runId;
     #send;
     #n = 0;
-    /** @type {Map<number, {resolve: (answer: any) => void, reject: (why: Trouble) => void}>} */
+    /** @type {Map<number, {resolve: (answer: any) => void, reject: (why: Trouble) => void,
+     *     name?: string}>} */
     #asked = new Map();
     /** @type {Trouble | undefined} */
     #end;
@@ -73,6 +79,8 @@ class Journal {
     hear(answer) {
         const asked = this.#asked.get(answer.n);
         this.#asked.delete(answer.n);
+        if (asked?.name !== undefined)
+            this.heard.set(asked.name, this.place());
         if (this.open.size === 0)
             this.restartClock?.();
         if (answer.step?.status === 'FAILED')
@@ -147,11 +155,12 @@ class Journal {
             JSON.stringify(name)}}`);
     }
 
-    /** @param {string} members @returns {Promise<Record<string, any>>} */
-    #exchange(members) {
+    /** @param {string} members @param {string} [name] of the step
+     * @returns {Promise<Record<string, any>>} */
+    #exchange(members, name) {
         return new Promise((resolve, reject) => {
             const n = this.#n++;
-            this.#asked.set(n, {resolve, reject});
+            this.#asked.set(n, {resolve, reject, name});
             // Even a cancelled run stores the children that it has queued, but it does not wait.
             this.#send(`{"type":"step","run":${this.#runId},"n":${n},${members}}`, true);
             this.check();
@@ -183,7 +192,7 @@ class Journal {
         this.open.delete(name);
         return this.#exchange(`"op":"complete","brief":true,"name":${JSON.stringify(name)
             },"detail":"${ms} seen=${this.seen.get(name)}","value":{"result":${result}${
-            outlasted ? `,"outlasted":${outlasted}` : ''}}`);
+            outlasted ? `,"outlasted":${outlasted}` : ''}}`, name);
     }
 
     /** Returns the step as it stands after the operation. It may lack the value just sent.
@@ -198,7 +207,7 @@ class Journal {
         const {step, caller} = await this.#exchange(
             `"op":"${op}","name":${JSON.stringify(name)},"detail":${JSON.stringify(detail + seen)}${
                 value && `,"value":${value}`}${
-                children ? `,"children":${JSON.stringify(children)}` : ''}`);
+                children ? `,"children":${JSON.stringify(children)}` : ''}`, name);
         if (op === 'call')
             this.callers.set(name, caller);
         return step;

@@ -151,11 +151,18 @@ class Turns {
     #isGiving = false;
     #nHolders = 0;
 
+    // Returns the next place in the line of what happens in this run.
+    place() {
+        return this.#n++;
+    }
+
     /** Calls `give` in its turn.
      * @param {import('./journal.js').Step | undefined} stored the step as the run has loaded it
-     * @param {() => void} give @param {Delay} [delay] */
-    take(stored, give, delay) {
-        const {stop, index} = hasEnded(stored) ? stored : {stop: Infinity, index: this.#n++};
+     * @param {() => void} give @param {Delay} [delay]
+     * @param {number} [heard] the `place` at the step's answer, if this run has stored it */
+    take(stored, give, delay, heard) {
+        const {stop, index} = hasEnded(stored) ? stored
+                                               : {stop: Infinity, index: heard ?? this.place()};
         this.#add(stop, index, give, delay);
     }
 

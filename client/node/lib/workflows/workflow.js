@@ -168,6 +168,7 @@ class Workflow {
     constructor(run, journal, end) {
         this.run = run;
         this.journal = journal;
+        journal.place = () => this.#turns.place();
         this.#end = end;
         this.names = new StepNames(run);
         this.#overlaps = new Overlaps(run);
@@ -230,6 +231,7 @@ class Workflow {
             const give = (how, what) => {
                 this.#nBusy--;
                 this.journal.seen.delete(name);
+                this.journal.heard.delete(name);
                 if (how !== undefined)
                     this.#outcomeNote(name);
                 if (this.#stop === undefined) {
@@ -268,7 +270,8 @@ class Workflow {
                 else
                     this.#turns.take(this.#lastWait?.name === name ? this.#lastWait
                                                                    : this.journal.steps.get(name),
-                                     go, () => this.#timersAwait(name, timers));
+                                     go, () => this.#timersAwait(name, timers),
+                                     this.journal.heard.get(name));
             };
             const timers = timersOf(this.run);
             this.journal.seen.set(name, this.#seen);

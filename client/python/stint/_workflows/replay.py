@@ -115,6 +115,7 @@ class Turns:
             heapq.heappop(self._waiting)
             if not turn.cancelled():
                 turn.set_result(None)
+                self.last = None  # It must not overtake the task that wakes.
                 delay = SETTLE_TURNS
         self._is_giving = bool(self._waiting) and not self._n_holders
         if self._is_giving:
