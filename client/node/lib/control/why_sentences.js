@@ -19,7 +19,7 @@ const SENTENCES = {
     "step_has_failed": "Step {step} has failed {attempts:time|times}.",
     "step_retry_due": "Step {step} has failed {attempts:time|times}, and is tried again in {left:span}.",
     "retry_waits": "Its retry begins only when no other step is under way.",
-    "failure_awaits_retry": "Step {step} has failed for the last time, and the workflow gets that failure after the retries of the other steps.",
+    "failure_awaits_retry": "Step {step} has failed for the last time, and the workflow gets that failure after the retries of the other steps. No new step begins before.",
     "failure_waits": "The workflow gets that failure only when no other step is under way.",
     "failure_stays": "A requeue keeps the failure of step {step}, because later steps may have undone the work. To do the work again, requeue with --reset, or with --from-step and the first step that was undone. If none was undone, name the failed step. The later steps then run again too, with new keys.",
     "last_step": "Its last step was {step}.",
