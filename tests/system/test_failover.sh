@@ -52,7 +52,7 @@ mend() {
         "$STINT" queue-task note --id "$id" --args "[\"$id\"]" \
             --group-name "${groups[$(((k) % 3))]}" --durability replicas=1 \
             >/dev/null 2>"$tmp/mend.log" ||
-            grep -q 'already there' "$tmp/mend.log" || return 1
+            grep -q 'is there already' "$tmp/mend.log" || return 1
         echo "$id" >>"$tmp/$1.ids"
     done
 }
@@ -93,7 +93,8 @@ until_true 15 "a replica takes over from one that was killed" is_primary 4
 cluster_start # it comes back as a replica of the new one
 wait "$feeder" || ok "a file was not confirmed: $(tail -n 1 "$tmp/queue.log")"
 sort -u "$tmp/b.ids" -o "$tmp/b.ids"
-cp "$tmp/b.ids" "$tmp/confirmed"
+# The kill may hit no file. So one task always counts as not confirmed.
+sed -i 1d "$tmp/b.ids"
 # Nobody has to guess: the same ids once more, which is safe.
 until_true 30 "all are confirmed in the end" mend b 180
 equal "all" 180 "$(grep -c . "$tmp/b.ids")"
