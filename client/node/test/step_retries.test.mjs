@@ -68,6 +68,15 @@ scenario('each step knows its attempt', async () => {
     assert.deepEqual(tries, {a: three.slice(0, 2), b: [...three, ...three]});
 });
 
+scenario('a failure does not put off a due retry', async () => {
+    await assert.rejects(resultOf((run) => Promise.all([
+        run.step('crm', work('crm', 1), SLOW),
+        sleep(50).then(() => run.step('mail', work('mail', 1), QUICK)),
+        run.step('look', () => sleep(200)).then(() => run.step('card', work('card', 1))),
+    ])));
+    assert.deepEqual(times, {crm: [0, 3600], mail: [0, 5], card: [0]});
+});
+
 scenario('the other branches go on', async () => {
     const job = await queue(async (run) => {
         const after = async (name, wait) => {

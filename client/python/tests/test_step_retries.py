@@ -226,6 +226,23 @@ class Retries(Case):
         self.assertNotIn("stint:", self.race(True))
         self.assertEqual((self.times["pay"], round(self.passed())), ([0], 30))
 
+    def test_a_failure_does_not_put_off_a_due_retry(self):
+        async def paced(run):
+            await asyncio.sleep(0.05)
+            await run.step("mail", quick, self.work("mail", 1))
+
+        async def refused(run):
+            await run.step("look", asyncio.sleep, 0.2)
+            await run.step("card", self.work("card", 1))
+
+        async def three(run):
+            await asyncio.gather(run.step("crm", slow, self.work("crm", 1)),
+                                 paced(run), refused(run))
+
+        self.failure(self.queue(three))
+        self.assertEqual(self.times,
+                         {"crm": [0, 3600], "mail": [0, 5], "card": [0]})
+
     def test_a_workflow_starts_over_only_after_the_retry(self):
         async def again(run):
             await run.sleep("nap", 30)

@@ -11,6 +11,7 @@ const {objectRead, stateRead, stepRead} = require('../control/status.js');
 const {keysLoad, seal} = require('../queueing/encryption.js');
 const {answerFrame} = require('../worker/invoke.js');
 const {Run} = require('../worker/run.js');
+const {allsWatch} = require('../workflows/failed_alls.js');
 const {racesWatch} = require('../workflows/racing_waits.js');
 
 const STATUSES = {done: 'COMPLETED', failed: 'FAILED', again: 'CONTINUED',
@@ -30,6 +31,7 @@ class Held {
     constructor(call, taken, steps) {
         const [name, group, id, record, fn, text, state, signal] = taken;
         racesWatch();
+        allsWatch();
         this.#call = call;
         this.#name = name;
         const {fence, next, start, rules} = stateRead(record);

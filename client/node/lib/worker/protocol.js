@@ -12,6 +12,7 @@ const {current} = require('../runs/current.js');
 const {programsEnd, programsGone, programsMark} = require('../runs/leftovers.js');
 const {failureFrame, traceback} = require('../runs/outcome.js');
 const {sharedUseForget, sharedWatch} = require('../runs/shared_callbacks.js');
+const {allsWatch} = require('../workflows/failed_alls.js');
 const {racesWatch} = require('../workflows/racing_waits.js');
 const {FrameReader, FrameWriter} = require('./frames.js');
 const {answerFrame, bareFrame, failedFrame, invoke, invokeBare, Outcomes} = require('./invoke.js');
@@ -109,6 +110,7 @@ class Child {
         sharedWatch(socket);
         siblingsWatch();
         racesWatch();
+        allsWatch();
         socket.on('data', (chunk) => this.#hear(chunk));
         socket.on('end', () => this.end(this.#reader.rest.length > 0
             ? 'the socket ended within a frame' : undefined));

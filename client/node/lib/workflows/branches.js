@@ -123,6 +123,10 @@ function workflowNote(run) {
         watch(run);
 }
 
+/** Tells whether a run may be that of a workflow.
+ * @param {Run | undefined} run */
+const isWatched = (run) => watched.size > 0 && watched.has(run);
+
 /** Is told that the timeout of a run begins anew.
  * @param {Run} run @param {number} nowMs */
 function restartNote(run, nowMs) {
@@ -134,7 +138,7 @@ function restartNote(run, nowMs) {
 /** Is told that a run is over.
  * @param {Run} run */
 function endNote(run) {
-    if (watched.size === 0 || !watched.has(run))
+    if (!isWatched(run))
         return;
     watched.delete(run);
     if (!hasSteps.has(run.function))
@@ -194,5 +198,5 @@ function isFileBusy() {
 }
 
 module.exports = {LOOK_MS, PATIENCE_MS, endNote, handlerNote, hasTime, inside, isDeadline,
-                  isFileBusy, isOneDue, isOutside, longestFired, outcomeNote, restartNote, timersOf,
-                  workflowNote};
+                  isFileBusy, isOneDue, isOutside, isWatched, longestFired, outcomeNote, restartNote,
+                  timersOf, workflowNote};

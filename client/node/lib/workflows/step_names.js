@@ -5,6 +5,7 @@
 'use strict';
 const {nextTick} = require('../base/real_timers.js');
 const {warn} = require('./racing_waits.js');
+const {changeWarn} = require('./step_changes.js');
 
 /** @typedef {import('./journal.js').Step} Step */
 
@@ -24,6 +25,7 @@ class StepNames {
     #together = new Set();
     #hasWarnedOfTwins = false;
     #hasWarnedOfOrder = false;
+    #hasWarnedOfChange = false;
     /** @type {{wait: Step} | undefined} the last stored wait that the branch has passed whose turn
      * it is */
     turn;
@@ -56,6 +58,8 @@ class StepNames {
         const first = this.#functions.get(name);
         if (first === undefined) {
             this.#functions.set(name, fn);
+            if (!this.#hasWarnedOfChange)
+                this.#hasWarnedOfChange = changeWarn(this.#run, name, fn);
         } else if (first !== null && String(first) !== String(fn)) {
             this.#functions.set(name, null);
             warn(this.#run, `steps at two places have the name ${name}. If a deployment removes ` +

@@ -16,6 +16,7 @@ const {argsWrite} = require('../functions/typed_values.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
 const {LOOK_MS, inside, isOneDue, longestFired, outcomeNote,
        timersOf} = require('./branches.js');
+const {failedAlls, undoCheck} = require('./failed_alls.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
 const {Overlaps, warn} = require('./racing_waits.js');
@@ -228,6 +229,7 @@ class Workflow {
                 return this.#pause.lateNote();
             this.#overlaps.actionNote();
             const passed = this.names.turn?.wait;
+            const failedAll = this.#seen > 0 && failedAlls.get(this.run);
             const give = (how, what) => {
                 this.#nBusy--;
                 this.journal.seen.delete(name);
@@ -257,10 +259,7 @@ class Workflow {
                 const go = () => {
                     this.#working.delete(name);
                     if (what instanceof StepFailed)
-                        this.#held.push({name, give: () => {
-                            this.#withholds ||= this.#retrying !== undefined;
-                            give(this.#withholds ? undefined : how, what);
-                        }});
+                        this.#hold(name, timers, () => give(this.#withholds ? undefined : how, what));
                     else
                         give(how, what);
                     this.#releaseSoon();
@@ -295,8 +294,10 @@ class Workflow {
             const start = () => {
                 if (this.#held.length > 0) // The handler gets those failures first.
                     return this.#following.push(AsyncResource.bind(start));
-                if (this.#withholds || this.#stop !== undefined)
+                if (this.#stop !== undefined || (this.#withholds && !this.journal.steps.has(name)))
                     return leave(undefined, WAITS);
+                if (failedAll)
+                    undoCheck(this.run, failedAll, () => this.#outcome !== undefined);
                 if (kind === 'step')
                     this.#working.set(name, timers);
                 else
@@ -327,6 +328,18 @@ class Workflow {
      * @template T @param {Promise<T>} answer */
     turnKept(answer) {
         return inside.getStore()?.flow === this ? answer : this.#turns.hold(answer);
+    }
+
+    /** @param {string} name of a FAILED step @param {any[]} timers @param {() => void} give */
+    #hold(name, timers, give) {
+        const firedMs = this.#working.size > 0 ? longestFired(timers) : Infinity;
+        this.#held.push({name, give: () => {
+            if (longestFired(timers) > firedMs)
+                warn(this.run, `step ${name} has failed, and a timer has fired while that failure ` +
+                    'waited for the steps beside it. Give it a timeout of its own instead of a timer.');
+            this.#withholds ||= this.#retrying !== undefined;
+            give();
+        }});
     }
 
     // Gives the handler a failure when no run.step is under way or waits for its retry, so that it
@@ -392,6 +405,8 @@ class Workflow {
     #outcomeNote(name) {
         this.#seen = Math.max(this.#outcome === undefined ? this.#seen : 0,
                               (this.journal.failed.get(name) ?? -1) + 1);
+        if (this.#seen > 0)
+            failedAlls.delete(this.run);
     }
 
     // ---- The end of the run -------------------------------------------------

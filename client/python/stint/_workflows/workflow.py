@@ -25,7 +25,7 @@ from .._base.generated import ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX
 from .._functions.registry import handlers
 from .._runs import hooks, outcome
 from .._runs.run import Again, Run
-from . import lost_races
+from . import failed_gathers, lost_races
 from .branches import POLL_S, Branches
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
                       Step, Trouble, Waits, deliver, finish)
@@ -105,6 +105,7 @@ class Workflow:
         # The failures that wait for those, in order, each with its watchers.
         self._held: dict[str, list[Box]] = {}
         self._withholds = False  # a failure, until a later run
+        self._gathers: set[Any] = set()  # those that a failure may have ended
         # The steps that wait for their retries, each with its error if it has
         # failed in this run.
         self.retrying: dict[str, Exception | None] = {}
@@ -201,7 +202,9 @@ class Workflow:
                 self._has_handled = True
             try:
                 if self._held or self._withholds:
-                    await self._follow_failures(manner)
+                    await self._follow_failures(manner, name)
+                if self._gathers and manner.is_async and not self._has_ended:
+                    self._check_gathers()
                 if kind == "step":
                     self._working.add(name)
                 else:
@@ -228,6 +231,9 @@ class Workflow:
                 await self._hold(manner, name)
                 if self._pause is None and not self.retrying:
                     self._note_outcome(name)
+                    if manner.is_async:
+                        self._gathers.update(failed_gathers.gathers_above(
+                            asyncio.current_task()))
                     raise
                 self._withholds = True
             except asyncio.CancelledError:
@@ -314,15 +320,20 @@ class Workflow:
             if manner.is_async and len(self.journal.seen) > 1:
                 self._turns_here().skip()  # for the steps that follow it
 
-    async def _follow_failures(self, manner: Manner) -> None:
+    async def _follow_failures(self, manner: Manner, name: str) -> None:
         """Lets a step begin only when the function has got the failures, and
         has had the time to cancel it."""
         while self._held:
             await self._until(manner, lambda: not self._held)
             if manner.is_async:
                 await self._turns_here().take_first()
-        if self._withholds or self._pause is not None:
+        if self._pause or self._withholds and name not in self.journal.steps:
             raise Waits
+
+    def _check_gathers(self) -> None:
+        if failed_gathers.has_left_branches(self._gathers):
+            self._gathers.clear()
+            self.names.warn_once(failed_gathers.WARNING)
 
     def _lost_races(self) -> lost_races.LostRaces:
         self._races = self._races or lost_races.LostRaces(

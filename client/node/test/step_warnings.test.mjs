@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: MIT
+// The warnings of an undo beside the other branches of a failed Promise.all, of a timer that beats a
+// failure, and of a step that changes a variable of its handler.
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import {setTimeout as sleep} from 'node:timers/promises';
+
+import {task, testing} from '../index.js';
+
+let nTasks = 0, nCalls = 0;
+
+const fail = () => Promise.reject(new Error('down'));
+const hotel = async (run) => run.step('hotel', fail);
+const car = (run) => run.step('reserve', () => sleep(10)).then(() => run.step('pay', () => 1));
+const train = (run) => run.sleep('night', 60).then(() => run.step('seat', () => 1));
+const undone = (run, booking) => booking.catch(() => run.step('undo', () => 1))
+    .then(() => run.sleep('s', 1));
+
+// Returns what all runs of the handler have printed.
+async function outputOf(handler, ...args) {
+    const t = await testing();
+    const job = await task(`flow${++nTasks}`, handler).delay(...args);
+    await job.result().catch(() => {});
+    const {runs} = await job.status({runs: true});
+    await t.close();
+    return runs.map((run) => run.output ?? '').join('');
+}
+
+const warningsOf = async (book) =>
+    (await outputOf((run) => undone(run, book(run)))).split('Promise.all has failed').length - 1;
+
+test('an undo beside a branch warns in each run', async () => {
+    for (const book of [(run) => Promise.all([hotel(run), car(run)]),
+                        (run) => Promise.all([run.step('hotel', fail), train(run)]),
+                        (run) => Promise.all([Promise.all([hotel(run)]), car(run)])])
+        assert.equal(await warningsOf(book), 2, String(book));
+});
+
+test('branches that have ended, are awaited or have a fallback do not', async () => {
+    const awaits = (branches) => Promise.all(branches).finally(() => Promise.allSettled(branches));
+    for (const book of [(run) => Promise.all([hotel(run), run.step('car', () => sleep(10))]),
+                        (run) => Promise.all([hotel(run), run.step('car', fail)]),
+                        (run) => Promise.allSettled([hotel(run), car(run)]).then(fail),
+                        (run) => awaits([hotel(run), car(run)]),
+                        (run) => Promise.all([undone(run, hotel(run)), car(run)])])
+        assert.equal(await warningsOf(book), 0, String(book));
+});
+
+test('a failure that nothing catches does not', async () => {
+    assert.doesNotMatch(await outputOf((run) => Promise.all(
+        [hotel(run).finally(() => void run.step('next', () => 1)), car(run)])), /has failed, while/);
+});
+
+test('Promise.all calls the then of a query once', async () => {
+    let n = 0;
+    await outputOf((run) => Promise.all([run.step('a', () => 1), {then: (give) => give(++n)}]));
+    assert.equal(n, 1);
+});
+
+test('a timer that fires while a failure waits warns', async () => {
+    const timed = (ms) => outputOf((run) => Promise.allSettled([
+        Promise.race([hotel(run), sleep(ms, undefined, {ref: false})]),
+        run.step('slow', () => sleep(600))]));
+    assert.match(await timed(300), /step hotel has failed, and a timer has fired/);
+    assert.doesNotMatch(await timed(60000), /timer/);
+});
+
+test('a step that changes a variable of its handler warns', async () => {
+    for (const [variable, handler] of [
+        ['id', async (run) => {
+            let id;
+            await run.step('a', async () => { id = await Promise.resolve(7); });
+            return `order ${id}`;
+        }],
+        ['total', async (run) => {
+            let n = 2, total = 0;
+            while (n-- > 0)
+                await run.step('a', () => total += 5);
+            return total;
+        }],
+        ['undos', async function (run) {
+            const undos = [];
+            await run.step('a', () => undos.push('car'));
+            return [...undos];
+        }],
+        ['order', async (run, order) => {
+            await run.step('a', () => { order.payment.id ??= 7; });
+            return order;
+        }]])
+        assert.match(await outputOf(handler, {payment: {}}),
+                     new RegExp(`step a changes the variable ${variable}\\. A replay`));
+});
+
+test('a step that changes only its own variables, or those of its module, does not', async () => {
+    assert.equal(await outputOf(async (run, status) => {
+        const rows = await run.step('own', () => {
+            const rows = [];
+            for (let i = 0; i < 2; i++)
+                rows.push(i);
+            return rows;
+        });
+        await run.step('module', () => nCalls++);
+        // status = 1
+        await run.step('text', () => `UPDATE orders SET status = ${status}` + 'status = 2');
+        await run.step('tests', () => status === 1 || status <= 2 || rows.map((status) => status));
+        await run.step('field', () => { ({}).status = 1; });
+        return [rows, status, nCalls];
+    }, 0), '');
+});
