@@ -26,7 +26,7 @@ endfunction()
 set(of_celery test_celery_parts test_celery_tasks test_celery_workers
   test_celery_servers)
 set(of_testing test_annotations test_failed_gathers test_lost_races
-  test_replay_progress test_replay_warnings
+  test_refactoring test_replay_progress test_replay_warnings
   test_step_inputs test_step_names test_step_retries test_step_rules test_testing
   test_workflow_recipes test_workflows)
 # system/test_python_apps runs test_values and test_sentry with the built wheel.

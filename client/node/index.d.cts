@@ -46,7 +46,8 @@ export interface Run {
     readonly signal: AbortSignal;
     /** True once the run has to end. */
     readonly isCancelled: boolean;
-    /** The state that an earlier run has saved, or null. */
+    /** The state that an earlier run has saved, or null. From its first step on, a workflow also
+     * finds here what this run has saved. */
     readonly state: any;
     /** The data of the signal that began this step, or null. */
     readonly signalData: any;

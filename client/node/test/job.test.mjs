@@ -107,8 +107,10 @@ test('a duration that looks like milliseconds', (t) => {
     const {mock} = t.mock.method(process, 'emitWarning', () => {});
     task('days', {timeout: 90, result_ttl: 2592000, retry_delay: 0}, () => {});
     task('milliseconds', {retryMaxDelay: 30000}, () => {});
+    task('day', {result_ttl: 86400000}, () => {});
     assert.deepEqual(mock.calls.map((call) => call.arguments[0]),
-                     ['retry_max_delay is in seconds, but its value looks like milliseconds']);
+                     ['retry_max_delay', 'result_ttl'].map((name) =>
+                         `${name} is in seconds, but its value looks like milliseconds`));
 });
 
 test('options behind the data', async (t) => {

@@ -299,6 +299,46 @@ scenario('the cause is the same in every run', async () => {
     assert.deepEqual((await causesOf({status: 402})).cause, {status: 402});
 });
 
+scenario('the cause keeps the values of getters, and arrays of objects', async () => {
+    class Item {
+        path = 'email';
+        row = new Map();
+    }
+    class Invalid extends AggregateError {
+        #status = 402;
+        get isDecline() {
+            return this.#status === 402;
+        }
+    }
+    assert.deepEqual(await resultOf((run) => run.step('insert', () => {
+        throw new Invalid([new Item(), new RangeError('too long'), 7]);
+    }).catch(({cause}) => [cause.isDecline, cause instanceof Invalid, cause.isDecline, cause.errors])),
+    [true, true, true, [{path: 'email'}, {name: 'RangeError', message: 'too long'}, 7]]);
+});
+
+scenario('a workflow reads its last state, also in the first run', async () => {
+    await resultOf(async (run) => {
+        await run.save({a: 1});
+        note(run.state);
+        await run.step('one', () => 1);
+        await run.save({...run.state, b: 2});
+        note(run.state);
+        await run.sleep('s', 1);
+    });
+    assert.deepEqual(done, [null, ...Array(3).fill({a: 1, b: 2})]);
+});
+
+scenario('a failure that nobody has awaited keeps a workflow from starting over', async () => {
+    const job = await queue(async (run, isSecond) => {
+        if (isSecond)
+            return 'again';
+        run.step('mail', () => Promise.reject(new Error('smtp')));
+        await run.step('bill', () => sleep(10));
+        return run.startOver(true);
+    });
+    assert.match((await failureOf(job)).message, /step mail failed.*smtp/);
+});
+
 scenario('the cause keeps what handlers branch on, and nothing has credentials', async () => {
     const config = {headers: {Authorization: 'SECRET'}};
     const inner = Object.assign(new Error('inner'), {

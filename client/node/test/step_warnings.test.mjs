@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The warnings of an undo beside the other branches of a failed Promise.all, of a timer that beats a
-// failure, and of a step that changes a variable of its handler.
+// failure, of a minified class, and of a step that changes a variable of its handler.
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -65,6 +65,12 @@ test('a timer that fires while a failure waits warns', async () => {
     assert.doesNotMatch(await timed(60000), /timer/);
 });
 
+test('an error of a class that seems minified warns', async () => {
+    class lu extends Error {}
+    assert.match(await outputOf((run) => run.step('a', () => Promise.reject(new lu()))),
+                 /the error of step a has the class lu\. .* minifier/);
+});
+
 test('a step that changes a variable of its handler warns', async () => {
     for (const [variable, handler] of [
         ['id', async (run) => {
@@ -104,6 +110,10 @@ test('a step that changes only its own variables, or those of its module, does n
         await run.step('text', () => `UPDATE orders SET status = ${status}` + 'status = 2');
         await run.step('tests', () => status === 1 || status <= 2 || rows.map((status) => status));
         await run.step('field', () => { ({}).status = 1; });
+        await run.step('returns', () => {
+            rows.push(2);
+            return rows;
+        });
         return [rows, status, nCalls];
     }, 0), '');
 });

@@ -5,7 +5,7 @@ import asyncio
 import functools
 import unittest
 
-from test_workflows import Case, double
+from test_workflows import Case, done, double, note
 
 
 class Warnings(Case):
@@ -22,6 +22,19 @@ class Warnings(Case):
             job.get()
             self.assertEqual(self.output(job).count("has read run.state"),
                              n_warnings)
+
+    def test_a_workflow_reads_its_last_state_also_in_the_first_run(self):
+        def merges(run):
+            run.save({"a": 1})
+            note(run.state)
+            run.step("one", int)
+            run.save({**run.state, "b": (2,)})
+            note(run.state)
+            run.sleep("s", 1)
+
+        self.queue(merges).get()
+        both = {"a": 1, "b": [2]}
+        self.assertEqual(done, [None, both, both, both])
 
     def test_a_retry_that_can_only_replay_a_bad_value_warns(self):
         def poll(run):

@@ -135,7 +135,7 @@ class Names(Case):
         job.get()
         self.assertEqual(self.output(job), "")
 
-    def test_a_loop_over_other_items_warns(self):
+    def test_a_step_with_other_arguments_warns(self):
         def mails(*items):
             return lambda run: [*(run.step("mail", len, one) for one in items),
                                 run.wait_for("go")]
@@ -144,7 +144,9 @@ class Names(Case):
                       self.deployed(mails("a", "c"), mails("a", "b", "c")))
         self.assertIn("step mail was stored with other arguments",
                       self.deployed(mails("b"), mails("a", "b")))
-        for before, after in ("a", "b"), ("ab", "abc"), ("a\ud800",) * 2:
+        self.assertIn("step mail was stored with other arguments",
+                      self.deployed(mails("a"), mails("b")))
+        for before, after in ("ab", "abc"), ("a\ud800",) * 2:
             self.assertEqual(self.deployed(mails(*before), mails(*after)), "")
 
     def test_a_call_in_a_loop_with_other_arguments_warns(self):

@@ -557,6 +557,20 @@ class Replays(Case):
 
 
 class StepsAtOnce(Case):
+    def test_the_cause_keeps_a_list_of_objects(self):
+        def insert():
+            error = ValueError("invalid")
+            error.errors = [mock.sentinel.email, 7]
+            raise error
+
+        def catches(run):
+            try:
+                run.step("insert", insert)
+            except StepFailed as e:
+                return [e.cause.errors[0].name, e.cause.errors[1]]
+
+        self.assertEqual(self.queue(catches).get(), ["email", 7])
+
     def test_a_failure_waits_for_the_steps_beside_it(self):
         async def book(what):
             await asyncio.sleep(0.02)

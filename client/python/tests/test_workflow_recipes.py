@@ -70,7 +70,7 @@ class Recipes(unittest.TestCase):
     def test_a_subscription_without_end(self):
         job = recipes["subscription"].delay("ann")
         self.t.advance(70 * DAY)
-        self.signal(job.id, name="cancel")
+        self.signal(job.id, {}, name="cancel")
         self.assertEqual(job.get(), 3)
         self.assertEqual(self.last_arguments(own.bill), [1, 2, 3])
 

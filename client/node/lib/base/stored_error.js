@@ -31,6 +31,7 @@ function isError(thrown) {
 const FIELDS_BYTES_MAX = 16384; // of all causes together
 const TEXT_BYTES_MAX = 4096;
 const DEPTH_MAX = 8;
+const ITEMS_MAX = 100; // of an array of objects
 const CLASSES_MAX = 32;
 const BUILT_IN = {EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError};
 const TAG = '$stint'; // the only key of an object that stands for a Date or a Buffer
@@ -71,6 +72,17 @@ function classesOf(prototype) {
     return names;
 }
 
+/** Returns the names of the getters that an error has from its classes.
+ * @param {object} error */
+function gettersOf(error) {
+    const names = [];
+    for (let at = Object.getPrototypeOf(error); Object.getPrototypeOf(at) !== null;
+         at = Object.getPrototypeOf(at))
+        names.push(...Object.entries(Object.getOwnPropertyDescriptors(at))
+            .flatMap(([name, {get}]) => get ? [name] : []));
+    return names;
+}
+
 /** Is the class written as a `function`, or derived from one, so that it inherits nothing from
  * Error itself? A test runner may have an Error of its own.
  * @param {any} kind */
@@ -96,15 +108,22 @@ class Writer {
         }
     }
 
-    /** Of an object that is no plain data as a whole, it keeps the public fields that are.
+    /** Of an object that is no plain data as a whole, it keeps the public fields that are. So it
+     * does in an array.
      * @param {any} owner @param {string} name */
     #field(owner, name) {
         const whole = this.#fitted(owner, name);
         const v = Object.getOwnPropertyDescriptor(owner, name)?.value;
         if (whole !== undefined || typeof v !== 'object' || this.#fitted({name}, 'name') !== name ||
-            Array.isArray(v) || ArrayBuffer.isView(v))
+            ArrayBuffer.isView(v))
             return whole;
-        return this.#fields(Object.keys(v).filter((key) => !key.startsWith('_') && key !== TAG),
+        if (Array.isArray(v)) {
+            const items = Array.isArray(owner) || v.length > ITEMS_MAX ? [undefined]
+                : Array.from(v, (_, i) => this.#field(v, String(i)));
+            return items.includes(undefined) ? undefined : items;
+        }
+        const names = Object.keys(v).filter((key) => !key.startsWith('_') && key !== TAG);
+        return this.#fields(isError(v) ? ['name', 'message', ...names] : names,
                             (key) => this.#fitted(v, key));
     }
 
@@ -119,7 +138,8 @@ class Writer {
     cause(thrown, nCauses) {
         if (!isError(thrown))
             return this.#fields(['value'], (name) => this.#field({value: thrown}, name));
-        const names = Object.getOwnPropertyNames(thrown).filter((one) => !NO_FIELDS.includes(one));
+        const names = [...Object.getOwnPropertyNames(thrown), ...gettersOf(thrown)]
+            .filter((one) => !NO_FIELDS.includes(one));
         return {classes: classesOf(Object.getPrototypeOf(thrown)),
                 name: cut(String(thrown.name), TEXT_BYTES_MAX),
                 message: cut(String(thrown.message), TEXT_BYTES_MAX),

@@ -13,10 +13,12 @@ function warnOnce(text) {
     warned.add(text);
 }
 
-/** Most durations in JavaScript are milliseconds, and such a number is seldom meant as seconds.
+/** Most durations in JavaScript are milliseconds, and a multiple of 1000 is seldom meant as seconds.
+ * Whole hours in seconds are, unless they are also whole minutes in milliseconds.
  * @param {string} name @param {unknown} seconds */
 function warnOfMilliseconds(name, seconds) {
-    if (typeof seconds === 'number' && seconds % 1000 === 0 && seconds % 3600 !== 0)
+    if (typeof seconds === 'number' && seconds > 0 && seconds % 1000 === 0 &&
+        (seconds % 3600 !== 0 || seconds % 60000 === 0))
         warnOnce(`${name} is in seconds, but its value looks like milliseconds`);
 }
 

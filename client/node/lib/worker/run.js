@@ -2,7 +2,7 @@
 // The run that a handler gets.
 'use strict';
 const {Cancelled} = require('../base/errors.js');
-const {textClean} = require('../base/json.js');
+const {jsonRead, textClean} = require('../base/json.js');
 const {stateFrame} = require('../control/state_and_signals.js');
 const {DELAY_NOTE} = require('../runs/current.js');
 const {markFinal, markUnrun} = require('../runs/outcome.js');
@@ -31,6 +31,8 @@ function stateText(frame, state) {
 class Run {
     #send;
     #answer;
+    /** @type {string | undefined} the last frame "save" that was sent */
+    #lastSave;
     /** @type {AbortController | undefined} it is dear, and few handlers ask for it */
     #abort;
     #progress = null; // to be sent when the timer fires
@@ -156,10 +158,18 @@ class Run {
     #saveSend(text) {
         if (!this.#isOver)
             this.#send(text);
+        this.#lastSave = text;
+        this.#stateFollow();
         if (this.#isOver || this.isCancelled)
             return Promise.resolve(false);
         return new Promise((answer) =>
             this.#saves.push({n: ++this.#nSaves, answer}));
+    }
+
+    // A workflow reads its last state, as its replay does.
+    #stateFollow() {
+        if (this.#steps !== undefined && this.#lastSave !== undefined)
+            this.state = jsonRead(this.#lastSave).state ?? null;
     }
 
     // When the handler returns, the run is CONTINUED.
@@ -245,7 +255,9 @@ class Run {
         if (!this.#hasWorkflows)
             journal.hangUp(markUnrun(
                 new Error(`${this.function} is a workflow, and needs a newer worker`)));
-        return this.#steps = new Steps(flow, this.#clientGet);
+        this.#steps = new Steps(flow, this.#clientGet);
+        this.#stateFollow();
+        return this.#steps;
     }
 
     /** @param {import('../workflows/workflow.js').Outcome} outcome */

@@ -35,7 +35,8 @@ const namesIn = (code) => code.match(new RegExp(`(?<![\\w$]|[^.]\\.)${NAME}`, 'g
 const declaredIn = (code) => [...code.matchAll(DECLARED)]
     .flatMap((found) => namesIn(found.slice(1).join(' ')));
 
-/** Returns a variable that the handler declares, that the step changes, and that is used after it.
+/** Returns a variable that the handler declares, that the step changes and does not return, and
+ * that is used after it.
  * @param {string} handler @param {string} step their sources */
 function find(handler, step) {
     const at = handler.indexOf(step);
@@ -46,7 +47,8 @@ function find(handler, step) {
     const outer = new Set(declaredIn(before)), own = new Set(declaredIn(within));
     const later = new Set(namesIn(after));
     return [...within.matchAll(CHANGE)].map((change) => change[1] ?? change[2])
-        .find((name) => outer.has(name) && !own.has(name) && later.has(name));
+        .find((name) => outer.has(name) && !own.has(name) && later.has(name) &&
+            /\breturn\s+([\w$]+)\s*;?\s*\}$/.exec(within)?.[1] !== name);
 }
 
 /** Is told of the first step with a name.

@@ -172,7 +172,7 @@ function plainText(run, name, value) {
         const text = taggedText(value, (found) => warn(loss = found));
         if (loss !== undefined && HOLLOW.test(text)) // such as a response
             return jsonWrite({[TAG]: ['lost', loss, JSON.parse(text) ?? {}]});
-        const changed = text !== 'null' && changedIn(value);
+        const changed = text !== 'null' && loss === undefined && changedIn(value);
         if (changed)
             changeWarn(run, changed);
         return text;

@@ -36,6 +36,7 @@ const {StoredWaits, signalOf} = require('./wait_signals.js');
 
 const METHODS = {step: 'run.step', sleep: 'run.sleep', signal: 'run.waitFor',
                  call: 'run.call or run.map'};
+const MINIFIED = /^[\w$]{1,2}$/;
 const LEFT = '{"type":"again","workflow":true,"left":true}';
 
 /** tests/vectors/step_keys.json has examples.
@@ -464,8 +465,8 @@ class Workflow {
         this.#pause.wait ??= name;
     }
 
-    /** Returns what counts for a handler that has ended. A failure that it has not awaited
-     * fails the run, unless it has caught another one and left that step behind on purpose.
+    /** Returns what counts for a handler that has ended or starts over. A failure that it has not
+     * awaited fails the run, unless it has caught another one and left that step behind on purpose.
      * @param {Outcome | undefined} outcome */
     #withFailures(outcome) {
         if (this.#failures.size === 0 || outcome === undefined || 'error' in outcome)
@@ -498,7 +499,8 @@ class Workflow {
         this.#overlaps.report();
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});
-        const outcome = this.#stop ?? this.#withFailures(this.#outcome);
+        const outcome = this.#trouble ?? (this.#ending?.again === LEFT
+            ? this.#ending : this.#withFailures(this.#ending ?? this.#outcome));
         if (this.#trouble || !('error' in (outcome ?? {}))) // Otherwise the run's stack has them.
             this.#thrownShow();
         if (outcome?.error instanceof StepFailed && outcome.error.errorClass && !this.#hasHandled &&
@@ -572,6 +574,9 @@ class Workflow {
         if (step.status !== 'FAILED')
             return decoded(schema, name, step.result ?? null);
         const failure = failureOf(name, step);
+        if (MINIFIED.test(step.cause?.classes?.[0] ?? ''))
+            warn(this.run, `the error of step ${name} has the class ${step.cause.classes[0]}. A ` +
+                'replay knows a class by its name, so let a minifier keep the names of classes.');
         if (cause)
             this.#thrown.set(failure, cause.cause);
         throw failure;

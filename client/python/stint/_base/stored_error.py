@@ -7,7 +7,7 @@ import contextlib
 import json
 import re
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from datetime import date, datetime, time, timedelta
 from enum import Enum
 from functools import cache, partial
@@ -22,6 +22,7 @@ VALUES_BYTES_MAX = 16384  # the arguments and fields of all causes together
 MESSAGE_CHARS_MAX = 4096
 _CAUSES_MAX = 4  # behind the exception itself
 _DEPTH_MAX = 8
+_ITEMS_MAX = 100  # of a list of objects
 TAG = "$stint"  # the only key of an object that stands for another type
 # Exceptions of Python itself keep these outside their __dict__.
 _SLOTS = ((OSError, ("errno", "strerror", "filename")),)
@@ -132,9 +133,13 @@ class _Writer:
 
     def _field(self, value: Any) -> Any:
         """Of an object, it keeps the public fields that are plain data, and
-        `text`, which is the body of a response."""
+        `text`, which is the body of a response. So it does in a list."""
         with contextlib.suppress(_json.Unfit):
             return self._fitted(value)
+        if (isinstance(value, (list, tuple)) and len(value) <= _ITEMS_MAX
+                and not any(isinstance(one, (list, tuple)) for one in value)
+                and not hasattr(value, "__dict__")):
+            return [self._field(one) for one in value]
         fields = {}
         if not callable(value) and not isinstance(value, ModuleType):
             for name, one in _attributes(value).items():
@@ -178,16 +183,36 @@ def of_task(error_class: str, error: str) -> dict[str, Any]:
             "message": error[found.end():] if found else error, "of_task": True}
 
 
-def class_of(path: str, base: type) -> Any:
-    """It imports nothing, because the name comes from Redis."""
+def named(path: str) -> Iterator[Any]:
+    """Yields what the path may name. It imports nothing, because the path comes
+    from Redis."""
     words = path.split(".")
     for n in range(len(words) - 1, 0, -1):
         found: Any = sys.modules.get(".".join(words[:n]))
         for word in words[n:]:
             found = getattr(found, "__dict__", {}).get(word)
-        if isinstance(found, type) and issubclass(found, base):
-            return found
-    return None
+        if found is not None:
+            yield found
+
+
+def class_of(path: str, base: type) -> Any:
+    return next((one for one in named(path)
+                 if isinstance(one, type) and issubclass(one, base)), None)
+
+
+def _classes_of(paths: list[str]) -> list[Any]:
+    """Returns the loaded ones of the classes of an exception. One that has
+    moved to another module is known by its name and its base."""
+    found: list[Any] = [None]
+    for path in reversed(paths):
+        kind = class_of(path, Exception)
+        if kind is None and found[-1] and "<locals>" not in path:
+            moved = [one for one in type.__subclasses__(found[-1])
+                     if one.__qualname__ == path.rpartition(".")[2]
+                     and class_of(path_of(one), Exception) is one]
+            kind = moved[0] if len(moved) == 1 else None
+        found.append(kind)
+    return [kind for kind in reversed(found) if kind is not None]
 
 
 def _refuse(name: str, _: object = None) -> NoReturn:
@@ -253,8 +278,7 @@ def _instance(kind: type[Exception], cause: dict[str, Any]) -> Exception:
 def built(cause: dict[str, Any]) -> Exception:
     """Returns an exception of the first stored class that this process can make
     one of. `isinstance` is true for the first that it knows."""
-    kinds = [kind for path in cause["classes"]
-             if (kind := class_of(path, Exception))]
+    kinds = _classes_of(cause["classes"])
     missing = {"__getattr__": _refuse_of_task} if "of_task" in cause else {}
     for kind in kinds:
         with contextlib.suppress(Exception):

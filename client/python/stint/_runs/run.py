@@ -93,6 +93,8 @@ class Run:
 
     _flow: Workflow | None = None  # from its first step on
     _n_unawaited = 0  # saves that _workflows/replay.py has sent
+    _last_save: dict[str, Any] | None = None  # the frame that was sent
+    _has_read_state = False  # that of an earlier run
     # The asyncio task that awaits its function.
     _main: weakref.ref[asyncio.Task[Any]] | None = None
     # Returns the client for its children, unless that is the default one.
@@ -166,7 +168,9 @@ class Run:
 
     @functools.cached_property
     def state(self) -> Any:
-        """The state that an earlier run has saved, or None."""
+        """The state that an earlier run has saved, or None. From its first step
+        on, a workflow also finds here what this run has saved."""
+        self._has_read_state = True
         return self.task.get("step", {}).get("state")
 
     @functools.cached_property
@@ -278,9 +282,15 @@ class Run:
             self._flow.note_save()
         return frame
 
+    def _note_saved(self, frame: dict[str, Any]) -> None:
+        self._last_save = frame
+        if self._flow is not None:
+            self.state = frame["state"]
+
     def _save(self, frame: dict[str, Any]) -> bool:
         with self._saving:
             self._send(self, frame)
+            self._note_saved(frame)
             n_answers, self._n_unawaited = self._n_unawaited + 1, 0
             if not self.is_cancelled() and all(
                     self._saved.get() for _ in range(n_answers)):
@@ -319,7 +329,10 @@ class Run:
     def _steps_make(self, is_async: bool | None) -> Any:
         if not self._has_steps or self._steps_of is None:
             raise RuntimeError(NO_STEPS)
-        return self._steps_of(self, is_async)
+        steps = self._steps_of(self, is_async)
+        if self._last_save is not None:
+            self._note_saved(self._last_save)
+        return steps
 
     @functools.cached_property
     def _steps(self) -> Any:

@@ -300,8 +300,9 @@ class Testing:
             task = client.task_status(left[-1], group=group)
             raise WaitTimeout(
                 "task %s has not ended on the test's clock, which is at %s "
-                "(testing(now=...) sets its start): %s"
-                % (left[-1], self.now.isoformat(),
+                "(testing(now=...) sets its start. A wait without a timeout "
+                "moves it at most %d times): %s"
+                % (left[-1], self.now.isoformat(), JUMPS_MAX,
                    task["reason"] or task["status"]),
                 list(filter(is_open, left)))
 

@@ -275,7 +275,7 @@ class Children:
                         if is_map else digest_of(*calls[0]))
         if not is_map and self._stored.get("digest") not in (None,
                                                              self._digest):
-            flow.names.with_other_arguments.append(name)
+            flow.names.note_other_arguments(name)
         if self._digest:
             self._kind["digest"] = self._stored.get("digest", self._digest)
         self._refusal: Refused | None = None  # then no more are queued

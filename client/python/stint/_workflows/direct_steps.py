@@ -34,7 +34,7 @@ class _NoWorker:
 
 class _Forgetful(Journal):
     async def complete(self, manner: Manner, name: str, ms: int, result: str,
-                       digest: int, change: str | None,
+                       digest: int, change: str | None, typed: str | None,
                        outlasted: int) -> dict[str, Any]:
         return {"stored": True}
 

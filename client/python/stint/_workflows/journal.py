@@ -278,11 +278,11 @@ class Journal:
         self.is_loaded = True
 
     def complete(self, manner: Manner, name: str, ms: int, result: str,
-                 digest: int, change: str | None,
+                 digest: int, change: str | None, typed: str | None,
                  outlasted: int) -> Awaitable[dict[str, Any]]:
-        """Stores the JSON of a step's result, and what step_inputs.py and
-        lost_races.py have found. The answer has "stored" if the step has that
-        result now. Otherwise pass the answer to `step_of`.
+        """Stores the JSON of a step's result, and what step_inputs.py,
+        step_values.py and lost_races.py have found. The answer has "stored" if
+        the step has that result now. Otherwise pass the answer to `step_of`.
         Raises Cancelled if the run is cancelled, because that may have cut the
         step short."""
         run = self._run
@@ -294,6 +294,8 @@ class Journal:
             result += f',"digest":{digest}'
         if change:
             result += ',"changed":' + encode_basestring(change)
+        if typed:
+            result += ',"typed":' + encode_basestring(typed)
         if outlasted:
             result += f',"outlasted":{outlasted}'
         # Real work is stored before another step can block the loop or crash.

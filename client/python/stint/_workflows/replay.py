@@ -208,8 +208,7 @@ class Replay:
                 " Undo work only after StepFailed." % (name, self.last))
 
     def has_read_state(self) -> bool:
-        # Run.state is a cached property, so it is there once it has been read.
-        return "state" in vars(self._run)
+        return self._run._has_read_state
 
     def _note_old_save(self) -> None:
         if not self._has_noted_state and self.has_read_state():
@@ -225,5 +224,7 @@ class Replay:
         self._delayed.clear()
         while self._held:
             frame = self._held.popitem()[1]
-            self._run._n_unawaited += frame["type"] == "save"
+            if frame["type"] == "save":
+                self._run._n_unawaited += 1
+                self._run._note_saved(frame)
             self._run._send(self._run, frame)

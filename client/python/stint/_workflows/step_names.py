@@ -31,7 +31,7 @@ def _counted(given: str, count: int) -> str:
 def note_return(run: Run) -> None:
     """Is told that the function has returned, and that its task is a
     workflow. One that has read its state may skip its steps on purpose."""
-    if (run.task["workflow"].get("steps") and "state" not in vars(run)
+    if (run.task["workflow"].get("steps") and not run._has_read_state
             and not (run._flow and run._flow.names.n_begun)):
         warn(run, "this run has returned before its first step, and the rest "
              "of the workflow does not run. If the function checks something "
@@ -44,11 +44,9 @@ class StepNames:
         #: How many steps have begun with each name.
         self.counts: dict[str, int] = {}
         self.n_begun = 0
-        #: The stored steps that this run has called with other arguments.
-        self.with_other_arguments: list[str] = []
         self._places: dict[str, Place] = {}  # the first with each name
         self._warnings: set[str] = set()
-        self._has_noted_order = False
+        self._has_noted_order = self._has_noted_arguments = False
 
     def warn_once(self, text: str) -> None:
         if text not in self._warnings:
@@ -94,19 +92,19 @@ class StepNames:
                  "earlier step with that name, this one has been skipped."
                  % (step["name"], wait["name"]))
 
+    def note_other_arguments(self, name: str) -> None:
+        if not self._has_noted_arguments:
+            self._has_noted_arguments = True
+            warn(self._run,
+                 "step %s was stored with other arguments, and returns what is "
+                 "stored. Get the time, a random value and the items of a loop "
+                 "from a step, and sort a set, such as those of asyncio.wait."
+                 % name)
+
     def note_end(self, steps: Mapping[str, Step], replay: Replay,
                  is_over: bool) -> None:
-        """Warns of the stored steps to which the run has not come, and of a
-        step in a loop that was stored with other arguments. With is_over, no
-        later run will come to them."""
-        for name in self.with_other_arguments:
-            if self.counts.get(name.partition("#")[0], 0) > 1:
-                warn(self._run,
-                     "step %s was stored with other arguments, and returns "
-                     "what is stored. If the items of its loop have changed, "
-                     "one has been skipped or repeated. Sort a set, such as "
-                     "those of asyncio.wait." % name)
-                break
+        """Warns of the stored steps to which the run has not come. With
+        is_over, no later run will come to them."""
         names = [name for name, step in steps.items()
                  if step.get("kind", "part") != "part"]
         strays = [name for name in names if not self.has_begun(name)]

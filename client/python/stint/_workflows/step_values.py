@@ -29,6 +29,7 @@ from .journal import Trouble
 # The tags of a whole value: one that holds further tags, so that nobody has to
 # search the others for any, and one that could not be stored.
 _TAGGED, _LOST = "value", "lost"
+TAGGED = '{"%s":' % TAG  # how the JSON of either begins
 # Within an instance these are kept, too, because its methods rely on them.
 _COLLECTIONS = {kind.__name__: kind for kind in (tuple, set, frozenset)}
 # These read what JSON lacks for some values of its own types: NaN, a NUL or
@@ -54,6 +55,32 @@ def codec_of(fn: Callable[..., Any]) -> Codec:
     """A Job comes back as its id, whatever the annotation says."""
     codec = result_codec(fn)
     return Codec() if not codec.is_plain and _names_job(codec._kind) else codec
+
+
+def _is_json(value: Any) -> bool:
+    if type(value) is dict:
+        return all(type(key) is str and _is_json(one)
+                   for key, one in value.items())
+    if type(value) is list:
+        return all(map(_is_json, value))
+    return value is None or type(value) in (str, int, float, bool)
+
+
+def annotator_of(fn: Any, value: Any) -> str | None:
+    """Returns the path of a step's function if only its annotation makes the
+    value of what is stored."""
+    while isinstance(fn, partial):
+        fn = fn.func
+    if _is_json(value) or not hasattr(fn, "__qualname__"):
+        return None
+    return stored_error.path_of(fn)
+
+
+def codec_at(path: str) -> Codec:
+    """Takes what annotator_of has returned. The codec is plain if that function
+    or its annotation is gone."""
+    return next(map(codec_of, filter(callable, stored_error.named(path))),
+                Codec())
 
 
 def _with_tags(value: Any) -> Any:
@@ -166,15 +193,27 @@ def _lost(name: str, why: str) -> Lost:
         % (name, why, "mock" if "Mock, " in why else "step", name))
 
 
+def _unknown(name: str, path: str) -> Lost:
+    return Lost("step %s has returned a %s, and this process has not loaded "
+                "that class. Import it at the top of the module, and keep its "
+                "name while workflows are under way" % (name, path))
+
+
+def _member(name: str, path: str, value: Any) -> Any:
+    kind = stored_error.class_of(path, Enum)
+    if kind is None:
+        return _unknown(name, path)
+    with contextlib.suppress(TypeError, ValueError):  # The member is gone.
+        return kind(value)
+    return value
+
+
 def _instance(name: str, path: str, given: list[str],
               fields: dict[str, Any]) -> Any:
     """Without its class, only the fields of an instance can be read."""
     made = instances.built(path, given, fields)
     if made is None:
-        made = Lost("step %s has returned a %s, and this process has not "
-                    "loaded that class. Import it at the top of the module, "
-                    "and keep its name while workflows are under way"
-                    % (name, path))
+        made = _unknown(name, path)
         vars(made).update({**fields, **vars(made)})
     return made
 
@@ -185,7 +224,8 @@ def _read(codec: Codec, name: str, data: Any) -> Any:
         return _lost(name, tag[-1])
     if type(tag) is list and tag[:1] == [_TAGGED]:
         return stored_error.untagged(tag[-1], {
-            **_COLLECTIONS, **_ODD, "instance": partial(_instance, name)})
+            **_COLLECTIONS, **_ODD, "instance": partial(_instance, name),
+            "enum": partial(_member, name)})
     return codec.decode(data)
 
 

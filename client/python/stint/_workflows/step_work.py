@@ -15,13 +15,15 @@ from typing import TYPE_CHECKING, Any
 from .._base import stored_error
 from .._base.errors import StepFailed
 from .._functions.registry import handlers
+from .._functions.typed_values import Codec
 from .._runs import outcome
 from . import lost_races
 from .journal import Manner, Step, Waits
 from .step_inputs import (Input, change_of, digest_of, has_transaction,
                           inputs_of, is_among)
 from .step_retries import NONE, Rules, detail_of, rules_of
-from .step_values import codec_of, decoded, stored_form
+from .step_values import (TAGGED, annotator_of, codec_at, codec_of, decoded,
+                          stored_form)
 
 if TYPE_CHECKING:
     from .workflow import Workflow
@@ -106,8 +108,12 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         waiters = task and lost_races.waiters(task)
         try:
             returned = await _call(flow, manner, name, rules, fn, args, vars)
-            text, value = (("null", None) if returned is None else stored_form(
-                flow.run, codec_of(fn), name, returned))
+            text, value, typed = "null", None, None
+            if returned is not None:
+                codec = codec_of(fn)
+                text, value = stored_form(flow.run, codec, name, returned)
+                if not codec.is_plain and not text.startswith(TAGGED):
+                    typed = annotator_of(fn, value)
         except Exception as e:
             cause = e
         ms = int((time.monotonic() - start) * 1000)
@@ -120,7 +126,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             change = (_check_inputs(flow, name, inputs, returned, n_begun)
                       if inputs else None)
             answer = await journal.complete(manner, name, ms, text, digest,
-                                            change, outlasted)
+                                            change, typed, outlasted)
             if "stored" in answer:
                 return value
             step = journal.step_of(name, answer)
@@ -134,10 +140,24 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             flow.raised.append((failure, cause))
         raise failure
     if step.get("digest", digest) != digest:
-        flow.names.with_other_arguments.append(name)
+        flow.names.note_other_arguments(name)
     if "changed" in step:
         _note_change(flow, name, step["changed"])
-    return decoded(codec_of(fn), name, step.get("result"))
+    return decoded(_codec_for(flow, fn, name, step), name, step.get("result"))
+
+
+def _codec_for(flow: Workflow, fn: Callable[..., Any], name: str,
+               step: Step) -> Codec:
+    """A deployment may have put the annotated function into a lambda."""
+    codec = codec_of(fn)
+    if codec.is_plain and "typed" in step:
+        codec = codec_at(step["typed"])
+        if codec.is_plain:
+            flow.names.warn_once(
+                "step %s was stored by the annotation of %s. Its function has "
+                "none now, so the workflow gets plain JSON. Annotate it."
+                % (name.partition("#")[0], step["typed"]))
+    return codec
 
 
 def _check_inputs(flow: Workflow, name: str, inputs: list[Input],

@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: MIT
+"""What a replay gets after a deployment has moved a class, or has put the
+function of a step into a lambda."""
+import enum
+import sys
+import types
+import unittest
+from decimal import Decimal
+from unittest import mock
+
+from stint import StepFailed
+from test_workflows import Case, body
+
+
+class Status(enum.Enum):
+    PAID = "paid"
+
+
+def prices() -> list[Decimal]:
+    return [Decimal("9.90")]
+
+
+def module(name, source):
+    made = types.ModuleType(name)
+    exec(source, vars(made))
+    return made
+
+
+def throw(error):
+    raise error
+
+
+class Refactoring(Case):
+    def paused(self, fn):
+        job = self.queue(lambda run: (fn(run), run.sleep("s", 1)))
+        self.t.run()
+        return job
+
+    def test_a_lambda_keeps_the_annotation_of_the_stored_value(self):
+        job = self.paused(lambda run: run.step("p", prices))
+        body.side_effect = lambda run: repr(run.step("p", lambda: prices()))
+        self.assertEqual(job.get(), "[Decimal('9.90')]")
+
+    def test_an_annotation_that_is_gone_warns(self):
+        job = self.paused(lambda run: run.step("p", prices))
+        body.side_effect = lambda run: run.step("p", list)
+        with mock.patch.dict(globals(), prices=None):
+            self.assertEqual(job.get(), ["9.90"])
+        self.assertIn("step p was stored by the annotation of",
+                      self.output(job))
+
+    def test_an_enum_whose_class_is_gone_cannot_be_compared(self):
+        job = self.paused(lambda run: run.step("p", lambda: Status.PAID))
+        body.side_effect = lambda run: run.step("p", list) == "other"
+        with mock.patch.dict(globals(), Status=None):
+            self.assertIn("has not loaded that class", str(self.failure(job)))
+
+    def moved(self, before, after):
+        """Returns whether a replay takes old.Declined for new.Declined."""
+        old, new = module("old", before), module("new", after)
+
+        def pays(run):
+            try:
+                run.step("pay", throw, old.Declined())
+            except StepFailed as e:
+                return isinstance(e.cause, new.Declined)
+
+        with mock.patch.dict(sys.modules, old=old):
+            job = self.paused(pays)
+        body.side_effect = pays
+        with mock.patch.dict(sys.modules, new=new):
+            return job.get()
+
+    def test_an_exception_that_has_moved_is_known_by_its_name_and_base(self):
+        both = "class Pay(OSError): pass\nclass Declined(Pay): pass"
+        self.assertTrue(self.moved(both, both))
+        self.assertFalse(self.moved(both, "class Declined(OSError): pass"))
+
+
+if __name__ == "__main__":
+    unittest.main()
