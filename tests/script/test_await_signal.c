@@ -244,6 +244,24 @@ TEST(test_the_first_of_several_names)
             "await_signal", "no|\"ok#2", "", "");
 }
 
+TEST(test_a_timeout_that_is_added_counts_from_the_start_of_the_wait)
+{
+    flow_start("");
+    STEP_OK("await_signal", "x", "", "");
+    STEP_OK("await_signal", "y", "", "");
+    STEP_OK("await_signal", "z", "", "");
+    PAUSES();
+    rules_now += 500;
+    SENDS("WOKEN", "x", "yes");
+    TAKES("a");
+    STEP_IS("0 signal COMPLETED 1 +0 +500 0 x yes", "await_signal", "x", "+9",
+            "");
+    STEP_IS("1 signal COMPLETED 1 +0 +500 +9 y", "await_signal", "y", "+9", "");
+    STEP_IS("2 signal WAITING 1 +0 0 +700 z", "await_signal", "z", "+700", "");
+    PAUSES();
+    DUE_IN(200);
+}
+
 TEST(test_a_wait_keeps_its_deadline_when_its_signals_change)
 {
     flow_start("");

@@ -8,10 +8,10 @@
 --   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
 --                   in the record that the worker was given.
 --   ARGV[5] name    The name of the step. `#2`, `#3` and so on follow if a run uses a name again.
---   ARGV[6] detail  The deadline, as for `sleep_step`. Empty means that there is none. Only that
---                   of the first call counts. If ` any=NAMES#` follows, the step waits for these
---                   signals, which have `|` between them, and its value gets the member
---                   `signal_name`.
+--   ARGV[6] detail  The deadline, as for `sleep_step`. Empty means that there is none. The first
+--                   one that a call gives stays, and counts from the start of the step. If `
+--                   any=NAMES#` follows, the step waits for these signals, which have `|` between
+--                   them, and its value gets the member `signal_name`.
 --   ARGV[7] value   Empty.
 -- Reply: <now_us> OK <head> <stored> <children> <caller>
 --    or: <now_us> STALE
@@ -39,7 +39,8 @@ function verb.read(detail, now)
     local text, listed = string.match(detail, '^(%S*) any=(.*)#$')
     local time = read_time(text or detail, now)
     return ((text or detail) == '' or time) and (not listed or signals.is_name(listed))
-        and {deadline = time and math.max(time + 0, 1) or 0, listed = listed} or nil
+        and {deadline = time and math.max(time + 0, 1) or 0, listed = listed,
+             is_relative = string.find(detail, '^[-+]')} or nil
 end
 
 function verb.apply(c)
@@ -50,6 +51,11 @@ function verb.apply(c)
     local is_changed = is_new or step.mark ~= c.detail.listed
     step.mark = c.detail.listed
     local data = signals.take(c.w, c.id, c.r, step)
+    -- A deployment has added a timeout. A signal that has come meanwhile still counts.
+    if not data and step.deadline == 0 and c.detail.deadline > 0 then
+        local waited = c.detail.is_relative and c.now - step.start or 0
+        step.deadline, is_changed = math.max(c.detail.deadline - waited, 1), true
+    end
     local due = step.deadline > 0 and step.deadline or c.now + workflows.NO_DEADLINE_MS
     if data or due <= c.now then
         step_verbs.finish(c, 'COMPLETED', data or '')
