@@ -46,8 +46,7 @@ export interface Run {
     readonly signal: AbortSignal;
     /** True once the run has to end. */
     readonly isCancelled: boolean;
-    /** The state that an earlier run has saved, or null. From its first step on, a workflow also
-     * finds here what this run has saved. */
+    /** The state that an earlier run has saved, or null. */
     readonly state: any;
     /** The data of the signal that began this step, or null. */
     readonly signalData: any;
@@ -67,9 +66,9 @@ export interface Run {
      * other. Pass it to services that deduplicate. */
     step<S extends Schema>(name: string,
         fn: (step: {key: string}) => Input<S> | Promise<Input<S>>,
-        options: StepOptions & {result: S}): Promise<Output<S>>;
+        options: Spelled<StepOptions> & {result: S}): Promise<Output<S>>;
     step<T>(name: string, fn: (step: {key: string}) => T,
-        options?: StepOptions): Promise<Stored<Awaited<T>>>;
+        options?: Spelled<StepOptions>): Promise<Stored<Awaited<T>>>;
     /** Lets the workflow go on after so many seconds, after a span such as `'90s'` or `'2h'`,
      * or at that time. Meanwhile it occupies no worker. */
     sleep(name: string, until: number | string | Date): Promise<void>;

@@ -99,8 +99,9 @@ def section(source: Source, heading: str, module: str, name: str) -> list[str]:
                if method.name == '__init__' and name not in WITHOUT_CONSTRUCTOR]
     blocks += [about(node), attributes(node, text.splitlines(keepends=True))]
     for method in methods:
-        is_repeated = any(ast.unparse(one).endswith(('overload', '.setter'))
-                          for one in method.decorator_list)
+        is_repeated = any(
+            ast.unparse(one).endswith(('overload', '.setter', '.deleter'))
+            for one in method.decorator_list)
         if not method.name.startswith('_') and not is_repeated:
             blocks += [f'### {heading.removeprefix("stint.")}.{method.name}\n',
                        signature(method.name, method), about(method)]

@@ -316,16 +316,49 @@ scenario('the cause keeps the values of getters, and arrays of objects', async (
     [true, true, true, [{path: 'email'}, {name: 'RangeError', message: 'too long'}, 7]]);
 });
 
-scenario('a workflow reads its last state, also in the first run', async () => {
-    await resultOf(async (run) => {
-        await run.save({a: 1});
-        note(run.state);
-        await run.step('one', () => 1);
-        await run.save({...run.state, b: 2});
-        note(run.state);
-        await run.sleep('s', 1);
-    });
-    assert.deepEqual(done, [null, ...Array(3).fill({a: 1, b: 2})]);
+scenario('reading the state after a save warns outside a step', async () => {
+    for (const isWithin of [false, true]) {
+        const job = await queue(async (run) => {
+            await run.save({a: 1});
+            await run.step('one', () => isWithin && note(run.state));
+            return isWithin || note(run.state);
+        });
+        await job.result();
+        assert.equal(/run.state is read after run.save/.test(await outputOf(job)), !isWithin);
+    }
+    assert.deepEqual(done, [null, null]);
+});
+
+scenario('a loop does not start over before its stored rounds', async () => {
+    const bills = (last) => async (run, month = 1) => {
+        do {
+            await run.step(`bill-${month}`, () => note(month));
+            await run.sleep(`wait-${month}`, 10);
+        } while (++month <= last);
+        return run.startOver(month);
+    };
+    const job = await queue(bills(99));
+    await t.advance(25);
+    body = bills(1);
+    assert.match((await failureOf(job)).message, /startOver would forget step bill-2/);
+    body = bills(3);
+    await t.client.requeueTask(job.id);
+    await t.advance(15);
+    assert.deepEqual(done, [1, 2, 3, 4, 5]);
+});
+
+scenario('the options of a step may be in camel case', async () => {
+    await failureOf(await queue((run) => run.step('a', () => assert.fail(note('try')),
+                                                  {retryFailed: 2})));
+    assert.equal(done.length, 3);
+});
+
+scenario('the cause shows that there was a request, and a class of NoRetry', async () => {
+    class Refused extends NoRetry {}
+    const refuses = task('refuses', () => { throw new Refused('no'); });
+    assert.deepEqual(await resultOf(async (run) => [
+        await run.step('get', () => Promise.reject(new Declined())).catch((err) => err.cause.request),
+        await run.call('child', refuses).catch((err) => err.cause instanceof Refused)]), [{}, true]);
 });
 
 scenario('a failure that nobody has awaited keeps a workflow from starting over', async () => {

@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: MIT
-"""What a replay gets after a deployment has moved a class, or has put the
-function of a step into a lambda."""
+"""What a replay gets after a deployment has moved a class, has put the function
+of a step into a lambda, or has made a loop start over."""
 import enum
 import sys
 import types
 import unittest
 from decimal import Decimal
+from functools import partial
 from unittest import mock
 
 from stint import StepFailed
-from test_workflows import Case, body
+from test_workflows import Case, body, done, note
 
 
 class Status(enum.Enum):
@@ -54,6 +55,25 @@ class Refactoring(Case):
         body.side_effect = lambda run: run.step("p", list) == "other"
         with mock.patch.dict(globals(), Status=None):
             self.assertIn("has not loaded that class", str(self.failure(job)))
+
+    def test_a_loop_does_not_start_over_before_its_stored_rounds(self):
+        def bills(last, run, month=1):
+            while True:
+                run.step(f"bill-{month}", note, month)
+                run.sleep(f"wait-{month}", 10)
+                month += 1
+                if month > last:
+                    run.start_over(month)
+
+        job = self.queue(partial(bills, 99))
+        self.t.advance(25)
+        body.side_effect = partial(bills, 1)
+        self.assertIn("start_over would forget step bill-2",
+                      self.failure(job).error)
+        body.side_effect = partial(bills, 3)
+        self.client.requeue_task(job.id)
+        self.t.advance(15)
+        self.assertEqual(done, [1, 2, 3, 4, 5])
 
     def moved(self, before, after):
         """Returns whether a replay takes old.Declined for new.Declined."""

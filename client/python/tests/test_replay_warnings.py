@@ -23,18 +23,18 @@ class Warnings(Case):
             self.assertEqual(self.output(job).count("has read run.state"),
                              n_warnings)
 
-    def test_a_workflow_reads_its_last_state_also_in_the_first_run(self):
-        def merges(run):
+    def test_reading_the_state_after_a_save_warns_outside_a_step(self):
+        def merges(is_within, run):
             run.save({"a": 1})
-            note(run.state)
-            run.step("one", int)
-            run.save({**run.state, "b": (2,)})
-            note(run.state)
-            run.sleep("s", 1)
+            run.step("one", lambda: note(run.state) if is_within else None)
+            return is_within or note(run.state)
 
-        self.queue(merges).get()
-        both = {"a": 1, "b": [2]}
-        self.assertEqual(done, [None, both, both, both])
+        for is_within in False, True:
+            job = self.queue(functools.partial(merges, is_within))
+            job.get()
+            self.assertEqual("run.state is read after run.save"
+                             in self.output(job), not is_within)
+        self.assertEqual(done, [None, None])
 
     def test_a_retry_that_can_only_replay_a_bad_value_warns(self):
         def poll(run):

@@ -3,6 +3,7 @@
 client/node/test/step_rules.test.mjs has the same cases, and
 test_workflow_worker.py those that need a real worker."""
 import asyncio
+import builtins
 import enum
 import errno
 import gc
@@ -474,6 +475,28 @@ class Replays(Case):
         self.assertEqual([cause.response.json() for cause in self.causes(
             mock.Mock(side_effect=error))], [{"code": 7}] * 2)
 
+    def test_the_cause_keeps_exceptions_and_objects_in_its_fields(self):
+        class Response:
+            ok = property(lambda _: False)
+            __bool__ = ok.fget
+
+        error = ValueError("invalid")
+        error.items = [mock.Mock(path="email"), 7]
+        error.orig, error.response = OSError(17, "exists"), Response()
+        for cause in self.causes(mock.Mock(side_effect=error)):
+            self.assertEqual([cause.items[0].path, cause.items[1]],
+                             ["email", 7])
+            self.assertEqual((type(cause.orig), str(cause.orig)),
+                             (FileExistsError, "[Errno 17] exists"))
+            self.assertFalse(cause.response or cause.response.ok)
+
+    @unittest.skipUnless(hasattr(asyncio, "TaskGroup"), "needs Python 3.11")
+    def test_the_cause_keeps_the_members_of_a_group(self):
+        error = builtins.ExceptionGroup("two", [KeyError("a"), OSError("b")])
+        for cause in self.causes(mock.Mock(side_effect=error)):
+            self.assertEqual(list(map(repr, cause.exceptions)),
+                             ["KeyError('a')", "OSError('b')"])
+
     def test_the_cause_is_an_instance_of_a_class_that_cannot_be_made(self):
         for cause in self.causes(mock.Mock(side_effect=Sealed("a", "b"))):
             self.assertIsInstance(cause, Sealed)
@@ -557,20 +580,6 @@ class Replays(Case):
 
 
 class StepsAtOnce(Case):
-    def test_the_cause_keeps_a_list_of_objects(self):
-        def insert():
-            error = ValueError("invalid")
-            error.errors = [mock.sentinel.email, 7]
-            raise error
-
-        def catches(run):
-            try:
-                run.step("insert", insert)
-            except StepFailed as e:
-                return [e.cause.errors[0].name, e.cause.errors[1]]
-
-        self.assertEqual(self.queue(catches).get(), ["email", 7])
-
     def test_a_failure_waits_for_the_steps_beside_it(self):
         async def book(what):
             await asyncio.sleep(0.02)

@@ -158,6 +158,18 @@ class Values(unittest.TestCase):
             replays.delay().get()
             self.assertRaisesRegex(TypeError, "was not stored", bool, got[-1])
 
+    def test_the_copy_of_a_validation_error_has_its_errors(self):
+        @task
+        def validates():
+            try:
+                stint.current_run().step("read", Order.model_validate, 7)
+            except stint.StepFailed as e:
+                return [e.cause.error_count(), e.cause.errors()[0]["type"],
+                        "input" in e.cause.errors()[0]]
+
+        with stint.testing():
+            self.assertEqual(validates.delay().get(), [1, "model_type", False])
+
     def test_a_step_keeps_private_attributes_or_warns(self):
         def annotated() -> dict[str, list[Open]]:
             return {"all": [value]}

@@ -28,6 +28,8 @@ function isError(thrown) {
         Object.prototype.toString.call(thrown) === '[object Error]';
 }
 
+const isObject = (/** @type {unknown} */ v) => typeof v === 'object' && v !== null;
+
 const FIELDS_BYTES_MAX = 16384; // of all causes together
 const TEXT_BYTES_MAX = 4096;
 const DEPTH_MAX = 8;
@@ -40,7 +42,7 @@ const INHERITED = ['code', 'status']; // by a DOMException, and by a Response
 const PROBED = ['cause', 'errors', 'then', 'toJSON']; // JavaScript and this package look for these
 
 /** @typedef {{classes: string[], name: string, message: string, fields: object, cause?: Cause,
- *      is_function?: boolean} | {value?: unknown}} Cause */
+ *      hidden?: string[], is_function?: boolean} | {value?: unknown}} Cause */
 
 /** Returns plain data as JSON can keep it, and throws for anything else.
  * @param {any} v @param {number} depth @returns {unknown} */
@@ -144,6 +146,8 @@ class Writer {
                 name: cut(String(thrown.name), TEXT_BYTES_MAX),
                 message: cut(String(thrown.message), TEXT_BYTES_MAX),
                 fields: this.#fields(names, (name) => this.#field(thrown, name)),
+                hidden: names.filter((name) => SECRET.test(name) && this.#fitted({name}, 'name') &&
+                    isObject(Object.getOwnPropertyDescriptor(thrown, name)?.value)),
                 ...isFunctionClass(thrown.constructor) && {is_function: true},
                 ...nCauses > 0 && thrown.cause !== undefined &&
                     {cause: this.cause(thrown.cause, nCauses - 1)}};
@@ -230,7 +234,7 @@ function prototypeFind(names) {
 
 /** Until `instanceof` has asked, the error has the nearest built-in class.
  * @param {any} stored a Cause @returns {unknown} */
-function causeBuilt({classes, name, message, fields, value, cause, is_function: isFunction}) {
+function causeBuilt({classes, name, message, fields, hidden, value, cause, is_function: isFunction}) {
     if (classes === undefined)
         return valueOf(value);
     const err = classes.includes('DOMException') ? new globalThis['DOMException'](message, name)
@@ -241,6 +245,8 @@ function causeBuilt({classes, name, message, fields, value, cause, is_function: 
         Object.defineProperty(err, 'cause', own(causeBuilt(cause), false));
     for (const [key, v] of Object.entries(fields))
         Object.defineProperty(err, key, own(valueOf(v), true));
+    for (const key of hidden ?? []) // A handler may ask whether the error has a request.
+        Object.defineProperty(err, key, own({}, false));
     if (isFunction && !classes.includes('DOMException'))
         Reflect.setPrototypeOf(err, prototypeFind(classes) ?? Object.getPrototypeOf(err));
     if (classes.some((one) => /^\$?ZodError$/.test(one))) // zod 4 answers `instanceof` by this.

@@ -2,7 +2,7 @@
 // The run that a handler gets.
 'use strict';
 const {Cancelled} = require('../base/errors.js');
-const {jsonRead, textClean} = require('../base/json.js');
+const {textClean} = require('../base/json.js');
 const {stateFrame} = require('../control/state_and_signals.js');
 const {DELAY_NOTE} = require('../runs/current.js');
 const {markFinal, markUnrun} = require('../runs/outcome.js');
@@ -31,8 +31,8 @@ function stateText(frame, state) {
 class Run {
     #send;
     #answer;
-    /** @type {string | undefined} the last frame "save" that was sent */
-    #lastSave;
+    /** @type {{value: unknown, isOld: boolean} | undefined} once `state` is watched */
+    #state;
     /** @type {AbortController | undefined} it is dear, and few handlers ask for it */
     #abort;
     #progress = null; // to be sent when the timer fires
@@ -85,8 +85,10 @@ class Run {
         this.#mustLeave = frame.leave === true;
         this.#clientGet = clientGet;
         this.state = task.step?.state ?? null;
-        if (task.workflow?.steps > 0)
+        if (task.workflow?.steps > 0) {
             this.#replay = new Replay(this);
+            this.#stateWatch();
+        }
         this.signalData = task.step?.signal ?? null;
         this.parents = task.parents ?? {};
         if (typeof this.parents === 'string') // why there are no results
@@ -143,11 +145,28 @@ class Run {
         }
     }
 
+    // Notes from now on when the handler reads `state`.
+    #stateWatch() {
+        const known = this.#state = {value: this.state, isOld: false};
+        Object.defineProperty(this, 'state', {
+            get: () => {
+                if (this.#replay !== undefined)
+                    this.#replay.hasReadState = true;
+                if (known.isOld)
+                    this.#steps?.flow.oldStateNote();
+                return known.value;
+            },
+            set: (value) => Object.assign(known, {value, isOld: false})});
+        return known;
+    }
+
     // Saves a state for later runs. The promise brings true when Redis has it,
     // false if the run is cancelled or over.
     save(state) {
         this.#stepsCheck();
         const text = stateText({type: 'save', run: this.runId}, state);
+        const known = this.#state ?? this.#stateWatch();
+        known.isOld = state !== known.value;
         if (this.#replay?.holds('save', () => this.#saveSend(text)))
             return Promise.resolve(!this.#isOver && !this.isCancelled);
         const saved = this.#saveSend(text);
@@ -158,18 +177,10 @@ class Run {
     #saveSend(text) {
         if (!this.#isOver)
             this.#send(text);
-        this.#lastSave = text;
-        this.#stateFollow();
         if (this.#isOver || this.isCancelled)
             return Promise.resolve(false);
         return new Promise((answer) =>
             this.#saves.push({n: ++this.#nSaves, answer}));
-    }
-
-    // A workflow reads its last state, as its replay does.
-    #stateFollow() {
-        if (this.#steps !== undefined && this.#lastSave !== undefined)
-            this.state = jsonRead(this.#lastSave).state ?? null;
     }
 
     // When the handler returns, the run is CONTINUED.
@@ -255,9 +266,7 @@ class Run {
         if (!this.#hasWorkflows)
             journal.hangUp(markUnrun(
                 new Error(`${this.function} is a workflow, and needs a newer worker`)));
-        this.#steps = new Steps(flow, this.#clientGet);
-        this.#stateFollow();
-        return this.#steps;
+        return this.#steps = new Steps(flow, this.#clientGet);
     }
 
     /** @param {import('../workflows/workflow.js').Outcome} outcome */

@@ -45,13 +45,6 @@ class Replay {
     /** @param {import('../worker/run.js').Run} run */
     constructor(run) {
         this.#run = run;
-        let {state} = run;
-        Object.defineProperty(run, 'state', {
-            get: () => {
-                this.hasReadState = true;
-                return state;
-            },
-            set: (given) => { state = given; }});
     }
 
     // Tells whether the calling code may have run before.
@@ -107,6 +100,14 @@ class Replay {
         if (this.hasReadState ? this.#isPast || !stored
                               : this.#isPast && !(stored && this.#ahead.size > 0))
             this.end();
+    }
+
+    /** Returns a step that has done work, if the run ends before it and before the place where
+     * the workflow has stopped.
+     * @returns {string | undefined} */
+    skipped() {
+        return this.#isPast || this.hasReadState ? undefined : [...this.#ahead ?? []].find(
+            ({kind, status}) => status === 'COMPLETED' && ['step', 'call'].includes(kind))?.name;
     }
 
     #oldSaveNote() {

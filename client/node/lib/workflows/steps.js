@@ -5,7 +5,7 @@
 const {isGeneratorFunction} = require('node:util').types;
 
 const {MAP_CHILDREN_MAX, TEN_YEARS_S} = require('../base/generated.js');
-const {namesCheck} = require('../base/option_names.js');
+const {inSnakeCase, namesCheck} = require('../base/option_names.js');
 const {TIME_MS_MAX, dateRead} = require('../base/time.js');
 const {warnOfMilliseconds} = require('../base/warn.js');
 const {defaultClient} = require('../client/default_client.js');
@@ -85,6 +85,7 @@ class Steps {
             if (options !== undefined && typeof options !== 'object')
                 throw new TypeError(`pass the options as an object. To give step ${name} an ` +
                                     'argument, write run.step(name, () => fn(argument))');
+            options = inSnakeCase(options);
             if (options !== undefined)
                 namesCheck(options, ['result', ...RULE_OPTIONS]);
             if (options?.result !== undefined)

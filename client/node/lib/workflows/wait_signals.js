@@ -72,7 +72,8 @@ class StoredWaits {
                 throw new Trouble(new StintError('INVALID', `step ${name} is new, and the run ` +
                     `has not come to the stored wait ${old}, which shares a signal with it. If ` +
                     `you have added or removed a wait, pass {step: '${listed}'}. If you have ` +
-                    `changed the signals of that one, pass {step: '${old}'}. Then requeue`));
+                    `changed the signals of that one, pass {step: '${old}'}. Then requeue. If it ` +
+                    'replaces a race, keep the race for the workflows under way'));
         }
         return name;
     }

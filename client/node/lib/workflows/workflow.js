@@ -127,6 +127,7 @@ class Workflow {
     /** @type {Promise<void> | undefined} */
     #loading;
     #hasNotedPass = false;
+    #hasNotedOldState = false;
     #pause;
     #overlaps;
     /** @type {Map<string, any[]>} each run.step whose turn has not come, with its timers */
@@ -410,6 +411,14 @@ class Workflow {
             failedAlls.delete(this.run);
     }
 
+    oldStateNote() {
+        if (this.#hasNotedOldState || inside.getStore()?.flow === this)
+            return;
+        this.#hasNotedOldState = true;
+        warn(this.run, 'run.state is read after run.save, but has only what an earlier run has ' +
+            'saved. Keep the state in a variable.');
+    }
+
     // ---- The end of the run -------------------------------------------------
 
     /** Returns a promise that never settles.
@@ -493,6 +502,11 @@ class Workflow {
         this.#isOver = true;
         if (this.#retrying !== undefined)
             this.#retriesPutFirst();
+        const skipped = this.#ending && this.#ending.again !== LEFT && this.replay?.skipped();
+        if (skipped)
+            this.#trouble ??= new Trouble(new StintError('INVALID', 'startOver would forget step ' +
+                `${skipped}, to which this run has not come, and may repeat its work. Start over ` +
+                'only behind the stored steps, and requeue. To forget them, use --from-step'));
         if (this.journal.steps.size > 0 && !this.#trouble && this.#ending?.again !== LEFT)
             this.names.endNote(this.journal.steps, this.replay,
                                this.#ending !== undefined || 'value' in (this.#outcome ?? {}));

@@ -7,12 +7,12 @@ import contextlib
 import json
 import re
 import sys
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from datetime import date, datetime, time, timedelta
 from enum import Enum
 from functools import cache, partial
 from pathlib import Path
-from types import ModuleType, SimpleNamespace
+from types import MemberDescriptorType, ModuleType, SimpleNamespace
 from typing import Any, NoReturn
 from uuid import UUID
 
@@ -25,7 +25,11 @@ _DEPTH_MAX = 8
 _ITEMS_MAX = 100  # of a list of objects
 TAG = "$stint"  # the only key of an object that stands for another type
 # Exceptions of Python itself keep these outside their __dict__.
-_SLOTS = ((OSError, ("errno", "strerror", "filename")),)
+_SLOTS = {"OSError": ("errno", "strerror", "filename"),
+          "BaseExceptionGroup": ("exceptions",)}
+# The properties of a response that handlers branch on.
+_PROPERTIES = ("ok", "is_success", "is_error", "is_client_error",
+               "is_server_error", "reason_phrase", "text")
 # The names of fields that may hold credentials.
 # client/node/lib/base/stored_error.js has the same.
 _SECRET = (
@@ -103,13 +107,18 @@ def _plain(value: Any, depth: int = _DEPTH_MAX) -> Any:
     raise _json.Unfit
 
 
+def _slots_of(kind: type) -> Iterable[str]:
+    """Those of a class in C, as of a database's driver, count too."""
+    if kind.__module__ == "builtins":
+        return _SLOTS.get(kind.__name__, ())
+    return [name for name, one in vars(kind).items()
+            if isinstance(one, MemberDescriptorType)]
+
+
 def _attributes(owner: object) -> dict[str, Any]:
-    found = {name: getattr(owner, name) for kind, names in _SLOTS
-             if isinstance(owner, kind) for name in names
-             if getattr(owner, name) is not None}
-    found.update((name, getattr(owner, name)) for kind in type(owner).__mro__
-                 for name in vars(kind).get("__slots__", ())
-                 if hasattr(owner, name))
+    found = {name: getattr(owner, name) for kind in type(owner).__mro__
+             for name in _slots_of(kind) if hasattr(owner, name)
+             and not (kind is OSError and getattr(owner, name) is None)}
     found.update(getattr(owner, "__dict__", {}))
     return {name: value for name, value in found.items()
             if isinstance(name, str) and name.isidentifier()
@@ -131,25 +140,31 @@ class _Writer:
         self._room -= size
         return data
 
-    def _field(self, value: Any) -> Any:
-        """Of an object, it keeps the public fields that are plain data, and
-        `text`, which is the body of a response. So it does in a list."""
+    def _field(self, value: Any, n_causes: int) -> Any:
+        """Copies an exception as a cause is copied. Of another object, it keeps
+        the public fields that are plain data. So it does in a list."""
         with contextlib.suppress(_json.Unfit):
             return self._fitted(value)
-        if (isinstance(value, (list, tuple)) and len(value) <= _ITEMS_MAX
-                and not any(isinstance(one, (list, tuple)) for one in value)
-                and not hasattr(value, "__dict__")):
-            return [self._field(one) for one in value]
+        if (type(value) in (list, tuple) and len(value) <= _ITEMS_MAX
+                and not any(isinstance(one, (list, tuple)) for one in value)):
+            return [self._field(one, n_causes) for one in value]
+        if isinstance(value, Exception) and n_causes:
+            copy = self.exception(value, 0)
+            self._fitted([copy["classes"], copy["message"]])
+            return {TAG: ["error", json.dumps(copy)]}  # It keeps its own tags.
         fields = {}
-        if not callable(value) and not isinstance(value, ModuleType):
+        if not isinstance(value, (type, ModuleType)):
             for name, one in _attributes(value).items():
                 if not name.startswith("_") and not re.search(_SECRET, name):
                     with contextlib.suppress(_json.Unfit):
                         fields.update(self._fitted({name: one}))
-            with contextlib.suppress(Exception):
-                fields.update(self._fitted({"text": value.text}))
+            for name in _PROPERTIES:
+                with contextlib.suppress(Exception):
+                    fields.update(self._fitted({name: getattr(value, name)}))
         if not fields:
             raise _json.Unfit
+        if "ok" in fields and not value:  # as a response of requests is
+            fields["_is_false"] = True
         return {TAG: ["object", fields]}
 
     def exception(self, e: Exception, n_causes: int) -> dict[str, Any]:
@@ -161,8 +176,12 @@ class _Writer:
             with contextlib.suppress(Exception):  # also of a strange object
                 found["dropped"].append(self._fitted(name))
                 if not re.search(_SECRET, name):
-                    found["fields"][name] = self._field(value)
+                    found["fields"][name] = self._field(value, n_causes)
                     found["dropped"].pop()
+        if type(e).__module__.startswith("pydantic_core"):
+            with contextlib.suppress(Exception):  # An input may be a password.
+                found["errors"] = self._fitted(
+                    json.loads(vars(type(e))["json"](e, include_input=False)))
         with contextlib.suppress(_json.Unfit):
             found["args"] = self._fitted(e.args)
         if n_causes and isinstance(e.__cause__, Exception):
@@ -234,6 +253,9 @@ class Fields(SimpleNamespace):
     def __getattr__(self, name: str) -> NoReturn:
         _refuse(name)
 
+    def __bool__(self) -> bool:
+        return "_is_false" not in vars(self)
+
     def json(self) -> Any:
         return json.loads(self.text)
 
@@ -253,6 +275,8 @@ def untagged(data: Any,
         return more[tag](*data[TAG][1:-1], value)
     if tag == "object":
         return Fields(**value)
+    if tag == "error":
+        return built(json.loads(value))
     if tag == "enum":
         with contextlib.suppress(TypeError, ValueError):  # its class is gone
             return class_of(data[TAG][1], Enum)(value)
@@ -270,9 +294,22 @@ def _instance(kind: type[Exception], cause: dict[str, Any]) -> Exception:
     for name, value in cause["fields"].items():
         with contextlib.suppress(AttributeError, TypeError):
             object.__setattr__(e, name, untagged(value))
+    if "errors" in cause:
+        vars(e).update(error_count=cause["errors"].__len__, errors=lambda **_: [
+            dict(one, loc=tuple(one["loc"])) for one in cause["errors"]])
     if "cause" in cause:
         object.__setattr__(e, "__cause__", built(cause["cause"]))
     return e
+
+
+def _is_fixed(e: Exception, name: str) -> bool:
+    """Tells whether it is a field of a class in C that nobody can set."""
+    try:
+        if isinstance(getattr(type(e), name, None), MemberDescriptorType):
+            object.__setattr__(e, name, getattr(e, name))
+    except AttributeError:
+        return True
+    return False
 
 
 def built(cause: dict[str, Any]) -> Exception:
@@ -283,7 +320,9 @@ def built(cause: dict[str, Any]) -> Exception:
     for kind in kinds:
         with contextlib.suppress(Exception):
             e = _instance(kind, cause)
-            if (kind is kinds[0] and not cause["dropped"] and not missing
+            fixed = {name: None for name in cause["fields"]
+                     if _is_fixed(e, name)}  # A subclass hides these.
+            if (kind is kinds[0] and not (cause["dropped"] or missing or fixed)
                     and _text(e) == cause["message"]):
                 return e
             # A field, or what its text needs, is not stored.
@@ -291,7 +330,7 @@ def built(cause: dict[str, Any]) -> Exception:
                 **{name: property(partial(_refuse, name))
                    for name in cause["dropped"]},
                 **({} if kind is kinds[0] else {"__class__": kinds[0]}),
-                **missing,
+                **missing, **fixed,
                 "__module__": kinds[0].__module__,
                 "__str__": lambda _: cause["message"]}), cause)
     return _instance(Exception, cause)

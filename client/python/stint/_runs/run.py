@@ -93,8 +93,7 @@ class Run:
 
     _flow: Workflow | None = None  # from its first step on
     _n_unawaited = 0  # saves that _workflows/replay.py has sent
-    _last_save: dict[str, Any] | None = None  # the frame that was sent
-    _has_read_state = False  # that of an earlier run
+    _has_read_state = _is_state_old = False
     # The asyncio task that awaits its function.
     _main: weakref.ref[asyncio.Task[Any]] | None = None
     # Returns the client for its children, unless that is the default one.
@@ -167,11 +166,25 @@ class Run:
         self.runs = [Run(one, send, steps_of) for one in frame.get("runs", ())]
 
     @functools.cached_property
-    def state(self) -> Any:
-        """The state that an earlier run has saved, or None. From its first step
-        on, a workflow also finds here what this run has saved."""
-        self._has_read_state = True
+    def _state(self) -> Any:
         return self.task.get("step", {}).get("state")
+
+    @property
+    def state(self) -> Any:
+        """The state that an earlier run has saved, or None."""
+        self._has_read_state = True
+        if self._is_state_old and self._flow is not None:
+            self._flow.note_old_state()
+        return self._state
+
+    @state.setter
+    def state(self, state: Any) -> None:
+        self._state, self._has_read_state = state, True
+        self._is_state_old = False
+
+    @state.deleter
+    def state(self) -> None:  # as mock.patch.object does
+        vars(self).pop("_state", None)
 
     @functools.cached_property
     def parents(self) -> dict[str, Any]:
@@ -278,19 +291,14 @@ class Run:
         if not self._has_steps:
             raise RuntimeError(NO_STEPS)
         frame = {"type": "save", "state": state_copy(state)}
+        self._is_state_old = state is not self._state
         if self._flow is not None:
             self._flow.note_save()
         return frame
 
-    def _note_saved(self, frame: dict[str, Any]) -> None:
-        self._last_save = frame
-        if self._flow is not None:
-            self.state = frame["state"]
-
     def _save(self, frame: dict[str, Any]) -> bool:
         with self._saving:
             self._send(self, frame)
-            self._note_saved(frame)
             n_answers, self._n_unawaited = self._n_unawaited + 1, 0
             if not self.is_cancelled() and all(
                     self._saved.get() for _ in range(n_answers)):
@@ -329,10 +337,7 @@ class Run:
     def _steps_make(self, is_async: bool | None) -> Any:
         if not self._has_steps or self._steps_of is None:
             raise RuntimeError(NO_STEPS)
-        steps = self._steps_of(self, is_async)
-        if self._last_save is not None:
-            self._note_saved(self._last_save)
-        return steps
+        return self._steps_of(self, is_async)
 
     @functools.cached_property
     def _steps(self) -> Any:

@@ -207,6 +207,15 @@ class Replay:
                 "error outside the steps, the workflow now relies on that work."
                 " Undo work only after StepFailed." % (name, self.last))
 
+    def skipped(self, steps: Mapping[str, Step]) -> str | None:
+        """Returns a step that has done work, if the run ends before it and
+        before the place where the workflow has stopped."""
+        if self._is_past or self.has_read_state():
+            return None
+        return next((name for name, step in steps.items()
+                     if name in self._ahead and step["status"] == "COMPLETED"
+                     and step["kind"] in ("step", "call")), None)
+
     def has_read_state(self) -> bool:
         return self._run._has_read_state
 
@@ -224,7 +233,5 @@ class Replay:
         self._delayed.clear()
         while self._held:
             frame = self._held.popitem()[1]
-            if frame["type"] == "save":
-                self._run._n_unawaited += 1
-                self._run._note_saved(frame)
+            self._run._n_unawaited += frame["type"] == "save"
             self._run._send(self._run, frame)

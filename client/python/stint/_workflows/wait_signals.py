@@ -68,6 +68,8 @@ class StoredWaits:
                     "step %s is new, and the run has not come to the stored "
                     "wait %s, which shares a signal with it. If you have added "
                     'or removed a wait, pass step="%s". If you have changed '
-                    'the signals of that one, pass step="%s". Then requeue'
+                    'the signals of that one, pass step="%s". Then requeue. If '
+                    "it replaces a race, keep the race for the workflows under "
+                    "way"
                     % (name, old, listed, old))
         return name

@@ -579,6 +579,12 @@ class Workflow:
                 "run.save is called after a step has ended the run. A finally "
                 "runs at each pause, so save within a step there.")
 
+    def note_old_state(self) -> None:
+        if not _is_in_step():
+            self.names.warn_once(
+                "run.state is read after run.save, but has only what an "
+                "earlier run has saved. Keep the state in a variable.")
+
     def enforce_pause(self, raised: BaseException | None) -> None:
         """Raises what ends the run, if a step has decided that it ends."""
         if self._pause is not None:
@@ -625,6 +631,13 @@ class Workflow:
         for made in self._unbegun.values():
             made.close()
         pause = self._pause
+        if pause and "start_over" in pause.ending and (
+                skipped := self.replay.skipped(self.journal.steps)):
+            pause.error = pause.error or Error(
+                "start_over would forget step %s, to which this run has not "
+                "come, and may repeat its work. Start over only behind the "
+                "stored steps, and requeue. To forget them, use --from-step"
+                % skipped, "INVALID")
         if self.journal.steps and not (
                 pause and (pause.error or "left" in pause.ending)):
             self.names.note_end(self.journal.steps, self.replay, (
