@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Classes of errors as older libraries write them.
+// Classes of errors for which `instanceof` does not ask Error.
 'use strict';
 const {inherits} = require('node:util');
 
@@ -13,4 +13,11 @@ function Expired(message) {
 }
 inherits(Expired, TokenError);
 
-module.exports = {Expired, TokenError};
+class ServiceError extends Error {
+    static [Symbol.hasInstance](v) {
+        return Object.prototype.isPrototypeOf.call(this.prototype, v);
+    }
+}
+class NoSuchKey extends ServiceError {}
+
+module.exports = {Expired, NoSuchKey, ServiceError, TokenError};

@@ -347,6 +347,44 @@ scenario('a loop does not start over before its stored rounds', async () => {
     assert.deepEqual(done, [1, 2, 3, 4, 5]);
 });
 
+scenario('the steps before startOver can be removed', async () => {
+    const job = await queue((run) => run.step('a', () => 1).then(() => run.step('b', () => 1))
+        .then(() => run.sleep('s', 1)));
+    await t.run();
+    body = (run, n) => n ?? run.step('a', () => 1).then(() => run.startOver(7));
+    assert.equal(await job.result(), 7);
+});
+
+scenario('a handler that builds on its state keeps its saves', async () => {
+    const exports = async (run) => {
+        for (let i = run.state ?? 0; i < 8; i++) {
+            await run.save(done.push(i) && i + 1);
+            if (i === 0)
+                await run.step('mail', () => 1);
+            if (i === 2 || i === 5)
+                throw new Error('flaky');
+        }
+    };
+    const batches = async (run) => {
+        const n = run.state ?? 0;
+        await run.save(done.push(n) && n + 1);
+        await run.step('mail', () => 1);
+        if (n < 7)
+            run.again({after: 1});
+    };
+    for (const fn of [exports, batches]) {
+        done.length = 0;
+        await resultOf(fn, {retry_failed: 3});
+        assert.deepEqual(done, [0, 1, 2, 3, 4, 5, 6, 7]);
+    }
+});
+
+scenario('a class that answers instanceof by itself is found among the exports', async () => {
+    const {NoSuchKey, ServiceError} = createRequire(import.meta.url)('./function_errors.cjs');
+    assert.equal(await resultOf((run) => run.step('get', () => Promise.reject(new NoSuchKey()))
+        .catch((err) => err.cause instanceof ServiceError)), true);
+});
+
 scenario('the options of a step may be in camel case', async () => {
     await failureOf(await queue((run) => run.step('a', () => assert.fail(note('try')),
                                                   {retryFailed: 2})));

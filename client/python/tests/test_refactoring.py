@@ -75,6 +75,21 @@ class Refactoring(Case):
         self.t.advance(15)
         self.assertEqual(done, [1, 2, 3, 4, 5])
 
+    def test_a_loop_of_waits_does_not_forget_its_signals(self):
+        job = self.queue(lambda run: [run.wait_for("add") for _ in range(9)])
+        for _ in range(3):
+            self.client.signal_task(job.id, name="add")
+        self.t.run()
+        body.side_effect = lambda run: run.wait_for("add") and run.start_over()
+        self.client.signal_task(job.id, name="add")
+        self.assertIn("would forget step add#2", self.failure(job).error)
+
+    def test_the_steps_before_start_over_can_be_removed(self):
+        job = self.paused(lambda run: [run.step(one, int) for one in "ab"])
+        body.side_effect = lambda run, n=0: n or [run.step("a", int),
+                                                  run.start_over(7)]
+        self.assertEqual(job.get(), 7)
+
     def moved(self, before, after):
         """Returns whether a replay takes old.Declined for new.Declined."""
         old, new = module("old", before), module("new", after)

@@ -4,7 +4,10 @@ client/node/test/step_rules.test.mjs has the same cases."""
 import asyncio
 import functools
 import unittest
+from types import SimpleNamespace
+from unittest import mock
 
+from stint import Again, StepFailed
 from test_workflows import Case, done, double, note
 
 
@@ -35,6 +38,57 @@ class Warnings(Case):
             self.assertEqual("run.state is read after run.save"
                              in self.output(job), not is_within)
         self.assertEqual(done, [None, None])
+
+    def test_a_function_that_builds_on_its_state_keeps_its_saves(self):
+        def exports(run):
+            for i in range(run.state or 0, 8):
+                run.save(note(i) + 1)
+                if i == 0:
+                    run.step("mail", int)
+                if i in (2, 5):
+                    raise OSError("flaky")
+
+        def batches(run):
+            n = note(run.state or 0)
+            run.save(n + 1)
+            run.step("mail", int)
+            if n < 7:
+                raise Again(after=1)
+
+        for fn in exports, batches:
+            done.clear()
+            self.queue(fn, retry_failed=3).get()
+            self.assertEqual(done, list(range(8)))
+
+    def test_a_cancelled_wait_that_has_taken_a_signal_warns(self):
+        async def races(run):
+            await run.sleep("s", 10)
+            _, losers = await asyncio.wait(
+                [asyncio.ensure_future(run.wait_for(one)) for one in "ab"],
+                return_when=asyncio.FIRST_COMPLETED)
+            for one in losers:
+                one.cancel()
+
+        for names in "a", "ab":
+            job = self.queue(races)
+            for name in names:
+                self.client.signal_task(job.id, name=name)
+            job.get()
+            self.assertEqual("step b has taken a signal, and was cancelled"
+                             in self.output(job), names == "ab")
+
+    def test_a_class_that_is_made_at_run_time_warns_if_it_is_named(self):
+        made = SimpleNamespace(NoSuchKey=type("NoSuchKey", (OSError,), {}))
+
+        def reads(run):
+            try:
+                run.step("get", mock.Mock(side_effect=made.NoSuchKey()))
+            except StepFailed as e:
+                return isinstance(e.cause, made.NoSuchKey)
+
+        job = self.queue(reads)
+        job.get()
+        self.assertIn("NoSuchKey cannot be found by its name", self.output(job))
 
     def test_a_retry_that_can_only_replay_a_bad_value_warns(self):
         def poll(run):

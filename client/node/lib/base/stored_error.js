@@ -85,11 +85,15 @@ function gettersOf(error) {
     return names;
 }
 
-/** Is the class written as a `function`, or derived from one, so that it inherits nothing from
- * Error itself? A test runner may have an Error of its own.
+/** Does `instanceof` not ask Error about the class? So it is if the class is written as a `function`,
+ * or answers by itself, as those of AWS do. A test runner may have an Error of its own.
  * @param {any} kind */
 function isFunctionClass(kind) {
-    return !('captureStackTrace' in Object(kind));
+    for (let at = Object(kind); at !== null; at = Object.getPrototypeOf(at)) {
+        if (Object.hasOwn(at, 'captureStackTrace') || Object.hasOwn(at, Symbol.hasInstance))
+            return !Object.hasOwn(at, 'captureStackTrace');
+    }
+    return true;
 }
 
 // Writes an error and its causes, which share the room.

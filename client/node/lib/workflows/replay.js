@@ -3,7 +3,8 @@
 //
 // Code that stands before a stored step has run before. So while a run replays, the last progress
 // and state of its code between steps are held back. They are dropped if a stored step follows, and
-// sent if the handler returns, or begins a new step behind the place where it has stopped.
+// sent if the handler returns, or begins a new step behind the place where it has stopped. A
+// handler that has read its state goes on from there, so its saves count.
 'use strict';
 const {nextTick} = require('../base/real_timers.js');
 const {inside} = require('./branches.js');
@@ -13,6 +14,10 @@ const {warn} = require('./racing_waits.js');
 
 /** @param {Step | undefined} step */
 const hasEnded = (step) => ['COMPLETED', 'FAILED'].includes(step?.status);
+
+/** Returns the name of a step without what differs between the rounds of a loop.
+ * @param {Step} step */
+const stemOf = (step) => step.name?.replace(/[#\d]/g, '');
 
 /** Returns the step that the earlier runs have dealt with last.
  * @param {Map<string, Step>} steps */
@@ -41,6 +46,7 @@ class Replay {
     hasReadState = false;
     #run;
     #hasNotedState = false;
+    #hasSaved = false; // outside a step
 
     /** @param {import('../worker/run.js').Run} run */
     constructor(run) {
@@ -55,7 +61,8 @@ class Replay {
     /** Takes what would send a frame "progress" or "save", unless that is certainly new.
      * @param {string} type @param {() => void} send */
     holds(type, send) {
-        if (this.#mayBeOld())
+        this.#hasSaved ||= type === 'save' && this.#mayBeOld();
+        if (this.#mayBeOld() && !(type === 'save' && this.hasReadState))
             this.#held.set(type, send);
         else
             this.#held.delete(type);
@@ -88,7 +95,7 @@ class Replay {
         }
         if (stored !== undefined) {
             this.#ahead.delete(stored);
-            if (this.#held.has('save'))
+            if (this.#hasSaved)
                 this.#oldSaveNote();
             this.#held.clear();
             for (const fn of this.#delayed)
@@ -102,12 +109,15 @@ class Replay {
             this.end();
     }
 
-    /** Returns a step that has done work, if the run ends before it and before the place where
-     * the workflow has stopped.
-     * @returns {string | undefined} */
-    skipped() {
-        return this.#isPast || this.hasReadState ? undefined : [...this.#ahead ?? []].find(
-            ({kind, status}) => status === 'COMPLETED' && ['step', 'call'].includes(kind))?.name;
+    /** Returns a later round of a step to which the run has come, if the run ends before that and
+     * before the place where the workflow has stopped.
+     * @param {Map<string, Step>} steps @returns {string | undefined} */
+    skipped(steps) {
+        if (this.#isPast || this.hasReadState || this.#ahead === undefined)
+            return undefined;
+        const stems = new Set([...steps.values()]
+            .filter((step) => hasEnded(step) && !this.#ahead.has(step)).map(stemOf));
+        return [...this.#ahead].find((step) => step.kind !== 'sleep' && stems.has(stemOf(step)))?.name;
     }
 
     #oldSaveNote() {

@@ -502,11 +502,12 @@ class Workflow {
         this.#isOver = true;
         if (this.#retrying !== undefined)
             this.#retriesPutFirst();
-        const skipped = this.#ending && this.#ending.again !== LEFT && this.replay?.skipped();
+        const skipped = this.#ending && this.#ending.again !== LEFT &&
+            this.replay?.skipped(this.journal.steps);
         if (skipped)
             this.#trouble ??= new Trouble(new StintError('INVALID', 'startOver would forget step ' +
-                `${skipped}, to which this run has not come, and may repeat its work. Start over ` +
-                'only behind the stored steps, and requeue. To forget them, use --from-step'));
+                `${skipped}, to which this run has not come, and its loop would repeat past ` +
+                'rounds. Start over only behind the stored rounds, and requeue'));
         if (this.journal.steps.size > 0 && !this.#trouble && this.#ending?.again !== LEFT)
             this.names.endNote(this.journal.steps, this.replay,
                                this.#ending !== undefined || 'value' in (this.#outcome ?? {}));

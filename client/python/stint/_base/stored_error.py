@@ -120,6 +120,8 @@ def _attributes(owner: object) -> dict[str, Any]:
              for name in _slots_of(kind) if hasattr(owner, name)
              and not (kind is OSError and getattr(owner, name) is None)}
     found.update(getattr(owner, "__dict__", {}))
+    if type(found.get("_data")) is dict and hasattr(type(owner), "__getattr__"):
+        found.update(found.pop("_data"))  # Stripe keeps its fields there.
     return {name: value for name, value in found.items()
             if isinstance(name, str) and name.isidentifier()
             and not name.startswith(("__", "_stint_"))}
@@ -219,7 +221,7 @@ def class_of(path: str, base: type) -> Any:
                  if isinstance(one, type) and issubclass(one, base)), None)
 
 
-def _classes_of(paths: list[str]) -> list[Any]:
+def classes_of(paths: list[str]) -> list[Any]:
     """Returns the loaded ones of the classes of an exception. One that has
     moved to another module is known by its name and its base."""
     found: list[Any] = [None]
@@ -315,7 +317,7 @@ def _is_fixed(e: Exception, name: str) -> bool:
 def built(cause: dict[str, Any]) -> Exception:
     """Returns an exception of the first stored class that this process can make
     one of. `isinstance` is true for the first that it knows."""
-    kinds = _classes_of(cause["classes"])
+    kinds = classes_of(cause["classes"])
     missing = {"__getattr__": _refuse_of_task} if "of_task" in cause else {}
     for kind in kinds:
         with contextlib.suppress(Exception):

@@ -5,7 +5,6 @@ this, so only a warning may depend on it."""
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
 from typing import Any
 
 from .lost_races import waiters
@@ -16,16 +15,24 @@ WARNING = (
     "return_exceptions=True.")
 
 
-def gathers_above(future: Any) -> Iterator[Any]:
-    """Yields each gather that an exception of the future may reach."""
-    for callback, _ in waiters(future):
-        if asyncio.isfuture(task := getattr(callback, "__self__", None)):
-            yield from gathers_above(task)
-        elif getattr(callback, "__qualname__", "").startswith("gather."):
-            for cell in callback.__closure__ or ():
-                if hasattr(cell.cell_contents, "_children"):
-                    yield cell.cell_contents
-                    yield from gathers_above(cell.cell_contents)
+def _waiting_with(callback: Any) -> Any:
+    """Returns the gather or the task that a callback wakes."""
+    if getattr(callback, "__qualname__", "").startswith("gather.<locals>"):
+        cells = dict(zip(callback.__code__.co_freevars, callback.__closure__))
+        return getattr(cells.get("outer"), "cell_contents", None)
+    return getattr(callback, "__self__", None)
+
+
+def gathers_above(task: Any) -> set[Any]:
+    """Returns the gathers that an exception of the task may reach."""
+    found, left = {task}, [task]
+    while left:
+        for fn, _ in waiters(left.pop()):
+            one = _waiting_with(fn)
+            if asyncio.isfuture(one) and one not in found:
+                found.add(one)
+                left.append(one)
+    return {one for one in found if hasattr(one, "_children")}
 
 
 def _goes_on(branch: Any) -> bool:

@@ -164,6 +164,7 @@ class Journal:
         #: testing() hears a stop at once. A worker would hear it only after a
         #: quick step, so the step under way still completes.
         self.is_stop_early = False
+        self._signalled: set[str] = set()  # the waits, in this run
         self._retry_due = math.inf  # the monotonic time of the first retry
         self._replay_due = time.monotonic() + REPLAY_TICK_S
         self._is_retry = run.task.get("attempt", 1) > 1
@@ -175,8 +176,18 @@ class Journal:
 
     def hear(self, answer: dict[str, Any]) -> None:
         """Takes a frame "stepped"."""
+        if "step" in answer:
+            self._note_signal(answer["step"])
         if box := self.asked.get(answer["n"]):
             deliver([(box, answer)])
+
+    def _note_signal(self, step: Step) -> None:
+        if step.get("kind") == "signal" and "result" in step:
+            self._signalled.add(step["name"])
+
+    def has_signal(self, name: str) -> bool:
+        """Tells whether a wait has taken a signal, even if it was cancelled."""
+        return name in self._signalled or "result" in self.steps.get(name, {})
 
     def hang_up(self) -> None:
         """Ends all waits for an answer, since the run is cancelled or over."""
@@ -248,6 +259,8 @@ class Journal:
             if answer is None and not (run.cancel_reason or run._is_over):
                 answer = box.get() if blocks else await box
             elif answer is not None and not blocks:
+                if "step" in answer:
+                    self._note_signal(answer["step"])
                 await asyncio.sleep(0)  # The other branches get their turns.
         finally:
             del self.asked[n]

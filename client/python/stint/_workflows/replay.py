@@ -9,6 +9,7 @@ import contextlib
 import heapq
 import itertools
 import math
+import re
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
@@ -19,6 +20,7 @@ from .racing_waits import warn
 SETTLE_TURNS = 8  # of the loop, for an outcome to pass through gather and such
 _LOOK_S = 0.005
 _ENDED = "COMPLETED", "FAILED"
+_ROUND = re.compile(r"[#\d]")  # what differs between the rounds of a loop
 _OPEN = 10**15  # later than any step has ended, in ms
 
 
@@ -136,7 +138,8 @@ class Replay:
     Code that stands before a stored step has run before. So while a run
     replays, the last progress and state of its code between steps are held
     back. They are dropped if a stored step follows, and sent if the function
-    returns, or begins a new step behind the place where it has stopped."""
+    returns, or begins a new step behind the place where it has stopped. A
+    function that has read its state goes on from there, so its saves count."""
 
     def __init__(self, run: Run, is_in_step: Callable[[], bool]) -> None:
         self._run, self._is_in_step = run, is_in_step
@@ -148,11 +151,14 @@ class Replay:
         self._is_past = False  # It has come to `last`, or to an open step.
         self._repeated: str | None = None  # a new step that has run twice
         self._has_noted_state = self._has_noted_pass = False
+        self._has_saved = False  # outside a step
         self._delayed: set[str] = set()  # functions, since the last step
 
     def holds(self, frame: dict[str, Any]) -> bool:
         """Takes a frame "progress" or "save", unless it is certainly new."""
-        if not self.goes_on or self._is_in_step():
+        is_built_on = frame["type"] == "save" and self.has_read_state()
+        self._has_saved |= frame["type"] == "save" and not self._is_in_step()
+        if not self.goes_on or self._is_in_step() or is_built_on:
             self._held.pop(frame["type"], None)
             return False
         self._held[frame["type"]] = frame
@@ -179,7 +185,7 @@ class Replay:
             self._ahead.discard(name)
             if name == self.last or steps[name]["status"] not in _ENDED:
                 self._is_past = True
-            if "save" in self._held:
+            if self._has_saved:
                 self._note_old_save()
             self._held.clear()
             while self._delayed:
@@ -208,13 +214,15 @@ class Replay:
                 " Undo work only after StepFailed." % (name, self.last))
 
     def skipped(self, steps: Mapping[str, Step]) -> str | None:
-        """Returns a step that has done work, if the run ends before it and
-        before the place where the workflow has stopped."""
+        """Returns a later round of a step to which the run has come, if the run
+        ends before that and before the place where the workflow has stopped."""
         if self._is_past or self.has_read_state():
             return None
+        stems = {_ROUND.sub("", name) for name, step in steps.items()
+                 if name not in self._ahead and step.get("status") in _ENDED}
         return next((name for name, step in steps.items()
-                     if name in self._ahead and step["status"] == "COMPLETED"
-                     and step["kind"] in ("step", "call")), None)
+                     if name in self._ahead and step["kind"] != "sleep"
+                     and _ROUND.sub("", name) in stems), None)
 
     def has_read_state(self) -> bool:
         return self._run._has_read_state

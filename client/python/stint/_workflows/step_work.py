@@ -136,6 +136,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         failure = StepFailed(name, step["error"], step.get("error_class"),
                              "TIMEOUT" if step.get("timeout") else "FAILED",
                              step.get("cause"))
+        _check_class(flow, name, step, caller)
         if cause is not None:
             flow.raised.append((failure, cause))
         raise failure
@@ -144,6 +145,19 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     if "changed" in step:
         _note_change(flow, name, step["changed"])
     return decoded(_codec_for(flow, fn, name, step), name, step.get("result"))
+
+
+def _check_class(flow: Workflow, name: str, step: Step,
+                 caller: CodeType) -> None:
+    """Warns if the caller names a class that the copy of the error lacks."""
+    own = (step.get("error_class") or "").rpartition(".")[2]
+    if (own in caller.co_names and "cause" in step and own not in (
+            kind.__name__ for kind in stored_error.classes_of(
+                step["cause"]["classes"]))):
+        flow.names.warn_once(
+            "the class %s cannot be found by its name, so the cause of step %s "
+            "is no instance of it. Test error_class instead."
+            % (step["error_class"], name.partition("#")[0]))
 
 
 def _codec_for(flow: Workflow, fn: Callable[..., Any], name: str,

@@ -118,6 +118,7 @@ class Workflow:
         self._has_waited = False
         self._last_wait: Step | None = None  # that has ended in this run
         self._open_call: str | None = None  # one whose children go on
+        self._cancelled_waits: list[str] = []  # by the function
         self._has_noted_timer = False
         self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
         self._latest = ""  # the name that was last put into _unbegun
@@ -275,6 +276,8 @@ class Workflow:
 
     def _note_cancel(self, kind: str, name: str) -> None:
         self._overlaps.forget(name)
+        if kind == "signal" and not self._pause:
+            self._cancelled_waits.append(name)
         is_open = name in self.journal.callers or self.journal.steps.get(
             name, {}).get("status") == "WAITING"
         if kind == "call" and is_open and not (self._pause
@@ -628,6 +631,11 @@ class Workflow:
         if self.retrying:
             raised = await self._await_retries(manner, raised)
         self._overlaps.report()
+        for name in self._cancelled_waits:
+            if self.journal.has_signal(name):
+                warn(self.run, "step %s has taken a signal, and was cancelled. "
+                     "So that signal is lost. Instead of a race, use "
+                     "run.wait_any." % name)
         for made in self._unbegun.values():
             made.close()
         pause = self._pause
@@ -635,9 +643,8 @@ class Workflow:
                 skipped := self.replay.skipped(self.journal.steps)):
             pause.error = pause.error or Error(
                 "start_over would forget step %s, to which this run has not "
-                "come, and may repeat its work. Start over only behind the "
-                "stored steps, and requeue. To forget them, use --from-step"
-                % skipped, "INVALID")
+                "come, and its loop would repeat past rounds. Start over only "
+                "behind the stored rounds, and requeue" % skipped, "INVALID")
         if self.journal.steps and not (
                 pause and (pause.error or "left" in pause.ending)):
             self.names.note_end(self.journal.steps, self.replay, (
