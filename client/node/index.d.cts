@@ -1335,5 +1335,5 @@ export interface Testing {
 }
 
 /** Gives all clients a queue in memory instead of Redis, until close() or the
- * next testing(). `now` sets its clock. With `eager`, queueing and signals run what is due. */
+ * next testing(). `now` sets its clock. With `eager`, queueing runs what is due. */
 export function testing(options?: {now?: Date | string, eager?: boolean}): Promise<Testing>;

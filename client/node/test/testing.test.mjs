@@ -100,14 +100,6 @@ test('eager, with parents and a wait within', async () => {
     assert.deepEqual((await job.status({output: true})).result, value);
 });
 
-test('eager runs a workflow that gets its signal', async () => {
-    const t = await testing({eager: true});
-    body = (run) => run.waitFor('approval');
-    const job = await act.delay();
-    assert.equal(await t.client.signalTask(job.id, 7, {name: 'approval'}), 'WOKEN');
-    assert.equal((await job.status({output: true})).result, 7);
-});
-
 test('the last attempt', async () => {
     let seen;
     const fail = (run) => {

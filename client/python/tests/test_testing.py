@@ -185,14 +185,6 @@ class Applications(unittest.TestCase):
                     job = act.options(depends_on=["a"]).delay()
                     self.assertEqual(job.status()["result"], value)
 
-    def test_eager_runs_a_workflow_that_gets_its_signal(self):
-        body.side_effect = lambda: current_run().wait_for("approval")
-        with stint.testing(eager=True) as t:
-            job = act.delay()
-            self.assertEqual(t.client.signal_task(job.id, 7, name="approval"),
-                             "WOKEN")
-            self.assertEqual(job.status()["result"], 7)
-
     def test_collect(self):
         with stint.testing():
             good, bad = gather.delay(True), gather.delay(False)

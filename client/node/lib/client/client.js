@@ -877,10 +877,8 @@ class Client {
         if (options.name === '')
             throw new StintError('INVALID', 'name: must not be empty');
         const name = options.name === undefined ? [] : [String(options.name)];
-        const word = await this.#change('signal_task', id, options,
-                                        [key, await signalEncode(id, data), ...name], []);
-        await memory.active?.queued();
-        return word;
+        return this.#change('signal_task', id, options,
+                            [key, await signalEncode(id, data), ...name], []);
     }
 
     async setPriority(id, priority, options = {}) {

@@ -798,14 +798,11 @@ class Client:
         id = _id(id)
         if name == "":
             raise Refused({"name": "must not be empty"})
-        word = self._change("signal_task", group, id, (),
+        return self._change("signal_task", group, id, (),
                             os.urandom(8).hex() if key is None
                             else id_text(key),
                             signal_encode(id, data),
                             *(() if name is None else (name,)))
-        if testing_switch.active:
-            testing_switch.active._queued()
-        return word
 
     def act(self, action: str, filter: Mapping[str, Any] | None = None, *,
             priority: int | None = None, reset: bool = False,

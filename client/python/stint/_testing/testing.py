@@ -311,8 +311,7 @@ class Testing:
 def testing(*, now: datetime | str = "2000-01-01T00:00:00Z",
             eager: bool = False) -> Iterator[Testing]:
     """Gives all clients of the process an empty queue in memory instead of
-    Redis. `now` sets its clock. With `eager`, queueing and signals run what is
-    due."""
+    Redis. `now` sets its clock. With `eager`, queueing runs what is due."""
     t = Testing(now, eager)
     before, testing_switch.active = testing_switch.active, t
     chosen = default_client._chosen
