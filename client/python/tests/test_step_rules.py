@@ -490,6 +490,19 @@ class Replays(Case):
                              (FileExistsError, "[Errno 17] exists"))
             self.assertFalse(cause.response or cause.response.ok)
 
+    def test_the_cause_keeps_the_fields_that_an_object_has_in_its_data(self):
+        class Details:
+            def __init__(self):
+                self._data = {"decline_code": "funds", "client_secret": "x"}
+
+            def __getattr__(self, name):
+                return getattr(SimpleNamespace(**self._data), name)
+
+        error = OSError("declined")
+        error.error = Details()
+        for cause in self.causes(mock.Mock(side_effect=error)):
+            self.assertEqual(vars(cause.error), {"decline_code": "funds"})
+
     @unittest.skipUnless(hasattr(asyncio, "TaskGroup"), "needs Python 3.11")
     def test_the_cause_keeps_the_members_of_a_group(self):
         error = builtins.ExceptionGroup("two", [KeyError("a"), OSError("b")])

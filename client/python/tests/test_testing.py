@@ -167,8 +167,8 @@ class Applications(unittest.TestCase):
                 t.client.queue_and_wait("nobody")
             with mock.patch.multiple("stint._testing.testing", JUMPS_MAX=9,
                                      RUNS_MAX=9):
-                self.assertRaises(stint.WaitTimeout,
-                                  echo.options(repeats=0).delay(1).get)
+                self.assertRaisesRegex(stint.WaitTimeout, "at most 9 times",
+                                       echo.options(repeats=0).delay(1).get)
                 with self.assertRaisesRegex(stint.Error, "at one instant"):
                     echo.options(repeats=0, period=0).delay(1).get()
 

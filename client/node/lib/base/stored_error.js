@@ -85,8 +85,8 @@ function gettersOf(error) {
     return names;
 }
 
-/** Does `instanceof` not ask Error about the class? So it is if the class is written as a `function`,
- * or answers by itself, as those of AWS do. A test runner may have an Error of its own.
+/** Tells whether `instanceof` bypasses hasInstance for a class. It does if the class is written as a
+ * `function`, or answers by itself, as those of AWS do. A test runner may have an Error of its own.
  * @param {any} kind */
 function isFunctionClass(kind) {
     for (let at = Object(kind); at !== null; at = Object.getPrototypeOf(at)) {
@@ -114,8 +114,8 @@ class Writer {
         }
     }
 
-    /** Of an object that is no plain data as a whole, it keeps the public fields that are. So it
-     * does in an array.
+    /** Of an object that is no plain data as a whole, it keeps the public fields that are. The
+     * same holds for each item of an array.
      * @param {any} owner @param {string} name */
     #field(owner, name) {
         const whole = this.#fitted(owner, name);

@@ -108,7 +108,8 @@ def _plain(value: Any, depth: int = _DEPTH_MAX) -> Any:
 
 
 def _slots_of(kind: type) -> Iterable[str]:
-    """Those of a class in C, as of a database's driver, count too."""
+    """Returns the fields that a class keeps outside __dict__. A class in C,
+    such as an error of a database's driver, has these too."""
     if kind.__module__ == "builtins":
         return _SLOTS.get(kind.__name__, ())
     return [name for name, one in vars(kind).items()
@@ -144,7 +145,8 @@ class _Writer:
 
     def _field(self, value: Any, n_causes: int) -> Any:
         """Copies an exception as a cause is copied. Of another object, it keeps
-        the public fields that are plain data. So it does in a list."""
+        the public fields that are plain data. The same holds for each item of
+        a list."""
         with contextlib.suppress(_json.Unfit):
             return self._fitted(value)
         if (type(value) in (list, tuple) and len(value) <= _ITEMS_MAX
