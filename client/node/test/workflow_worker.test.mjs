@@ -15,6 +15,7 @@ import {libraries, Server, STINT} from './server.mjs';
 const TASKS = `
 import {execSync, spawnSync} from 'node:child_process';
 import {appendFileSync, readFileSync} from 'node:fs';
+import Module from 'node:module';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {task} from '${new URL('../index.js', import.meta.url)}';
 
@@ -103,6 +104,15 @@ task('quotes', async (run, stepMs, timerMs, fails) => {
     await run.sleep('think', 0.01);
     return [offered, price];
 });
+task('loadsSlowly', (run, file) => {
+    const load = Module._load;
+    Module._load = (name, ...more) => {
+        if (name === 'redis' && note(file, 'load') === 1)
+            Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000);
+        return load(name, ...more);
+    };
+    return run.call('c', double.options({group: 'loads'}), 3);
+});
 task('far', (run) => run.call('c', double.options({group: 'far'}), 3));
 task('many', async (run, nSteps, nChildren) => {
     const numbers = (length) => Array.from({length}, (_, i) => i);
@@ -183,6 +193,22 @@ test('workflows through a worker', async (context) => {
     const {result, error} = await end(await client.queueTask('many', sizes, {timeout: 500}));
     assert.deepEqual(result, sizes.map((length, k) =>
         Array.from({length}, (_, i) => i * (k + 1))), error);
+});
+
+test('loading the driver for the first child is no stall', async (context) => {
+    const file = path.join(server.folder, 'loads'), client = new Client(server.url);
+    const worker = server.worker('--node', path.join(server.folder, 'tasks.mjs'),
+                                 '--group', 'loads', '--concurrency', '2', '--processes', '1');
+    context.after(() => client.close());
+    const beside = await client.queueTask('hangs', [file], {group: 'loads'});
+    while (!existsSync(file))
+        await sleep(10);
+    const {result} = await client.queueAndWait('loadsSlowly', [file], {group: 'loads'},
+                                               {timeout: 100});
+    assert.equal(result, 6);
+    assert.match(readFileSync(file, 'utf8'), /load/);
+    assert.doesNotMatch(worker.log, /event=stall/);
+    await client.stopTask(beside);
 });
 
 test('a worker that shuts down begins no step', async (context) => {

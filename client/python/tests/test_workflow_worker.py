@@ -63,6 +63,14 @@ class Workflows(WithServer):
             self.assertLess(time.monotonic(), until)
             time.sleep(0.01)
 
+    def test_loading_the_driver_for_the_first_child_is_no_stall(self):
+        self.worker("--concurrency", "2", "--processes", "1")
+        beside = self.job("stays", str(self.folder / "stays"))
+        self.addCleanup(self.client.stop_task, beside.id)
+        self.until((self.folder / "stays").exists)
+        self.assertEqual(self.result(self.job("loads_slowly")), 1)
+        self.assertNotIn("event=stall", (self.folder / "log").read_text())
+
     def every_kind(self, *functions):
         for function in functions:
             path = self.folder / function

@@ -3,6 +3,7 @@
 import asyncio
 import os
 import signal
+import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -22,6 +23,34 @@ def note(path, what):
 @task
 def double(x):
     return x * 2
+
+
+class SlowDriver:
+    n_loads = 0
+
+    @classmethod
+    def find_spec(cls, name, *_):
+        if name == "redis":
+            cls.n_loads += 1
+            time.sleep(3)
+
+
+@task
+async def loads_slowly():
+    sys.meta_path.insert(0, SlowDriver)
+    await current_run().call("c", "nothing")
+    return SlowDriver.n_loads
+
+
+@task
+async def nothing():
+    pass
+
+
+@task
+async def stays(path):
+    note(path, "stays")
+    await asyncio.Event().wait()
 
 
 @task(retry_failed=1, retry_delay=0)

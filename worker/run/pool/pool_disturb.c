@@ -10,12 +10,14 @@
  * process. */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "pools.h"
 #include "text/log.h"
 #include "time/clock.h"
 
-#define WATCH_MS 250 /* from a pong to the next ping */
+#define WATCH_MS 250  /* from a pong to the next ping */
+#define LOAD_MS  5000 /* that a process may block to load its driver */
 #define STALLED  "the event loop has stalled"
 
 static void run_mark(struct pool_run *e, const char *why)
@@ -85,7 +87,7 @@ void stall_look(struct place *p, int64_t now_ms)
     if (now_ms < p->watch_ms)
         return;
     place_ping(p, now_ms);
-    p->watch_ms = p->pinged_ms + STALL_MS;
+    p->watch_ms = MAX(p->pinged_ms + STALL_MS, p->loaded_ms);
     if (now_ms < p->watch_ms)
         return;
     if (!p->was_stalled)
@@ -95,10 +97,15 @@ void stall_look(struct place *p, int64_t now_ms)
     place_disturb(p, STALLED, NULL);
 }
 
+void stall_on_loading(struct place *p, int64_t now_ms)
+{
+    p->loaded_ms = now_ms + LOAD_MS;
+}
+
 void stall_on_pong(struct place *p, int64_t now_ms)
 {
     int has_stalled = p->is_stalled;
-    p->pinged_ms = p->is_stalled = 0;
+    p->loaded_ms = p->pinged_ms = p->is_stalled = 0;
     if (p->state != PLACE_BUSY)
         return;
     if (p->watch_ms != INT64_MAX || has_stalled)

@@ -646,6 +646,8 @@ void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
         place_on_hello(p, frame, json);
     } else if (strcmp(type, "pong") == 0) {
         stall_on_pong(p, clock_mono_ms());
+    } else if (strcmp(type, "loading") == 0) {
+        stall_on_loading(p, clock_mono_ms());
     } else if (strcmp(type, "settled") == 0) {
         place_settle(place_find_named(p, frame));
     } else if (strcmp(type, "retire") == 0) {

@@ -182,7 +182,7 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
     }
     abilities_read(&p->hello, frame);
     abilities_read(&pool->hello, frame);
-    p->n_pings = p->pinged_ms = 0;
+    p->n_pings = p->pinged_ms = p->loaded_ms = 0;
     p->is_stalled = p->was_stalled = 0;
     if (pool->how->reports)
         place_report(p, NULL,

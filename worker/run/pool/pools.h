@@ -117,6 +117,7 @@ struct place {
     /* At most one ping is without its pong at a time. */
     long long n_pings;
     int64_t pinged_ms; /* when that ping was sent; 0 if there is none */
+    int64_t loaded_ms; /* Until then, a late pong is no stall. */
     int64_t watch_ms;  /* when stall_look has something to do */
     int is_stalled;    /* The pong is late. */
     int was_stalled;   /* The log has warned of that. */
@@ -326,6 +327,7 @@ void place_spoil(struct place *p, const char *why, const struct pool_run *by);
 void stall_watch(struct place *p, int64_t now_ms);
 /* Sends the next ping, or notes that its pong is late. */
 void stall_look(struct place *p, int64_t now_ms);
+void stall_on_loading(struct place *p, int64_t now_ms);
 void stall_on_pong(struct place *p, int64_t now_ms);
 
 /* ---- pool_run.c ---------------------------------------------------------- */

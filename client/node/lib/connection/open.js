@@ -166,8 +166,14 @@ function ownRedis() {
     }
 }
 
+// Loading the driver blocks the event loop. `note` is called before that, and only once.
+const loading = {isDone: false, note() {}};
+
 // A package that is linked into node_modules, as from a checkout, has no driver of its own.
 function library() {
+    if (!loading.isDone)
+        loading.note();
+    loading.isDone = true;
     const redis = ownRedis() ?? optionalPackage('redis');
     if (redis !== null)
         return [REDIS, redis];
@@ -239,4 +245,4 @@ function open(text, nodes = [], turn = 0) {
                     isSentinel ? 0 : url.db)})};
 }
 
-module.exports = {copyOf, end, nodesOf, open};
+module.exports = {copyOf, end, loading, nodesOf, open};

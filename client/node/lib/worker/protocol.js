@@ -6,6 +6,7 @@
 const fs = require('node:fs');
 
 const {ChurnMap} = require('../base/churn_map.js');
+const {loading} = require('../connection/open.js');
 const {moduleName, sourceChecksum} = require('../functions/origin.js');
 const {registry} = require('../functions/registry.js');
 const {current} = require('../runs/current.js');
@@ -111,6 +112,7 @@ class Child {
         siblingsWatch();
         racesWatch();
         allsWatch();
+        loading.note = () => this.send({type: 'loading'});
         socket.on('data', (chunk) => this.#hear(chunk));
         socket.on('end', () => this.end(this.#reader.rest.length > 0
             ? 'the socket ended within a frame' : undefined));

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import sys
 import threading
 from typing import Any, Callable, NamedTuple
 
@@ -15,6 +16,8 @@ from .url import Url, password_read
 
 SENTINEL_S = 1.0  # for each sentinel
 KEY_AT = {"HGET": 1, "FCALL": 3, "EVALSHA": 3, "BZPOPMIN": 1}  # in the command
+#: These are called before the import of redis-py, which blocks an event loop.
+before_import: list[Callable[[], None]] = []
 
 
 class Opened(NamedTuple):
@@ -62,6 +65,9 @@ class _Opener:
     """options: for each of redis-py's connections."""
 
     def __init__(self, url: Url, deadline: Deadline) -> None:
+        if "redis" not in sys.modules:
+            for note in before_import:
+                note()
         import redis
         from redis.backoff import NoBackoff
         from redis.retry import Retry

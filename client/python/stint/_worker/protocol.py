@@ -31,6 +31,7 @@ from typing import NoReturn
 from .._base import json as _json
 from .._base.generated import JSON_DEPTH_MAX
 from .._client.client import Client
+from .._connection.open import before_import
 from .._functions.registry import Handler, handlers, registry
 from .._runs import leftovers, outcome, run as _run
 from .._runs.outcome import Frame
@@ -50,6 +51,11 @@ BRIEF_MS = 1    # An event loop with only one step waits so long for Redis.
 _SAVED = b'{"type":"saved","run":"%s",'  # as the worker writes it
 _STEPPED = b'{"type":"stepped","run":"%s","n":%d,'
 _FORKED = "a forked process is not part of the run"
+
+
+def _note_loading() -> None:
+    if (run := _run.owner()) is not None:
+        run._send(run, {"type": "loading"})
 
 
 class Lost(Exception):
@@ -105,6 +111,7 @@ class Session:
         self._quits = False  # Ctrl-C was pressed
         self._prepare_hello()
         leftovers.install()
+        before_import[:] = [_note_loading]
         cancel_shield.install()
         if not self.is_guest:
             signal.signal(signal.SIGURG, self._raise_if_due)
