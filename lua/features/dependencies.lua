@@ -29,6 +29,7 @@
 local keys = require 'base.keys'
 local memo = require 'base.memo'
 local num = require('base.numbers').num
+local ranges = require 'base.ranges'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local turns = require 'base.turns'
@@ -151,19 +152,43 @@ function dependencies.link_later(w, now, id, refs, word)
     w.posted = true
 end
 
+-- Returns true if a workflow waits for too many called tasks to replay at the end of each.
+function dependencies.has_many_calls(r)
+    return tonumber(r.open_parents) > EARLY_WAKINGS_MAX
+end
+
 -- Returns a true value if the end of any called task wakes the workflow, because a branch may
--- then go on. Each waking costs a replay, so with many tasks it waits until few are left.
+-- then go on.
 function dependencies.wakes_early(r)
-    return r.joins and r.has_branches and tonumber(r.open_parents) <= EARLY_WAKINGS_MAX
+    return r.joins and r.has_branches and not dependencies.has_many_calls(r)
+end
+
+-- Takes a workflow that is `due`, and whose called task `from` has ended. If both have one group,
+-- this returns the time that puts the workflow first in its queue, and so before its other called
+-- tasks. Otherwise it returns nil. Only such an end may let a workflow pass: one that passed after
+-- each sleep could keep its called tasks from ever running.
+local function front(w, r, from, due)
+    if r.limits or r.parked or r.disabled
+        or match(from, '^[^~/]+') ~= match(dependencies.own_group(w.base), '^[^~]+') then
+        return nil
+    end
+    local first = tonumber(ranges.first_score((placement.queued_set(w.base, r))) or nil)
+    return first and first <= due and math.min(due, math.max(first - 1, tonumber(r.start_time or 0)))
+        or nil
 end
 
 -- Makes a workflow due that listens for the ends of its called tasks (features/workflows.lua).
-local function wake_listener(w, id, r, now)
-    if r.status == 'QUEUED' and r.next > now then
+local function wake_listener(w, id, r, from, now)
+    if r.status ~= 'QUEUED' then
+        return
+    end
+    local due = math.min(r.next, now)
+    due = tonumber(r.wait_until or 0) <= now and front(w, r, from, due) or due
+    if due ~= r.next then
         local task = r.parked and redis.call('HGET', w.base .. keys.TASK, id)
             or reads.small_task(w.base, id)
         moves.leave(w, id, r, task)
-        moves.requeue(w, id, r, now, task)
+        moves.requeue(w, id, r, due, task)
     end
 end
 
@@ -189,7 +214,7 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
     local key = w.base .. keys.PARENTS_OF .. id
     r.heard_from = r.heard_from or {}
     if r.listens then
-        wake_listener(w, id, r, now)
+        wake_listener(w, id, r, from, now)
         return
     elseif r.status ~= 'QUEUED' and not r.joins or not r.open_parents or r.heard_from[from]
         -- pcall ignores a key of the wrong type, which fsck reports.
@@ -242,6 +267,7 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
         return
     end
     local old_set, since_us = placement.set_of(w.base, r), tonumber(r.waiting_since or 0)
+    local is_woken = r.joins and r.next <= now
     r.open_parents, r.waiting_since, r.batch_requeue_mark, r.joins = nil, nil, nil, nil
     if placement.set_of(w.base, r) == old_set then
         moves.save(w, id, r) -- The task is disabled or still running, and stays where it is.
@@ -255,7 +281,8 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
     -- give that order.
     local turn = math.floor(since_us / 1000) == r.next and since_us % 1000
         or turns.turn_in(old_set, id)
-    moves.requeue(w, id, r, r.next, task, turn)
+    local first = is_woken and front(w, r, from, r.next)
+    moves.requeue(w, id, r, first or r.next, task, not first and turn or nil)
 end
 
 -- Reads the records of the children in this part into `cache`, with one command. `children`

@@ -475,6 +475,88 @@ TEST(test_a_call_holds_up_no_other_call)
     }
 }
 
+/* Lets a call n tasks, k00 and so on, and wait for them. */
+static void fan_out(const char *group, int n)
+{
+    const char *rule = flow_call("k");
+    flow_wait(10);
+    for (int i = 0; i < n; i++) {
+        flow_queue(group, rules_text("k%02d", i), rule);
+        STEP_OK("await_children", "k", "", "",
+                rules_text("%s/k%02d", group, i));
+    }
+    flow_wait(10);
+}
+
+#define FIRST_IS(id) assert_string_equal(rules_assign("w1", 1, 0, "f g"), id)
+
+static void first_completes(const char *id)
+{
+    FIRST_IS(id);
+    EXPECT_START("OK", "report", "w1", id, rules_ticket(id), "COMPLETED", "");
+}
+
+TEST(test_the_end_of_a_child_puts_it_before_the_others)
+{
+    for (int has_sleep = 0; has_sleep < 2; has_sleep++) {
+        rules_clean(NULL);
+        flow_start("");
+        fan_out("main", 3);
+        if (has_sleep) {
+            STEP_OK("sleep_step", "long", "+99999", "");
+        } else {
+            flow_queue("other", "slow", flow_call("slow"));
+            join("other", "slow");
+        }
+        PAUSES();
+        first_completes("k00");
+        FIRST_IS("a");
+    }
+}
+
+TEST(test_with_many_children_it_passes_them_only_when_its_wait_has_ended)
+{
+    for (int has_signal = 0; has_signal < 2; has_signal++) {
+        rules_clean(NULL);
+        flow_start("");
+        fan_out("main", 51);
+        STEP_OK("await_signal", "go", "+1000", "");
+        PAUSES();
+        first_completes("k00");
+        first_completes("k01");
+        if (has_signal)
+            EXPECT("WOKEN", "signal_task", "a", "key", "{}", "go");
+        else
+            flow_wait(1000);
+        first_completes("k02");
+        FIRST_IS("a");
+    }
+}
+
+TEST(test_a_workflow_that_polls_does_not_keep_its_child_from_running)
+{
+    flow_start("");
+    fan_out("main", 1);
+    STEP_OK("sleep_step", "tick", "+1", "");
+    PAUSES();
+    flow_wait(10);
+    FIRST_IS("k00");
+}
+
+TEST(test_a_child_of_another_group_lets_it_pass_no_task)
+{
+    flow_start("");
+    flow_wait(10);
+    flow_queue("main", "plain", "");
+    fan_out("other", 1);
+    PAUSES();
+    flow_deliver_all();
+    flow_run("other", "k00", "COMPLETED");
+    flow_deliver_all();
+    FIRST_IS("plain");
+    FIRST_IS("a");
+}
+
 TEST(test_a_call_holds_up_no_retry)
 {
     flow_start("retry=1 delay=0");

@@ -4,6 +4,7 @@
  *   children do. A signal wakes it if a step waits for one.
  * - If one call waits and nothing else, it goes on when all of its children have
  *   ended, and no sooner. Otherwise the end of any child makes it due.
+ * - A child's end may move it to the front of its queue.
  * - Nothing wakes it before a new start_time.
  * - The retry of a step is one more wait, also if the run is reported as failed.
  * - Only a pause waits for children. Any other retry or a lost run does not. */
@@ -155,7 +156,8 @@ int flow_waits_is_cut_short(const struct sim *s, const struct sim_task *t)
 {
     return t->steps.journal.waits.has_branches && t->rec.status[0] == 'Q' &&
            strstr(t->text, " listens=") != NULL &&
-           t->rec.next_ms == sim_redis_ms(s) &&
+           t->rec.next_ms <= sim_redis_ms(s) &&
+           (t->rec.next_ms >= t->begin_ms || s->back_at_ms != 0) &&
            t->before.next_ms > t->rec.next_ms;
 }
 
