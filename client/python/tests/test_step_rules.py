@@ -909,6 +909,23 @@ class Races(Case):
         with self.assertWarnsRegex(Warning, "both wait for the signal cancel"):
             self.queue(branches).get()
 
+    def test_a_pause_stores_no_save_that_stands_behind_asyncio_wait(self):
+        async def nested(run):
+            await asyncio.wait([asyncio.ensure_future(self.race(run))])
+
+        for waits in self.race, nested:
+            async def saves(run, waits=waits):
+                await run.asave("waiting")
+                await waits(run)
+                await run.asave("decided")
+
+            job = self.queue(saves)
+            self.t.run()
+            self.assertEqual(job.status()["state"], "waiting")
+            self.assertEqual(self.output(job), "")
+            job.get()
+            self.assertEqual(job.status()["state"], "decided")
+
     def test_asyncio_does_not_log_a_pause_that_nobody_awaits(self):
         async def race(run):
             await asyncio.wait(

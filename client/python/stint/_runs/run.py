@@ -283,18 +283,19 @@ class Run:
         False if the run is cancelled or over. A workflow that replays does not
         save its old states again."""
         frame = self._state_frame(state)
+        if frame is None:
+            return False
         if self._is_replayed(frame):
             return not (self.is_cancelled() or self._is_over)
         return self._save(frame)
 
-    def _state_frame(self, state: Any) -> dict[str, Any]:
+    def _state_frame(self, state: Any) -> dict[str, Any] | None:
+        """Returns None if the state is not to be saved now."""
         if not self._has_steps:
             raise RuntimeError(NO_STEPS)
         frame = {"type": "save", "state": state_copy(state)}
         self._is_state_old = state is not self._state
-        if self._flow is not None:
-            self._flow.note_save()
-        return frame
+        return frame if self._flow is None or self._flow.may_save() else None
 
     def _save(self, frame: dict[str, Any]) -> bool:
         with self._saving:
@@ -309,6 +310,8 @@ class Run:
     async def asave(self, state: Any) -> bool:
         """The same as `save`, for asyncio. Other runs go on meanwhile."""
         frame = self._state_frame(state)
+        if frame is None:
+            return False
         if self._is_replayed(frame):
             return not (self.is_cancelled() or self._is_over)
         with self._flow.turn_kept() if self._flow else contextlib.nullcontext():

@@ -575,12 +575,18 @@ class Workflow:
         does."""
         return self._pause is not None and inside.get() is None
 
-    def note_save(self) -> None:
-        if (self._pause and "left" not in self._pause.ending
-                and self.is_unwinding()):
+    def may_save(self) -> bool:
+        """Code that goes on as if a pause were an outcome, as it does behind
+        `asyncio.wait`, saves nothing. A `finally` knows that it ends a run."""
+        if self._pause is None or not self.is_unwinding():
+            return True
+        if sys.exc_info()[1] is None:
+            return False
+        if "left" not in self._pause.ending:
             self.names.warn_once(
                 "run.save is called after a step has ended the run. A finally "
                 "runs at each pause, so save within a step there.")
+        return True
 
     def note_old_state(self) -> None:
         if not _is_in_step():
