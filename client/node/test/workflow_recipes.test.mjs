@@ -54,8 +54,8 @@ scenario('polling', async () => {
     assert.equal((await t.client.taskSteps(job.id)).length, 5);
     own.exportUrl = () => null;
     const startMs = +t.now;
-    await assert.rejects((await recipes.awaitExport.delay(2, 1)).result(), /not ready/);
-    assert.equal(Math.round((t.now - startMs) / 60000), 60);
+    await assert.rejects((await recipes.awaitExport.delay(2)).result(), /not ready/);
+    assert.equal(Math.round((t.now - startMs) / 60000), 24 * 60);
 });
 
 scenario('the first of two events', async () => {

@@ -57,8 +57,8 @@ class Recipes(unittest.TestCase):
         self.assertEqual(len(self.t.client.task_steps(job.id)), 5)
         own.export_url = mock.Mock(return_value=None)
         self.assertRaisesRegex(stint.TaskFailed, "not ready",
-                               recipes["await_export"].delay(2, 1).get)
-        self.assertEqual(own.export_url.call_count, 60)
+                               recipes["await_export"].delay(2).get)
+        self.assertEqual(own.export_url.call_count, 24 * 60)
 
     def test_the_first_of_two_events(self):
         job = recipes["await_payment"].delay(1)
