@@ -152,39 +152,28 @@ function dependencies.link_later(w, now, id, refs, word)
     w.posted = true
 end
 
--- Returns true if a workflow waits for too many called tasks to replay at the end of each.
-function dependencies.has_many_calls(r)
-    return tonumber(r.open_parents) > EARLY_WAKINGS_MAX
-end
-
 -- Returns a true value if the end of any called task wakes the workflow, because a branch may
--- then go on.
+-- then go on. Each waking costs a replay, so with many tasks it waits until few are left.
 function dependencies.wakes_early(r)
-    return r.joins and r.has_branches and not dependencies.has_many_calls(r)
+    return r.joins and r.has_branches and tonumber(r.open_parents) <= EARLY_WAKINGS_MAX
 end
 
--- Takes a workflow that is `due`, and whose called task `from` has ended. If both have one group,
--- this returns the time that puts the workflow first in its queue, and so before its other called
--- tasks. Otherwise it returns nil. Only such an end may let a workflow pass: one that passed after
--- each sleep could keep its called tasks from ever running.
-local function front(w, r, from, due)
-    if r.limits or r.parked or r.disabled
-        or match(from, '^[^~/]+') ~= match(dependencies.own_group(w.base), '^[^~]+') then
-        return nil
-    end
-    local first = tonumber(ranges.first_score((placement.queued_set(w.base, r))) or nil)
-    return first and first <= due and math.min(due, math.max(first - 1, tonumber(r.start_time or 0)))
-        or nil
+-- Returns when a workflow is due whose called task `from` has ended. If its own sleep or wait has
+-- ended too, that is a time which puts it first in its queue, and so before its other called tasks.
+-- It passes only at such an end in its own group. If it passed after each sleep, it could keep its
+-- called tasks from ever running. If it passed at each end, each task would cost a replay.
+local function listener_due(w, r, from, now)
+    local may_pass = tonumber(r.wait_until or math.huge) <= now
+        and not (r.limits or r.parked or r.disabled)
+        and match(from, '^[^~/]+') == match(dependencies.own_group(w.base), '^[^~]+')
+    local first = may_pass and ranges.first_score((placement.queued_set(w.base, r)))
+    return math.min(r.next, now, first and math.max(first - 1, tonumber(r.start_time or 0)) or now)
 end
 
 -- Makes a workflow due that listens for the ends of its called tasks (features/workflows.lua).
 local function wake_listener(w, id, r, from, now)
-    if r.status ~= 'QUEUED' then
-        return
-    end
-    local due = math.min(r.next, now)
-    due = tonumber(r.wait_until or 0) <= now and front(w, r, from, due) or due
-    if due ~= r.next then
+    local due = r.status == 'QUEUED' and listener_due(w, r, from, now)
+    if due and due < r.next then
         local task = r.parked and redis.call('HGET', w.base .. keys.TASK, id)
             or reads.small_task(w.base, id)
         moves.leave(w, id, r, task)
@@ -267,7 +256,6 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
         return
     end
     local old_set, since_us = placement.set_of(w.base, r), tonumber(r.waiting_since or 0)
-    local is_woken = r.joins and r.next <= now
     r.open_parents, r.waiting_since, r.batch_requeue_mark, r.joins = nil, nil, nil, nil
     if placement.set_of(w.base, r) == old_set then
         moves.save(w, id, r) -- The task is disabled or still running, and stays where it is.
@@ -281,8 +269,7 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
     -- give that order.
     local turn = math.floor(since_us / 1000) == r.next and since_us % 1000
         or turns.turn_in(old_set, id)
-    local first = is_woken and front(w, r, from, r.next)
-    moves.requeue(w, id, r, first or r.next, task, not first and turn or nil)
+    moves.requeue(w, id, r, r.next, task, turn)
 end
 
 -- Reads the records of the children in this part into `cache`, with one command. `children`

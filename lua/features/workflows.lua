@@ -17,9 +17,8 @@
 --   listens      the workflow has called tasks, but it stands at a sleep or a wait for a signal. So
 --                it does not depend on those tasks, and the end of any of them wakes it
 --   has_paused   only during the report of a pause. It is not stored
---   wait_until   during a run: the earliest time at which one of those waits ends. It stays while
---                the workflow listens to many tasks, whose ends do not move it to the front of its
---                queue before that time, because each move costs a replay
+--   wait_until   during a run, and while it listens: the earliest time at which one of those waits
+--                ends
 --   retry_at     the earliest time at which a step is to be tried again. The task is then due,
 --                whatever its own count of failures says
 --   hurried      the fence of a run. The steps that have failed up to that run are due at once
@@ -75,9 +74,8 @@ end
 
 -- Ends the workflow's dependency on its called tasks. They still tell it of their ends.
 local function listen(w, id, r, due)
-    r.wait_until = dependencies.has_many_calls(r) and num(due) or nil
     journal.unjoin(w, id, r)
-    r.listens = '1'
+    r.listens, r.wait_until = '1', num(due)
     if r.limits then -- The called tasks may need them.
         limits.free_slots(w, id, r)
     end
@@ -150,9 +148,10 @@ function workflows.wakable_step(base, id, r, now)
 end
 
 -- Called for a signal with a name. A wait of the current run may just have missed it. The pause
--- looks only at the signals for r.waits_at, so with several waits it has to be due at once.
+-- looks only at the signals for r.waits_at, so with several waits it has to be due at once. For a
+-- workflow that listens, this notes that its wait has ended.
 function workflows.note_signal(w, id, r, now)
-    local step = r.has_branches and (r.status == 'RUNNING' or r.wait_until)
+    local step = r.has_branches and (r.status == 'RUNNING' or r.listens)
         and journal.at(w.base, id, r, r.waits_at)
     if step and step.kind == 'signal' then
         r.wait_until = num(math.min(now, tonumber(r.wait_until or now)))

@@ -496,30 +496,12 @@ static void first_completes(const char *id)
     EXPECT_START("OK", "report", "w1", id, rules_ticket(id), "COMPLETED", "");
 }
 
-TEST(test_the_end_of_a_child_puts_it_before_the_others)
-{
-    for (int has_sleep = 0; has_sleep < 2; has_sleep++) {
-        rules_clean(NULL);
-        flow_start("");
-        fan_out("main", 3);
-        if (has_sleep) {
-            STEP_OK("sleep_step", "long", "+99999", "");
-        } else {
-            flow_queue("other", "slow", flow_call("slow"));
-            join("other", "slow");
-        }
-        PAUSES();
-        first_completes("k00");
-        FIRST_IS("a");
-    }
-}
-
-TEST(test_with_many_children_it_passes_them_only_when_its_wait_has_ended)
+TEST(test_it_passes_its_children_when_its_wait_and_one_of_them_have_ended)
 {
     for (int has_signal = 0; has_signal < 2; has_signal++) {
         rules_clean(NULL);
         flow_start("");
-        fan_out("main", 51);
+        fan_out("main", 5);
         STEP_OK("await_signal", "go", "+1000", "");
         PAUSES();
         first_completes("k00");
@@ -549,7 +531,9 @@ TEST(test_a_child_of_another_group_lets_it_pass_no_task)
     flow_wait(10);
     flow_queue("main", "plain", "");
     fan_out("other", 1);
+    STEP_OK("sleep_step", "tick", "+1", "");
     PAUSES();
+    flow_wait(10);
     flow_deliver_all();
     flow_run("other", "k00", "COMPLETED");
     flow_deliver_all();
