@@ -9,6 +9,7 @@
  * - The retry of a step is one more wait, also if the run is reported as failed.
  * - Only a pause waits for children. Any other retry or a lost run does not. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "sim.h"
 
@@ -157,7 +158,7 @@ int flow_waits_is_cut_short(const struct sim *s, const struct sim_task *t)
     return t->steps.journal.waits.has_branches && t->rec.status[0] == 'Q' &&
            strstr(t->text, " listens=") != NULL &&
            t->rec.next_ms <= sim_redis_ms(s) &&
-           (t->rec.next_ms >= t->begin_ms || s->back_at_ms != 0) &&
+           t->rec.next_ms >= MIN(t->begin_ms, sim_redis_ms(s)) &&
            t->before.next_ms > t->rec.next_ms;
 }
 
