@@ -478,9 +478,66 @@ scenario('a step that beats its timer in a retry is not held up by a slow one', 
 
 const race = (run) => Promise.race([run.waitFor('go'), run.sleep('t', 1)]);
 
-scenario('a race reports the signal that its loser takes', async () => {
-    const warned = once(process, 'warning');
+scenario('the loser of a race takes no signal', async () => {
     const job = await queue((run) => race(run).then(() => run.sleep('more', 60)));
+    await t.advance(5);
+    await t.client.signalTask(job.id, true, {name: 'go'});
+    await job.result();
+    assert.deepEqual((await job.status({output: true})).unread_signals, ['go']);
+});
+
+scenario('so the next round gets it, also after startOver', async () => {
+    for (const startsOver of [false, true]) {
+        const job = await queue(async (run) => {
+            while (!await race(run)) {
+                await run.sleep('bill', 60);
+                if (startsOver)
+                    return run.startOver();
+            }
+            return 'cancelled';
+        });
+        await t.advance(5);
+        await t.client.signalTask(job.id, true, {name: 'go'});
+        assert.equal(await job.result({timeout: 100}), 'cancelled');
+        assert.equal(await outputOf(job), '');
+    }
+});
+
+scenario('of two signals that came early, each wins one race', async () => {
+    for (const startsOver of [false, true]) {
+        const job = await queue(async (run) => {
+            while (await Promise.race(['up', 'end'].map((name) => run.waitFor(name))) === 'up') {
+                await run.step('up', () => note('up'));
+                await run.sleep('rest', 1);
+                if (startsOver)
+                    return run.startOver();
+            }
+            return done.splice(0);
+        });
+        for (const name of ['up', 'up', 'up', 'end'])
+            await t.client.signalTask(job.id, name, {name});
+        assert.deepEqual(await job.result({timeout: 100}), ['up', 'up', 'up']);
+        assert.equal(await outputOf(job), '');
+    }
+});
+
+scenario('a listener that sets a flag gets no warning', async () => {
+    const job = await queue(async (run) => {
+        let isCancelled = false;
+        run.waitFor('cancel').then(() => { isCancelled = true; });
+        while (!isCancelled)
+            await run.sleep('month', 10);
+    });
+    await t.advance(25);
+    await t.client.signalTask(job.id, true, {name: 'cancel'});
+    await job.result();
+    assert.equal(await outputOf(job), '');
+});
+
+scenario('a race reports the signal that a loser with a callback takes', async () => {
+    const warned = once(process, 'warning');
+    const job = await queue((run) => Promise.race([run.waitFor('go').then(String), run.sleep('t', 1)])
+        .then(() => run.sleep('more', 60)));
     await t.advance(5);
     assert.equal(await outputOf(job), '');
     await t.client.signalTask(job.id, true, {name: 'go'});
@@ -516,7 +573,7 @@ scenario('a wait that is raced again gets its signal', async () => {
     await t.skip(20);
     await t.client.signalTask(job.id, 7, {name: 'go'});
     assert.equal(await job.result(), 7);
-    assert.match(await outputOf(job), /If the workflow does not await it again.*\n.*lost a race/);
+    assert.equal(await outputOf(job), '');
 });
 
 scenario('deployments can change the signals of a wait with a name', async () => {
@@ -874,6 +931,28 @@ scenario('a failure beside an open child warns', async () => {
         run.call('book', double, 1), run.step('pay', () => { throw new Declined(); })]));
     await failureOf(job);
     assert.match(await outputOf(job), /while the children of step book go on/);
+});
+
+scenario('a return or an error beside an open child warns', async () => {
+    for (const end of [() => 'cancelled', () => null.x]) {
+        const job = await queue((run) => Promise.race(
+            [run.call('book', 'nobody'), run.waitFor('cancel', {timeout: 1})]).then(end));
+        await t.advance(5);
+        assert.match(await outputOf(job), /^.*children of step book go on.*startOver/m);
+    }
+});
+
+scenario('a map warns of options, which it does not have', async () => {
+    const warned = once(process, 'warning');
+    await resultOf((run) => run.map('m', double, [1], {concurrency: 1}));
+    assert.match((await warned)[0].message, /run.map ignores a fourth argument/);
+});
+
+scenario('a timeout between steps gets no advice to repeat a step', async () => {
+    const job = await queue((run) => run.step('a', () => 1).then(() => hang(run, 60)),
+                            {retry_failed: 1});
+    await failureOf(job);
+    assert.doesNotMatch(await outputOf(job), /from-step/);
 });
 
 scenario('again() without a new step warns', async () => {

@@ -47,6 +47,22 @@ scenario('an approval with a reminder', async () => {
     assert.equal(await (await recipes.approve.delay(2)).result(), false);
 });
 
+scenario('a fan-out with a cancel and a deadline', async () => {
+    for (const [address, n, result, nSent] of [['a', 3, 3, 3], ['cancel', 9, 'a cancel', 1],
+                                               ['a', 90, 'the deadline', 72]]) {
+        const job = await recipes.campaign.delay(Array(n).fill(address));
+        calls.send = [];
+        own.send = async () => {
+            if (address === 'cancel')
+                await signal(job, 'cancel');
+            await t.skip(50);
+        };
+        await t.advance(7200);
+        assert.deepEqual([await job.result(), calls.send.length], [result, nSent]);
+        assert.doesNotMatch(JSON.stringify(await job.status({output: true, runs: true})), /stint:/);
+    }
+});
+
 scenario('polling', async () => {
     own.exportUrl = () => calls.exportUrl.length > 62 && 'url';
     const job = await recipes.awaitExport.delay(1);

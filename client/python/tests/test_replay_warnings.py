@@ -60,7 +60,7 @@ class Warnings(Case):
             self.queue(fn, retry_failed=3).get()
             self.assertEqual(done, list(range(8)))
 
-    def test_a_cancelled_wait_that_has_taken_a_signal_warns(self):
+    def test_a_cancelled_loser_leaves_its_signal_unread(self):
         async def races(run):
             await run.sleep("s", 10)
             _, losers = await asyncio.wait(
@@ -74,8 +74,23 @@ class Warnings(Case):
             for name in names:
                 self.client.signal_task(job.id, name=name)
             job.get()
-            self.assertEqual("step b has taken a signal, and was cancelled"
-                             in self.output(job), names == "ab")
+            self.assertNotIn("has taken a signal", self.output(job))
+            self.assertEqual(job.status().get("unread_signals", []),
+                             list(names[1:]))
+
+    def test_a_class_whose_package_the_handler_imports_does_not_warn(self):
+        def fails():
+            raise type("Late", (Exception,), {"__module__": "late.errors"})
+
+        def handles(run):
+            try:
+                run.step("a", fails)
+            except StepFailed as e:
+                return hasattr(e, "Late") and e.Late
+
+        job = self.queue(handles)
+        job.get()
+        self.assertNotIn("cannot be found", self.output(job))
 
     def test_a_class_that_is_made_at_run_time_warns_if_it_is_named(self):
         made = SimpleNamespace(NoSuchKey=type("NoSuchKey", (OSError,), {}))

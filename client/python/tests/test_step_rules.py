@@ -751,6 +751,59 @@ class Races(Case):
         self.assertIn("step go has taken a signal after step t",
                       job.status()["output"])
 
+    def test_of_two_signals_that_came_early_each_wins_one_race(self):
+        async def plan(run, starts_over):
+            while True:
+                won, lost = await asyncio.wait(
+                    [asyncio.ensure_future(run.wait_for(name))
+                     for name in ("up", "end")],
+                    return_when=asyncio.FIRST_COMPLETED)
+                for one in lost:
+                    one.cancel()
+                if won.pop().result() == "end":
+                    return list(done)
+                await run.step("up", note, "up")
+                await run.sleep("rest", 1)
+                if starts_over:
+                    run.start_over()
+
+        for starts_over in False, True:
+            async def plans(run, starts_over=starts_over):
+                return await plan(run, starts_over)
+
+            done.clear()
+            job = self.queue(plans)
+            for name in "up", "up", "up", "end":
+                self.client.signal_task(job.id, name, name=name)
+            self.assertEqual(job.get(100), ["up"] * 3)
+            self.assertEqual(self.output(job), "")
+
+    def test_a_listener_that_sets_a_flag_gets_no_warning(self):
+        async def listens(run):
+            async def listen():
+                return await run.wait_for("cancel")
+
+            cancel = asyncio.ensure_future(listen())
+            while not cancel.done():
+                await run.sleep("month", 10)
+
+        job = self.queue(listens)
+        self.t.advance(25)
+        self.client.signal_task(job.id, name="cancel")
+        job.get()
+        self.assertEqual(self.output(job), "")
+
+    def test_a_return_beside_an_open_child_warns(self):
+        async def gives_up(run):
+            won, _ = await asyncio.wait(map(asyncio.ensure_future, (
+                run.call("book", "nobody"), run.wait_for("cancel", 1))),
+                return_when=asyncio.FIRST_COMPLETED)
+            return won.pop().result()
+
+        job = self.queue(gives_up)
+        job.get()
+        self.assertRegex(self.output(job), "step book go on.*start_over")
+
     def test_waits_that_overlap_warn_of_nothing_if_each_signal_is_read(self):
         async def gathers(run):
             await asyncio.gather(*map(run.wait_for, "abc"))

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Runs docs/reference/python-workflow-recipes.md, as it stands there."""
+import asyncio
 import re
 import unittest
 from datetime import timedelta
@@ -15,7 +16,7 @@ OWN = ("book", "cancel", "send", "export_url", "bill", "ask_model",
        "create_machine", "delete_machine")
 own = mock.Mock()  # the functions that the recipes leave to their reader
 recipes = {"__name__": __name__, "stint": stint, "task": stint.task,
-           "timedelta": timedelta,
+           "timedelta": timedelta, "asyncio": asyncio,
            **{name: lambda *args, name=name: getattr(own, name)(*args)
               for name in OWN}}
 exec("\n".join(re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.S)),
@@ -49,6 +50,23 @@ class Recipes(unittest.TestCase):
         self.assertIs(job.get(), True)
         self.assertEqual(self.last_arguments(own.send), ["request", "reminder"])
         self.assertIs(recipes["approve"].delay(2).get(), False)
+
+    def test_a_fan_out_with_a_cancel_and_a_deadline(self):
+        def sends(address):
+            if address == "cancel":
+                self.signal(job.id, name="cancel")
+            self.t.skip(50)
+
+        own.send.side_effect = sends
+        for addresses, result, n_sent in (
+                (["a"] * 3, 3, 3), (["cancel"] * 9, "a cancel", 1),
+                (["a"] * 90, "the deadline", 72)):
+            own.send.reset_mock()
+            job = recipes["campaign"].delay(addresses)
+            self.t.advance(7200)
+            status = self.t.client.task_status(job.id, output=True, runs=True)
+            self.assertEqual((job.get(), own.send.call_count), (result, n_sent))
+            self.assertNotIn("stint:", str(status))
 
     def test_polling(self):
         own.export_url.side_effect = [None] * 62 + ["url"]

@@ -71,6 +71,14 @@ class Workflows(WithServer):
         self.assertEqual(self.result(self.job("loads_slowly")), 1)
         self.assertNotIn("event=stall", (self.folder / "log").read_text())
 
+    def test_a_wait_that_is_cancelled_as_it_takes_its_signal_warns(self):
+        job = self.job("drops_a_signal")
+        self.client.signal_task(job.id, name="go")
+        self.worker()
+        self.result(job)
+        self.assertIn("step go has taken a signal, and was cancelled", str(
+            self.client.task_status(job.id, output=True, runs=True)["runs"]))
+
     def every_kind(self, *functions):
         for function in functions:
             path = self.folder / function
@@ -110,6 +118,12 @@ class Workflows(WithServer):
         with stint.Worker(url=self.server.url, program=PROGRAM):
             self.assertEqual(self.result(self.job(
                 workflow_tasks.calls.name, "double", 2)), 4)
+
+    def test_a_worker_inside_the_application_gives_a_thread_its_grace(self):
+        path = self.folder / "notes"
+        with stint.Worker(url=self.server.url, program=PROGRAM):
+            self.result(self.job("undoes_a_thread", str(path), timeout=0.2))
+        self.assertEqual(path.read_text().split(), ["booked", "undone"])
 
     def test_a_step_that_hangs_or_crashes_raises_step_failed(self):
         self.worker()

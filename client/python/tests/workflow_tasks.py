@@ -25,6 +25,28 @@ def double(x):
     return x * 2
 
 
+@task
+async def drops_a_signal(is_over=False):
+    run = current_run()
+    if not is_over:
+        wait = asyncio.ensure_future(run.wait_for("go"))
+        await asyncio.sleep(0)
+        wait.cancel()
+        run.start_over(True)
+
+
+@task(timeout=0.2, grace=60)
+async def undoes_a_thread(path):
+    def book():
+        time.sleep(2)
+        note(path, "booked")
+
+    try:
+        await current_run().step("book", asyncio.to_thread, book)
+    except stint.StepFailed:
+        await current_run().step("undo", note, path, "undone")
+
+
 class SlowDriver:
     n_loads = 0
 

@@ -4,12 +4,15 @@
 
 /** @type {Set<string>} */
 const warned = new Set();
+const WARNED_MAX = 1000; // Then it forgets them.
 
 /** Gives a warning once in a process. Keep values out of its text.
  * @param {string} text */
 function warnOnce(text) {
     if (!warned.has(text))
         process.emitWarning(text, 'StintWarning');
+    if (warned.size > WARNED_MAX)
+        warned.clear();
     warned.add(text);
 }
 

@@ -306,7 +306,7 @@ class Child {
         const {run} = going, startMs = performance.now();
         this.#nBegun++;
         sharedUseForget();
-        const bare = invokeBare(run);
+        const hadDriver = loading.isDone, bare = invokeBare(run);
         if (bare === undefined) {
             invoke(run, (working) => new Promise((resolve, reject) =>
                 this.#watch(going, working, resolve, reject)))
@@ -316,7 +316,8 @@ class Child {
                         (err) => this.#settle(going, failedFrame(run, err)),
                         (value) => this.#draft(going, bareFrame(run, value)));
         }
-        this.#blockingLog(run.function, performance.now() - startMs);
+        if (loading.isDone === hadDriver)
+            this.#blockingLog(run.function, performance.now() - startMs);
     }
 
     /** While the answer is held, another handler may go on, and crash or block. So the

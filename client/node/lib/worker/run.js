@@ -227,8 +227,8 @@ class Run {
         return Run.#stepsOf(this).call(name, task, ...args);
     }
 
-    map(name, task, items) {
-        return Run.#stepsOf(this).map(name, task, items);
+    map(name, task, items, ...more) {
+        return Run.#stepsOf(this).map(name, task, items, ...more);
     }
 
     /** @param {Run | undefined} run */

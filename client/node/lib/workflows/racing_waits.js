@@ -7,8 +7,9 @@ const {warnOnce} = require('../base/warn.js');
 const {memory} = require('../connection/testing_switch.js');
 const {currentRun} = require('../runs/current.js');
 const {inside} = require('./branches.js');
+const {raceOf} = require('./step_promise.js');
 
-/** @type {WeakMap<object, Overlaps>} of each run that has waited for a signal */
+/** @type {WeakMap<object, Overlaps>} of each run that has begun a step */
 const overlapsOf = new WeakMap();
 let isWrapped = false;
 
@@ -18,18 +19,17 @@ function racesWatch() {
         return;
     isWrapped = true;
     Promise.race = new Proxy(Promise.race, {apply(plain, self, args) {
-        const race = Reflect.apply(plain, self, args);
-        if (inside.getStore() === undefined)
-            overlapsOf.get(currentRun())?.raceNote(race);
-        return race;
+        const overlaps = inside.getStore() === undefined && overlapsOf.get(currentRun());
+        const begin = () => Reflect.apply(plain, self, args);
+        return overlaps ? overlaps.raceNote(raceOf(args[0], begin)) : begin();
     }});
 }
 
-/** A test shows nobody the output of a run.
+/** Neither a test nor a worker within an application shows anybody the output of a run.
  * @param {import('../worker/run.js').Run} run @param {string} text */
 function warn(run, text) {
     run.log(`stint: ${text} (task ${run.id})\n`);
-    if (memory.active)
+    if (memory.active || process.env.STINT_WORKER === undefined)
         warnOnce(`${run.function}: ${text}`);
 }
 
@@ -46,6 +46,9 @@ class Overlaps {
     #winners = new Map();
     /** @type {Set<string>} those without which the handler has gone on since */
     #left = new Set();
+    /** @type {Set<string>} those that were open during a race. Any other one is a listener. */
+    #raced = new Set();
+    #nRaces = 0; // that go on
     /** @type {string | undefined} the warning that is due unless the handler acts */
     #unread;
     /** @type {Set<string>} the losers whose signal a later wait wants. It asks first. */
@@ -57,6 +60,7 @@ class Overlaps {
     /** @param {import('../worker/run.js').Run} run */
     constructor(run) {
         this.#run = run;
+        overlapsOf.set(run, this);
     }
 
     /** @param {string} kind @param {string} name */
@@ -64,23 +68,29 @@ class Overlaps {
         this.#level.add(name);
         if (kind !== 'signal')
             return;
+        if (this.#nRaces > 0)
+            this.#raced.add(name);
         for (const loser of this.#winners.keys()) {
             if (givenOf(loser) === givenOf(name))
                 this.yielding.add(loser);
         }
         this.#signals.add(name);
         this.#sharingNote(name);
-        overlapsOf.set(this.#run, this);
     }
 
-    /** The waits for signals that are open during a whole race have lost it.
+    /** The waits for signals that are open during a whole race have lost it. Returns the race.
      * @param {Promise<unknown>} race */
     raceNote(race) {
         const open = [...this.#level].filter((name) => this.#signals.has(name));
-        const note = () => open.filter((name) => this.#level.delete(name))
-            .forEach((name) => this.#winners.set(name, 'a race'));
-        if (open.length > 0)
-            race.then(note, note);
+        const note = () => {
+            this.#nRaces--;
+            open.filter((name) => this.#level.delete(name))
+                .forEach((name) => this.#winners.set(name, 'a race'));
+        };
+        this.#nRaces++;
+        open.forEach((name) => this.#raced.add(name));
+        race.then(note, note);
+        return race;
     }
 
     /** @param {string} name */
@@ -101,7 +111,7 @@ class Overlaps {
     /** Is told that the handler gets the outcome of a wait.
      * @param {string} kind @param {string} name @param {unknown} value */
     end(kind, name, value) {
-        if (this.#left.has(name) && value !== null)
+        if (this.#raced.delete(name) && this.#left.has(name) && value !== null)
             this.#unread = `step ${name} has taken a signal after ${this.#winners.get(name)
                 } had ended. If the workflow does not await it again, that signal is lost. ` +
                 'Instead of a race, give run.waitFor a timeout, or use run.waitAny.';

@@ -22,6 +22,7 @@ const {Pause} = require('./pause.js');
 const {Overlaps, warn} = require('./racing_waits.js');
 const {Turns} = require('./replay.js');
 const {StepNames} = require('./step_names.js');
+const {StepPromise} = require('./step_promise.js');
 const {detailOf} = require('./step_retries.js');
 const {decoded, encoded, lossWarner, plainText, storedText} = require('./step_values.js');
 const {transactionTake} = require('./transactions.js');
@@ -97,24 +98,6 @@ class StepArgument {
     }
 }
 
-// The promise of a step. It notes whether the handler has awaited it: both `await` and `then` ask
-// for its constructor. The answer Promise also spares `await` two more promises.
-class StepPromise extends Promise {
-    isAwaited = false;
-
-    get ['constructor']() {
-        this.isAwaited = true;
-        return Promise;
-    }
-
-    // The handler may await it after other steps, so its rejection is not unhandled yet.
-    putOff() {
-        const {isAwaited} = this;
-        this.catch(() => {});
-        this.isAwaited = isAwaited;
-    }
-}
-
 /** Tells whether the handler catches errors, and does not know of StepFailed.
  * @param {import('../worker/run.js').Run} run */
 function catchesOthers(run) {
@@ -159,6 +142,8 @@ class Workflow {
     #turns = new Turns();
     /** @type {import('./journal.js').Step | undefined} the last wait that has ended in this run */
     #lastWait;
+    /** @type {Promise<unknown> | undefined} settles when the new waits have asked for their signals */
+    #asking;
     #seen = 0; // see Journal.seen
     /** @type {StoredWaits | undefined} */
     #storedWaits;
@@ -522,16 +507,18 @@ class Workflow {
             !outcome.error.error.includes('the result ') && catchesOthers(this.run))
             this.run.log('stint: a workflow gets the error of a step only as StepFailed. To ' +
                 `handle ${outcome.error.errorClass}, catch StepFailed and test its cause.\n`);
-        if (outcome?.error instanceof StepFailed && this.#openCall !== undefined)
-            warn(this.run, `the workflow fails while the children of step ${this.#openCall} go ` +
-                'on, and nothing undoes their work.');
+        if (this.#openCall && this.#outcome && !this.#stop && !this.run.isCancelled)
+            warn(this.run, `the function has ended while the children of step ${this.#openCall} ` +
+                'go on, and nothing undoes their work. To stop them, call startOver, as the ' +
+                'recipe for a fan-out does.');
         if (!this.#trouble && 'error' in (outcome ?? {}) && !(outcome.error instanceof StepFailed) &&
-            !this.#hasHandled && this.replay?.last && !this.journal.isChanged)
+            !this.#hasHandled && this.replay?.last && !this.journal.isChanged &&
+            !this.run.isCancelled)
             warn(this.run, 'this run has only replayed its steps, and fails. A retry gets the ' +
                 'stored values, so check a value within its step. To run the last step again, ' +
                 `requeue with --from-step ${this.replay.last.name}.`);
         if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome &&
-            !this.#overlaps.isOutrun(this.#pause.wait))
+            !this.#openCall && !this.#overlaps.isOutrun(this.#pause.wait))
             this.run.log(`stint: ${this.run.function} has returned while step ${
                 this.#pause.wait} waits, and ends without it. Is an await missing, or has that ` +
                 'step lost a race? A wait never wins against a run.step that is under way.\n');
@@ -620,26 +607,67 @@ class Workflow {
         return 'error' in step ? step : {...value, ...step};
     }
 
+    /** Lets a new wait ask for its signal when the handler has acted on those before it.
+     * @template T @param {() => Promise<T> | undefined} ask */
+    #inLine(ask) {
+        const answer = this.#asking?.then(() => this.#turns.next()).then(ask) ?? ask();
+        const end = () => {
+            if (this.#asking === mine)
+                this.#asking = undefined;
+        };
+        const mine = this.#asking = answer?.then(end, end);
+        return answer;
+    }
+
+    /** A wait that has lost its races takes no signal, and does not count as under way, until the
+     * handler awaits it again.
+     * @param {string} name @param {StepPromise} promise @returns {Promise<void>} */
+    #wanted(name, promise) {
+        if (this.#stop === undefined && this.journal.steps.has(name))
+            this.replay?.stepNote(name, this.journal.steps, true);
+        this.#nBusy--;
+        this.#endSoon();
+        return new Promise((go) => {
+            promise.onAsk = () => {
+                promise.onAsk = undefined;
+                if (this.#stop !== undefined || this.#isOver)
+                    return this.#pause.lateNote();
+                this.#nBusy++;
+                go();
+            };
+        });
+    }
+
     /** @param {string} name @param {string} op @param {string} detail
-     * @param {boolean} hasTurn if the step is new */
-    async #waited(name, op, detail, hasTurn = false) {
-        let step = this.journal.steps.get(name);
+     * @param {() => StepPromise} [promiseGet] for a wait for a signal. If that is new, it has its
+     *     turn already */
+    async #waited(name, op, detail, promiseGet) {
+        const step = this.journal.steps.get(name);
         if (step?.status === 'COMPLETED')
             return step;
         // The stored outcomes tell which waits have lost.
-        if (this.journal.steps.size > 0 && (step !== undefined || !hasTurn))
+        if (this.journal.steps.size > 0 && (step !== undefined || !promiseGet))
             await this.#turns.next(step);
         const yields = this.#overlaps.yielding.has(name);
         if (yields)
             await this.#turns.next();
-        const last = step && this.journal.restartClock && this.#lastWait;
-        const answer = this.journal.ask(op, name, !last ? detail
-            : `${detail} after=${last.stop + Number(last.index > step.index)}`);
-        step = await (step?.until && !yields && this.#pause.wait === undefined
-            ? this.#turns.hold(answer) : answer);
-        if (step.status !== 'COMPLETED')
+        const ask = () => {
+            if (promiseGet?.()?.hasLost)
+                return undefined;
+            const last = step && this.journal.restartClock && this.#lastWait;
+            const answer = this.journal.ask(op, name, !last ? detail
+                : `${detail} after=${last.stop + Number(last.index > step.index)}`);
+            return step?.until && !yields && this.#pause.wait === undefined
+                ? this.#turns.hold(answer) : answer;
+        };
+        let answered;
+        while (!(answered = await (promiseGet && !step ? this.#inLine(ask) : ask()))) {
+            if (promiseGet().hasLost)
+                await this.#wanted(name, promiseGet());
+        }
+        if (answered.status !== 'COMPLETED')
             throw WAITS;
-        return this.#lastWait = step;
+        return this.#lastWait = answered;
     }
 
     /** @param {string} name @param {string} detail */
@@ -655,7 +683,9 @@ class Workflow {
         const isListed = isAny || own !== undefined;
         if (isListed)
             nameCheck(listed);
-        return this.begin('signal', own ?? listed, async (counted) => {
+        /** @type {any} It is missing while the wait begins. */
+        let promise = undefined;
+        promise = this.begin('signal', own ?? listed, async (counted) => {
             if (isListed)
                 this.workerCheck();
             const {steps} = this.journal;
@@ -665,13 +695,14 @@ class Workflow {
                 name = (this.#storedWaits ??= new StoredWaits(steps))
                     .nameOf(name, listed, own, this.names.counts);
             }
-            const step = await this.#waited(name, 'signal',
-                                            isListed ? `${detail} any=${listed}#` : detail, true);
+            const step = await this.#waited(
+                name, 'signal', isListed ? `${detail} any=${listed}#` : detail, () => promise);
             if (!('result' in step))
                 return null;
             const signal = signalOf(name, step, signals);
             return isAny ? {name: signal, data: step.result} : step.result;
         });
+        return promise;
     }
 }
 

@@ -446,7 +446,11 @@ class Session:
         for o in answers:
             active = self._active.get(o["run"])
             flow = active.run._flow if active is not None else None
-            box = None if flow is None else flow.journal.asked.get(o["n"])
+            if flow is None:
+                continue
+            if "step" in o:
+                flow.journal.note_signal(o["step"])
+            box = flow.journal.asked.get(o["n"])
             if isinstance(box, queue.SimpleQueue):
                 box.put(o)
             elif box is not None:
@@ -489,8 +493,11 @@ class Session:
 
     async def _clear_up(self, active: _Active, out: Frame) -> Frame:
         run = active.run
-        seconds = min(
-            SETTLE_S, active.handler.settings.get("grace", self._grace) / 4)
+        grace = active.handler.settings.get("grace", self._grace)
+        seconds = min(SETTLE_S, grace / 4)
+        if self.is_guest and run._flow and run.cancel_reason == "timeout":
+            # An undo may follow. After the grace, the worker logs an overstay.
+            seconds = grace + SETTLE_S
         for task in filter(leftovers.is_gathered, leftovers.tasks_of(run)):
             task.cancel()
         lingers = await leftovers.linger(run, seconds)

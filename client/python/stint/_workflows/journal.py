@@ -17,6 +17,7 @@ from json.encoder import encode_basestring
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar, Union
 
 from .._base.errors import Error
+from .._base.generated import JOURNAL_STEPS_MAX
 from .._client import aio_calls
 from .._client.default_client import default_client
 from .._runs.run import Cancelled
@@ -177,11 +178,11 @@ class Journal:
     def hear(self, answer: dict[str, Any]) -> None:
         """Takes a frame "stepped"."""
         if "step" in answer:
-            self._note_signal(answer["step"])
+            self.note_signal(answer["step"])
         if box := self.asked.get(answer["n"]):
             deliver([(box, answer)])
 
-    def _note_signal(self, step: Step) -> None:
+    def note_signal(self, step: Step) -> None:
         if step.get("kind") == "signal" and "result" in step:
             self._signalled.add(step["name"])
 
@@ -260,7 +261,7 @@ class Journal:
                 answer = box.get() if blocks else await box
             elif answer is not None and not blocks:
                 if "step" in answer:
-                    self._note_signal(answer["step"])
+                    self.note_signal(answer["step"])
                 await asyncio.sleep(0)  # The other branches get their turns.
         finally:
             del self.asked[n]
@@ -289,6 +290,11 @@ class Journal:
                            for name, step in self.steps.items()
                            if step["status"] == "FAILED")
         self.is_loaded = True
+
+    async def catch_up(self, manner: Manner) -> None:
+        """Waits until the answers to all earlier frames have come."""
+        await self._exchange(manner, '"op":"load","detail":"%d"'
+                             % JOURNAL_STEPS_MAX)
 
     def complete(self, manner: Manner, name: str, ms: int, result: str,
                  digest: int, change: str | None, typed: str | None,

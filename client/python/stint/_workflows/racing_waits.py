@@ -6,20 +6,37 @@ sees the same, so the last run reports it, too."""
 from __future__ import annotations
 
 import asyncio
+import functools
+import logging
 
 from .._connection import testing_switch
 from .._runs.run import Run
 
 
+@functools.lru_cache(maxsize=1000)
+def _log_once(text: str) -> None:
+    logging.getLogger("stint").warning("%s", text)
+
+
 def warn(run: Run, text: str) -> None:
-    """The worker's log mixes the output of all tasks, and a test shows none."""
+    """The worker's log mixes the output of all tasks. A test shows none, nor
+    does a worker within an application."""
     run.log("stint: %s (task %s)" % (text, run.id))
     if testing_switch.active is not None:
         testing_switch.active._warn(run.function, text)
+    elif run._is_guest:
+        _log_once("%s: %s" % (run.function, text))
 
 
 def _given(name: str) -> str:
     return name.partition("#")[0]
+
+
+def _is_raced() -> bool:
+    """Does asyncio.wait or as_completed wait for the caller's task?"""
+    task = asyncio.current_task() if asyncio._get_running_loop() else None
+    return any(getattr(fn, "__name__", "").endswith("_completion")
+               for fn, _ in getattr(task, "_callbacks", None) or ())
 
 
 def _is_left_behind() -> bool:
@@ -43,6 +60,8 @@ class Overlaps:
         self._winners: dict[str, str] = {}
         # Those without which the function has gone on since.
         self._left: set[str] = set()
+        # Those that have begun in a race. Any other one is a listener.
+        self._raced: set[str] = set()
         #: A wait for a signal has been outrun in this run.
         self.has_lost = False
         self._unread: str | None = None  # is due unless the function acts
@@ -57,6 +76,8 @@ class Overlaps:
             self.yielding.update(loser for loser in list(self._winners)
                                  if _given(loser) == _given(name))
             self.signals.add(name)
+            if _is_raced():
+                self._raced.add(name)
             self._note_sharing(name)
 
     def _note_sharing(self, name: str) -> None:
@@ -75,11 +96,12 @@ class Overlaps:
         self.signals.discard(name)
         self._winners.pop(name, None)
         self._left.discard(name)
+        self._raced.discard(name)
 
     def end(self, kind: str, name: str, value: object) -> None:
         """Is told that the function gets the outcome of a wait."""
-        if value is not None and (
-                name in self._left or kind == "signal" and _is_left_behind()):
+        if value is not None and name in self._raced and (
+                name in self._left or _is_left_behind()):
             self.has_lost = True
             self._unread = (
                 "step %s has taken a signal after %s had ended. If the "

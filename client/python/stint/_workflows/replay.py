@@ -10,7 +10,7 @@ import heapq
 import itertools
 import math
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping
 from typing import Any
 
 from .._runs.run import Run
@@ -39,6 +39,8 @@ class Turns:
         self._numbers = itertools.count()
         self._is_giving = False
         self._n_holders = 0
+        self._asking = asyncio.Lock()
+        self._n_askers = 0
         self.last: object = None  # the asyncio task that had the last turn
 
     def is_mine(self) -> bool:
@@ -89,6 +91,20 @@ class Turns:
         finally:
             self._n_holders -= 1
             self._give_soon()
+
+    @contextlib.asynccontextmanager
+    async def one_by_one(self) -> AsyncIterator[None]:
+        """Lets a new wait ask for its signal when the function has acted on
+        those before it. So the loser of a race is cancelled without one."""
+        self._n_askers += 1
+        try:
+            is_first = self._n_askers == 1
+            async with self._asking:
+                if not is_first:
+                    await self._await(math.inf, next(self._numbers))
+                yield
+        finally:
+            self._n_askers -= 1
 
     async def _await(self, time: float, index: int,
                      holds: Callable[[], bool] | None = None) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import sys
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextvars import ContextVar
@@ -150,10 +151,12 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
 def _check_class(flow: Workflow, name: str, step: Step,
                  caller: CodeType) -> None:
     """Warns if the caller names a class that the copy of the error lacks."""
-    own = (step.get("error_class") or "").rpartition(".")[2]
-    if (own in caller.co_names and "cause" in step and own not in (
-            kind.__name__ for kind in stored_error.classes_of(
-                step["cause"]["classes"]))):
+    path = (step.get("error_class") or "").split(".")
+    # The caller may import the package before it reads the cause.
+    if (path[-1] in caller.co_names and path[0] in sys.modules
+            and "cause" in step and path[-1] not in (
+                kind.__name__ for kind in stored_error.classes_of(
+                    step["cause"]["classes"]))):
         flow.names.warn_once(
             "the class %s cannot be found by its name, so the cause of step %s "
             "is no instance of it. Test error_class instead."

@@ -40,6 +40,7 @@ from .wait_signals import StoredWaits, signal_of
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
 _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
             "call": "run.call or run.map"}
+_STOP_THEM = "To stop them, call start_over, as the recipe for a fan-out does."
 
 # Does a step. It gets its manner, and its name with the count.
 Work = Callable[[Manner, str], Awaitable[Any]]
@@ -119,6 +120,8 @@ class Workflow:
         self._last_wait: Step | None = None  # that has ended in this run
         self._open_call: str | None = None  # one whose children go on
         self._cancelled_waits: list[str] = []  # by the function
+        self._cancelled_call: str | None = None
+        self._has_missed_answer = False  # of a wait that was cancelled
         self._has_noted_timer = False
         self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
         self._latest = ""  # the name that was last put into _unbegun
@@ -274,17 +277,18 @@ class Workflow:
             self._branches.note_pause(Paused(pause.name))
         raise pause.exception()
 
+    def _starts_over(self) -> bool:
+        return self._pause is not None and "start_over" in self._pause.ending
+
     def _note_cancel(self, kind: str, name: str) -> None:
         self._overlaps.forget(name)
-        if kind == "signal" and not self._pause:
+        if kind == "signal" and (not self._pause or self._starts_over()):
             self._cancelled_waits.append(name)
         is_open = name in self.journal.callers or self.journal.steps.get(
             name, {}).get("status") == "WAITING"
         if kind == "call" and is_open and not (self._pause
                                                or self.run.is_cancelled()):
-            warn(self.run, "asyncio has cancelled step %s, but its children go "
-                 "on. Before you undo their work, let them end, as gather does "
-                 "with return_exceptions=True." % name)
+            self._cancelled_call = name
 
     async def _hold(self, manner: Manner, name: str) -> None:
         """Holds a failure back until no run.step is under way, so that the
@@ -391,6 +395,12 @@ class Workflow:
                     self.journal.check()
                     return await work(AWAITING, name)
             self.journal.check()
+        if stored is None and name in self._overlaps.signals:
+            async with turns.one_by_one():
+                return await self._new_outcome(turns, name, work)
+        return await self._new_outcome(turns, name, work)
+
+    async def _new_outcome(self, turns: Turns, name: str, work: Work) -> Any:
         try:
             value = await work(AWAITING, name)
         except StepFailed:
@@ -621,6 +631,20 @@ class Workflow:
         if text := outcome.failed(error).get("traceback"):
             self.run.log("step %s has failed:\n%s" % (name, text.rstrip()))
 
+    async def _report_cancels(self, manner: Manner) -> None:
+        if self._has_missed_answer:
+            with contextlib.suppress(Trouble):
+                await self.journal.catch_up(manner)
+        for name in filter(self.journal.has_signal, self._cancelled_waits):
+            warn(self.run, "step %s has taken a signal, and was cancelled. So "
+                 "that signal is lost. Instead of a race, use run.wait_any."
+                 % name)
+        if self._cancelled_call and not self._starts_over():
+            warn(self.run, "asyncio has cancelled step %s, but its children go "
+                 "on. Before you undo their work, let them end, as gather does "
+                 "with return_exceptions=True. %s"
+                 % (self._cancelled_call, _STOP_THEM))
+
     async def end(self, manner: Manner, raised: BaseException | None) -> None:
         """Is told that the function has ended. Waits for the steps that are
         under way, and raises what counts instead of the function's outcome."""
@@ -633,15 +657,14 @@ class Workflow:
         self._has_returned = raised is None and self._pause is None
         if self._pause is None:
             self._overlaps.note_action()
+        if manner.is_async and self._overlaps.level:
+            await asyncio.sleep(0)  # The function may just have cancelled them.
         await self._until(manner, self.is_idle)
         if self.retrying:
             raised = await self._await_retries(manner, raised)
         self._overlaps.report()
-        for name in self._cancelled_waits:
-            if self.journal.has_signal(name):
-                warn(self.run, "step %s has taken a signal, and was cancelled. "
-                     "So that signal is lost. Instead of a race, use "
-                     "run.wait_any." % name)
+        if self._cancelled_waits or self._cancelled_call:
+            await self._report_cancels(manner)
         for made in self._unbegun.values():
             made.close()
         pause = self._pause
@@ -671,9 +694,11 @@ class Workflow:
             self.run.log("stint: a workflow gets the error of a step only as "
                          "StepFailed. To handle %s, catch StepFailed and test "
                          "its cause." % raised.error_class)
-        if isinstance(raised, StepFailed) and self._open_call:
-            warn(self.run, "the workflow fails while the children of step %s "
-                 "go on, and nothing undoes their work." % self._open_call)
+        if self._open_call and not (self._cancelled_call
+                                    or isinstance(raised, Again)):
+            warn(self.run, "the function has ended while the children of step "
+                 "%s go on, and nothing undoes their work. %s"
+                 % (self._open_call, _STOP_THEM))
         is_again = isinstance(raised, Again) and not isinstance(raised, Paused)
         if raised is None or is_again:
             self.replay.end()
@@ -688,7 +713,7 @@ class Workflow:
                  "A retry gets the stored values, so check a value within its "
                  "step. To run the last step again, requeue with "
                  "--from-step %s." % self.replay.last)
-        if self._overlaps.level and raised is None:
+        if self._overlaps.level and raised is None and not self._open_call:
             self.run.log("stint: %s has returned while step %s waits, and ends "
                          "without it. A wait never wins against a run.step "
                          "that is under way." % (
@@ -735,7 +760,11 @@ class Workflow:
             if step and last and self.run._has_step_clock:
                 detail += " after=%d" % (
                     last["stop"] + (last["index"] > step["index"]))
-            step = await self.journal.ask(manner, op, name, detail)
+            try:
+                step = await self.journal.ask(manner, op, name, detail)
+            except asyncio.CancelledError:
+                self._has_missed_answer = True
+                raise
             if step["status"] != "COMPLETED":
                 self._has_waited = True
                 raise Waits
