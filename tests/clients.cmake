@@ -25,8 +25,8 @@ endfunction()
 
 set(of_celery test_celery_parts test_celery_tasks test_celery_workers
   test_celery_servers)
-set(of_testing test_annotations test_failed_gathers test_lost_races
-  test_refactoring test_replay_progress test_replay_warnings
+set(of_testing test_annotations test_event_order test_failed_gathers
+  test_lost_races test_refactoring test_replay_progress test_replay_warnings
   test_step_inputs test_step_names test_step_retries test_step_rules test_testing
   test_workflow_recipes test_workflows)
 # system/test_python_apps runs test_values and test_sentry with the built wheel.
@@ -77,8 +77,8 @@ function(node_test name file)
             ${PROJECT_SOURCE_DIR}/client/node/test/${file}.test.mjs)
 endfunction()
 
-set(of_testing step_retries step_rules step_warnings testing workflow_recipes
-  workflows)
+set(of_testing event_order step_retries step_rules step_warnings testing
+  workflow_recipes workflows)
 stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} trace)
 foreach(name IN LISTS names)
   node_test(${name} ${name})

@@ -104,6 +104,24 @@ function signals.unread(base, id, r)
     return names
 end
 
+local function is_for(step, names, signal)
+    return names[signal.name] and (step.deadline == 0 or signal.time <= step.deadline)
+end
+
+-- Returns when the signal for `step` came, if the event that ends the WAITING step `rival` came
+-- before it. That event is a signal or a deadline.
+function signals.came_after(base, id, r, step, rival)
+    local names, others = signals.names_for(step), rival.kind == 'signal' and signals.names_for(rival)
+    local is_later
+    for _, signal in ipairs((signals.kept(base, id, r))) do
+        is_later = is_later or others and is_for(rival, others, signal)
+            or rival.deadline > 0 and rival.deadline < signal.time
+        if is_for(step, names, signal) then
+            return is_later and signal.time
+        end
+    end
+end
+
 -- Removes the oldest signal that is for the step and came by the step's deadline. Returns its data,
 -- or nil if there is no such signal. For a step that lists its signals, the data gets the member
 -- signal_name.
@@ -111,7 +129,7 @@ function signals.take(w, id, r, step)
     local key, names = steps.key(w.base, id), signals.names_for(step)
     local all, lines = signals.kept(w.base, id, r)
     for _, signal in ipairs(all) do
-        if names[signal.name] and (step.deadline == 0 or signal.time <= step.deadline) then
+        if is_for(step, names, signal) then
             put(w, 'HDEL', key, signal.field)
             put(w, 'HSET', key, 'named', sub(lines, 1, signal.from - 1) .. sub(lines, signal.after))
             r.named_kept = #all > 1 and num(#all - 1) or nil

@@ -153,7 +153,7 @@ end
 -- Runs a verb, and returns its reply.
 function step_verbs.run(verb, base, argv, now, now_us)
     local detail, seen = match(argv[6] or '', '^(.*) seen=(%d+)$')
-    local rest, after = match(detail or '', '^(.*) after=(%d+)$')
+    local rest, after = match(detail or argv[6] or '', '^(.*) after=(%d+)$')
     local c = {id = argv[3], name = argv[5] or '',
                detail = verb.read(rest or detail or argv[6] or '', now),
                after = math.min(tonumber(after or 0), now + bounds.STEPS_MAX),

@@ -87,6 +87,29 @@ TEST(test_a_run_learns_the_order_of_events_and_can_keep_it)
             rules_text(" after=%lld seen=0", (long long)rules_now + 1), "");
 }
 
+TEST(test_a_new_wait_lets_a_rival_with_an_earlier_event_go_first)
+{
+    flow_start("");
+    STEP_OK("await_signal", "end", "+500", "");
+    SENDS("KEPT", "add", "first");
+    SENDS("KEPT", "end", "second");
+    SENDS("KEPT", "add", "third");
+    flow_wait(1);
+    STEP_IS("1 signal COMPLETED 1 +1 +1 0 add first", "await_signal", "add",
+            " rival=0", "");
+    STEP_IS("2 signal WAITING 1 +1 0 +0 add#2", "await_signal", "add#2",
+            " rival=0", "");
+    STEP_OK("await_signal", "end", "", "");
+    STEP_IS("2 signal COMPLETED 1 +1 +1 0 add#2 third", "await_signal", "add#2",
+            " rival=0", "");
+
+    STEP_OK("sleep_step", "nap", "+5", "");
+    flow_wait(6);
+    SENDS("KEPT", "late", "data");
+    STEP_IS("4 signal WAITING 1 +7 0 +7 late", "await_signal", "late",
+            "+9 any=late# rival=3 seen=0", "");
+}
+
 TEST(test_a_similar_name_does_not_wake_it)
 {
     flow_start("");

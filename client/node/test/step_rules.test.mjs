@@ -521,6 +521,93 @@ scenario('of two signals that came early, each wins one race', async () => {
     }
 });
 
+scenario('a loser that only tags its value takes no signal either', async () => {
+    for (const tag of [() => 'go', (data) => ({kind: 'go', data}), (data) => ['go', data]]) {
+        const job = await queue(async (run) => {
+            if (await Promise.race([run.waitFor('go').then(tag), run.sleep('t', 1).then(() => 0)]))
+                return 'cancelled';
+            await run.sleep('bill', 60);
+            return run.startOver();
+        });
+        await t.advance(5);
+        await t.client.signalTask(job.id, true, {name: 'go'});
+        assert.equal(await job.result({timeout: 100}), 'cancelled');
+    }
+});
+
+scenario('a branch that has lost a race warns if it goes on beside the handler', async () => {
+    const fulfil = (run) => run.sleep('pack', 10).then(() => run.step('ship', () => 1));
+    for (const [next, warns] of [
+        [(run) => run.sleep('refund', 60), true], [(run, branch) => branch, false],
+        [(run, branch) => Promise.race([branch, run.sleep('again', 60)]), false]]) {
+        const job = await queue(async (run) => {
+            const branch = fulfil(run);
+            await Promise.race([branch, run.sleep('deadline', 1)]);
+            await next(run, branch);
+        });
+        await job.result();
+        assert.equal(/step ship begins in a branch that has lost/.test(await outputOf(job)), warns);
+    }
+});
+
+scenario('signals and deadlines keep their order while no worker is there', async () => {
+    const listens = (end) => async (run) => {
+        const items = [];
+        (async () => {
+            for (;;)
+                items.push(await run.waitFor('add'));
+        })();
+        await end(run);
+        const then = [...items], first = await run.step('first', () => then);
+        await run.sleep('replay', 1);
+        return [first, then];
+    };
+    for (const [end, pause] of [[(run) => run.sleep('grace', 25), 10],
+                                [(run) => run.waitFor('checkout'), 10],
+                                [(run) => run.waitFor('checkout'), 0]]) {
+        const job = await queue(listens(end));
+        await t.run();
+        for (const item of [1, 2, 3, 'checkout', 4]) {
+            await t.client.signalTask(job.id, item, {name: item === 'checkout' ? item : 'add'});
+            await t.skip(pause);
+        }
+        assert.deepEqual(await job.result(), [[1, 2, 3], [1, 2, 3]]);
+    }
+});
+
+scenario('a deadline that overtakes the steps behind a signal warns', async () => {
+    for (const [late, result] of [[0, 'shipped'], [60, undefined]]) {
+        const job = await queue((run) => Promise.race([run.sleep('deadline', 30),
+            run.waitFor('paid').then(() => run.step('ship', () => sleep(20, 'shipped')))]));
+        await t.run();
+        await t.client.signalTask(job.id, true, {name: 'paid'});
+        await t.skip(late);
+        assert.equal(await job.result() ?? undefined, result);
+        assert.equal(/step ship acts on the signal of step paid/.test(await outputOf(job)), late > 0);
+    }
+});
+
+scenario('a child counts from its end in a race, also in each replay', async () => {
+    const works = task('works', {priority: 1}, async (run, before, after) => {
+        await t.skip(before);
+        await blocks.delay(after);
+        return 'child';
+    });
+    const blocks = task('blocks', {priority: 1}, (run, seconds) => t.skip(seconds));
+    for (const [before, after, winner] of [[10, 40, 'child'], [40, 10, 'late']]) {
+        for (const order of ['slice', 'reverse']) {
+            assert.deepEqual(await resultOf(async (run) => {
+                const won = await Promise.race([
+                    () => run.call('c', works, before, after),
+                    () => run.sleep('t', 30).then(() => 'late')][order]().map((one) => one()));
+                const first = await run.step('first', () => won);
+                await run.sleep('replay', 1);
+                return [first, won];
+            }), [winner, winner]);
+        }
+    }
+});
+
 scenario('a listener that sets a flag gets no warning', async () => {
     const job = await queue(async (run) => {
         let isCancelled = false;
@@ -675,7 +762,7 @@ scenario('a new wait with a name does not take that of a later one', async () =>
 
 scenario('a wait that has lost against a step reports its signal', async () => {
     const job = await queue(async (run) => {
-        await Promise.race([run.waitFor('cancel').then(() => 0), run.step('ship', () => 1)]);
+        await Promise.race([run.waitFor('cancel').then(String), run.step('ship', () => 1)]);
         await run.sleep('more', 60);
     });
     await t.advance(5);

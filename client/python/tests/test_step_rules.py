@@ -778,6 +778,84 @@ class Races(Case):
             self.assertEqual(job.get(100), ["up"] * 3)
             self.assertEqual(self.output(job), "")
 
+    def test_signals_and_deadlines_keep_their_order_without_a_worker(self):
+        for end, pause in ((lambda run: run.sleep("grace", 25), 10),
+                           (lambda run: run.wait_for("checkout"), 10),
+                           (lambda run: run.wait_for("checkout"), 0)):
+            async def listens(run, end=end):
+                async def listen():
+                    while True:
+                        items.append(await run.wait_for("add"))
+
+                items = []
+                listener = asyncio.ensure_future(listen())
+                await end(run)
+                listener.cancel()
+                first = await run.step("first", list, items)
+                await run.sleep("replay", 1)
+                return first, items
+
+            job = self.queue(listens)
+            self.t.run()
+            for item in 1, 2, 3, "checkout", 4:
+                self.client.signal_task(
+                    job.id, item, name=item if item == "checkout" else "add")
+                self.t.skip(pause)
+            self.assertEqual(job.get(), [[1, 2, 3]] * 2)
+            self.assertEqual(job.status()["unread_signals"][-1], "add")
+
+    def test_a_deadline_that_overtakes_the_steps_behind_a_signal_warns(self):
+        async def order(run):
+            async def fulfil():
+                await run.wait_for("paid")
+                return await run.step("ship", asyncio.sleep, 0.02, "shipped")
+
+            won, lost = await asyncio.wait(map(asyncio.ensure_future, (
+                fulfil(), run.sleep("deadline", 30))),
+                return_when=asyncio.FIRST_COMPLETED)
+            result = won.pop().result()
+            lost.pop().cancel()
+            return result
+
+        for late, result in (0, "shipped"), (60, None):
+            job = self.queue(order)
+            self.t.run()
+            self.client.signal_task(job.id, name="paid")
+            self.t.skip(late)
+            self.assertEqual(job.get(), result)
+            self.assertEqual("step ship acts on the signal of step paid"
+                             in self.output(job), late > 0)
+
+    def test_a_child_counts_from_its_end_in_a_race_and_in_each_replay(self):
+        @task(priority=1)
+        def blocks(seconds):
+            self.t.skip(seconds)
+
+        @task(priority=1)
+        def works(before, after):
+            self.t.skip(before)
+            blocks.delay(after)
+            return "child"
+
+        for times, winner in ((10, 40), "child"), ((40, 10), None):
+            for order in 1, -1:
+                async def races(run, times=times, order=order):
+                    won, lost = await asyncio.wait(
+                        [asyncio.ensure_future(one) for one in (
+                            run.call("c", works, *times),
+                            run.sleep("t", 30))[::order]],
+                        return_when=asyncio.FIRST_COMPLETED)
+                    won = won.pop().result()
+                    lost.pop().cancel()
+                    first = await run.step("first", lambda: won)
+                    await run.sleep("replay", 1)
+                    return first, won
+
+                job = self.queue(races)
+                self.assertEqual(job.get(), [winner, winner])
+                self.assertNotIn("children go on", str(
+                    self.client.task_status(job.id, runs=True)["runs"][-2:]))
+
     def test_a_listener_that_sets_a_flag_gets_no_warning(self):
         async def listens(run):
             async def listen():

@@ -11,7 +11,10 @@
 --   ARGV[6] detail  The deadline, as for `sleep_step`. Empty means that there is none. The first
 --                   one that a call gives stays, and counts from the start of the step. If `
 --                   any=NAMES#` follows, the step waits for these signals, which have `|` between
---                   them, and its value gets the member `signal_name`.
+--                   them, and its value gets the member `signal_name`. If ` rival=INDEX` follows,
+--                   and that wait has ended before the signal came, the step stays WAITING and
+--                   has to ask again. Its UNTIL is then when the signal came, which is not after
+--                   its START.
 --   ARGV[7] value   Empty.
 -- Reply: <now_us> OK <head> <stored> <children> <caller>
 --    or: <now_us> STALE
@@ -34,12 +37,15 @@ local workflows = require 'features.workflows'
 
 local verb = {name = 'await_signal', kind = 'signal'}
 
--- Returns the deadline, which is 0 if there is none, and the list of the signals, if there is one.
+-- Returns the deadline, which is 0 if there is none. It also returns the list of the signals and the
+-- index of a rival, if there are any.
 function verb.read(detail, now)
+    local rest, rival = string.match(detail, '^(.*) rival=(%d+)$')
+    detail = rest or detail
     local text, listed = string.match(detail, '^(%S*) any=(.*)#$')
     local time = read_time(text or detail, now)
     return ((text or detail) == '' or time) and (not listed or signals.is_name(listed))
-        and {deadline = time and math.max(time + 0, 1) or 0, listed = listed,
+        and {deadline = time and math.max(time + 0, 1) or 0, listed = listed, rival = rival,
              is_relative = string.find(detail, '^[-+]')} or nil
 end
 
@@ -50,6 +56,14 @@ function verb.apply(c)
     end
     local is_changed = is_new or step.mark ~= c.detail.listed
     step.mark = c.detail.listed
+    local rival = journal.at(c.w.base, c.id, c.r, c.detail.rival)
+    local came = rival and rival.status == 'WAITING'
+        and signals.came_after(c.w.base, c.id, c.r, step, rival)
+    if came and came <= step.start then -- Only the reply has that time. The run asks again.
+        journal.save(c.w, c.id, step)
+        step.deadline, step.text = came, nil
+        return
+    end
     local data = signals.take(c.w, c.id, c.r, step)
     -- A deployment has added a timeout. A signal that has come meanwhile still counts.
     if not data and step.deadline == 0 and c.detail.deadline > 0 then

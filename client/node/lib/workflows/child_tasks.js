@@ -67,14 +67,16 @@ async function tasksFind(groups, tasks) {
 
 /** Returns the status of each task that is still there, by PART/ID. It is STOPPING while a
  * run is being stopped.
- * @param {Groups} groups @param {string[]} refs @returns {Promise<Map<string, string>>} */
-async function statusesRead(groups, refs) {
+ * @param {Groups} groups @param {string[]} refs @param {number[]} [stops] gets when they have ended
+ * @returns {Promise<Map<string, string>>} */
+async function statusesRead(groups, refs, stops) {
     const found = new Map();
     for (const [group, ids] of byPlace(refs)) {
         await groups.refresh(group);
         const here = await groups.look(group, ids);
         for (const id of ids.filter((one) => isThere(here.get(one)?.[1] ?? ''))) {
-            const {status, rules} = stateRead(here.get(id)[0]);
+            const {status, rules, stop} = stateRead(here.get(id)[0]);
+            stops?.push(stop);
             found.set(`${groups.route(group, id)}/${id}`,
                       status === 'RUNNING' && rules.stopping ? 'STOPPING' : status);
         }

@@ -101,6 +101,7 @@ const isWhole = (chunk) => chunk.length > 0 && chunk.every(Boolean);
 
 // One run.call or run.map in one run.
 class Children {
+    #flow;
     #run;
     #journal;
     #name;
@@ -116,7 +117,8 @@ class Children {
 
     /** @param {import('./workflow.js').Workflow} flow @param {string} name
      * @param {Callee} callee @param {unknown[][]} calls @param {boolean} isMap */
-    constructor({run, journal}, name, callee, calls, isMap) {
+    constructor(flow, name, callee, calls, isMap) {
+        const {run, journal} = this.#flow = flow;
         this.#run = run;
         this.#journal = journal;
         this.#name = name;
@@ -181,8 +183,9 @@ class Children {
     /** Each value of the step says whether it is a map.
      * @param {string} op @param {string} detail @param {string} value the JSON of an object */
     #store(op, detail, value) {
-        return this.#journal.ask(op, this.#name, detail,
-                                 this.#isMap ? `${value.slice(0, -1)},"map":true}` : value);
+        const all = this.#isMap ? `${value.slice(0, -1)},"map":true}` : value;
+        return op === 'call' ? this.#journal.ask(op, this.#name, detail, all)
+                             : this.#flow.waits.endAsk(op, this.#name, detail, all);
     }
 
     /** @param {string} what @param {number} k */
@@ -217,11 +220,14 @@ class Children {
             await this.#waitFor(refsPlaced(groups, [`${this.#group}/${owner}`]));
         if (this.#refusal && refs.length === 0)
             throw this.#refusal;
+        const stops = [0];
         const left = this.#stored === undefined // they have just been queued
             ? [...new Set(refsPlaced(groups, refs.slice(-CHUNK_TASKS_MAX)))]
-            : [...await statusesRead(groups, refs)].flatMap(([ref, status]) =>
+            : [...await statusesRead(groups, refs, stops)].flatMap(([ref, status]) =>
                 hasEnded(status) ? [] : [ref]);
         await this.#waitFor(left);
+        if (this.#stored !== undefined)
+            await this.#flow.waits.follow(this.#stored, stops.reduce((a, b) => Math.max(a, b)));
         return this.#collect(groups, chunks);
     }
 

@@ -7,6 +7,7 @@ const {warnOnce} = require('../base/warn.js');
 const {memory} = require('../connection/testing_switch.js');
 const {currentRun} = require('../runs/current.js');
 const {inside} = require('./branches.js');
+const {LostBranches} = require('./lost_branches.js');
 const {raceOf} = require('./step_promise.js');
 
 /** @type {WeakMap<object, Overlaps>} of each run that has begun a step */
@@ -21,7 +22,7 @@ function racesWatch() {
     Promise.race = new Proxy(Promise.race, {apply(plain, self, args) {
         const overlaps = inside.getStore() === undefined && overlapsOf.get(currentRun());
         const begin = () => Reflect.apply(plain, self, args);
-        return overlaps ? overlaps.raceNote(raceOf(args[0], begin)) : begin();
+        return overlaps ? overlaps.raceNote(args[0], raceOf(args[0], begin)) : begin();
     }});
 }
 
@@ -49,6 +50,8 @@ class Overlaps {
     /** @type {Set<string>} those that were open during a race. Any other one is a listener. */
     #raced = new Set();
     #nRaces = 0; // that go on
+    #lost = new LostBranches();
+    #hasNotedLost = false;
     /** @type {string | undefined} the warning that is due unless the handler acts */
     #unread;
     /** @type {Set<string>} the losers whose signal a later wait wants. It asks first. */
@@ -63,12 +66,17 @@ class Overlaps {
         overlapsOf.set(run, this);
     }
 
+    get isRacing() {
+        return this.#nRaces > 0;
+    }
+
     /** @param {string} kind @param {string} name */
     begin(kind, name) {
         this.#level.add(name);
+        this.#lost.begin(name);
         if (kind !== 'signal')
             return;
-        if (this.#nRaces > 0)
+        if (this.isRacing)
             this.#raced.add(name);
         for (const loser of this.#winners.keys()) {
             if (givenOf(loser) === givenOf(name))
@@ -79,8 +87,9 @@ class Overlaps {
     }
 
     /** The waits for signals that are open during a whole race have lost it. Returns the race.
-     * @param {Promise<unknown>} race */
-    raceNote(race) {
+     * @param {unknown} members @param {Promise<unknown>} race */
+    raceNote(members, race) {
+        this.#lost.raceNote(members, race);
         const open = [...this.#level].filter((name) => this.#signals.has(name));
         const note = () => {
             this.#nRaces--;
@@ -111,6 +120,7 @@ class Overlaps {
     /** Is told that the handler gets the outcome of a wait.
      * @param {string} kind @param {string} name @param {unknown} value */
     end(kind, name, value) {
+        this.#lost.end(name, this.isRacing);
         if (this.#raced.delete(name) && this.#left.has(name) && value !== null)
             this.#unread = `step ${name} has taken a signal after ${this.#winners.get(name)
                 } had ended. If the workflow does not await it again, that signal is lost. ` +
@@ -132,8 +142,14 @@ class Overlaps {
         return !this.#level.has(name);
     }
 
-    // Is told that the handler begins a step, or ends.
-    actionNote() {
+    /** Is told that the handler begins a step, or ends.
+     * @param {string} [name] of that step */
+    actionNote(name) {
+        if (this.#lost.acting && name && !this.#hasNotedLost) {
+            this.#hasNotedLost = true;
+            warn(this.#run, `step ${name} begins in a branch that has lost a race, because nothing ` +
+                'cancels such a branch. Race each wait or child by itself, or call startOver.');
+        }
         this.#unread = undefined;
         if (this.#left.size < this.#winners.size)
             this.#left = new Set(this.#winners.keys());
@@ -141,6 +157,7 @@ class Overlaps {
 
     // Is told that the handler has done all that it does with the last outcome.
     report() {
+        this.#lost.acting = undefined;
         if (this.#unread !== undefined)
             warn(this.#run, this.#unread);
         this.#unread = undefined;

@@ -161,6 +161,7 @@ class Turns {
     #n = 0;
     #isGiving = false;
     #nHolders = 0;
+    #nLooking = 0; // calls that look at their children. The turns of WAITING steps wait for them
 
     // Returns the next place in the line of what happens in this run.
     place() {
@@ -177,9 +178,9 @@ class Turns {
         this.#add(stop, index, give, delay);
     }
 
-    /** @param {number} stop @param {number} index @param {() => void} give
-     * @param {Delay} [delay] */
-    #add(stop, index, give, delay) {
+    /** Returns how many of the waiting turns come later.
+     * @param {number} stop @param {number} index */
+    #nLater(stop, index) {
         let low = 0;
         for (let high = this.#waiting.length; low < high;) {
             const middle = (low + high) >> 1, other = this.#waiting[middle];
@@ -188,7 +189,13 @@ class Turns {
             else
                 high = middle;
         }
-        this.#waiting.splice(low, 0, {stop, index, give, delay});
+        return low;
+    }
+
+    /** @param {number} stop @param {number} index @param {() => void} give
+     * @param {Delay} [delay] */
+    #add(stop, index, give, delay) {
+        this.#waiting.splice(this.#nLater(stop, index), 0, {stop, index, give, delay});
         this.#giveSoon();
     }
 
@@ -200,10 +207,34 @@ class Turns {
 
     /** Waits until all stored outcomes have had their turns. WAITING steps with an `until` come
      * next, in the order of their events.
-     * @param {import('./journal.js').Step} [wait] @returns {Promise<void>} */
+     * @param {{until?: number, index?: number}} [wait] @returns {Promise<void>} */
     next(wait) {
         return new Promise((give) => wait?.until ? this.#add(OPEN + wait.until, wait.index, give)
                                                  : this.take(undefined, give));
+    }
+
+    /** Waits only until the stored outcomes have had their turns.
+     * @returns {Promise<void>} */
+    beforeOpen() {
+        return new Promise((give) => this.#add(OPEN, this.place(), give));
+    }
+
+    /** The WAITING step with an `until` whose turn comes first. */
+    get rival() {
+        const {stop, index} = this.#waiting[this.#nLater(OPEN, Infinity) - 1] ?? {stop: Infinity};
+        return stop === Infinity ? undefined : {until: stop - OPEN, index};
+    }
+
+    /** Puts off the turns of WAITING steps until a call knows the time of its own event. With -1,
+     * it stops doing that meanwhile.
+     * @template T @param {Promise<T>} work */
+    looking(work, n = 1) {
+        this.#nLooking += n;
+        this.#giveSoon();
+        return work.finally(() => {
+            this.#nLooking -= n;
+            this.#giveSoon();
+        });
     }
 
     /** Lets the caller keep its turn until Redis has answered.
@@ -223,7 +254,8 @@ class Turns {
         this.#isGiving = true;
         Promise.resolve().then(() => nextTick(() => {
             this.#isGiving = false;
-            if (this.#nHolders > 0)
+            const {stop} = this.#waiting.at(-1);
+            if (this.#nHolders > 0 || (this.#nLooking > 0 && stop > OPEN && stop < Infinity))
                 return;
             const delay = this.#waiting.at(-1).delay?.();
             if (delay !== undefined) {

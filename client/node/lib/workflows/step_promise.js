@@ -2,6 +2,9 @@
 // The promise of a step, which knows whether the handler awaits it.
 'use strict';
 
+// An arrow function that can only return a value, such as `() => 'cancel'` or `(data) => ({data})`.
+const ONLY_RETURNS = /^\(?\w*\)?\s*=>\s*(\(\{[\w\s.,:'"]*\}\)|\[[\w\s.,'"]*\]|'[^']*'|"[^"]*"|!?[\w.]+)$/;
+
 // Both `await` and `then` ask a promise for its constructor. The answer Promise also spares `await`
 // two more promises.
 class StepPromise extends Promise {
@@ -10,12 +13,28 @@ class StepPromise extends Promise {
     nAsks = 0;
     /** @type {(() => void) | undefined} */
     onAsk;
+    /** Awaiting this promise counts as awaiting that one.
+     * @type {StepPromise} */
+    source = this;
 
     get ['constructor']() {
-        this.isAwaited = true;
-        this.nAsks++;
-        this.onAsk?.();
+        const {source} = this;
+        source.isAwaited = true;
+        source.nAsks++;
+        source.onAsk?.();
         return Promise;
+    }
+
+    /** A function that only tags the value for a race does not await the step by itself.
+     * @param {any} onValue @param {any} [onError] @returns {Promise<any>} */
+    then(onValue, onError) {
+        if (onError !== undefined || typeof onValue !== 'function' || !ONLY_RETURNS.test(onValue))
+            return super.then(onValue, onError);
+        const {source} = this, {nAsks} = source;
+        const tagged = new StepPromise((resolve, reject) => super.then(onValue).then(resolve, reject));
+        source.nAsks = nAsks;
+        tagged.source = source;
+        return tagged;
     }
 
     /** Only races have awaited it, and they are over. */
@@ -35,7 +54,7 @@ class StepPromise extends Promise {
  * @param {unknown} members @param {() => Promise<unknown>} begin */
 function raceOf(members, begin) {
     const steps = Array.isArray(members)
-        ? [...new Set(members)].filter((one) => one instanceof StepPromise) : [];
+        ? [...new Set(members.flatMap((one) => one instanceof StepPromise ? [one.source] : []))] : [];
     const before = steps.map((one) => one.nAsks), race = begin();
     const own = steps.map((one, i) => one.nAsks - before[i]);
     const end = () => steps.forEach((one, i) => { one.nAsks -= own[i]; });

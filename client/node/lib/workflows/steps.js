@@ -101,7 +101,8 @@ class Steps {
     sleep(name, until) {
         return checked(() => {
             const detail = endWrite(until, 'a sleep');
-            return this.flow.begin('sleep', name, (counted) => this.flow.sleep(counted, detail));
+            return this.flow.begin('sleep', name,
+                                   (counted) => this.flow.waits.sleep(counted, detail));
         });
     }
 

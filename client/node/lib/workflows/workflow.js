@@ -26,7 +26,8 @@ const {StepPromise} = require('./step_promise.js');
 const {detailOf} = require('./step_retries.js');
 const {decoded, encoded, lossWarner, plainText, storedText} = require('./step_values.js');
 const {transactionTake} = require('./transactions.js');
-const {StoredWaits, signalOf} = require('./wait_signals.js');
+const {signalOf} = require('./wait_signals.js');
+const {Waits} = require('./waits.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
 /** @typedef {{error?: unknown, value?: unknown, again?: string}} Outcome of a handler, or the
@@ -140,13 +141,9 @@ class Workflow {
     /** @type {Map<StepPromise, StepFailed>} the steps that have failed */
     #failures = new Map();
     #turns = new Turns();
-    /** @type {import('./journal.js').Step | undefined} the last wait that has ended in this run */
-    #lastWait;
-    /** @type {Promise<unknown> | undefined} settles when the new waits have asked for their signals */
-    #asking;
+    /** @type {Waits | undefined} */
+    #waits;
     #seen = 0; // see Journal.seen
-    /** @type {StoredWaits | undefined} */
-    #storedWaits;
     /** @type {string | undefined} a call whose children go on */
     #openCall;
     #hasHandled = false; // a step has begun after a failure
@@ -214,7 +211,7 @@ class Workflow {
                     'a finally. Call startOver behind that block.');
             if (this.#stop !== undefined || this.#isOver)
                 return this.#pause.lateNote();
-            this.#overlaps.actionNote();
+            this.#overlaps.actionNote(name);
             const passed = this.names.turn?.wait;
             const failedAll = this.#seen > 0 && failedAlls.get(this.run);
             const give = (how, what) => {
@@ -235,6 +232,8 @@ class Workflow {
                     outcomeNote(this.run);
                     this.#overlaps.report();
                     if (how !== undefined && kind !== 'step') {
+                        if (this.#working.size > 0 && this.#overlaps.isRacing)
+                            this.waits.overtakingCheck(name, [...this.#working.keys()][0]);
                         this.#overlaps.end(kind, name, what);
                         this.#pause.timers.delete(name);
                     }
@@ -254,8 +253,7 @@ class Workflow {
                 if (this.#nBusy === 1 && this.replay === undefined && !this.isSaving()) // no rival
                     go();
                 else
-                    this.#turns.take(this.#lastWait?.name === name ? this.#lastWait
-                                                                   : this.journal.steps.get(name),
+                    this.#turns.take(this.#waits?.ended.get(name) ?? this.journal.steps.get(name),
                                      go, () => this.#timersAwait(name, timers),
                                      this.journal.heard.get(name));
             };
@@ -366,8 +364,10 @@ class Workflow {
             this.#turns.next().then(() => this.#passNote(name));
         if (stored === undefined || stored.status === 'RETRYING')
             this.replay?.stepNote(name, this.journal.steps);
-        return kind === 'call' ? inside.run({flow: this, name}, work, name, timers)
-                               : work(name, timers);
+        if (kind !== 'call')
+            return work(name, timers);
+        const call = inside.run({flow: this, name}, work, name, timers);
+        return this.waits.looking(stored, call);
     }
 
     /** Warns if a try goes on without the step that ran last. Call it when the stored steps have
@@ -607,16 +607,9 @@ class Workflow {
         return 'error' in step ? step : {...value, ...step};
     }
 
-    /** Lets a new wait ask for its signal when the handler has acted on those before it.
-     * @template T @param {() => Promise<T> | undefined} ask */
-    #inLine(ask) {
-        const answer = this.#asking?.then(() => this.#turns.next()).then(ask) ?? ask();
-        const end = () => {
-            if (this.#asking === mine)
-                this.#asking = undefined;
-        };
-        const mine = this.#asking = answer?.then(end, end);
-        return answer;
+    get waits() {
+        return this.#waits ??= new Waits(this, this.#turns, this.#overlaps,
+                                         (name, promise) => this.#wanted(name, promise));
     }
 
     /** A wait that has lost its races takes no signal, and does not count as under way, until the
@@ -638,43 +631,6 @@ class Workflow {
         });
     }
 
-    /** @param {string} name @param {string} op @param {string} detail
-     * @param {() => StepPromise} [promiseGet] for a wait for a signal. If that is new, it has its
-     *     turn already */
-    async #waited(name, op, detail, promiseGet) {
-        const step = this.journal.steps.get(name);
-        if (step?.status === 'COMPLETED')
-            return step;
-        // The stored outcomes tell which waits have lost.
-        if (this.journal.steps.size > 0 && (step !== undefined || !promiseGet))
-            await this.#turns.next(step);
-        const yields = this.#overlaps.yielding.has(name);
-        if (yields)
-            await this.#turns.next();
-        const ask = () => {
-            if (promiseGet?.()?.hasLost)
-                return undefined;
-            const last = step && this.journal.restartClock && this.#lastWait;
-            const answer = this.journal.ask(op, name, !last ? detail
-                : `${detail} after=${last.stop + Number(last.index > step.index)}`);
-            return step?.until && !yields && this.#pause.wait === undefined
-                ? this.#turns.hold(answer) : answer;
-        };
-        let answered;
-        while (!(answered = await (promiseGet && !step ? this.#inLine(ask) : ask()))) {
-            if (promiseGet().hasLost)
-                await this.#wanted(name, promiseGet());
-        }
-        if (answered.status !== 'COMPLETED')
-            throw WAITS;
-        return this.#lastWait = answered;
-    }
-
-    /** @param {string} name @param {string} detail */
-    async sleep(name, detail) {
-        await this.#waited(name, 'sleep', detail);
-    }
-
     /** Waits for a signal. With isAny, the name of the signal comes with its data.
      * @param {string[]} signals @param {string | undefined} own the user's name for the step
      * @param {string} detail @param {boolean} isAny */
@@ -688,15 +644,8 @@ class Workflow {
         promise = this.begin('signal', own ?? listed, async (counted) => {
             if (isListed)
                 this.workerCheck();
-            const {steps} = this.journal;
-            let name = counted;
-            if (steps.size > 0 && !steps.has(name)) {
-                await this.#turns.next(); // The other branches come to their stored waits first.
-                name = (this.#storedWaits ??= new StoredWaits(steps))
-                    .nameOf(name, listed, own, this.names.counts);
-            }
-            const step = await this.#waited(
-                name, 'signal', isListed ? `${detail} any=${listed}#` : detail, () => promise);
+            const {name, step} = await this.waits.signal(
+                counted, listed, own, isListed ? `${detail} any=${listed}#` : detail, () => promise);
             if (!('result' in step))
                 return null;
             const signal = signalOf(name, step, signals);

@@ -131,9 +131,10 @@ def _placed(link: Link, ref: str) -> str:
     return "%s/%s" % (link.route(group, id), id)
 
 
-def _statuses(link: Link, refs: list[str]) -> dict[str, str]:
+def _statuses(link: Link, refs: list[str],
+              stops: list[int] | None = None) -> dict[str, str]:
     """Returns the status of each task that is still there, by PART/ID. It is
-    STOPPING while a run is being stopped."""
+    STOPPING while a run is being stopped. `stops` gets when they have ended."""
     by_group: dict[str, list[str]] = {}
     for ref in refs:
         group, id = ref.split("/")
@@ -148,6 +149,8 @@ def _statuses(link: Link, refs: list[str]) -> dict[str, str]:
                 is_stopping = st.status == "RUNNING" and st.rule("stopping")
                 found[_placed(link, "%s/%s" % (group, id))] = (
                     "STOPPING" if is_stopping else st.status)
+                if stops is not None:
+                    stops.append(st.stop_ms)
     return found
 
 
@@ -252,6 +255,8 @@ class Children:
                  callee: Callee, calls: list[Call], is_map: bool,
                  is_set: bool) -> None:
         self._run, self._journal, self._manner = flow.run, flow.journal, manner
+        self._waits = flow.waits
+        self._stops = [0]  # of the children that this run has looked at
         self._with_client: Callable[..., Awaitable[Any]] = partial(
             manner.with_client, flow.run)
         self._name, self._callee = name, callee
@@ -379,6 +384,8 @@ class Children:
             raise self._refusal
         await self._wait_for(await self._with_client(
             partial(self._open, refs=[ref for ref in refs if ref])))
+        if self._stored:
+            await self._waits.follow(self._stored, max(self._stops))
         try:
             return await self._collect(refs)
         except Waits:
@@ -463,7 +470,8 @@ class Children:
         if not self._stored:  # they have just been queued
             return list(dict.fromkeys(
                 _placed(client._link, ref) for ref in refs[-CHUNK_TASKS_MAX:]))
-        return [ref for ref, status in _statuses(client._link, refs).items()
+        return [ref for ref, status
+                in _statuses(client._link, refs, self._stops).items()
                 if status not in _status.ENDED]
 
     async def _outcomes(self, refs: list[str], first: int) -> list[Outcome]:
@@ -509,6 +517,9 @@ class Children:
     async def _end(self, op: str, value: dict[str, Any]) -> Step:
         if op == "fail":  # a requeue opens the step again
             value.update(key=self._key, count=self._count)
-        return {**value, **await self._journal.ask(
-            self._manner, op, self._name, "0 never" if op == "fail" else "0",
-            _text({**value, **self._kind}))}
+        detail = "0 never" if op == "fail" else "0"
+        step = self._waits.last = await self._journal.ask(
+            self._manner, op, self._name,
+            detail + self._waits.order_of(self._name),
+            _text({**value, **self._kind}))
+        return {**value, **step}

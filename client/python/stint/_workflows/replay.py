@@ -10,9 +10,11 @@ import heapq
 import itertools
 import math
 import re
-from collections.abc import AsyncIterator, Callable, Iterator, Mapping
+from collections.abc import (AsyncIterator, Awaitable, Callable, Iterator,
+                             Mapping)
 from typing import Any
 
+from .._base.errors import StepFailed
 from .._runs.run import Run
 from .journal import Step
 from .racing_waits import warn
@@ -39,6 +41,10 @@ class Turns:
         self._numbers = itertools.count()
         self._is_giving = False
         self._n_holders = 0
+        # The turns that `take_open` has asked for, with `until` and `index`.
+        self._open: list[tuple[float, int, asyncio.Future[None]]] = []
+        # So many calls look at their children. The turns in _open wait.
+        self._n_looking = 0
         self._asking = asyncio.Lock()
         self._n_askers = 0
         self.last: object = None  # the asyncio task that had the last turn
@@ -56,6 +62,17 @@ class Turns:
         if not self.is_mine():
             await self._await(*((ended["stop"], ended["index"]) if ended
                                 else (math.inf, next(self._numbers))))
+
+    async def give_new(self, work: Awaitable[Any]) -> Any:
+        """Returns or raises the outcome of new work in its turn."""
+        try:
+            value = await work
+        except StepFailed:
+            await self.take(None)
+            raise
+        if not self.is_mine():
+            await self.take(None)
+        return value
 
     async def take_after(self, ended: Step, holds: Callable[[], bool]) -> None:
         """Does what `take` does. But while `holds()`, this turn and the later
@@ -77,10 +94,28 @@ class Turns:
         if not self.is_mine():
             await self._await(_OPEN, next(self._numbers))
 
-    async def take_open(self, wait: Step) -> None:
-        """Waits for the turn of a WAITING step with an `until`. These follow
-        the steps that have ended, in the order of their events."""
-        await self._await(_OPEN + wait["until"], wait["index"])
+    async def take_open(self, until: float, index: int) -> None:
+        """Waits for the turn of a WAITING step whose event has the time
+        `until`. These follow the steps that have ended, in that order."""
+        await self._await(_OPEN + until, index)
+
+    def rival(self) -> tuple[float, int] | None:
+        """Returns `until` and `index` of the next turn of `take_open`."""
+        while self._open and self._open[0][2].done():
+            heapq.heappop(self._open)
+        return self._open[0][:2] if self._open else None
+
+    @contextlib.contextmanager
+    def looking(self, n: int = 1) -> Iterator[None]:
+        """Puts off the turns of `take_open` until the caller knows the time of
+        its own event. With -1, it stops doing that meanwhile."""
+        self._n_looking += n
+        self._give_soon()
+        try:
+            yield
+        finally:
+            self._n_looking -= n
+            self._give_soon()
 
     @contextlib.contextmanager
     def held(self) -> Iterator[None]:
@@ -112,6 +147,8 @@ class Turns:
         if holds is not None:
             self._put_off[turn] = holds
         heapq.heappush(self._waiting, (time, index, turn))
+        if _OPEN < time < math.inf:
+            heapq.heappush(self._open, (time - _OPEN, index, turn))
         self._give_soon()
         await turn
         self.last = asyncio.current_task()
@@ -121,8 +158,12 @@ class Turns:
             self._is_giving = True
             self._loop.call_soon(self._give, SETTLE_TURNS)
 
+    def _is_held(self) -> bool:
+        return bool(self._n_holders or self._n_looking
+                    and _OPEN < self._waiting[0][0] < math.inf)
+
     def _give(self, delay: int) -> None:
-        if delay == 0 and not self._n_holders:
+        if delay == 0 and not self._is_held():
             turn = self._waiting[0][2]
             if turn in self._put_off:
                 # Then the function gets time to act on its timer.
@@ -135,7 +176,7 @@ class Turns:
                 turn.set_result(None)
                 self.last = None  # It must not overtake the task that wakes.
                 delay = SETTLE_TURNS
-        self._is_giving = bool(self._waiting) and not self._n_holders
+        self._is_giving = bool(self._waiting) and not self._is_held()
         if self._is_giving:
             self._loop.call_soon(self._give, max(delay - 1, 0))
 

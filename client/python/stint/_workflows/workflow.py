@@ -28,7 +28,7 @@ from .._runs.run import Again, Run
 from . import failed_gathers, lost_races
 from .branches import POLL_S, Branches
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
-                      Step, Trouble, Waits, deliver, finish)
+                      Trouble, Waits, deliver, finish)
 from .pause import Pause, Paused
 from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
@@ -36,11 +36,11 @@ from .step_names import Place, StepNames
 from .step_retries import NONE, rules_of
 from .step_work import inside, try_of
 from .wait_signals import StoredWaits, signal_of
+from .waits import STOP_THEM, Waiting
 
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
 _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
             "call": "run.call or run.map"}
-_STOP_THEM = "To stop them, call start_over, as the recipe for a fan-out does."
 
 # Does a step. It gets its manner, and its name with the count.
 Work = Callable[[Manner, str], Awaitable[Any]]
@@ -115,13 +115,7 @@ class Workflow:
         self._races: lost_races.LostRaces | None = None  # once one is lost
         self._pause: Pause | None = None
         self._overlaps = Overlaps(run)
-        # Until a wait is told WAITING, the others ask one by one.
-        self._has_waited = False
-        self._last_wait: Step | None = None  # that has ended in this run
         self._open_call: str | None = None  # one whose children go on
-        self._cancelled_waits: list[str] = []  # by the function
-        self._cancelled_call: str | None = None
-        self._has_missed_answer = False  # of a wait that was cancelled
         self._has_noted_timer = False
         self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
         self._latest = ""  # the name that was last put into _unbegun
@@ -282,13 +276,9 @@ class Workflow:
 
     def _note_cancel(self, kind: str, name: str) -> None:
         self._overlaps.forget(name)
-        if kind == "signal" and (not self._pause or self._starts_over()):
-            self._cancelled_waits.append(name)
-        is_open = name in self.journal.callers or self.journal.steps.get(
-            name, {}).get("status") == "WAITING"
-        if kind == "call" and is_open and not (self._pause
-                                               or self.run.is_cancelled()):
-            self._cancelled_call = name
+        if not self.run.is_cancelled() and (not self._pause
+                                            or self._starts_over()):
+            self.waits.note_cancel(kind, name)
 
     async def _hold(self, manner: Manner, name: str) -> None:
         """Holds a failure back until no run.step is under way, so that the
@@ -383,32 +373,15 @@ class Workflow:
         if stored and stored["status"] in ("COMPLETED", "FAILED"):
             await turns.take(stored)
             return await work(AWAITING, name)
+        if name not in self._working:
+            return await self.waits.in_turn(turns, name,
+                                            partial(work, AWAITING, name))
         if self.journal.steps:  # a branch that has lost a race may be cancelled
-            is_dated = bool(stored and stored.get("until"))
-            await (turns.take_open(stored) if stored and is_dated
-                   else turns.take_before_open() if name in self._working
-                   else turns.take(None))
-            if name in self._overlaps.yielding:
-                await turns.take(None)
-            elif is_dated and not self._has_waited:
-                with turns.held():
-                    self.journal.check()
-                    return await work(AWAITING, name)
+            await (turns.take_open(stored["until"], stored["index"])
+                   if stored and stored.get("until")
+                   else turns.take_before_open())
             self.journal.check()
-        if stored is None and name in self._overlaps.signals:
-            async with turns.one_by_one():
-                return await self._new_outcome(turns, name, work)
-        return await self._new_outcome(turns, name, work)
-
-    async def _new_outcome(self, turns: Turns, name: str, work: Work) -> Any:
-        try:
-            value = await work(AWAITING, name)
-        except StepFailed:
-            await turns.take(None)
-            raise
-        if not turns.is_mine():
-            await turns.take(None)
-        return value
+        return await turns.give_new(work(AWAITING, name))
 
     def turn_kept(self) -> contextlib.AbstractContextManager[None]:
         """Lets no other branch get an outcome while the caller waits for what
@@ -631,20 +604,6 @@ class Workflow:
         if text := outcome.failed(error).get("traceback"):
             self.run.log("step %s has failed:\n%s" % (name, text.rstrip()))
 
-    async def _report_cancels(self, manner: Manner) -> None:
-        if self._has_missed_answer:
-            with contextlib.suppress(Trouble):
-                await self.journal.catch_up(manner)
-        for name in filter(self.journal.has_signal, self._cancelled_waits):
-            warn(self.run, "step %s has taken a signal, and was cancelled. So "
-                 "that signal is lost. Instead of a race, use run.wait_any."
-                 % name)
-        if self._cancelled_call and not self._starts_over():
-            warn(self.run, "asyncio has cancelled step %s, but its children go "
-                 "on. Before you undo their work, let them end, as gather does "
-                 "with return_exceptions=True. %s"
-                 % (self._cancelled_call, _STOP_THEM))
-
     async def end(self, manner: Manner, raised: BaseException | None) -> None:
         """Is told that the function has ended. Waits for the steps that are
         under way, and raises what counts instead of the function's outcome."""
@@ -663,8 +622,8 @@ class Workflow:
         if self.retrying:
             raised = await self._await_retries(manner, raised)
         self._overlaps.report()
-        if self._cancelled_waits or self._cancelled_call:
-            await self._report_cancels(manner)
+        if "waits" in vars(self):
+            await self.waits.report_cancels(manner, self._starts_over())
         for made in self._unbegun.values():
             made.close()
         pause = self._pause
@@ -694,11 +653,11 @@ class Workflow:
             self.run.log("stint: a workflow gets the error of a step only as "
                          "StepFailed. To handle %s, catch StepFailed and test "
                          "its cause." % raised.error_class)
-        if self._open_call and not (self._cancelled_call
+        if self._open_call and not (self.waits.cancelled_call
                                     or isinstance(raised, Again)):
             warn(self.run, "the function has ended while the children of step "
                  "%s go on, and nothing undoes their work. %s"
-                 % (self._open_call, _STOP_THEM))
+                 % (self._open_call, STOP_THEM))
         is_again = isinstance(raised, Again) and not isinstance(raised, Paused)
         if raised is None or is_again:
             self.replay.end()
@@ -752,27 +711,12 @@ class Workflow:
 
     # ---- The waits ----------------------------------------------------------
 
-    async def _waited(self, manner: Manner, name: str, op: str,
-                      detail: str) -> Step:
-        step = self.journal.steps.get(name)
-        if step is None or step["status"] != "COMPLETED":
-            last = self._last_wait
-            if step and last and self.run._has_step_clock:
-                detail += " after=%d" % (
-                    last["stop"] + (last["index"] > step["index"]))
-            try:
-                step = await self.journal.ask(manner, op, name, detail)
-            except asyncio.CancelledError:
-                self._has_missed_answer = True
-                raise
-            if step["status"] != "COMPLETED":
-                self._has_waited = True
-                raise Waits
-            self._last_wait = step
-        return step
+    @cached_property
+    def waits(self) -> Waiting:
+        return Waiting(self.run, self.journal, self._overlaps)
 
     async def sleep(self, detail: str, manner: Manner, name: str) -> None:
-        await self._waited(manner, name, "sleep", detail)
+        await self.waits.end_of(manner, name, "sleep", detail)
 
     @cached_property
     def _stored_waits(self) -> StoredWaits:
@@ -789,7 +733,7 @@ class Workflow:
             if name not in self.journal.steps:
                 name = self._stored_waits.name_of(name, listed, own,
                                                   self.names.counts)
-            step = await self._waited(manner, name, "signal", detail)
+            step = await self.waits.end_of(manner, name, "signal", detail)
             if "result" not in step:
                 return None
             signal = signal_of(name, step, signals)

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: MIT
+// Ends the sleeps, the waits for signals and the calls of one run, in the order of their events.
+//
+// A stored wait is *dated* if it has a deadline or a signal, and gets its turn by that time. A new
+// wait learns its time from Redis, and a call from its children. So both go before the dated waits,
+// and join their line if their own event came later.
+'use strict';
+const {WAITS} = require('./journal.js');
+const {warn} = require('./racing_waits.js');
+const {StoredWaits} = require('./wait_signals.js');
+
+/** @typedef {import('./journal.js').Step} Step */
+/** @typedef {import('./step_promise.js').StepPromise} StepPromise */
+
+/** Returns the stored step that has ended last. Without one, `stop` is 0.
+ * @param {Map<string, Step>} steps @returns {Step} */
+function lastEnded(steps) {
+    return [...steps.values()].filter((step) => (step.kind ?? 'part') !== 'part').reduce(
+        (last, step) => (step.stop - last.stop || step.index - last.index) > 0 ? step : last,
+        {stop: 0, index: 0});
+}
+
+class Waits {
+    /** @type {Map<string, Step>} what has ended in this run, and gets its turn by its `stop` */
+    ended = new Map();
+    /** @type {Step | undefined} the last wait or call that has ended */
+    #last;
+    /** @type {Map<string, Step>} the new waits that ask again */
+    #later = new Map();
+    #hasWaited = false; // Until a stored wait is told WAITING, the others ask one by one.
+    /** @type {boolean | undefined} */
+    #isOneDated;
+    /** @type {Promise<unknown> | undefined} settles when the new waits have asked for their signals */
+    #asking;
+    /** @type {StoredWaits | undefined} */
+    #stored;
+    #flow;
+    #journal;
+    #turns;
+    #overlaps;
+    #wanted;
+
+    /** @param {import('./workflow.js').Workflow} flow @param {import('./replay.js').Turns} turns
+     * @param {import('./racing_waits.js').Overlaps} overlaps
+     * @param {(name: string, promise: StepPromise) => Promise<void>} wanted waits until the handler
+     *     awaits the loser of a race again */
+    constructor(flow, turns, overlaps, wanted) {
+        this.#flow = flow;
+        this.#journal = flow.journal;
+        this.#turns = turns;
+        this.#overlaps = overlaps;
+        this.#wanted = wanted;
+    }
+
+    get #hasDated() {
+        return this.#isOneDated ??= this.#journal.restartClock !== undefined &&
+            [...this.#journal.steps.values()].some((step) => step.status === 'WAITING' && step.until);
+    }
+
+    /** Asks for the end of a wait or a call, and keeps that behind the last one in each replay.
+     * @param {string} op @param {string} name @param {string} detail @param {string} [value] */
+    async endAsk(op, name, detail, value) {
+        const {restartClock, steps} = this.#journal;
+        const last = restartClock && (this.#last ??= lastEnded(steps));
+        const own = steps.get(name) ?? this.#later.get(name);
+        const step = await this.#journal.ask(op, name, !last?.stop ? detail
+            : `${detail} after=${last.stop + Number(last.index > own?.index)}`, value);
+        if (step.status === 'COMPLETED' || step.status === 'FAILED') {
+            this.#last = step;
+            if (this.#hasDated || step.kind !== 'call')
+                this.ended.set(name, step);
+        }
+        return step;
+    }
+
+    // ---- Calls --------------------------------------------------------------
+
+    /** Lets the dated waits wait while an open call looks at its children.
+     * @template T @param {Step | undefined} stored @param {Promise<T>} call */
+    looking(stored, call) {
+        return ['WAITING', 'REQUEUED'].includes(stored?.status) && this.#hasDated
+            ? this.#turns.looking(call) : call;
+    }
+
+    /** Is told that the last child of a call has ended at the time `stop`. The waits that have ended
+     * by then go first.
+     * @param {Step} call @param {number} stop */
+    async follow(call, stop) {
+        if (!this.#hasDated)
+            return;
+        await this.#turns.beforeOpen();
+        if (this.#turns.rival?.until <= stop)
+            await this.#turns.looking(this.#turns.next({...call, until: stop + 0.5}), -1);
+    }
+
+    // ---- Sleeps and signals -------------------------------------------------
+
+    /** @param {string} name @param {string} detail */
+    async sleep(name, detail) {
+        await this.#waited(name, 'sleep', detail);
+    }
+
+    /** Returns the name under which the wait is stored, and its step.
+     * @param {string} name @param {string} listed its signals
+     * @param {string | undefined} own the user's name for the step @param {string} detail
+     * @param {() => StepPromise | undefined} promiseGet */
+    async signal(name, listed, own, detail, promiseGet) {
+        const {steps} = this.#journal;
+        if (steps.size > 0 && !steps.has(name)) {
+            // The other branches come to their stored waits first.
+            await (this.#hasDated ? this.#turns.beforeOpen() : this.#turns.next());
+            name = (this.#stored ??= new StoredWaits(steps))
+                .nameOf(name, listed, own, this.#flow.names.counts);
+        }
+        return {name, step: await this.#waited(name, 'signal', detail, promiseGet)};
+    }
+
+    /** @param {string} name @param {string} op @param {string} detail
+     * @param {() => StepPromise | undefined} [promiseGet] for a wait for a signal */
+    async #waited(name, op, detail, promiseGet) {
+        const step = this.#journal.steps.get(name), isNewWait = !step && op === 'signal';
+        if (step?.status === 'COMPLETED')
+            return step;
+        const hasLost = () => promiseGet?.()?.hasLost;
+        let answered = isNewWait && this.#hasDated && await this.#beforeRivals(name, detail, hasLost);
+        // The stored outcomes tell which waits have lost.
+        if (!answered && this.#journal.steps.size > 0 && (!isNewWait || this.#hasDated))
+            await this.#turns.next(step);
+        const yields = this.#overlaps.yielding.has(name);
+        if (!answered && yields)
+            await this.#turns.next();
+        const ask = () => {
+            const answer = hasLost() ? undefined : this.endAsk(op, name, detail);
+            return answer && step?.until && !yields && !this.#hasWaited
+                ? this.#turns.hold(answer) : answer;
+        };
+        while (!(answered ||= await (isNewWait ? this.#inLine(ask) : ask()))) {
+            if (hasLost())
+                await this.#wanted(name, promiseGet());
+        }
+        if (answered.status === 'COMPLETED')
+            return answered;
+        this.#hasWaited ||= step !== undefined;
+        throw WAITS;
+    }
+
+    /** Lets a new wait ask before the dated ones whose events came after its signal. Returns the
+     * answer, unless it has to follow all of them.
+     * @param {string} name @param {string} detail @param {() => boolean} hasLost */
+    async #beforeRivals(name, detail, hasLost) {
+        for (let rival; (rival = this.#turns.rival) && !hasLost();) {
+            const step = await this.#turns.hold(
+                this.endAsk('signal', name, `${detail} rival=${rival.index}`));
+            if (step.status !== 'WAITING' || !step.until || step.until > step.start)
+                return step;
+            this.#later.set(name, step);
+            await this.#turns.next({...step, until: Math.max(step.until, rival.until)});
+        }
+        return undefined;
+    }
+
+    /** Lets a new wait ask for its signal when the handler has acted on those before it. So the
+     * loser of a race takes none.
+     * @template T @param {() => Promise<T> | undefined} ask */
+    #inLine(ask) {
+        const answer = this.#asking?.then(() => this.#turns.next()).then(ask) ?? ask();
+        const end = () => {
+            if (this.#asking === mine)
+                this.#asking = undefined;
+        };
+        const mine = this.#asking = answer?.then(end, end);
+        return answer;
+    }
+
+    /** Is told that a wait ends during a race, while the step `working` is under way.
+     * @param {string} name @param {string} working */
+    overtakingCheck(name, working) {
+        const own = this.ended.get(name);
+        const taker = own && own.kind !== 'call' && !('result' in own) &&
+            [...this.ended.values()].find((one) => one.kind === 'signal' && 'result' in one);
+        if (taker)
+            warn(this.#flow.run, `step ${working} acts on the signal of step ${taker.name}, and may ` +
+                'lose a race, because no worker has come to that signal before the deadline. ' +
+                'Instead of a race, give the wait a timeout.');
+    }
+}
+
+module.exports = {Waits};
