@@ -110,6 +110,24 @@ TEST(test_a_new_wait_lets_a_rival_with_an_earlier_event_go_first)
             "+9 any=late# rival=3 seen=0", "");
 }
 
+TEST(test_a_stored_wait_leaves_a_burst_of_signals_to_the_next_run)
+{
+    flow_start("");
+    STEP_OK("await_signal", "end", "", "");
+    STEP_OK("await_signal", "add", "", "");
+    PAUSES();
+    flow_wait(1);
+    SENDS("WOKEN", "other", "data");
+    TAKES("a");
+    STEP_OK("await_signal", "add", "", "");
+    SENDS("KEPT", "add", "first");
+    SENDS("KEPT", "end", "second");
+    STEP_IS("0 signal WAITING 1 +0 0 0 end", "await_signal", "end", " rival=1",
+            "");
+    PAUSES();
+    DUE_IN(0);
+}
+
 TEST(test_a_similar_name_does_not_wake_it)
 {
     flow_start("");

@@ -113,6 +113,15 @@ task('loadsSlowly', (run, file) => {
     };
     return run.call('c', double.options({group: 'loads'}), 3);
 });
+task('cart', async (run) => {
+    const items = [];
+    (async () => {
+        for (;;)
+            items.push(await run.waitFor('add'));
+    })();
+    await run.waitFor('checkout');
+    return [...items];
+});
 task('far', (run) => run.call('c', double.options({group: 'far'}), 3));
 task('many', async (run, nSteps, nChildren) => {
     const numbers = (length) => Array.from({length}, (_, i) => i);
@@ -137,6 +146,15 @@ test('workflows through a worker', async (context) => {
     const saves = await client.queueTask('saves');
     await client.wait(saves, {timeout: 30});
     assert.equal((await end(saves)).result, 'done');
+    // Signals that come during a run keep their order.
+    for (let i = 0; i < 40; i++) {
+        const cart = await client.queueTask('cart');
+        while ((await client.taskStatus(cart)).reason !== 'waits for a signal')
+            await sleep(5);
+        for (const name of ['add', 'add', 'add', 'checkout'])
+            await client.signalTask(cart, 1, {name});
+        assert.deepEqual((await end(cart)).result, [1, 1, 1]);
+    }
     // The answers to a failure and to a success come together, and a replay has their order.
     for (let i = 0; i < 10; i++)
         assert.deepEqual((await end(await client.queueTask('orders'))).result,

@@ -79,6 +79,15 @@ class Workflows(WithServer):
         self.assertIn("step go has taken a signal, and was cancelled", str(
             self.client.task_status(job.id, output=True, runs=True)["runs"]))
 
+    def test_signals_that_come_during_a_run_keep_their_order(self):
+        self.worker()
+        for _ in range(40):
+            job = self.job("cart")
+            self.until_paused(job)
+            for name in "add", "add", "add", "checkout":
+                self.client.signal_task(job.id, 1, name=name)
+            self.assertEqual(self.result(job), [1, 1, 1])
+
     def every_kind(self, *functions):
         for function in functions:
             path = self.folder / function

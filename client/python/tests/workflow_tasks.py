@@ -47,6 +47,20 @@ async def undoes_a_thread(path):
         await current_run().step("undo", note, path, "undone")
 
 
+@task
+async def cart():
+    run, items = current_run(), []
+
+    async def listen():
+        while True:
+            items.append(await run.wait_for("add"))
+
+    listener = asyncio.ensure_future(listen())
+    await run.wait_for("checkout")
+    listener.cancel()
+    return items
+
+
 class SlowDriver:
     n_loads = 0
 

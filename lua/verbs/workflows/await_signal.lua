@@ -12,9 +12,9 @@
 --                   one that a call gives stays, and counts from the start of the step. If `
 --                   any=NAMES#` follows, the step waits for these signals, which have `|` between
 --                   them, and its value gets the member `signal_name`. If ` rival=INDEX` follows,
---                   and that wait has ended before the signal came, the step stays WAITING and
---                   has to ask again. Its UNTIL is then when the signal came, which is not after
---                   its START.
+--                   and that wait has ended before the signal came, the step stays WAITING. If
+--                   the signal came by its START, UNTIL is when it came, and the run has to ask
+--                   again. Otherwise the next run is due at once.
 --   ARGV[7] value   Empty.
 -- Reply: <now_us> OK <head> <stored> <children> <caller>
 --    or: <now_us> STALE
@@ -59,9 +59,13 @@ function verb.apply(c)
     local rival = journal.at(c.w.base, c.id, c.r, c.detail.rival)
     local came = rival and rival.status == 'WAITING'
         and signals.came_after(c.w.base, c.id, c.r, step, rival)
-    if came and came <= step.start then -- Only the reply has that time. The run asks again.
+    if came then
         journal.save(c.w, c.id, step)
-        step.deadline, step.text = came, nil
+        if came <= step.start then -- The run asks again. Only the reply has that time.
+            step.deadline, step.text = came, nil
+        else -- The next run does.
+            workflows.note_wait(c.w, c.id, c.r, step, c.now)
+        end
         return
     end
     local data = signals.take(c.w, c.id, c.r, step)

@@ -12,6 +12,8 @@ const {StoredWaits} = require('./wait_signals.js');
 /** @typedef {import('./journal.js').Step} Step */
 /** @typedef {import('./step_promise.js').StepPromise} StepPromise */
 
+const NEVER = 1e14; // the date of a stored wait without one, beside dated waits
+
 /** Returns the stored step that has ended last. Without one, `stop` is 0.
  * @param {Map<string, Step>} steps @returns {Step} */
 function lastEnded(steps) {
@@ -27,6 +29,7 @@ class Waits {
     #last;
     /** @type {Map<string, Step>} the new waits that ask again */
     #later = new Map();
+    #listener = ''; // the rival of stored waits: the last new wait that was told WAITING
     #hasWaited = false; // Until a stored wait is told WAITING, the others ask one by one.
     /** @type {boolean | undefined} */
     #isOneDated;
@@ -123,16 +126,17 @@ class Waits {
             return step;
         const hasLost = () => promiseGet?.()?.hasLost;
         let answered = isNewWait && this.#hasDated && await this.#beforeRivals(name, detail, hasLost);
+        const until = step && (step.until || (this.#hasDated ? NEVER : 0));
         // The stored outcomes tell which waits have lost.
         if (!answered && this.#journal.steps.size > 0 && (!isNewWait || this.#hasDated))
-            await this.#turns.next(step);
+            await this.#turns.next({until, index: step?.index});
         const yields = this.#overlaps.yielding.has(name);
         if (!answered && yields)
             await this.#turns.next();
         const ask = () => {
-            const answer = hasLost() ? undefined : this.endAsk(op, name, detail);
-            return answer && step?.until && !yields && !this.#hasWaited
-                ? this.#turns.hold(answer) : answer;
+            const rival = step && op === 'signal' ? this.#listener : '';
+            const answer = hasLost() ? undefined : this.endAsk(op, name, detail + rival);
+            return answer && until && !yields && !this.#hasWaited ? this.#turns.hold(answer) : answer;
         };
         while (!(answered ||= await (isNewWait ? this.#inLine(ask) : ask()))) {
             if (hasLost())
@@ -141,6 +145,8 @@ class Waits {
         if (answered.status === 'COMPLETED')
             return answered;
         this.#hasWaited ||= step !== undefined;
+        if (isNewWait && this.#hasDated)
+            this.#listener = ` rival=${answered.index}`;
         throw WAITS;
     }
 

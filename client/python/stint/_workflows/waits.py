@@ -21,6 +21,7 @@ from .racing_waits import Overlaps, warn
 from .replay import Turns
 
 STOP_THEM = "To stop them, call start_over, as the recipe for a fan-out does."
+_NEVER = 10**14  # the date of a stored wait without one, beside dated waits
 
 Work = Callable[[], Awaitable[Any]]
 
@@ -42,6 +43,8 @@ class Waiting:
         # Until a stored wait is told WAITING, the others ask one by one.
         self._has_waited = False
         self._rival = ""  # for the detail of the wait that has the turn
+        # The same for stored waits: the last new wait that was told WAITING.
+        self._listener = ""
         self._later: dict[str, Step] = {}  # the new waits that ask again
         self._looking: dict[str, Turns] = {}  # the calls that hold those up
         self._ended_calls: set[str] = set()  # Their children have.
@@ -75,7 +78,8 @@ class Waiting:
                     later = max(why.until, rival[0]), why.index
                 await turns.take_open(*later)
         if self._journal.steps:  # The loser of a race may be cancelled.
-            until = stored and stored.get("until")
+            until = stored and (stored.get("until")
+                                or self._has_dated and _NEVER)
             await (turns.take_open(until, stored["index"]) if stored and until
                    else turns.take(None))
             if name in self._overlaps.yielding:
@@ -139,6 +143,8 @@ class Waiting:
         """Returns a sleep or a wait that has ended, or raises Waits."""
         stored = self._journal.steps.get(name)
         rival, self._rival = self._rival, ""
+        if stored is not None and op == "signal":
+            rival = self._listener
         if stored is not None and stored["status"] == "COMPLETED":
             return stored
         try:
@@ -148,10 +154,12 @@ class Waiting:
             self._has_missed_answer = True
             raise
         if step["status"] != "COMPLETED":
-            if rival and 0 < step["until"] <= step["start"]:
+            if not stored and rival and 0 < step["until"] <= step["start"]:
                 self._later[name] = step
                 raise _Later(step["until"], step["index"])
             self._has_waited |= stored is not None
+            if not stored and op == "signal" and self._has_dated:
+                self._listener = " rival=%d" % step["index"]
             raise Waits
         self.last = step
         if "result" in step and manner.is_async:
