@@ -535,6 +535,36 @@ scenario('a loser that only tags its value takes no signal either', async () => 
     }
 });
 
+scenario('a signal that comes behind a due sleep stays for the next round', async () => {
+    const helper = async (run) => await run.waitFor('go');
+    const rounds = async (run, n = 1) => {
+        let isCancelled = false;
+        run.waitFor('go').then(() => { isCancelled = true; });
+        await run.sleep('t', 10);
+        return isCancelled ? n : run.startOver(n + 1);
+    };
+    const loop = async (run) => {
+        for (let n = 1; ; n++) {
+            if (await Promise.race([helper(run), run.sleep('t', 10)]))
+                return n;
+            await run.step('bill', () => sleep(2));
+        }
+    };
+    const hoisted = async (run) => {
+        const go = helper(run);
+        await Promise.race([go, run.sleep('t', 10)]);
+        await run.step('remind', () => sleep(2));
+        return await go && 2;
+    };
+    for (const fn of [rounds, loop, hoisted]) {
+        const job = await queue(fn);
+        await t.run();
+        await t.skip(15);
+        await t.client.signalTask(job.id, true, {name: 'go'});
+        assert.equal(await job.result({timeout: 100}), 2);
+    }
+});
+
 scenario('a branch that has lost a race warns if it goes on beside the handler', async () => {
     const fulfil = (run) => run.sleep('pack', 10).then(() => run.step('ship', () => 1));
     for (const [next, warns] of [

@@ -826,6 +826,24 @@ class Races(Case):
             self.assertEqual("step ship acts on the signal of step paid"
                              in self.output(job), late > 0)
 
+    def test_no_wait_takes_a_signal_after_the_function_has_ended(self):
+        for starts_over, result, unread in (True, 2, []), (False, 0, ["go"]):
+            async def rounds(run, starts_over=starts_over):
+                go = asyncio.ensure_future(run.wait_for("go"))
+                await run.sleep("t", 10)
+                if go.done() or not starts_over:
+                    return len(done)
+                note("round")
+                run.start_over()
+
+            done.clear()
+            job = self.queue(rounds)
+            self.t.run()
+            self.t.skip(15)
+            self.client.signal_task(job.id, name="go")
+            self.assertEqual(job.get(100) + starts_over, result)
+            self.assertEqual(job.status().get("unread_signals", []), unread)
+
     def test_a_child_counts_from_its_end_in_a_race_and_in_each_replay(self):
         @task(priority=1)
         def blocks(seconds):

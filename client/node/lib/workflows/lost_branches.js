@@ -27,6 +27,11 @@ class LostBranches {
     }
 
     /** @param {string} name */
+    has(name) {
+        return this.#behind.has(name);
+    }
+
+    /** @param {string} name */
     begin(name) {
         this.#open.add(name);
     }

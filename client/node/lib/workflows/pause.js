@@ -27,6 +27,8 @@ class Pause {
      * @param {object} host
      * @param {() => boolean} host.isIdle the run goes on, and no step is under way
      * @param {() => boolean} host.hasOutcome the run ends with something else than a pause
+     * @param {() => (() => void) | undefined} host.loserTake returns what lets a wait ask that has
+     *     put that off until now
      * @param {() => void} host.end ends the run */
     constructor(flow, host) {
         this.#flow = flow;
@@ -64,6 +66,9 @@ class Pause {
             return;
         if (this.#host.hasOutcome() || this.#run.isCancelled)
             return this.#host.end();
+        const wake = this.#host.loserTake();
+        if (wake !== undefined)
+            return wake();
         this.#timersCheck();
         // The look must not count as something that the handler has started.
         if (this.#mayGoOn(nLooks))

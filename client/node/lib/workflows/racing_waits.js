@@ -138,6 +138,11 @@ class Overlaps {
     }
 
     /** @param {string} name of an open wait */
+    isLeftBehind(name) {
+        return this.#lost.has(name);
+    }
+
+    /** @param {string} name of an open wait */
     isOutrun(name) {
         return !this.#level.has(name);
     }

@@ -25,6 +25,8 @@ function lastEnded(steps) {
 class Waits {
     /** @type {Map<string, Step>} what has ended in this run, and gets its turn by its `stop` */
     ended = new Map();
+    /** @type {(() => void)[]} These wake the waits that ask when the run has nothing else to do. */
+    losers = [];
     /** @type {Step | undefined} the last wait or call that has ended */
     #last;
     /** @type {Map<string, Step>} the new waits that ask again */
@@ -41,18 +43,20 @@ class Waits {
     #journal;
     #turns;
     #overlaps;
-    #wanted;
+    #host;
 
     /** @param {import('./workflow.js').Workflow} flow @param {import('./replay.js').Turns} turns
      * @param {import('./racing_waits.js').Overlaps} overlaps
-     * @param {(name: string, promise: StepPromise) => Promise<void>} wanted waits until the handler
-     *     awaits the loser of a race again */
-    constructor(flow, turns, overlaps, wanted) {
+     * @param {object} host
+     * @param {() => boolean} host.hasEnded the handler has ended, or starts over
+     * @param {() => boolean} host.isWorking a run.step is under way
+     * @param {(name: string, onWake: (wake: () => void) => void) => Promise<void>} host.rest */
+    constructor(flow, turns, overlaps, host) {
         this.#flow = flow;
         this.#journal = flow.journal;
         this.#turns = turns;
         this.#overlaps = overlaps;
-        this.#wanted = wanted;
+        this.#host = host;
     }
 
     get #hasDated() {
@@ -124,7 +128,9 @@ class Waits {
         const step = this.#journal.steps.get(name), isNewWait = !step && op === 'signal';
         if (step?.status === 'COMPLETED')
             return step;
-        const hasLost = () => promiseGet?.()?.hasLost;
+        // A signal that nobody can use any more stays for a later wait.
+        const hasLost = () => op === 'signal' && (this.#host.hasEnded() || promiseGet()?.hasLost ||
+            (this.#host.isWorking() && this.#overlaps.isLeftBehind(name)));
         let answered = isNewWait && this.#hasDated && await this.#beforeRivals(name, detail, hasLost);
         const until = step && (step.until || (this.#hasDated ? NEVER : 0));
         // The stored outcomes tell which waits have lost.
@@ -139,8 +145,10 @@ class Waits {
             return answer && until && !yields && !this.#hasWaited ? this.#turns.hold(answer) : answer;
         };
         while (!(answered ||= await (isNewWait ? this.#inLine(ask) : ask()))) {
+            if (this.#host.hasEnded())
+                throw WAITS;
             if (hasLost())
-                await this.#wanted(name, promiseGet());
+                await this.#host.rest(name, (wake) => this.#wakeLater(promiseGet(), wake));
         }
         if (answered.status === 'COMPLETED')
             return answered;
@@ -148,6 +156,20 @@ class Waits {
         if (isNewWait && this.#hasDated)
             this.#listener = ` rival=${answered.index}`;
         throw WAITS;
+    }
+
+    /** The loser of a race asks when the handler awaits it again. That cannot be seen if a function
+     * stands in between, so such a loser asks when the run has nothing else to do.
+     * @param {StepPromise | undefined} promise @param {() => void} wake */
+    #wakeLater(promise, wake) {
+        if (!promise?.hasLost) {
+            this.losers.push(wake);
+            return;
+        }
+        promise.onAsk = () => {
+            promise.onAsk = undefined;
+            wake();
+        };
     }
 
     /** Lets a new wait ask before the dated ones whose events came after its signal. Returns the

@@ -160,6 +160,7 @@ class Workflow {
         this.#pause = new Pause(this, {
             isIdle: () => this.#nBusy === 0 && !this.#isOver,
             hasOutcome: () => (this.#stop ?? this.#outcome) !== undefined || journal.isRetryDue(),
+            loserTake: () => this.#waits?.losers.shift(),
             end: () => this.#endNow()});
     }
 
@@ -439,7 +440,8 @@ class Workflow {
 
     #endSoon() {
         if (this.#nBusy === 0 &&
-            (this.#pause.wait ?? this.#retrying ?? this.#stop ?? this.#outcome) !== undefined)
+            (this.#pause.wait ?? this.#retrying ?? this.#stop ?? this.#outcome ??
+                this.#waits?.losers[0]) !== undefined)
             this.#pause.soon();
     }
 
@@ -608,26 +610,28 @@ class Workflow {
     }
 
     get waits() {
-        return this.#waits ??= new Waits(this, this.#turns, this.#overlaps,
-                                         (name, promise) => this.#wanted(name, promise));
+        return this.#waits ??= new Waits(this, this.#turns, this.#overlaps, {
+            hasEnded: () => this.#outcome !== undefined ||
+                (this.#ending !== undefined && this.#ending.again !== LEFT),
+            isWorking: () => this.#working.size > 0,
+            rest: (name, onWake) => this.#rest(name, onWake)});
     }
 
-    /** A wait that has lost its races takes no signal, and does not count as under way, until the
-     * handler awaits it again.
-     * @param {string} name @param {StepPromise} promise @returns {Promise<void>} */
-    #wanted(name, promise) {
+    /** Lets a wait that has lost a race not count as under way until it is woken.
+     * @param {string} name @param {(wake: () => void) => void} onWake gets the function for that
+     * @returns {Promise<void>} */
+    #rest(name, onWake) {
         if (this.#stop === undefined && this.journal.steps.has(name))
             this.replay?.stepNote(name, this.journal.steps, true);
-        this.#nBusy--;
-        this.#endSoon();
         return new Promise((go) => {
-            promise.onAsk = () => {
-                promise.onAsk = undefined;
+            onWake(() => {
                 if (this.#stop !== undefined || this.#isOver)
                     return this.#pause.lateNote();
                 this.#nBusy++;
                 go();
-            };
+            });
+            this.#nBusy--;
+            this.#endSoon();
         });
     }
 

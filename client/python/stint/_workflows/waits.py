@@ -36,7 +36,10 @@ class _Later(Exception):
 
 
 class Waiting:
-    def __init__(self, run: Run, journal: Journal, overlaps: Overlaps) -> None:
+    def __init__(self, run: Run, journal: Journal, overlaps: Overlaps,
+                 has_ended: Callable[[], bool]) -> None:
+        """has_ended: the function has ended, or starts over."""
+        self._has_ended = has_ended
         self._run, self._journal, self._overlaps = run, journal, overlaps
         #: The last wait or call that has ended in this run.
         self.last: Step | None = None
@@ -147,6 +150,8 @@ class Waiting:
             rival = self._listener
         if stored is not None and stored["status"] == "COMPLETED":
             return stored
+        if op == "signal" and self._has_ended():
+            raise Waits  # Nobody could use the signal, so it stays.
         try:
             step = await self._journal.ask(
                 manner, op, name, detail + rival + self.order_of(name))

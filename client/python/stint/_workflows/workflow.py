@@ -713,7 +713,8 @@ class Workflow:
 
     @cached_property
     def waits(self) -> Waiting:
-        return Waiting(self.run, self.journal, self._overlaps)
+        return Waiting(self.run, self.journal, self._overlaps,
+                       lambda: self._has_ended or self._starts_over())
 
     async def sleep(self, detail: str, manner: Manner, name: str) -> None:
         await self.waits.end_of(manner, name, "sleep", detail)
