@@ -158,10 +158,10 @@ function dependencies.wakes_early(r)
     return r.joins and r.has_branches and tonumber(r.open_parents) <= EARLY_WAKINGS_MAX
 end
 
--- Returns when a workflow is due whose called task `from` has ended. If its own sleep or wait has
--- ended too, that is a time which puts it first in its queue, and so before its other called tasks.
--- It passes only at such an end in its own group. If it passed after each sleep, it could keep its
--- called tasks from ever running. If it passed at each end, each task would cost a replay.
+-- Returns when a workflow is due whose called task `from` has ended a run. If its own sleep or wait
+-- has ended too, that is a time which puts it first in its queue, and so before its other called
+-- tasks. It passes only after such a run in its own group. If it passed after each sleep, it could
+-- keep its called tasks from ever running. If it passed after each run, each would cost a replay.
 local function listener_due(w, r, from, now)
     local may_pass = tonumber(r.wait_until or math.huge) <= now
         and not (r.limits or r.parked or r.disabled)
@@ -413,6 +413,14 @@ function dependencies.settle(w, now)
             room = room - tell_children(w, id, status, now, cache, room)
         end
         i = i + 1
+    end
+    -- These are the callers of tasks that have paused or will be retried.
+    for _, id in ipairs(not w.abandoned and w.callers_of_runs or {}) do
+        local r = cache[id] or records.decode(redis.call('HGET', w.base .. keys.STATE, id) or '')
+        cache[id] = r
+        if r.listens and not w.gone[id] and tonumber(r.wait_until or math.huge) <= now then
+            wake_listener(w, id, r, dependencies.own_group(w.base), now)
+        end
     end
 end
 

@@ -102,6 +102,12 @@ function hooks.on_requeue(w, id, r, due, task, turn)
             ids[#ids + 1] = id
         end
     end
+    local caller = r.caller and r.has_children and r.status == 'RUNNING'
+        and callers.is_near(w.base, r)
+    if caller then -- It may now pass its other called tasks: see dependencies.settle.
+        w.callers_of_runs, w.must_settle = w.callers_of_runs or {}, true
+        table.insert(w.callers_of_runs, caller)
+    end
     if r.joins and r.status ~= 'QUEUED' and not r.has_paused then
         -- After a failure or a loss, a step beside the workflow's call may have work to do.
         journal.unjoin(w, id, r)

@@ -515,6 +515,23 @@ TEST(test_it_passes_its_children_when_its_wait_and_one_of_them_have_ended)
     }
 }
 
+TEST(test_it_also_passes_them_when_one_pauses)
+{
+    flow_start("");
+    fan_out("main", 4);
+    STEP_OK("await_signal", "go", "", "");
+    PAUSES();
+    for (int i = 0; i < 2; i++) {
+        const char *id = i == 0 ? "k00" : "k01";
+        FIRST_IS(id);
+        if (i == 1)
+            EXPECT("WOKEN", "signal_task", "a", "key", "{}", "go");
+        EXPECT_START("OK", "report", "w1", id, rules_ticket(id),
+                     "CONTINUED !99999 @g", "0:");
+    }
+    FIRST_IS("a");
+}
+
 TEST(test_a_workflow_that_polls_does_not_keep_its_child_from_running)
 {
     flow_start("");
