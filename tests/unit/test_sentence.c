@@ -11,7 +11,7 @@ TEST(test_formats)
 {
     static const char *const rows[][2] = {
         {"in_line", "It is due; 1 task is ahead of it, about 3 min 5 s at the "
-                    "present rate."},
+                    "rate of the last minute."},
         {"keeps_signals", "It keeps 2 signals for later waits."},
         {"waits_for_limit",
          "It is due, and waits for limit api: its rate is used up."},

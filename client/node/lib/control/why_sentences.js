@@ -68,7 +68,7 @@ const SENTENCES = {
     "workers_have_trouble": "In all, {workers} workers of group {group} have trouble.",
     "broadcast_due": "It is due: it is about to be given to every worker.",
     "next_in_line": "It is due and the next in line.",
-    "in_line": "It is due; {ahead:task is|tasks are} ahead of it, about {left:span} at the present rate.",
+    "in_line": "It is due; {ahead:task is|tasks are} ahead of it, about {left:span} at the rate of the last minute.",
     "in_standing_line": "It is due; {ahead:task is|tasks are} ahead of it, and nothing of its group ended in the last minute.",
     "only_slot_taken": "Its only worker is busy.",
     "all_slots_taken": "The workers are busy: they can run {slots} tasks at once.",
