@@ -638,6 +638,21 @@ scenario('a child counts from its end in a race, also in each replay', async () 
     }
 });
 
+scenario('startOver warns of a signal that a listener has taken', async () => {
+    const job = await queue(async (run, isNext) => {
+        if (isNext)
+            return;
+        run.waitFor('cancel').then(() => note('cancel'));
+        await run.sleep('month', 10);
+        await run.sleep('bill', 10);
+        await run.startOver(true);
+    });
+    await t.advance(15);
+    await t.client.signalTask(job.id, true, {name: 'cancel'});
+    await job.result();
+    assert.match(await outputOf(job), /^.*step cancel has taken a signal in the background.*\n$/);
+});
+
 scenario('a listener that sets a flag gets no warning', async () => {
     const job = await queue(async (run) => {
         let isCancelled = false;

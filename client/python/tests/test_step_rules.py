@@ -874,6 +874,26 @@ class Races(Case):
                 self.assertNotIn("children go on", str(
                     self.client.task_status(job.id, runs=True)["runs"][-2:]))
 
+    def test_start_over_warns_of_a_signal_that_a_listener_has_taken(self):
+        async def listens(run):
+            async def listen():
+                note(await run.wait_for("cancel"))
+
+            if not done:
+                listener = asyncio.ensure_future(listen())
+                await run.sleep("month", 10)
+                await run.sleep("bill", 10)
+                listener.cancel()
+                run.start_over()
+
+        job = self.queue(listens)
+        self.t.advance(15)
+        self.client.signal_task(job.id, name="cancel")
+        self.t.skip(10)
+        job.get()
+        self.assertIn("step cancel has taken a signal in the background",
+                      self.output(job))
+
     def test_a_listener_that_sets_a_flag_gets_no_warning(self):
         async def listens(run):
             async def listen():

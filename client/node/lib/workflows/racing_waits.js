@@ -52,8 +52,10 @@ class Overlaps {
     #nRaces = 0; // that go on
     #lost = new LostBranches();
     #hasNotedLost = false;
-    /** @type {string | undefined} the warning that is due unless the handler acts */
+    /** @type {(() => void) | undefined} what is due unless the handler acts */
     #unread;
+    /** @type {string | undefined} a listener that has taken a signal, and has begun no step then */
+    #heard;
     /** @type {Set<string>} the losers whose signal a later wait wants. It asks first. */
     yielding = new Set();
     /** @type {Map<string, string>} for each signal, its last wait */
@@ -121,10 +123,12 @@ class Overlaps {
      * @param {string} kind @param {string} name @param {unknown} value */
     end(kind, name, value) {
         this.#lost.end(name, this.isRacing);
-        if (this.#raced.delete(name) && this.#left.has(name) && value !== null)
-            this.#unread = `step ${name} has taken a signal after ${this.#winners.get(name)
-                } had ended. If the workflow does not await it again, that signal is lost. ` +
-                'Instead of a race, give run.waitFor a timeout, or use run.waitAny.';
+        const isRaced = this.#raced.delete(name), winner = this.#winners.get(name);
+        if (this.#left.has(name) && value !== null)
+            this.#unread = !isRaced ? () => { this.#heard = name; } : () => warn(this.#run,
+                `step ${name} has taken a signal after ${winner} had ended. If the workflow does ` +
+                'not await it again, that signal is lost. Instead of a race, give run.waitFor a ' +
+                'timeout, or use run.waitAny.');
         for (const names of [this.#level, this.#signals, this.#winners, this.#left])
             names.delete(name);
         for (const other of kind === 'call' ? [] : this.#level) {
@@ -163,9 +167,15 @@ class Overlaps {
     // Is told that the handler has done all that it does with the last outcome.
     report() {
         this.#lost.acting = undefined;
-        if (this.#unread !== undefined)
-            warn(this.#run, this.#unread);
+        this.#unread?.();
         this.#unread = undefined;
+    }
+
+    // Is told that the run ends by starting over.
+    startOverNote() {
+        if (this.#heard !== undefined)
+            warn(this.#run, `step ${this.#heard} has taken a signal in the background, and ` +
+                'startOver forgets it. Look at what it has set just before you start over.');
     }
 }
 

@@ -499,6 +499,8 @@ class Workflow {
             this.names.endNote(this.journal.steps, this.replay,
                                this.#ending !== undefined || 'value' in (this.#outcome ?? {}));
         this.#overlaps.report();
+        if (!this.#trouble && this.#ending && this.#ending.again !== LEFT)
+            this.#overlaps.startOverNote();
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});
         const outcome = this.#trouble ?? (this.#ending?.again === LEFT

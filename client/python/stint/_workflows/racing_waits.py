@@ -64,7 +64,10 @@ class Overlaps:
         self._raced: set[str] = set()
         #: A wait for a signal has been outrun in this run.
         self.has_lost = False
-        self._unread: str | None = None  # is due unless the function acts
+        # Unless the function acts, this wait has taken a signal for nothing. It
+        # comes with the winner of its race, or with None if it is a listener.
+        self._unread: tuple[str, str | None] | None = None
+        self._heard: str | None = None  # the last such listener
         #: The losers whose signal a later wait wants. It asks first.
         self.yielding: set[str] = set()
         self._latest: dict[str, str] = {}  # for each signal, its last wait
@@ -100,15 +103,12 @@ class Overlaps:
 
     def end(self, kind: str, name: str, value: object) -> None:
         """Is told that the function gets the outcome of a wait."""
-        if value is not None and name in self._raced and (
-                name in self._left or _is_left_behind()):
+        is_raced = name in self._raced
+        if value is not None and (name in self._left
+                                  or is_raced and _is_left_behind()):
             self.has_lost = True
-            self._unread = (
-                "step %s has taken a signal after %s had ended. If the "
-                "workflow does not await it again, that signal is lost. "
-                "Instead of a race, give run.wait_for a timeout, or use "
-                "run.wait_any."
-                % (name, self._winners.get(name, "a race")))
+            self._unread = name, (
+                self._winners.get(name, "a race") if is_raced else None)
         self.forget(name)
         for other in [] if kind == "call" else list(self.level):
             if other not in self.signals:
@@ -124,6 +124,18 @@ class Overlaps:
     def report(self) -> None:
         """Is told that the function has done all that it does with the last
         outcome."""
-        text, self._unread = self._unread, None
-        if text is not None:
-            warn(self._run, text)
+        unread, self._unread = self._unread, None
+        if unread and unread[1] is None:
+            self._heard = unread[0]
+        elif unread:
+            warn(self._run, "step %s has taken a signal after %s had ended. If "
+                 "the workflow does not await it again, that signal is lost. "
+                 "Instead of a race, give run.wait_for a timeout, or use "
+                 "run.wait_any." % unread)
+
+    def note_start_over(self) -> None:
+        """Is told that the run ends by starting over."""
+        if self._heard is not None:
+            warn(self._run, "step %s has taken a signal in the background, and "
+                 "start_over forgets it. Look at what it has set just before "
+                 "you start over." % self._heard)

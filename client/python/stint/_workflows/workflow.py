@@ -622,6 +622,8 @@ class Workflow:
         if self.retrying:
             raised = await self._await_retries(manner, raised)
         self._overlaps.report()
+        if self._starts_over():
+            self._overlaps.note_start_over()
         if "waits" in vars(self):
             await self.waits.report_cancels(manner, self._starts_over())
         for made in self._unbegun.values():
