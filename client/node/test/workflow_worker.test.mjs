@@ -280,9 +280,16 @@ for (const [how, status] of [['hang', 'TIMEOUT'], ['crash', 'FAILED']]) {
 test('a worker inside the application queues in its own Redis', async (context) => {
     const half = task('half', {group: 'guest'}, (run, x) => x / 2);
     task('calls', (run) => run.call('c', half, 3));
+    task('leaves', (run) => Promise.race([run.call('c', 'nobody'), run.sleep('t', 0.01)]));
     const worker = await startWorker({url: server.url, group: 'guest', program: STINT});
     const client = new Client(server.url);
     context.after(() => Promise.all([worker.close(), client.close()]));
     const {result} = await client.queueAndWait('calls', [], {group: 'guest'}, {timeout: 100});
     assert.equal(result, 1.5);
+    // The application also gets the warnings of a workflow.
+    const warned = [], note = ({message}) => warned.push(message);
+    process.on('warning', note);
+    context.after(() => process.off('warning', note));
+    await client.queueAndWait('leaves', [], {group: 'guest'}, {timeout: 100});
+    assert.match(warned.join(), /leaves: the function has ended while the children of step c go on/);
 });

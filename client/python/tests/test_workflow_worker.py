@@ -134,6 +134,14 @@ class Workflows(WithServer):
             self.result(self.job("undoes_a_thread", str(path), timeout=0.2))
         self.assertEqual(path.read_text().split(), ["booked", "undone"])
 
+    def test_a_worker_inside_the_application_logs_a_warning(self):
+        job = self.job("drops_a_signal")
+        self.client.signal_task(job.id, name="go")
+        with self.assertLogs("stint") as logs, stint.Worker(
+                url=self.server.url, program=PROGRAM):
+            self.result(job)
+        self.assertIn("step go has taken a signal", str(logs.output))
+
     def test_a_step_that_hangs_or_crashes_raises_step_failed(self):
         self.worker()
         for how, status, error in [("hang", "TIMEOUT", "timeout after 0.2 s"),

@@ -27,8 +27,8 @@ class Pause {
      * @param {object} host
      * @param {() => boolean} host.isIdle the run goes on, and no step is under way
      * @param {() => boolean} host.hasOutcome the run ends with something else than a pause
-     * @param {() => (() => void) | undefined} host.loserTake returns what lets a wait ask that has
-     *     put that off until now
+     * @param {() => (() => void) | undefined} host.loserTake returns the function that wakes the
+     *     next loser of a race, which asks for its signal only before a pause
      * @param {() => void} host.end ends the run */
     constructor(flow, host) {
         this.#flow = flow;

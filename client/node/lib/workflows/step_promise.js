@@ -50,7 +50,7 @@ class StepPromise extends Promise {
     }
 }
 
-/** Returns the race that `begin` makes. When it is over, it no longer counts as awaiting its steps.
+/** Returns the race that `begin` makes. It counts as awaiting its steps until it is over.
  * @param {unknown} members @param {() => Promise<unknown>} begin */
 function raceOf(members, begin) {
     const steps = Array.isArray(members)
