@@ -64,7 +64,7 @@ scenario('a fan-out with a cancel and a deadline', async () => {
 });
 
 scenario('polling', async () => {
-    own.exportUrl = () => calls.exportUrl.length > 62 && 'url';
+    own.exportUrl = () => calls.exportUrl.length > 14 && 'url';
     const job = await recipes.awaitExport.delay(1);
     assert.equal(await job.result(), 'url');
     assert.equal((await t.client.taskSteps(job.id)).length, 5);

@@ -69,14 +69,14 @@ class Recipes(unittest.TestCase):
             self.assertNotIn("stint:", str(status))
 
     def test_polling(self):
-        own.export_url.side_effect = [None] * 62 + ["url"]
+        own.export_url.side_effect = [None] * 14 + ["url"]
         job = recipes["await_export"].delay(1)
         self.assertEqual(job.get(), "url")
         self.assertEqual(len(self.t.client.task_steps(job.id)), 5)
         own.export_url = mock.Mock(return_value=None)
         self.assertRaisesRegex(stint.TaskFailed, "not ready",
                                recipes["await_export"].delay(2).get)
-        self.assertEqual(own.export_url.call_count, 24 * 60)
+        self.assertEqual(own.export_url.call_count, 24 * 12)
 
     def test_the_first_of_two_events(self):
         job = recipes["await_payment"].delay(1)

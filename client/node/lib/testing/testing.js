@@ -25,7 +25,7 @@ const {Held} = require('./fake_worker.js');
 const RUNS_MAX = 20000; // at one instant, as in <stint/testing.h>
 // A wait without a timeout gives up after so many moves of the clock, and before
 // a move of this length: tasks that wait for a signal are due in ten years.
-const JUMPS_MAX = 2000;
+const JUMPS_MAX = 1000;
 const DORMANT_MS = 5 * 365 * 86400000;
 
 const CLOSED = /\b(closed|ended|end)\b/;

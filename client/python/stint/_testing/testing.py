@@ -40,7 +40,7 @@ T = TypeVar("T")
 RUNS_MAX = 20000  # at one instant, as in <stint/testing.h>
 # A wait without a timeout gives up after so many moves of the clock, and before
 # a move of this length: tasks that wait for a signal are due in ten years.
-JUMPS_MAX = 2000
+JUMPS_MAX = 1000
 DORMANT_MS = 5 * 365 * 86400000
 TURN_S = 60  # for which a thread waits while another runs tasks
 _SPAN = re.compile("[0-9.]+[a-z]+")  # such as 4d
