@@ -67,6 +67,11 @@ task('strays', (run, waits) => run.step('hotel', async () => {
         await sleep(1e6, null, {signal: run.signal}).catch(() => {});
     return 'booked';
 }).catch((err) => run.step('undo', () => err.error)));
+task('straysInRace', async (run) => {
+    await run.step('first', () => {});
+    Promise.race([Promise.reject(new Error('audit is down'))]);
+    await sleep(5000, null, {signal: run.signal});
+});
 task('relay', async (run, file) => {
     await run.step('first', async () => {
         note(file, 'begun');
@@ -181,6 +186,7 @@ test('workflows through a worker', async (context) => {
     // A rejection that nobody handles fails its step, unless that has ended.
     assert.equal((await end(await client.queueTask('strays', [true]))).result, 'Error: audit is down');
     assert.equal((await end(await client.queueTask('strays', [false]))).result, 'booked');
+    assert.match((await end(await client.queueTask('straysInRace'))).error, /audit is down/);
     // Each stretch of a replay has the whole timeout.
     assert.equal((await end(await client.queueTask('paces', [], {timeout: 1}))).result, 'sent');
     // A race between a step and a timer has the same winner in a replay.
@@ -225,7 +231,7 @@ test('loading the driver for the first child is no stall', async (context) => {
                                                {timeout: 100});
     assert.equal(result, 6);
     assert.match(readFileSync(file, 'utf8'), /load/);
-    assert.doesNotMatch(worker.log, /event=stall/);
+    assert.doesNotMatch(worker.log, /event=stall|blocked the event loop/);
     await client.stopTask(beside);
 });
 

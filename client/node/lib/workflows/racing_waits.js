@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: MIT
-// Watches the waits of a workflow's run that overlap. The loser of a race stays open, and may take
-// a signal that nobody reads. That is reported if the handler has gone on without that wait, and
-// does nothing when the wait ends. Every replay sees the same, so the last run reports it, too.
+// Watches the waits of a workflow's run that overlap, because JavaScript cannot cancel the loser of
+// a race. It reports a loser that takes a signal and does nothing with it, and one that begins steps
+// while the handler waits for something else. Every replay sees the same, so the last run reports
+// it, too.
 'use strict';
 const {warnOnce} = require('../base/warn.js');
 const {memory} = require('../connection/testing_switch.js');
 const {currentRun} = require('../runs/current.js');
 const {inside} = require('./branches.js');
-const {LostBranches} = require('./lost_branches.js');
-const {raceOf} = require('./step_promise.js');
+const {StepPromise, raceOf} = require('./step_promise.js');
 
 /** @type {WeakMap<object, Overlaps>} of each run that has begun a step */
 const overlapsOf = new WeakMap();
@@ -22,7 +22,7 @@ function racesWatch() {
     Promise.race = new Proxy(Promise.race, {apply(plain, self, args) {
         const overlaps = inside.getStore() === undefined && overlapsOf.get(currentRun());
         const begin = () => Reflect.apply(plain, self, args);
-        return overlaps ? overlaps.raceNote(args[0], raceOf(args[0], begin)) : begin();
+        return overlaps ? overlaps.race(Array.isArray(args[0]) ? args[0] : [], begin) : begin();
     }});
 }
 
@@ -37,27 +37,31 @@ function warn(run, text) {
 /** @param {string} name */
 const givenOf = (name) => name.split('#')[0];
 
+/** @typedef {object} Open a sleep, a call or a wait for a signal that has not ended
+ * @property {boolean} isSignal
+ * @property {boolean} isRaced It was open during a race. Any other wait for a signal is a listener.
+ * @property {boolean} [isBehind] It was open when a race left a branch behind.
+ * @property {string} [winner] what has outrun this wait for a signal
+ * @property {number} [nActions] how often the handler had acted by then
+ * @property {boolean} [yields] It has lost, and a later wait that wants its signal asks first. */
+
 class Overlaps {
     #run;
-    /** @type {Set<string>} the sleeps, calls and waits for signals that nothing has outrun */
-    #level = new Set();
-    /** @type {Set<string>} the waits for signals that have not ended */
-    #signals = new Set();
-    /** @type {Map<string, string>} those that were outrun, each with what has ended */
-    #winners = new Map();
-    /** @type {Set<string>} those without which the handler has gone on since */
-    #left = new Set();
-    /** @type {Set<string>} those that were open during a race. Any other one is a listener. */
-    #raced = new Set();
+    /** @type {Map<string, Open>} */
+    #open = new Map();
+    /** @type {Map<string, Open>} those that nothing has outrun */
+    #level = new Map();
+    /** @type {Map<string, Open>} those that have a winner */
+    #losers = new Map();
+    #nBehind = 0;
     #nRaces = 0; // that go on
-    #lost = new LostBranches();
+    #nActions = 0; // how often the handler has begun a step, or ended
+    #isLostActing = false; // The handler acts on an outcome in a branch that has lost a race.
     #hasNotedLost = false;
     /** @type {(() => void) | undefined} what is due unless the handler acts */
     #unread;
     /** @type {string | undefined} a listener that has taken a signal, and has begun no step then */
     #heard;
-    /** @type {Set<string>} the losers whose signal a later wait wants. It asks first. */
-    yielding = new Set();
     /** @type {Map<string, string>} for each signal, its last wait */
     #latest = new Map();
     #hasNotedSharing = false;
@@ -72,36 +76,58 @@ class Overlaps {
         return this.#nRaces > 0;
     }
 
+    /** @param {string} name @returns {Readonly<Open> | undefined} */
+    open(name) {
+        return this.#open.get(name);
+    }
+
+    /** @param {string} name of an open wait */
+    isOutrun(name) {
+        return !this.#level.has(name);
+    }
+
     /** @param {string} kind @param {string} name */
     begin(kind, name) {
-        this.#level.add(name);
-        this.#lost.begin(name);
-        if (kind !== 'signal')
+        const wait = {isSignal: kind === 'signal', isRaced: this.isRacing};
+        this.#open.set(name, wait);
+        this.#level.set(name, wait);
+        if (!wait.isSignal)
             return;
-        if (this.isRacing)
-            this.#raced.add(name);
-        for (const loser of this.#winners.keys()) {
-            if (givenOf(loser) === givenOf(name))
-                this.yielding.add(loser);
-        }
-        this.#signals.add(name);
+        for (const [other, loser] of this.#losers)
+            loser.yields ||= givenOf(other) === givenOf(name);
         this.#sharingNote(name);
     }
 
-    /** The waits for signals that are open during a whole race have lost it. Returns the race.
-     * @param {unknown} members @param {Promise<unknown>} race */
-    raceNote(members, race) {
-        this.#lost.raceNote(members, race);
-        const open = [...this.#level].filter((name) => this.#signals.has(name));
-        const note = () => {
-            this.#nRaces--;
-            open.filter((name) => this.#level.delete(name))
-                .forEach((name) => this.#winners.set(name, 'a race'));
-        };
+    /** Returns the race that `begin` makes. The waits for signals that are open during all of it
+     * have lost it.
+     * @param {unknown[]} members @param {() => Promise<unknown>} begin */
+    race(members, begin) {
+        const {race, asksEnd} = raceOf(members, begin);
+        const rivals = [...this.#level].filter(([, wait]) => wait.isSignal);
+        const branches = members.filter((one) => one instanceof Promise && !(one instanceof StepPromise));
+        let nBranches = branches.length;
+        branches.forEach((one) => one.then(() => nBranches--, () => nBranches--));
+        rivals.forEach(([, wait]) => { wait.isRaced = true; });
         this.#nRaces++;
-        open.forEach((name) => this.#raced.add(name));
-        race.then(note, note);
-        return race;
+        const end = () => {
+            this.#nRaces--;
+            asksEnd();
+            rivals.forEach(([name]) => this.#outrun(name, 'a race'));
+            if (nBranches === 0)
+                return;
+            this.#open.forEach((wait) => { wait.isBehind = true; });
+            this.#nBehind = this.#open.size;
+        };
+        // The handler gets another promise, so Node.js still reports a rejection that nobody handles.
+        return race.then((value) => { end(); return value; }, (err) => { end(); throw err; });
+    }
+
+    /** @param {string} name @param {string} winner */
+    #outrun(name, winner) {
+        const wait = this.#level.get(name);
+        this.#level.delete(name);
+        if (wait?.isSignal)
+            this.#losers.set(name, Object.assign(wait, {winner, nActions: this.#nActions}));
     }
 
     /** @param {string} name */
@@ -122,51 +148,38 @@ class Overlaps {
     /** Is told that the handler gets the outcome of a wait.
      * @param {string} kind @param {string} name @param {unknown} value */
     end(kind, name, value) {
-        this.#lost.end(name, this.isRacing);
-        const isRaced = this.#raced.delete(name), winner = this.#winners.get(name);
-        if (this.#left.has(name) && value !== null)
+        const {isRaced, isBehind, winner, nActions = Infinity} = this.#open.get(name) ?? {};
+        for (const waits of [this.#open, this.#level, this.#losers])
+            waits.delete(name);
+        this.#nBehind -= isBehind ? 1 : 0;
+        // Unless the handler has begun another wait since, or a race, it may await that branch.
+        this.#isLostActing = Boolean(isBehind) && this.#open.size > this.#nBehind && !this.isRacing;
+        if (nActions < this.#nActions && value !== null)
             this.#unread = !isRaced ? () => { this.#heard = name; } : () => warn(this.#run,
                 `step ${name} has taken a signal after ${winner} had ended. If the workflow does ` +
                 'not await it again, that signal is lost. Instead of a race, give run.waitFor a ' +
                 'timeout, or use run.waitAny.');
-        for (const names of [this.#level, this.#signals, this.#winners, this.#left])
-            names.delete(name);
-        for (const other of kind === 'call' ? [] : this.#level) {
-            const isSignal = this.#signals.has(other);
-            if (isSignal && givenOf(other) === givenOf(name))
-                continue;
-            this.#level.delete(other);
-            if (isSignal)
-                this.#winners.set(other, `step ${name}`);
+        for (const [other, {isSignal}] of kind === 'call' ? [] : this.#level) {
+            if (!isSignal || givenOf(other) !== givenOf(name))
+                this.#outrun(other, `step ${name}`);
         }
-    }
-
-    /** @param {string} name of an open wait */
-    isLeftBehind(name) {
-        return this.#lost.has(name);
-    }
-
-    /** @param {string} name of an open wait */
-    isOutrun(name) {
-        return !this.#level.has(name);
     }
 
     /** Is told that the handler begins a step, or ends.
      * @param {string} [name] of that step */
     actionNote(name) {
-        if (this.#lost.acting && name && !this.#hasNotedLost) {
+        if (this.#isLostActing && name && !this.#hasNotedLost) {
             this.#hasNotedLost = true;
             warn(this.#run, `step ${name} begins in a branch that has lost a race, because nothing ` +
                 'cancels such a branch. Race each wait or child by itself, or call startOver.');
         }
         this.#unread = undefined;
-        if (this.#left.size < this.#winners.size)
-            this.#left = new Set(this.#winners.keys());
+        this.#nActions++;
     }
 
     // Is told that the handler has done all that it does with the last outcome.
     report() {
-        this.#lost.acting = undefined;
+        this.#isLostActing = false;
         this.#unread?.();
         this.#unread = undefined;
     }

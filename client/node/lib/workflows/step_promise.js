@@ -50,17 +50,13 @@ class StepPromise extends Promise {
     }
 }
 
-/** Returns the race that `begin` makes. It counts as awaiting its steps until it is over.
- * @param {unknown} members @param {() => Promise<unknown>} begin */
+/** Returns the race that `begin` makes. It counts as awaiting its steps until `asksEnd` is called.
+ * @param {unknown[]} members @param {() => Promise<unknown>} begin */
 function raceOf(members, begin) {
-    const steps = Array.isArray(members)
-        ? [...new Set(members.flatMap((one) => one instanceof StepPromise ? [one.source] : []))] : [];
+    const steps = [...new Set(members.flatMap((one) => one instanceof StepPromise ? [one.source] : []))];
     const before = steps.map((one) => one.nAsks), race = begin();
     const own = steps.map((one, i) => one.nAsks - before[i]);
-    const end = () => steps.forEach((one, i) => { one.nAsks -= own[i]; });
-    if (steps.length > 0)
-        race.then(end, end);
-    return race;
+    return {race, asksEnd: () => steps.forEach((one, i) => { one.nAsks -= own[i]; })};
 }
 
 module.exports = {StepPromise, raceOf};

@@ -130,13 +130,13 @@ class Waits {
             return step;
         // A signal that nobody can use any more stays for a later wait.
         const hasLost = () => op === 'signal' && (this.#host.hasEnded() || promiseGet()?.hasLost ||
-            (this.#host.isWorking() && this.#overlaps.isLeftBehind(name)));
+            (this.#host.isWorking() && this.#overlaps.open(name)?.isBehind));
         let answered = isNewWait && this.#hasDated && await this.#beforeRivals(name, detail, hasLost);
         const until = step && (step.until || (this.#hasDated ? NEVER : 0));
         // The stored outcomes tell which waits have lost.
         if (!answered && this.#journal.steps.size > 0 && (!isNewWait || this.#hasDated))
             await this.#turns.next({until, index: step?.index});
-        const yields = this.#overlaps.yielding.has(name);
+        const yields = this.#overlaps.open(name)?.yields;
         if (!answered && yields)
             await this.#turns.next();
         const ask = () => {
