@@ -223,3 +223,28 @@ test('a result that JSON drops completes with a warning', async () => {
         await t.close();
     }
 });
+
+test('a timer, such as that of a runner, interrupts the wait for a workflow without end', async () => {
+    const t = await testing(), runner = new AbortController();
+    let nRounds = 0;
+    body = async (run) => {
+        if (nRounds++ === 0)
+            setTimeout(() => runner.abort(), 1);
+        await run.sleep('month', 60);
+        return run.startOver();
+    };
+    const {id} = await act.delay();
+    await assert.rejects(t.client.wait(id, {signal: runner.signal}), {name: 'AbortError'});
+    t.close();
+});
+
+test('a wait that its runner has given up does not reach the next test', async () => {
+    await testing();
+    body = (run) => run.sleep('month', 60).then(() => run.startOver());
+    const givenUp = assert.rejects((await act.delay()).result(), /this test has ended/);
+    await new Promise((go) => setTimeout(go, 1));
+    const t = await testing();
+    await givenUp;
+    assert.deepEqual(await t.client.list(), []);
+    t.close();
+});

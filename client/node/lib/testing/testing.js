@@ -3,6 +3,7 @@
 // so the test may fake them.
 'use strict';
 const {AsyncLocalStorage, AsyncResource} = require('node:async_hooks');
+const {MessageChannel} = require('node:worker_threads');
 
 const {StintError} = require('../base/errors.js');
 const {jsonRead} = require('../base/json.js');
@@ -27,6 +28,7 @@ const RUNS_MAX = 20000; // at one instant, as in <stint/testing.h>
 // a move of this length: tasks that wait for a signal are due in ten years.
 const JUMPS_MAX = 1000;
 const DORMANT_MS = 5 * 365 * 86400000;
+const CALLS_PER_TURN = 50; // of handlers, between two turns of the event loop
 
 const CLOSED = /\b(closed|ended|end)\b/;
 const REOPEN = 'the stop hooks have run after an earlier test. If they have closed what this ' +
@@ -41,6 +43,15 @@ async function outcome(runs) {
         new Run({run: first.runId, task: first.task, timeout: first.timeout,
                  deadline: first.deadline}, () => {}, () => {}), {runs});
     return jsonRead(await current.storage.run(run, invoke, run));
+}
+
+// Lets the event loop turn, so that the test's runner can time out. No test fakes a message.
+function loopTurn() {
+    const {port1, port2} = new MessageChannel();
+    return new Promise((resolve) => {
+        port1.once('message', resolve);
+        port2.postMessage(null);
+    }).finally(() => port1.close());
 }
 
 let isStopDue = false, hasStopped = false;
@@ -142,7 +153,7 @@ class Worker {
         if (this.#phase === 'new')
             await this.#start();
         let n = 0;
-        for (let nBefore = 0, nJumps = 0; goesOn();) {
+        for (let nBefore = 0, nJumps = 0, nCalls = 0; goesOn();) {
             if (n - nBefore > RUNS_MAX)
                 throw new StintError('TOOBIG', `over ${RUNS_MAX} runs at one ` +
                                      'instant: does a task repeat without a pause?');
@@ -150,6 +161,8 @@ class Worker {
             if (taken.length > 0) {
                 await this.#perform(taken);
                 n += taken.length;
+                if (++nCalls % CALLS_PER_TURN === 0)
+                    await loopTurn();
                 continue;
             }
             const toMs = Math.min(dueMs ?? Infinity, untilMs);
