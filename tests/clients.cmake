@@ -26,8 +26,9 @@ endfunction()
 set(of_celery test_celery_parts test_celery_tasks test_celery_workers
   test_celery_servers)
 set(of_testing test_annotations test_event_order test_failed_gathers
-  test_lost_races test_refactoring test_replay_progress test_replay_warnings
-  test_step_inputs test_step_names test_step_retries test_step_rules test_testing
+  test_lost_races test_races test_refactoring test_replay_progress
+  test_replay_warnings test_step_errors test_step_inputs test_step_names
+  test_step_retries test_step_rules test_step_values test_testing test_wait_names
   test_workflow_recipes test_workflows)
 # system/test_python_apps runs test_values and test_sentry with the built wheel.
 stint_find_tests(names ../client/python/tests/test_*.py
@@ -77,8 +78,8 @@ function(node_test name file)
             ${PROJECT_SOURCE_DIR}/client/node/test/${file}.test.mjs)
 endfunction()
 
-set(of_testing event_order step_retries step_rules step_warnings testing
-  workflow_recipes workflows)
+set(of_testing event_order races replay step_errors step_names step_retries
+  step_rules step_values step_warnings testing workflow_recipes workflows)
 stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} trace)
 foreach(name IN LISTS names)
   node_test(${name} ${name})

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The progress and the state of a workflow whose steps a deployment changes.
-client/node/test/step_rules.test.mjs has the same cases."""
+client/node/test/replay.test.mjs has the same cases."""
 import unittest
 
 from test_workflows import Case

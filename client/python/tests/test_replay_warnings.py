@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: MIT
 """The warnings of what a workflow does outside its steps, or leaves behind.
-client/node/test/step_rules.test.mjs has the same cases."""
+client/node/test/replay.test.mjs has the same cases."""
 import asyncio
 import functools
 import unittest
-from types import SimpleNamespace
-from unittest import mock
 
-from stint import Again, StepFailed
+from stint import Again
 from test_workflows import Case, done, double, note
 
 
@@ -77,33 +75,6 @@ class Warnings(Case):
             self.assertNotIn("has taken a signal", self.output(job))
             self.assertEqual(job.status().get("unread_signals", []),
                              list(names[1:]))
-
-    def test_a_class_whose_package_the_handler_imports_does_not_warn(self):
-        def fails():
-            raise type("Late", (Exception,), {"__module__": "late.errors"})
-
-        def handles(run):
-            try:
-                run.step("a", fails)
-            except StepFailed as e:
-                return hasattr(e, "Late") and e.Late
-
-        job = self.queue(handles)
-        job.get()
-        self.assertNotIn("cannot be found", self.output(job))
-
-    def test_a_class_that_is_made_at_run_time_warns_if_it_is_named(self):
-        made = SimpleNamespace(NoSuchKey=type("NoSuchKey", (OSError,), {}))
-
-        def reads(run):
-            try:
-                run.step("get", mock.Mock(side_effect=made.NoSuchKey()))
-            except StepFailed as e:
-                return isinstance(e.cause, made.NoSuchKey)
-
-        job = self.queue(reads)
-        job.get()
-        self.assertIn("NoSuchKey cannot be found by its name", self.output(job))
 
     def test_a_retry_that_can_only_replay_a_bad_value_warns(self):
         def poll(run):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The warnings of steps that share a name, or that a deployment has changed.
-client/node/test/step_rules.test.mjs has the same cases."""
+client/node/test/step_names.test.mjs has the same cases."""
 import asyncio
 import unittest
 from dataclasses import dataclass

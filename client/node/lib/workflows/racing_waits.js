@@ -100,7 +100,7 @@ class Overlaps {
 
     /** Returns the race that `begin` makes. The waits for signals that are open during all of it
      * have lost it.
-     * @param {unknown[]} members @param {() => Promise<unknown>} begin */
+     * @param {any[]} members @param {() => Promise<unknown>} begin */
     race(members, begin) {
         const {race, asksEnd} = raceOf(members, begin);
         const rivals = [...this.#level].filter(([, wait]) => wait.isSignal);

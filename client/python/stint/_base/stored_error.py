@@ -316,25 +316,48 @@ def _is_fixed(e: Exception, name: str) -> bool:
     return False
 
 
+def _subclasses(base: type) -> Iterator[type]:
+    """Yields each class before its bases, and leaves out those of this file."""
+    kinds: list[type] = type.__subclasses__(base)
+    for kind in kinds:
+        if "_stint_copy" not in vars(kind):
+            yield from _subclasses(kind)
+            yield kind
+
+
+def _class_now(paths: list[str], known: type, _: object) -> type:
+    """Returns what `isinstance` takes for the class of a copy. boto3 makes its
+    classes when they are first named, and again for each session. So this looks
+    at each test, and inherits from all classes with one of these paths."""
+    kinds = [kind for kind in _subclasses(known) if path_of(kind) in paths]
+    if len(kinds) > 1:
+        with contextlib.suppress(Exception):
+            return type(kinds[0].__name__, tuple(dict.fromkeys(kinds)),
+                        {"_stint_copy": True})
+    return kinds[0] if kinds else known
+
+
 def built(cause: dict[str, Any]) -> Exception:
     """Returns an exception of the first stored class that this process can make
-    one of. `isinstance` is true for the first that it knows."""
-    kinds = classes_of(cause["classes"])
+    one of. `isinstance` is true for each class that the exception had."""
+    kinds = classes_of(cause["classes"]) or [Exception]
+    is_known = len(kinds) == len(cause["classes"]) and "of_task" not in cause
     missing = {"__getattr__": _refuse_of_task} if "of_task" in cause else {}
     for kind in kinds:
         with contextlib.suppress(Exception):
             e = _instance(kind, cause)
             fixed = {name: None for name in cause["fields"]
                      if _is_fixed(e, name)}  # A subclass hides these.
-            if (kind is kinds[0] and not (cause["dropped"] or missing or fixed)
-                    and _text(e) == cause["message"]):
+            if (kind is kinds[0] and is_known and not fixed
+                    and not cause["dropped"] and _text(e) == cause["message"]):
                 return e
-            # A field, or what its text needs, is not stored.
+            # A class, a field, or what its text needs, is missing.
             return _instance(type(kinds[0].__name__, (kind,), {
                 **{name: property(partial(_refuse, name))
                    for name in cause["dropped"]},
-                **({} if kind is kinds[0] else {"__class__": kinds[0]}),
-                **missing, **fixed,
+                **missing, **fixed, "_stint_copy": True,
+                "__class__": property(
+                    partial(_class_now, cause["classes"], kinds[0])),
                 "__module__": kinds[0].__module__,
                 "__str__": lambda _: cause["message"]}), cause)
     return _instance(Exception, cause)

@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import sys
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextvars import ContextVar
@@ -137,7 +136,6 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         failure = StepFailed(name, step["error"], step.get("error_class"),
                              "TIMEOUT" if step.get("timeout") else "FAILED",
                              step.get("cause"))
-        _check_class(flow, name, step, caller)
         if cause is not None:
             flow.raised.append((failure, cause))
         raise failure
@@ -146,21 +144,6 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     if "changed" in step:
         _note_change(flow, name, step["changed"])
     return decoded(_codec_for(flow, fn, name, step), name, step.get("result"))
-
-
-def _check_class(flow: Workflow, name: str, step: Step,
-                 caller: CodeType) -> None:
-    """Warns if the caller names a class that the copy of the error lacks."""
-    path = (step.get("error_class") or "").split(".")
-    # The caller may import the package before it reads the cause.
-    if (path[-1] in caller.co_names and path[0] in sys.modules
-            and "cause" in step and path[-1] not in (
-                kind.__name__ for kind in stored_error.classes_of(
-                    step["cause"]["classes"]))):
-        flow.names.warn_once(
-            "the class %s cannot be found by its name, so the cause of step %s "
-            "is no instance of it. Test error_class instead."
-            % (step["error_class"], name.partition("#")[0]))
 
 
 def _codec_for(flow: Workflow, fn: Callable[..., Any], name: str,

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: MIT
+// What a workflow gets of the errors of its steps. client/python/tests/test_step_errors.py has the
+// same cases.
+import assert from 'node:assert/strict';
+import {createRequire} from 'node:module';
+
+import {NoRetry, task} from '../index.js';
+import {done, failureOf, note, outputOf, queue, resultOf, scenario} from './scenario.mjs';
+
+class PaymentError extends TypeError {}
+class Declined extends PaymentError {
+    code = 'expired';
+    card = {last: [4, 2]};
+    request = {send() {}};
+}
+
+scenario('a failure that is not caught tells how to catch it', async () => {
+    const pay = (run) => run.step('pay', () => { throw new Declined(); });
+    const handlers = {
+        misses: (run) => pay(run).catch((err) => err instanceof Declined || Promise.reject(err)),
+        knows: (run) => pay(run).catch((err) => err.name !== 'StepFailed' || Promise.reject(err)),
+        undoes: (run) => pay(run).catch((err) => run.step('undo', () => 1)
+            .then(() => Promise.reject(err))),
+        ignores: (run) => pay(run)};
+    for (const [name, handler] of Object.entries(handlers)) {
+        const job = await task(name, handler).delay();
+        await failureOf(job);
+        assert.equal(/To handle \S+, catch StepFailed/.test(await outputOf(job)), name === 'misses');
+    }
+});
+
+scenario('the cause is the same in every run', async () => {
+    const causesOf = async (thrown) => {
+        done.length = 0;
+        await resultOf(async (run) => {
+            await run.step('pay', () => { throw thrown; }).catch(note);
+            await run.sleep('s', 1);
+        });
+        assert.deepEqual(done[0].cause, done[1].cause);
+        return done[1];
+    };
+    const seen = [];
+    await resultOf(async (run) => {
+        await run.step('pay', () => { throw new Declined('no'); }).catch(({cause, errorClasses}) =>
+            seen.push([cause instanceof TypeError, cause.message, {...cause}, errorClasses]));
+        await run.sleep('s', 1);
+    });
+    const expected = [true, 'no', {code: 'expired', card: {last: [4, 2]}},
+                      ['Declined', 'PaymentError', 'TypeError', 'Error']];
+    assert.deepEqual(seen, [expected, expected]);
+    assert.deepEqual((await causesOf({status: 402})).cause, {status: 402});
+});
+
+scenario('the cause keeps the values of getters, and arrays of objects', async () => {
+    class Item {
+        path = 'email';
+        row = new Map();
+    }
+    class Invalid extends AggregateError {
+        #status = 402;
+        get isDecline() {
+            return this.#status === 402;
+        }
+    }
+    assert.deepEqual(await resultOf((run) => run.step('insert', () => {
+        throw new Invalid([new Item(), new RangeError('too long'), 7]);
+    }).catch(({cause}) => [cause.isDecline, cause instanceof Invalid, cause.isDecline, cause.errors])),
+    [true, true, true, [{path: 'email'}, {name: 'RangeError', message: 'too long'}, 7]]);
+});
+
+scenario('a class that answers instanceof by itself is found among the exports', async () => {
+    const {NoSuchKey, ServiceError} = createRequire(import.meta.url)('./function_errors.cjs');
+    assert.equal(await resultOf((run) => run.step('get', () => Promise.reject(new NoSuchKey()))
+        .catch((err) => err.cause instanceof ServiceError)), true);
+});
+
+scenario('the cause shows that there was a request, and a class of NoRetry', async () => {
+    class Refused extends NoRetry {}
+    const refuses = task('refuses', () => { throw new Refused('no'); });
+    assert.deepEqual(await resultOf(async (run) => [
+        await run.step('get', () => Promise.reject(new Declined())).catch((err) => err.cause.request),
+        await run.call('child', refuses).catch((err) => err.cause instanceof Refused)]), [{}, true]);
+});
+
+scenario('the cause keeps what handlers branch on, and nothing has credentials', async () => {
+    const config = {headers: {Authorization: 'SECRET'}};
+    const inner = Object.assign(new Error('inner'), {
+        code: 'ECONNRESET', at: new Date(5), bytes: Buffer.from('a'), config,
+        reply: new Response('', {status: 503}),
+        response: {body: 'x'.repeat(20000), status: 402, data: {code: 7, cookie: 'SECRET'}, config,
+                   socket: new Map()}});
+    const job = await queue(async (run) => {
+        const err = await run.step('pay', () => { throw new Error('outer', {cause: inner}); })
+            .catch((failure) => failure);
+        note({...err.cause.cause});
+        await run.sleep('s', 1);
+        throw new AggregateError([inner, new DOMException('late', 'TimeoutError')], 'all', err);
+    });
+    const {traceback} = await failureOf(job);
+    assert.deepEqual(done, Array(2).fill({
+        code: 'ECONNRESET', at: new Date(5), bytes: Buffer.from('a'), reply: {status: 503},
+        response: {status: 402, data: {code: 7}}}));
+    for (const part of [/Error: outer/, /Error: inner\n +at /, /code: 'ECONNRESET'/, /late/])
+        assert.match(traceback, part);
+    assert.doesNotMatch(traceback, /SECRET|402/);
+});
+
+scenario('the failure of a child has a cause', async () => {
+    const pay = task('pay', () => { throw new Declined('no: funds'); });
+    const order = task('order', (run) => run.step('pay', pay.direct));
+    for (const child of [pay, order])
+        assert.deepEqual(await resultOf((run) => run.call('c', child).catch(({cause}) =>
+            [cause instanceof NoRetry, cause instanceof Declined, cause.message])),
+        [false, true, 'no: funds']);
+    const unread = await queue((run) => run.call('c', pay));
+    await failureOf(unread);
+    assert.doesNotMatch(await outputOf(unread), /lacks/);
+    const job = await queue((run) => run.call('c', pay).catch(({cause}) => cause.code));
+    await job.result();
+    assert.match(await outputOf(job), /the cause of step c lacks the field code/);
+});
+
+scenario('the copy of an error is an instance of a function that a module exports', async () => {
+    const {Expired, TokenError} = createRequire(import.meta.url)('./function_errors.cjs');
+    await resultOf(async (run) => {
+        const {cause} = await run.step('a', () => { throw new Expired('old'); }).catch((err) => err);
+        note([Expired, TokenError, Error, Declined].map((one) => cause instanceof one));
+        await run.sleep('s', 1);
+    });
+    assert.deepEqual(done, Array(2).fill([true, true, true, false]));
+});
+
+scenario('the copy of an error is an instance of its classes', async () => {
+    const Namesake = class Declined extends RangeError {};
+    await resultOf(async (run) => {
+        class Local extends Declined { // Each run has another, as if it were in another process.
+            last() { return this.card.last; }
+        }
+        const {cause} = await run.step('pay', () => { throw new Local(); }).catch((err) => err);
+        note([PaymentError, Local, Declined, Namesake, NoRetry].map((one) => cause instanceof one));
+        note(cause.last());
+        await assert.rejects(run.step('abort', () => AbortSignal.abort().throwIfAborted()),
+                             (err) => err.cause instanceof DOMException);
+        await run.sleep('s', 1);
+    });
+    assert.deepEqual(done, Array(2).fill([[true, true, true, false, false], [4, 2]]).flat());
+});

@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: MIT
+// The names of steps and waits, and the deployments that change them.
+// client/python/tests/test_step_names.py has the same cases.
+import assert from 'node:assert/strict';
+import {setTimeout as sleep} from 'node:timers/promises';
+
+import {deploy, double, failureOf, outputOf, queue, runsOf, scenario, t} from './scenario.mjs';
+
+scenario('steps with one name at once are warned of, unless they begin together', async () => {
+    const job = await queue((run) => Promise.all([0, 5].map(async (ms) => {
+        await sleep(ms);
+        await run.step('get', () => sleep(100));
+    })));
+    await job.result();
+    assert.match(await outputOf(job), /get run at the same time/);
+    const together = await queue((run) => Promise.all([1, 2].map((n) => run.step('get', () => n))));
+    await together.result();
+    assert.equal(await outputOf(together), '');
+});
+
+scenario('deployments can change the signals of a wait with a name', async () => {
+    const order = (others) => async (run) => {
+        const wait = () => others.length > 0
+            ? run.waitAny([...others, 'paid'], {timeout: 9, step: 'paid'})
+            : run.waitFor('paid', {timeout: 9}).then((data) => data && {name: 'paid', data});
+        return [await wait(), await wait(), await wait(), await run.waitAny(['paid', 'void'])];
+    };
+    const versions = [[], ['void'], ['late', 'void']].map(order);
+    for (const old of versions) {
+        for (const changed of versions.filter((one) => one !== old)) {
+            const job = await queue(old);
+            for (const [n, version] of [[1, old], [2, changed]]) {
+                deploy(version);
+                await t.client.signalTask(job.id, n, {name: 'paid'});
+                await t.advance(1);
+            }
+            deploy(old); // The third wait has a deadline, and keeps it.
+            await t.advance(9);
+            deploy(changed);
+            await t.client.signalTask(job.id, 3, {name: 'void'});
+            assert.deepEqual(await job.result(), [
+                {name: 'paid', data: 1}, {name: 'paid', data: 2}, null, {name: 'void', data: 3}]);
+        }
+    }
+});
+
+scenario('a wait that does not fit what is stored fails until it does', async () => {
+    const order = (names, step) => async (run) => [
+        await (names.length > 1 ? run.waitAny(names, {step}) : run.waitFor(names[0], {step})),
+        await run.waitFor('shipped')];
+    for (const [changed, error] of [[order(['void']), /pass \{step: 'paid\|void'/],
+                                    [order(['late', 'void', 'paid']), /pass \{step: 'paid\|void'/],
+                                    [order(['late', 'void']), /pass \{step: 'paid\|void'/],
+                                    [order(['late', 'paid']), /pass \{step: 'paid\|void'/],
+                                    [order(['late', 'paid'], 'mine'), /pass \{step: 'paid\|void'/],
+                                    [order(['paid'], 'paid|void'), /has got the signal void/]]) {
+        const job = await queue(order(['void', 'paid']));
+        await t.client.signalTask(job.id, 1, {name: 'void'});
+        await t.advance(1);
+        deploy(changed);
+        await t.client.signalTask(job.id, 2, {name: 'shipped'});
+        assert.match((await failureOf(job)).error, error);
+        deploy(order(['"late"', 'void'], 'paid|void'));
+        await t.client.requeueTask(job.id);
+        assert.deepEqual(await job.result(), [{name: 'void', data: 1}, 2]);
+    }
+});
+
+scenario('a deployment can add and remove waits with their own names', async () => {
+    for (const wait of [(run, step) => run.waitFor('ok', {step}),
+                        async (run, step) => (await run.waitAny(['no', 'ok'], {step})).data,
+                        async (run, step) => (await run.waitAny(['ok', step], {step})).data]) {
+        const stages = (first) => async (run) => [
+            await wait(run, first), await wait(run, 'team'), await wait(run, 'finance')];
+        const job = await queue(stages('boss'));
+        for (const n of [1, 2])
+            await t.client.signalTask(job.id, n, {name: 'ok'});
+        await t.advance(1);
+        deploy(stages('legal'));
+        for (const n of [3, 4])
+            await t.client.signalTask(job.id, n, {name: 'ok'});
+        assert.deepEqual(await job.result(), [3, 2, 4]);
+    }
+});
+
+scenario('a wait that gets a name keeps what is stored', async () => {
+    const order = (names) => async (run) => {
+        const got = [];
+        for (const step of names)
+            got.push((await run.waitAny(['ok', 'no'], {timeout: 9, step}))?.data ?? null);
+        return [...got, await run.waitFor('shipped')];
+    };
+    for (const names of [['a', 'b', 'c'], ['ok', 'ok', 'ok']]) {
+        const job = await queue(order([undefined, undefined, undefined]));
+        await t.client.signalTask(job.id, 1, {name: 'ok'});
+        await t.advance(5);
+        deploy(order(names));
+        await t.client.signalTask(job.id, 2, {name: 'no'});
+        await t.advance(1);
+        await t.client.signalTask(job.id, 3, {name: 'shipped'});
+        assert.deepEqual(await job.result(), [1, 2, null, 3]);
+    }
+});
+
+scenario('a new wait with a name does not take that of a later one', async () => {
+    const order = (isNew) => async (run) => {
+        const early = isNew && await run.waitFor('cancel', {timeout: 0, step: 'early'});
+        await run.step('ship', () => 1);
+        return [early, await run.waitFor('cancel'), await run.sleep('s', 9)];
+    };
+    const job = await queue(order(false));
+    await t.client.signalTask(job.id, 1, {name: 'cancel'});
+    await t.advance(1);
+    deploy(order(true));
+    assert.deepEqual(await job.result(), [null, 1, null]);
+});
+
+scenario('a step that is added to a loop warns once', async () => {
+    const names = ['bill'];
+    const job = await queue(async (run) => {
+        for (let i = 0; i < 5; i++) {
+            for (const name of names)
+                await run.step(name, () => 0);
+            await run.sleep('month', 10);
+        }
+    });
+    await t.advance(25);
+    names.push('receipt');
+    await job.result();
+    assert.equal((await outputOf(job)).match(/step receipt is new/g).length, 1);
+});
+
+scenario('one name for two functions warns', async () => {
+    const job = await queue(async (run) => {
+        for (const i of [1, 2])
+            await run.step('loop', () => i);
+        await run.step('mail', () => 'welcome');
+        await run.step('mail', () => 'bye');
+    });
+    await job.result();
+    assert.match(await outputOf(job), /^[^\n]*the name mail[^\n]*\n$/);
+});
+
+// Runs `before` until it waits for the signal go, and then `after`. Returns the output of the end.
+async function deployed(before, after) {
+    const job = await queue(before);
+    await t.run();
+    deploy(after);
+    await t.client.signalTask(job.id, true, {name: 'go'});
+    await job.result();
+    return (await runsOf(job)).at(-1).output ?? '';
+}
+
+scenario('a return before the first step warns', async () => {
+    const waits = (run) => run.waitFor('go');
+    assert.match(await deployed(waits, () => 'handled'), /has returned before its first step/);
+    assert.equal(await deployed(waits, (run) => run.state), '');
+});
+
+scenario('a step that takes the name of a removed one warns', async () => {
+    assert.match(await deployed(async (run) => {
+        await run.step('mail', () => 'welcome');
+        await run.waitFor('go');
+    }, async (run) => {
+        await run.waitFor('go');
+        await run.step('new', () => 1).then(() => run.waitFor('x', {timeout: 1}));
+        await run.step('mail', () => 'bye');
+    }), /step mail was stored before step x, and now comes after it/);
+    const naps = (n) => async (run) => {
+        for (let i = 0; i < n; i++)
+            await run.sleep('nap', 0);
+        await run.waitFor('go');
+    };
+    assert.match(await deployed(naps(2), naps(1)), /has not come to the stored step nap#2/);
+});
+
+const inTurn = (...names) => async (run) => {
+    for (const name of names)
+        await run.step(name, () => 1);
+    await run.waitFor('go');
+    await run.sleep('nap', 1);
+};
+
+scenario('a renamed step warns, and so does a new branch before a stored step', async () => {
+    assert.match(await deployed(inTurn('a', 'b'), inTurn('new', 'b')),
+                 /has not come to the stored step a\./);
+    assert.match(await deployed(inTurn('a', 'ship'), (run) => run.step('a', () => 1)),
+                 /has not come to the stored step ship\./);
+});
+
+scenario('a stored step is missed at startOver, and a new wait before it warns once', async () => {
+    const outputAfter = async (after) => {
+        const job = await queue(inTurn('a'));
+        await t.run();
+        deploy(after);
+        await t.client.signalTask(job.id, true, {name: 'go'});
+        await job.result();
+        return [await outputOf(job), job.id];
+    };
+    const [output, id] = await outputAfter(
+        (run, isLast) => isLast || inTurn('new')(run).then(() => run.startOver(true)));
+    assert.match(output, new RegExp(`^[^\\n]*has not come to the stored step a\\..*${id}\\)\\n$`));
+    const [paused] = await outputAfter((run) => run.sleep('new', 1).then(() => inTurn('a')(run)));
+    assert.doesNotMatch(paused, /has not come to/);
+    assert.equal(paused.split('new step, before the stored step a.').length - 1, 1);
+});
+
+scenario('a renamed step warns although the workflow saves a state', async () => {
+    const saving = (name) => (run) => run.save(1).then(() => inTurn(name)(run));
+    assert.match(await deployed(saving('a'), saving('new')), /has not come to the stored step a\./);
+});
+
+scenario('a map over more items warns', async () => {
+    const doubles = (...items) => (run) => run.map('all', double, items)
+        .then(() => run.waitFor('go'));
+    assert.match(await deployed(doubles(1, 2), doubles(1, 2, 3)),
+                 /step all was stored with 2 items, and now has 3/);
+    assert.equal(await deployed(doubles(1, 2), doubles(1, 2)), '');
+});
+
+scenario('an added step, a moved step and a slow branch do not warn of names', async () => {
+    assert.equal(await deployed(inTurn('a', 'b'), inTurn('new', 'b', 'a')), '');
+    const slow = (ms) => (run) => Promise.all([
+        sleep(ms).then(() => run.step('a', () => 1)),
+        sleep(20 - ms).then(() => run.waitFor('go')).then(() => run.step('b', () => sleep(30)))]);
+    assert.equal(await deployed(slow(0), slow(20)), '');
+});

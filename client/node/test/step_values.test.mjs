@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: MIT
+// What a workflow gets of the values of its steps. client/python/tests/test_step_values.py has the
+// same cases.
+import assert from 'node:assert/strict';
+import {once} from 'node:events';
+import {setTimeout as sleep} from 'node:timers/promises';
+import {runInNewContext} from 'node:vm';
+
+import {done, failureOf, flow, note, outputOf, queue, resultOf, scenario, t} from './scenario.mjs';
+
+scenario('a Date from a step warns once, and a sleep takes its text', async () => {
+    const warnings = [], keep = (warning) => warnings.push(warning.message);
+    process.on('warning', keep);
+    const job = await queue(async (run) => {
+        await run.step('text', () => t.now.toISOString());
+        note(await sleep(1).then(() => warnings.length));
+        for (const day of [3, 5])
+            await run.sleep('s', (await run.step('row', () => (
+                {ends: [new Date(Date.UTC(2000, 0, day))]}))).ends[0]);
+    });
+    await t.advance('3d');
+    assert.equal((await job.status()).status, 'QUEUED');
+    await t.advance('1d');
+    assert.equal((await job.status()).status, 'COMPLETED');
+    process.off('warning', keep);
+    assert.deepEqual([done[0], warnings.length], [0, 1]);
+    assert.match(warnings[0], /a step of flow has returned a Date/);
+});
+
+scenario('the output of each task warns of a value that JSON changes', async () => {
+    class Invoice {
+        total = 1;
+    }
+    const warningOf = async (value) => {
+        const job = await queue((run) => run.step('a', () => value).then(() => 1));
+        await job.result();
+        return /has returned a (\w+)/.exec(await outputOf(job))?.[1];
+    };
+    for (const value of [new Invoice(), new Invoice(), new Date(), 0n])
+        assert.equal(await warningOf({rows: [value]}), value.constructor.name);
+    const job = await queue(() => 1);
+    await job.result();
+    for (const value of [Object.create(null), runInNewContext('({a: [{}]})'), 2n ** 60n, job])
+        assert.equal(await warningOf({rows: [value]}), undefined);
+});
+
+scenario('a step completes although its value is lost, and any use of that fails', async () => {
+    for (const use of [(v) => v.size, (v) => [...v], (v) => `${v}`, (v) => ({...v})]) {
+        done.length = 0;
+        const job = await queue(async (run) => {
+            const value = await run.step('a', () => new Set([note('ran')]));
+            await run.sleep('s', 1);
+            note(use(value));
+        }, {retry_failed: 3});
+        assert.match((await failureOf(job)).error, /step a was not stored: it holds a Set/);
+        assert.deepEqual([done, (await job.status()).times_failed], [['ran'], 1]);
+        assert.match(await outputOf(job), /the value of step a could not be kept/);
+    }
+});
+
+scenario('a step keeps numbers and texts that JSON lacks', async () => {
+    const odd = {id: 7, mean: NaN, rows: [-Infinity, '😀'.slice(0, 1), 'a\0'], n: 2n ** 70n,
+                 fits: 2n ** 60n, none: null};
+    for (const value of [NaN, odd]) {
+        done.length = 0;
+        await resultOf(async (run) => {
+            note(await run.step('a', () => value));
+            await run.sleep('s', 1);
+        });
+        assert.deepEqual(done, [value, value]);
+    }
+    const job = await queue(async (run) => (await run.step('a', () => [NaN, new Map()]))[0]);
+    assert.match((await failureOf(job)).error, /was not stored/);
+    const returns = await queue((run) => run.step('a', () => new Set([1])));
+    assert.match((await failureOf(returns)).error, /^(TypeError: )?the value of step a was not/);
+});
+
+scenario('a response may be returned, but is never read as an empty object', async () => {
+    const circle = {ok: true};
+    circle.request = circle;
+    for (const value of [new Response('paid'), [new Response('paid')], circle]) {
+        const reads = await queue(async (run) => (await run.step('pay', () => value))?.ok);
+        assert.match((await failureOf(reads)).error, /the value of step pay was not stored/);
+        const returns = await queue((run) => run.step('pay', () => value));
+        assert.deepEqual(await returns.result(), Array.isArray(value) ? [{}] : {});
+    }
+});
+
+scenario('a wait ends at a time, and a Buffer warns', async () => {
+    const warned = once(process, 'warning');
+    const job = await queue(async (run) => {
+        await run.step('pdf', () => [Buffer.from('a')]);
+        return run.waitFor('upgrade', {timeout: new Date('2000-01-03')});
+    });
+    await t.advance('47h');
+    assert.equal((await job.status()).status, 'QUEUED');
+    await t.advance('1h');
+    assert.equal((await job.status()).status, 'COMPLETED');
+    assert.match((await warned)[0].message, /has returned a Buffer/);
+});
+
+scenario('a value that was returned by accident is a warning, as for a task', async () => {
+    const circle = {};
+    circle.self = circle;
+    const job = await queue(async (run) =>
+        [await run.step('a', () => circle), await run.step('b', () => note)]);
+    assert.deepEqual(await job.result(), [{}, {}]);
+    assert.match(await outputOf(job), /step a could not be kept: it refers to itself.*\n.*step b/);
+});

@@ -1,0 +1,209 @@
+# SPDX-License-Identifier: MIT
+"""What a workflow gets of the errors of its steps.
+client/node/test/step_errors.test.mjs has the same cases."""
+import asyncio
+import builtins
+import enum
+import errno
+import gc
+import pickle
+import traceback
+import unittest
+import urllib.error
+from decimal import Decimal
+from functools import partial
+from types import SimpleNamespace
+from unittest import mock
+
+import stint
+from stint import StepFailed, current_run, task
+from test_workflows import Case, done, note
+
+
+class Declined(ValueError):
+    def __init__(self, code, connection):
+        super().__init__(code)
+        self.code, self.connection = code, connection
+
+    def __str__(self):
+        return "%s at %s" % (self.code, self.connection.__name__)
+
+
+class Sealed(ValueError):
+    def __new__(cls, text, _):
+        return super().__new__(cls, text)
+
+
+class Reason(enum.Enum):
+    FUNDS = "funds"
+
+
+def decline():
+    raise Declined("expired", unittest)
+
+
+@task
+def declines(as_step):
+    return current_run().step("pay", decline) if as_step else decline()
+
+
+class Causes(Case):
+    def causes(self, fn):
+        def twice(run):
+            try:
+                run.step("pay", fn)
+            except StepFailed as e:
+                self.assertIs(e.__cause__, e.cause)
+                note(pickle.loads(pickle.dumps(e)).cause)
+            run.sleep("s", 1)
+
+        self.queue(twice).get()
+        self.assertEqual(len(done), 2)
+        return [done.pop(), done.pop()]
+
+    def test_the_cause_is_the_same_in_every_run(self):
+        for cause in self.causes(decline):
+            self.assertIsInstance(cause, Declined)
+            self.assertEqual((str(cause), cause.code),
+                             ("expired at unittest", "expired"))
+            self.assertRaisesRegex(AttributeError, "lacks the field connection",
+                                   getattr, cause, "connection")
+        for cause in self.causes(lambda: open("/no/such/file")):
+            self.assertIs(type(cause), FileNotFoundError)
+            self.assertEqual(cause.errno, errno.ENOENT)
+
+    def test_the_cause_keeps_what_handlers_branch_on_but_no_credentials(self):
+        def pay():
+            e = OSError("declined")
+            e.values = [Reason.FUNDS, Decimal("1.10"), b"\0\xff"]
+            e.response = SimpleNamespace(
+                body="x" * 20000, status_code=402, headers={"a": "SECRET"},
+                data={"code": 7, "cookies": "SECRET"})
+            e.request = SimpleNamespace(body="SECRET")
+            raise stint.NoRetry("no") from e
+
+        for outer in self.causes(pay):
+            cause = outer.__cause__
+            self.assertEqual(cause.values,
+                             [Reason.FUNDS, Decimal("1.10"), b"\0\xff"])
+            self.assertEqual(vars(cause.response),
+                             {"status_code": 402, "data": {"code": 7}})
+            for owner, name in (cause, "request"), (cause.response, "body"):
+                self.assertRaisesRegex(AttributeError, "the field " + name,
+                                       getattr, owner, name)
+        error = urllib.error.HTTPError("u", 404, "gone", {}, None)
+        for cause in self.causes(mock.Mock(side_effect=error)):
+            self.assertEqual(cause.code, 404)
+            self.assertIn("404: gone", traceback.format_exception(
+                type(cause), cause, None)[-1])
+
+    def test_the_cause_keeps_the_body_of_a_response(self):
+        class Response:
+            text = property(lambda _: '{"code": 7}')
+
+        error = OSError("declined")
+        error.response = Response()
+        self.assertEqual([cause.response.json() for cause in self.causes(
+            mock.Mock(side_effect=error))], [{"code": 7}] * 2)
+
+    def test_the_cause_keeps_exceptions_and_objects_in_its_fields(self):
+        class Response:
+            ok = property(lambda _: False)
+            __bool__ = ok.fget
+
+        error = ValueError("invalid")
+        error.items = [mock.Mock(path="email"), 7]
+        error.orig, error.response = OSError(17, "exists"), Response()
+        for cause in self.causes(mock.Mock(side_effect=error)):
+            self.assertEqual([cause.items[0].path, cause.items[1]],
+                             ["email", 7])
+            self.assertEqual((type(cause.orig), str(cause.orig)),
+                             (FileExistsError, "[Errno 17] exists"))
+            self.assertFalse(cause.response or cause.response.ok)
+
+    def test_the_cause_keeps_the_fields_that_an_object_has_in_its_data(self):
+        class Details:
+            def __init__(self):
+                self._data = {"decline_code": "funds", "client_secret": "x"}
+
+            def __getattr__(self, name):
+                return getattr(SimpleNamespace(**self._data), name)
+
+        error = OSError("declined")
+        error.error = Details()
+        for cause in self.causes(mock.Mock(side_effect=error)):
+            self.assertEqual(vars(cause.error), {"decline_code": "funds"})
+
+    @unittest.skipUnless(hasattr(asyncio, "TaskGroup"), "needs Python 3.11")
+    def test_the_cause_keeps_the_members_of_a_group(self):
+        error = builtins.ExceptionGroup("two", [KeyError("a"), OSError("b")])
+        for cause in self.causes(mock.Mock(side_effect=error)):
+            self.assertEqual(list(map(repr, cause.exceptions)),
+                             ["KeyError('a')", "OSError('b')"])
+
+    def test_the_cause_is_an_instance_of_a_class_that_cannot_be_made(self):
+        for cause in self.causes(mock.Mock(side_effect=Sealed("a", "b"))):
+            self.assertIsInstance(cause, Sealed)
+
+    def test_the_cause_is_an_instance_of_a_local_class(self):
+        class Local(KeyError):
+            pass
+
+        for cause in self.causes(mock.Mock(side_effect=Local("k"))):
+            self.assertIsInstance(cause, Local)
+            self.assertEqual(cause.args, ("k",))
+
+    def test_the_cause_is_an_instance_of_a_class_that_is_made_later(self):
+        def made(name):  # as each session of boto3 does
+            return type(name, (OSError,), {"__module__": "errorfactory"})
+
+        def raises():
+            raise made("NoSuchKey")("k")
+
+        for cause in self.causes(raises):
+            gc.collect()
+            for kind in [made("NoSuchKey"), made("NoSuchKey"), OSError]:
+                self.assertIsInstance(cause, kind)
+            self.assertNotIsInstance(cause, made("NoSuchBucket"))
+
+    def test_the_failure_of_a_child_has_a_cause(self):
+        def calls(as_step, run):
+            try:
+                run.call("c", declines, as_step)
+            except StepFailed as e:
+                return [isinstance(e.cause, Declined), str(e.cause)]
+
+        for as_step in False, True:
+            self.assertEqual(self.queue(partial(calls, as_step)).get(),
+                             [True, "expired at unittest"])
+
+    def test_the_cause_of_a_child_says_why_it_lacks_a_field(self):
+        def calls(run):
+            try:
+                run.call("c", declines, False)
+            except StepFailed as e:
+                return e.cause.code
+
+        self.assertIn("lacks the field code, because a task keeps only",
+                      self.failure(self.queue(calls)).error)
+
+    def test_a_failure_that_is_not_caught_tells_how_to_catch_it(self):
+        def misses(run):
+            try:
+                run.step("pay", decline)
+            except Declined:
+                run.step("undo", int)
+
+        self.assertRegex(self.failure(self.queue(misses)).task["output"],
+                         r"To handle \S*Declined, catch StepFailed")
+
+        def saga(run):
+            try:
+                run.step("pay", decline)
+            except StepFailed:
+                run.step("undo", int)
+                raise
+
+        for fn in saga, lambda run: run.step("pay", decline):
+            self.assertNotIn("To handle", self.failure(
+                self.queue(fn)).task.get("output", ""))

@@ -1,0 +1,220 @@
+# SPDX-License-Identifier: MIT
+"""What a workflow gets of the values of its steps.
+client/node/test/step_values.test.mjs has the same cases."""
+import enum
+import io
+from collections import Counter, defaultdict, namedtuple
+from dataclasses import dataclass, field, make_dataclass
+from datetime import date, datetime, time, timedelta, timezone
+from decimal import Decimal
+from http import HTTPStatus
+from pathlib import Path
+from unittest import mock
+from uuid import uuid4
+from zoneinfo import ZoneInfo
+
+from test_workflows import Case, done, note
+
+
+class Reason(enum.Enum):
+    FUNDS = "funds"
+
+
+@dataclass
+class Payment:
+    details: dict
+
+
+@dataclass(frozen=True, slots=True)
+class Line:
+    status: HTTPStatus
+    pair: tuple
+    tags: set
+
+
+class Values(Case):
+    def test_usual_types_come_back_as_they_were(self):
+        row = {"id": uuid4(), "at": datetime.now(timezone.utc), "key": b"\0",
+               "token": [date.today(), timedelta(days=2), Path("a/b")],
+               "why": Reason.FUNDS,
+               "price": {"net": Decimal("1.10")}}
+
+        def keeps(run):
+            note(run.step("row", lambda: row))
+            note(run.step("now", datetime.now))
+            run.sleep("s", 1)
+
+        self.queue(keeps).get()
+        self.assertEqual((done[0], done[2], done[1]), (row, row, done[3]))
+        self.assertIs(type(done[3]), datetime)
+
+    def test_those_types_need_no_pydantic_under_an_annotation(self):
+        def price() -> Decimal:
+            return Decimal("1.10")
+
+        with mock.patch.dict("sys.modules", pydantic=None):
+            job = self.queue(lambda run: repr(run.step("a", price)))
+            self.assertEqual(job.get(), "Decimal('1.10')")
+
+    def test_a_value_that_cannot_be_kept_gets_advice_that_fits(self):
+        circle = [date.today()]
+        circle += [circle, circle]
+        for fn, text in [
+                (lambda run: run.step("a", mock.MagicMock()), "Let the mock"),
+                (lambda run: run.step("a", object), "plain data, or"),
+                (lambda run: run.step("a", lambda: circle), "nested deeper"),
+                (lambda run: run.call("a", mock.MagicMock()), "patch what")]:
+            with self.subTest(text):
+                self.assertIn(text, self.failure(self.queue(fn)).error)
+
+    def test_a_time_keeps_its_zone(self):
+        at = datetime(2027, 3, 20, 9, tzinfo=ZoneInfo("Europe/Berlin"))
+        job = self.queue(lambda run: str(
+            run.step("at", lambda: at) + timedelta(days=14)))
+        self.assertEqual(job.get(), "2027-04-03 09:00:00+02:00")
+
+        def annotated() -> datetime:
+            return at
+
+        job = self.queue(lambda run: str(
+            run.step("at", annotated) + timedelta(days=14)))
+        self.assertEqual(job.get(), "2027-04-03 09:00:00+02:00")
+
+    def test_an_enum_that_comes_back_as_its_value_warns(self):
+        job = self.queue(lambda run: run.step(
+            "get", lambda: {"status": [HTTPStatus.OK]}))
+        self.assertEqual(job.get(), {"status": [200]})
+        self.assertIn("step get has returned <HTTPStatus.OK: 200>",
+                      self.runs(job)[0]["output"])
+
+    def test_a_collection_that_comes_back_plain_warns(self):
+        for value, plain in [(namedtuple("Point", "x")(1), [1]),
+                             (Counter("a"), {"a": 1}), (defaultdict(list), {})]:
+            job = self.queue(lambda run, v=value: run.step("get", lambda: [v]))
+            self.assertEqual(job.get(), [plain])
+            self.assertIn("get has returned a %s, and" % type(value).__name__,
+                          self.runs(job)[0]["output"])
+
+    def kept(self, fn):
+        """Returns the value of a step in the first run and in a replay."""
+        done.clear()
+        self.queue(lambda run: [note(run.step("a", fn)),
+                                run.sleep("s", 1)][1]).get()
+        self.assertEqual(len(done), 2)
+        return list(done)
+
+    def test_a_dataclass_is_kept_with_or_without_an_annotation(self):
+        paid = Payment({"fee": Decimal("1.10"), "lines": [
+            Line(HTTPStatus.OK, ("a", time(9)), {1, 2})]})
+
+        def pay() -> Payment:
+            return paid
+
+        for value in self.kept(pay) + self.kept(lambda: paid):
+            self.assertEqual(value, paid)
+            self.assertIs(value.details["lines"][0].status, HTTPStatus.OK)
+
+    def test_a_step_completes_although_its_dataclass_cannot_be_kept(self):
+        @dataclass
+        class Local:
+            n: int
+
+        for value in Local(1), Payment({"connection": object()}):
+            def pay(run, value=value):
+                return run.step("pay", lambda: value)
+
+            job = self.queue(lambda run, pay=pay: [pay(run), "paid"][1])
+            self.assertEqual(job.get(), "paid")
+            job = self.queue(lambda run, pay=pay: pay(run).details)
+            self.assertIn("step pay was not stored", self.failure(job).error)
+
+    def test_a_replay_gives_an_added_field_its_default(self):
+        def pays(run):
+            paid = run.step("pay", Payment, {})
+            run.sleep("s", 1)
+            return paid.tags
+
+        job = self.queue(pays)
+        self.t.run()
+        with mock.patch(__name__ + ".Payment", make_dataclass("Payment", [
+                "details", ("tags", list, field(default_factory=list))])):
+            self.assertEqual(job.get(), [])
+
+    def test_a_replay_without_the_class_has_only_the_fields(self):
+        def pays(run):
+            paid = run.step("pay", Payment, {"fee": 1})
+            run.sleep("s", 1)
+            return isinstance(paid, Line) if note(paid.details) else None
+
+        job = self.queue(pays)
+        self.t.run()
+        with mock.patch(__name__ + ".Payment", lambda _: None):
+            self.assertIn("has not loaded that class", self.failure(job).error)
+        self.assertEqual(done, [{"fee": 1}])
+
+    def test_a_step_completes_although_its_value_is_lost(self):
+        async def pays(run):
+            await run.step("charge", lambda: note("charge") and object())
+            await run.step("mail", mock.AsyncMock())
+            await run.sleep("s", 1)
+            return "paid"
+
+        job = self.queue(pays)
+        self.assertEqual((job.get(), done), ("paid", ["charge"]))
+        self.assertIn("the value of step charge could not be kept",
+                      self.runs(job)[0]["output"])
+
+    def test_any_use_of_a_lost_value_fails_the_task(self):
+        for use in (bool, str, list, hash, lambda v: v.id, lambda v: v["id"],
+                    lambda v: v == 1, lambda v: isinstance(v, set), format):
+            job = self.queue(lambda run, use=use: note(use(run.step("a", set))),
+                             retry_failed=3)
+            e = self.failure(job)
+            self.assertIn("step a was not stored: it holds a set", e.error)
+            self.assertEqual((e.task["times_failed"], done), (1, []))
+
+    def test_a_step_keeps_numbers_texts_and_keys_that_json_lacks(self):
+        def keeps(run):
+            done.append(repr(run.step("a", lambda: value)))
+            run.sleep("s", 1)
+
+        for value in float("nan"), {
+                "id": 7, "rows": [-float("inf"), "\ud83d", "a\0", 2**70],
+                "by": {1: [Decimal(1)], (2, "b"): {None: 1}, "\0": 2}}:
+            done.clear()
+            self.queue(keeps).get()
+            self.assertEqual(done, [repr(value)] * 2)
+
+    def test_a_generator_is_no_step(self):
+        def sends():
+            yield note("sent")
+
+        job = self.queue(lambda run: [run.step("a", sends), note("on")][1],
+                         retry_failed=3)
+        self.assertIn("step a failed: TypeError: the result is a generator",
+                      self.failure(job).error)
+        self.assertEqual(done, [])
+
+    def test_a_value_that_is_no_json_names_the_remedy(self):
+        with mock.patch("sys.stderr", io.StringIO()) as said:
+            self.failure(self.queue(lambda run: run.step("a", Decimal)))
+        self.assertIn("annotation of the result", said.getvalue())
+        job = self.queue(lambda run: run.start_over(Decimal()))
+        self.assertIn("annotation of the parameter", self.failure(job).error)
+
+    def test_a_wait_ends_at_a_time_and_a_far_one_names_the_clock(self):
+        end = datetime(2027, 1, 1, tzinfo=timezone.utc)
+        job = self.queue(lambda run: run.wait_for("upgrade", timeout=end))
+        with self.assertLogs("stint") as logs:
+            self.t.advance(end - timedelta(seconds=1))
+        self.assertIn("testing(now=", logs.output[0])
+        self.assertEqual(job.status()["status"], "QUEUED")
+        self.t.advance(1)
+        self.assertEqual(job.status()["status"], "COMPLETED")
+
+    def test_a_sleep_takes_a_time_as_text_and_the_clock_a_span(self):
+        job = self.queue(lambda run: run.sleep("s", "2000-01-05T00:00:00.000Z"))
+        self.t.advance("3d")
+        self.assertEqual(job.status()["status"], "QUEUED")
+        self.t.advance("1d")
+        self.assertEqual(job.status()["status"], "COMPLETED")
