@@ -141,8 +141,10 @@ static void stop_check(struct sim *s, const struct sim_call_view *c,
     const struct sim_task *caller = f->caller;
     int is_over = is_abandoned(s, t);
     /* A run that has completed leaves its children alone. */
-    int has_completed = caller->changed == s->n_calls &&
-                        caller->rec.times_run > caller->before.times_run;
+    int has_completed =
+        caller->changed == s->n_calls && strcmp(c->verb, "report") == 0 &&
+        sim_is_held(&caller->before) && !sim_is_held(&caller->rec) &&
+        caller->reported != NULL && caller->reported->outcome == RUN_COMPLETED;
     /* A child that comes after its caller has completed is stopped, too. */
     f->may_stop |= is_over || !is_needed(t);
     f->must_stop = is_over && (f->must_stop || f->is_cared_for) &&

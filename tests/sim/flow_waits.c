@@ -119,6 +119,8 @@ static int64_t pause_due(const struct sim *s, struct sim_task *t)
     /* The news of a child's end may have come, or still be under way. */
     int may_have_news =
         w->ended || w->is_misplaced || (w->n_joined > 0 && s->back_at_ms != 0);
+    for (int i = 0; i < w->n_joined; i++) /* in the same report */
+        may_have_news |= w->joined[i]->judged != NULL;
     if (w->due_ms <= now_ms || (may_have_news && t->rec.next_ms == now_ms))
         return now_ms;
     if (may_have_news && s->back_ms > 0 && t->rec.next_ms < w->due_ms)
@@ -158,7 +160,8 @@ int flow_waits_is_cut_short(const struct sim *s, const struct sim_task *t)
     return t->steps.journal.waits.has_branches && t->rec.status[0] == 'Q' &&
            strstr(t->text, " listens=") != NULL &&
            t->rec.next_ms <= sim_redis_ms(s) &&
-           t->rec.next_ms >= MIN(t->begin_ms, sim_redis_ms(s)) &&
+           t->rec.next_ms >=
+               MIN(sim_limits_value(t->text, " begin="), sim_redis_ms(s)) &&
            t->before.next_ms > t->rec.next_ms;
 }
 
