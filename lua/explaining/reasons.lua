@@ -290,6 +290,8 @@ end
 
 -- ---- Workflows ---------------------------------------------------------------------------
 
+local OF_CHILD = {FAILED = 'child_failed', TIMEOUT = 'child_failed', STOPPED = 'child_stopped'}
+
 -- Names the step that is tried again next, and a failure that has to wait for it.
 local function explain_retry(e, step)
     local r, left = e.r, e.r.retry_at - e.t.now
@@ -390,9 +392,9 @@ function reasons.choose(t, fleet)
     if r.has_branches and r.status == 'QUEUED' then
         explain_branches(e)
     end
-    if r.caller and not r.detached and (r.status == 'FAILED' or r.status == 'TIMEOUT') then
+    if r.caller and not r.detached and OF_CHILD[r.status] then
         local group, id = string.match(callers.option(r), '^([^~/]*)[^/]*/([^@]*)')
-        say(e, 'child_failed', {workflow = string.format('%s/%s', group or '', id or '')})
+        say(e, OF_CHILD[r.status], {workflow = string.format('%s/%s', group or '', id or '')})
     end
     if r.named_kept then
         explain_named_signals(e)

@@ -184,6 +184,16 @@ TEST(test_reasons_of_records)
     assert_string_equal(reasons("a", "11400", ""), "BROKEN   [[broken]]");
 }
 
+TEST(test_a_stopped_child_names_its_workflow)
+{
+    rules_is_quick = 1; /* This record does not match the task's set. */
+    rules_queue("a", "");
+    rules_redis("HSET {stint:main}:state a %s",
+                "STOPPED 0 - - " T0 " 0 " T0 " caller=main/w@1.0");
+    assert_non_null(
+        strstr(reasons("a", "11400", ""), "[child_stopped,workflow,main/w]"));
+}
+
 /* The worker may have changed between the two calls of a client. */
 TEST(test_only_its_own_worker_counts_as_dead)
 {

@@ -25,6 +25,7 @@ SENTENCES = {
     "last_step": "Its last step was {step}.",
     "failed_between_steps": "No step has failed, so a requeue relies on all steps and their stored values. To run a step again, name it with --from-step. If a handler has undone their work, requeue with --reset.",
     "child_failed": "It is a child of the workflow {workflow}. Requeue that instead, because it may have given up this work. A child that is requeued alone runs in any case.",
+    "child_stopped": "It is a child of the workflow {workflow}, which stops its children when it starts over, or is itself stopped, deleted or requeued without them.",
     "keeps_named_signal": "It keeps the signal {signal} for a later wait.",
     "signal_unread": "It has not read the signal {signal}.",
     "step_due": "Its next step is due in {left:span}.",
