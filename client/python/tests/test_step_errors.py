@@ -7,6 +7,7 @@ import enum
 import errno
 import gc
 import pickle
+import subprocess
 import traceback
 import unittest
 import urllib.error
@@ -66,8 +67,8 @@ class Causes(Case):
             self.assertIsInstance(cause, Declined)
             self.assertEqual((str(cause), cause.code),
                              ("expired at unittest", "expired"))
-            self.assertRaisesRegex(AttributeError, "lacks the field connection",
-                                   getattr, cause, "connection")
+            self.assertRaisesRegex(TypeError, "lacks the field connection",
+                                   bool, cause.connection)
         for cause in self.causes(lambda: open("/no/such/file")):
             self.assertIs(type(cause), FileNotFoundError)
             self.assertEqual(cause.errno, errno.ENOENT)
@@ -86,16 +87,41 @@ class Causes(Case):
             cause = outer.__cause__
             self.assertEqual(cause.values,
                              [Reason.FUNDS, Decimal("1.10"), b"\0\xff"])
-            self.assertEqual(vars(cause.response),
-                             {"status_code": 402, "data": {"code": 7}})
+            self.assertEqual(repr(cause.response),
+                             "{'status_code': 402, 'data': {'code': 7}}")
             for owner, name in (cause, "request"), (cause.response, "body"):
-                self.assertRaisesRegex(AttributeError, "the field " + name,
-                                       getattr, owner, name)
+                self.assertRaisesRegex(TypeError, "the field " + name,
+                                       bool, getattr(owner, name))
         error = urllib.error.HTTPError("u", 404, "gone", {}, None)
         for cause in self.causes(mock.Mock(side_effect=error)):
             self.assertEqual(cause.code, 404)
             self.assertIn("404: gone", traceback.format_exception(
                 type(cause), cause, None)[-1])
+
+    def test_a_handler_can_log_what_is_not_stored_but_not_branch_on_it(self):
+        class Failed(OSError):
+            def __repr__(self):
+                return self.request.url if self.request else ""
+
+        error = Failed("declined")
+        error.request = SimpleNamespace(url="SECRET")
+        error.response = SimpleNamespace(status=429, headers={"a": "SECRET"})
+        for cause in self.causes(mock.Mock(side_effect=error)):
+            after = cause.response.headers.get("Retry-After")
+            self.assertEqual(
+                f"{cause!r} {cause.request.url[:9]} {after:>5}",
+                "Failed('declined') <request is not stored> "
+                "<headers is not stored>")
+            for use in bool, int, list, lambda one: one == "5":
+                self.assertRaisesRegex(TypeError, "field headers", use, after)
+            self.assertFalse(hasattr(cause.response, "status_code"))
+
+    def test_the_cause_keeps_both_ends_of_a_long_text(self):
+        text = "first" + "x" * 50000 + "last"
+        error = subprocess.CalledProcessError(1, "make", text.encode(), text)
+        for cause in self.causes(mock.Mock(side_effect=error)):
+            for one in cause.stdout.decode(), cause.stderr:
+                self.assertRegex(one, r"^firstx{995} \.\.\. x{996}last$")
 
     def test_the_cause_keeps_the_body_of_a_response(self):
         class Response:
@@ -132,7 +158,7 @@ class Causes(Case):
         error = OSError("declined")
         error.error = Details()
         for cause in self.causes(mock.Mock(side_effect=error)):
-            self.assertEqual(vars(cause.error), {"decline_code": "funds"})
+            self.assertEqual(repr(cause.error), "{'decline_code': 'funds'}")
 
     @unittest.skipUnless(hasattr(asyncio, "TaskGroup"), "needs Python 3.11")
     def test_the_cause_keeps_the_members_of_a_group(self):

@@ -45,6 +45,17 @@ class Order:
         self.n_calls, self._cache = self.n_calls + 1, self.total
 
 
+class Trip:
+    def __init__(self):
+        self.booked = []
+
+    def book(self):
+        self.booked.append("hotel")
+
+    def go(self, run):
+        run.step("s", self.book)
+
+
 def rebinds(run):
     total = 0
 
@@ -78,6 +89,8 @@ class Changes(Case):
                 ("its Agent", lambda run: run.step("s", Agent().think)),
                 ("its Order", lambda run: run.step("s", Order().charge)),
                 ("its Order", lambda run: run.step("s", Order().print)),
+                ("its Trip", lambda run: run.step("s", Trip().book)),
+                ("its Trip", lambda run: Trip().go(run)),
                 ("its list", lambda run: run.step("s", [].append, 1)),
                 ("a dict among its arguments", lambda run: run.step(
                     "s", pay, order={"lines": [{"paid": False}]}))]:
@@ -89,12 +102,14 @@ class Changes(Case):
     def test_reading_and_the_variables_of_others_do_not_warn(self):
         calls, circle = [], [list(range(100_000))]
         circle.append(circle)
+        fake = Trip()
 
         def reads(run):
             agent = Agent(["hello"])
             run.step("a", lambda: calls.append(len(agent.messages)))
             run.step("b", len, circle)
             run.step("c", Order().look)
+            run.step("d", fake.book)
 
         self.assertEqual(self.outputs(reads), ["", ""])
 

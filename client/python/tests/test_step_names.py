@@ -4,6 +4,11 @@ client/node/test/step_names.test.mjs has the same cases."""
 import asyncio
 import unittest
 from dataclasses import dataclass
+from datetime import datetime
+from functools import partial
+from itertools import product
+from random import random
+from uuid import uuid4
 
 from stint import Again, task
 from test_workflows import Case, body, double
@@ -148,6 +153,23 @@ class Names(Case):
                       self.deployed(mails("a"), mails("b")))
         for before, after in ("ab", "abc"), ("a\ud800",) * 2:
             self.assertEqual(self.deployed(mails(*before), mails(*after)), "")
+
+    def test_a_random_value_or_the_time_from_outside_a_step_warns(self):
+        def passes(make, is_lambda, run):
+            value = make()
+            if is_lambda:
+                run.step("create", lambda: str(value))
+            else:
+                run.step("create", str, value)
+            run.sleep("s", 1)
+
+        for case in product((uuid4, datetime.now, random, str), (True, False)):
+            jobs = [self.queue(partial(passes, *case)) for _ in range(2)]
+            for job in jobs:  # One checksum of 16 bits may be the same.
+                job.get()
+            self.assertEqual(
+                any("other arguments" in self.output(job) for job in jobs),
+                case[0] is not str, case)
 
     def test_a_call_in_a_loop_with_other_arguments_warns(self):
         def calls(*items):

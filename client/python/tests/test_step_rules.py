@@ -128,6 +128,11 @@ class Timeouts(Case):
 
         self.assertEqual(self.queue(fan_out).get(), [0, 1, 2, 3])
 
+    def test_an_option_among_the_arguments_of_a_step_names_the_remedy(self):
+        job = self.queue(lambda run: run.step("a", lambda: 1, timeout=5))
+        self.failure(job)
+        self.assertIn("put that function under @task(", self.output(job))
+
     def test_a_task_as_a_step_has_its_own_timeout_and_retries(self):
         self.queue(lambda run: run.step("a", patient,
                                         lambda: self.t.skip(599))).get()

@@ -61,7 +61,7 @@ class Values(Case):
         circle += [circle, circle]
         for fn, text in [
                 (lambda run: run.step("a", mock.MagicMock()), "Let the mock"),
-                (lambda run: run.step("a", object), "plain data, or"),
+                (lambda run: run.step("a", object), "plain data: the"),
                 (lambda run: run.step("a", lambda: circle), "nested deeper"),
                 (lambda run: run.call("a", mock.MagicMock()), "patch what")]:
             with self.subTest(text):

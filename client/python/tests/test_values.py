@@ -10,12 +10,15 @@ import unittest
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path
-from typing import (TYPE_CHECKING, Any, Generic, Literal, Optional, TypedDict,
-                    TypeVar, Union)
+from typing import (TYPE_CHECKING, Any, ClassVar, Generic, Literal, Optional,
+                    TypedDict, TypeVar, Union)
+from unittest import mock
 from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
 
+import numpy
 import pydantic
+import sqlmodel
 
 import stint
 from stint import task
@@ -24,6 +27,21 @@ if TYPE_CHECKING:
     from nowhere import Unknown
 
 T = TypeVar("T")
+
+
+class Invoice(sqlmodel.SQLModel, table=True):
+    id: int | None = sqlmodel.Field(default=None, primary_key=True)
+    total: int
+
+
+class Offer(pydantic.BaseModel):
+    has_expired: ClassVar[bool] = False
+    price: int
+
+    @pydantic.model_validator(mode="after")
+    def check(self):
+        assert not self.has_expired
+        return self
 
 
 class Size(enum.Enum):
@@ -157,6 +175,95 @@ class Values(unittest.TestCase):
         for value in private, Login(password="p"):  # noqa: B007
             replays.delay().get()
             self.assertRaisesRegex(TypeError, "was not stored", bool, got[-1])
+
+    def test_a_replay_gets_the_defaults_that_a_stored_model_has_had(self):
+        def deployed(vat):
+            kind = pydantic.create_model("Quote", net=(int, ...),
+                                         vat=(int, vat))
+
+            def quote():
+                return [kind(net=100), kind(net=100, vat=7)]
+            quote.__annotations__ = {"return": list[kind]}
+            return task(name="quote%d" % vat)(quote)
+
+        @task
+        def bills(method):
+            run = stint.current_run()
+            got.append(getattr(run, method)("quote", quote))
+            run.wait_for("go")
+
+        quote, later = deployed(19), deployed(21)
+        jobs = [bills.delay("step"), bills.delay("call")]
+        self.t.run()
+        quote = later
+        for job in jobs:
+            self.t.client.signal_task(job.id, name="go")
+            job.get()
+            self.assertNotIn("defaults", self.t.client.task_steps(job.id)[0])
+        self.assertEqual(
+            [[(one.vat, one.model_fields_set) for one in two] for two in got],
+            [[(19, {"net"}), (7, {"net", "vat"})]] * 4)
+
+    def test_a_time_within_an_annotated_value_keeps_its_zone(self):
+        def slots() -> list[datetime]:
+            return [datetime(2027, 3, 27, 9, tzinfo=ZoneInfo("Europe/Berlin"))]
+
+        @task
+        def reminds():
+            first, = stint.current_run().step("slots", slots)
+            got.append((first + timedelta(days=2)).isoformat())
+            stint.current_run().sleep("s", 1)
+
+        reminds.delay().get()
+        self.assertEqual(got, ["2027-03-29T09:00:00+02:00"] * 2)
+
+    def test_a_step_keeps_a_row_of_sqlmodel_and_the_numbers_of_numpy(self):
+        engine = sqlmodel.create_engine("sqlite://")
+        self.addCleanup(engine.dispose)
+        Invoice.metadata.create_all(engine)
+
+        def write(row):
+            with sqlmodel.Session(engine, expire_on_commit=False) as session:
+                row = session.merge(row)
+                row.total += 1
+                session.commit()
+                return row
+
+        @task
+        def counts():
+            run = stint.current_run()
+            row = run.step("create", write, Invoice(total=0))
+            numbers = run.step("sum", lambda: [numpy.arange(3).sum(),
+                                               numpy.float32(1) > 0])
+            run.sleep("s", 1)
+            return [run.step("update", write, row).model_dump(), numbers]
+
+        self.assertEqual(counts.delay().get(),
+                         [{"id": 1, "total": 2}, [3, True]])
+
+    def test_a_validator_that_refuses_in_a_replay_is_named_as_the_cause(self):
+        def offer() -> Offer:
+            return Offer(price=5)
+
+        @task
+        def of_argument(given: Offer):
+            stint.current_run().wait_for("go")
+
+        @task
+        def of_step():
+            stint.current_run().step("offer", offer)
+            stint.current_run().wait_for("go")
+
+        jobs = [of_argument.delay(offer()), of_step.delay()]
+        self.t.run()
+        with mock.patch.object(Offer, "has_expired", True):
+            for job in jobs:
+                self.t.client.signal_task(job.id, name="go")
+                self.assertRaisesRegex(stint.TaskFailed,
+                                       "Each replay checks it again", job.get)
+        for job in jobs:
+            self.t.client.requeue_task(job.id)
+            self.assertIsNone(job.get())
 
     def test_the_copy_of_a_validation_error_has_its_errors(self):
         @task

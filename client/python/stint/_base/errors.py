@@ -107,9 +107,9 @@ class StepFailed(Error):
     @cached_property
     def cause(self) -> Exception | None:
         """A copy of what the step's function has raised, with its class, its
-        text, its causes and its plain attributes. Reading an attribute that is
-        not stored raises AttributeError. It is None after a timeout or a
-        crash. `__cause__` is the same."""
+        text, its causes and its plain attributes. An attribute that is not
+        stored can be printed, and testing it raises TypeError. It is None after
+        a timeout or a crash. `__cause__` is the same."""
         stored = self._stored
         return None if stored is None else stored_error.built(stored)
 

@@ -22,6 +22,7 @@ VALUES_BYTES_MAX = 16384  # the arguments and fields of all causes together
 MESSAGE_CHARS_MAX = 4096
 _CAUSES_MAX = 4  # behind the exception itself
 _DEPTH_MAX = 8
+_END_CHARS = 1000  # what stays of each end of a text that has no room
 _ITEMS_MAX = 100  # of a list of objects
 TAG = "$stint"  # the only key of an object that stands for another type
 # Exceptions of Python itself keep these outside their __dict__.
@@ -89,18 +90,18 @@ def enum_tag(member: Enum, data: Any) -> dict[str, Any]:
     return {TAG: ["enum", path_of(type(member)), data]}
 
 
-def _plain(value: Any, depth: int = _DEPTH_MAX) -> Any:
+def plain(value: Any, depth: int = _DEPTH_MAX) -> Any:
     """Returns plain data as JSON can keep it. Raises Unfit."""
     if depth == 0:
         raise _json.Unfit
     if isinstance(value, Enum):
-        return enum_tag(value, _plain(value.value, depth - 1))
+        return enum_tag(value, plain(value.value, depth - 1))
     if tag := tag_of(value):
         return tag
     if isinstance(value, (list, tuple)):
-        return [_plain(one, depth - 1) for one in value]
+        return [plain(one, depth - 1) for one in value]
     if isinstance(value, dict) and TAG not in value:
-        return {key: _plain(one, depth - 1) for key, one in value.items()
+        return {key: plain(one, depth - 1) for key, one in value.items()
                 if not re.search(_SECRET, str(key))}
     if value is None or isinstance(value, (str, int, float)):
         return value
@@ -136,7 +137,7 @@ class _Writer:
 
     def _fitted(self, value: Any) -> Any:
         """Raises Unfit for what is no plain data, or finds no room."""
-        data = _plain(value)
+        data = plain(value)
         size = len(_json.dumps(data).encode("utf-8"))
         if size > self._room:
             raise _json.Unfit
@@ -149,6 +150,9 @@ class _Writer:
         a list."""
         with contextlib.suppress(_json.Unfit):
             return self._fitted(value)
+        if isinstance(value, (str, bytes)) and len(value) > 2 * _END_CHARS:
+            gap: Any = " ... " if isinstance(value, str) else b" ... "
+            return self._fitted(value[:_END_CHARS] + gap + value[-_END_CHARS:])
         if (type(value) in (list, tuple) and len(value) <= _ITEMS_MAX
                 and not any(isinstance(one, (list, tuple)) for one in value)):
             return [self._field(one, n_causes) for one in value]
@@ -169,6 +173,11 @@ class _Writer:
             raise _json.Unfit
         if "ok" in fields and not value:  # as a response of requests is
             fields["_is_false"] = True
+        with contextlib.suppress(Exception):
+            fields["_dropped"] = self._fitted([
+                name for name in dir(value) if name[0] != "_"
+                and name not in fields
+                and not callable(getattr(type(value), name, None))])
         return {TAG: ["object", fields]}
 
     def exception(self, e: Exception, n_causes: int) -> dict[str, Any]:
@@ -238,10 +247,39 @@ def classes_of(paths: list[str]) -> list[Any]:
     return [kind for kind in reversed(found) if kind is not None]
 
 
-def _refuse(name: str, _: object = None) -> NoReturn:
-    raise AttributeError(
-        "the stored copy of a step's error lacks the field %s. Catch the error "
-        "inside the step, and return or raise what the workflow needs" % name)
+def _lack(name: str) -> str:
+    return ("the stored copy of a step's error lacks the field %s. Catch the "
+            "error inside the step, and return or raise what the workflow needs"
+            % name)
+
+
+class Unstored:
+    """Stands for a field that is not stored, and for all that is read from it.
+    A handler may log it before it undoes its work, but cannot branch on it."""
+
+    def __init__(self, name: str, _: object = None) -> None:
+        self._name = name
+
+    def __repr__(self) -> str:
+        return "<%s is not stored>" % self._name
+
+    def __format__(self, _: str) -> str:
+        return repr(self)
+
+    def __getattr__(self, name: str) -> Unstored:
+        if name.startswith("_"):  # Python and libraries probe for these.
+            raise AttributeError(name)
+        return self
+
+    def __call__(self, *_: Any, **__: Any) -> Unstored:
+        return self
+
+    def _refuse(self, *_: Any) -> NoReturn:
+        raise TypeError(_lack(self._name))
+
+    __getitem__ = __call__
+    __bool__ = __contains__ = __eq__ = __hash__ = __iter__ = __len__ = _refuse
+    __add__ = __float__ = __ge__ = __gt__ = __int__ = __le__ = __lt__ = _refuse
 
 
 def _refuse_of_task(_: object, name: str) -> NoReturn:
@@ -254,14 +292,21 @@ def _refuse_of_task(_: object, name: str) -> NoReturn:
 class Fields(SimpleNamespace):
     """Stands for an object that was a field of an exception."""
 
-    def __getattr__(self, name: str) -> NoReturn:
-        _refuse(name)
+    def __getattr__(self, name: str) -> Unstored:
+        if name not in vars(self).get("_dropped", ()):
+            raise AttributeError(_lack(name))
+        return Unstored(name)
+
+    def __repr__(self) -> str:
+        return repr({name: value for name, value in vars(self).items()
+                     if name[0] != "_"})
 
     def __bool__(self) -> bool:
         return "_is_false" not in vars(self)
 
     def json(self) -> Any:
-        return json.loads(self.text)
+        text = self.text
+        return text if isinstance(text, Unstored) else json.loads(text)
 
 
 def untagged(data: Any,
@@ -299,8 +344,11 @@ def _instance(kind: type[Exception], cause: dict[str, Any]) -> Exception:
         with contextlib.suppress(AttributeError, TypeError):
             object.__setattr__(e, name, untagged(value))
     if "errors" in cause:
-        vars(e).update(error_count=cause["errors"].__len__, errors=lambda **_: [
-            dict(one, loc=tuple(one["loc"])) for one in cause["errors"]])
+        vars(e).update(
+            error_count=cause["errors"].__len__,
+            json=lambda **_: json.dumps(cause["errors"]),
+            errors=lambda **_: [dict(one, loc=tuple(one["loc"]))
+                                for one in cause["errors"]])
     if "cause" in cause:
         object.__setattr__(e, "__cause__", built(cause["cause"]))
     return e
@@ -353,11 +401,13 @@ def built(cause: dict[str, Any]) -> Exception:
                 return e
             # A class, a field, or what its text needs, is missing.
             return _instance(type(kinds[0].__name__, (kind,), {
-                **{name: property(partial(_refuse, name))
+                **{name: property(partial(Unstored, name))
                    for name in cause["dropped"]},
                 **missing, **fixed, "_stint_copy": True,
                 "__class__": property(
                     partial(_class_now, cause["classes"], kinds[0])),
                 "__module__": kinds[0].__module__,
+                "__repr__": lambda _: "%s(%r)" % (
+                    cause["classes"][0].rpartition(".")[2], cause["message"]),
                 "__str__": lambda _: cause["message"]}), cause)
     return _instance(Exception, cause)

@@ -13,11 +13,13 @@ from collections.abc import Awaitable
 from typing import Any
 
 from .._functions.registry import Handler
+from .._functions.signature import WrongCall
 from .._runs import hooks, outcome, run as _run, tracing
 from .._runs.outcome import Frame
 from .._runs.run import Run
 from .._workflows.journal import AWAITING, BLOCKING, finish
 from .._workflows.step_names import note_return
+from .._workflows.step_values import CHECKS_AGAIN
 from .._workflows.workflow import Workflow
 from .cancel import Gate, Way, in_this_task
 from .event_loop import Loop
@@ -26,7 +28,13 @@ from .event_loop import Loop
 def _invoke(run: Run, handler: Handler) -> Any:
     if handler.collects:
         return handler.fn(list(run.runs or [run]))
-    args, vars = handler.signature.decode(run.args, run.vars)
+    try:
+        args, vars = handler.signature.decode(run.args, run.vars)
+    except WrongCall as why:
+        if not run.task.get("workflow", {}).get("steps"):
+            raise
+        raise WrongCall({field: "%s. %s" % (text, CHECKS_AGAIN)
+                         for field, text in why.errors.items()}) from None
     return handler.fn(*args, **vars)
 
 

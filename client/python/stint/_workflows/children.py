@@ -11,6 +11,7 @@ rest again, and fails if that is refused while no child is under way. It also
 waits for the owner of a unique key that is being stopped."""
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import json
 import re
@@ -35,6 +36,7 @@ from .._queueing.options import defaults_read
 from .._queueing.parents import deliver
 from .._queueing.record import unique_key
 from .._runs import outcome
+from . import model_defaults
 from .journal import Manner, Step, Trouble, Waits
 from .racing_waits import warn
 from .step_inputs import digest_of
@@ -238,9 +240,10 @@ def _text(value: Any) -> str:
 
 
 def returned(name: str, callee: Callee, outcomes: list[Outcome],
-             is_map: bool) -> Any:
+             is_map: bool, defaults: model_defaults.Defaults | None = None
+             ) -> Any:
     """Returns what the step returns, or raises ChildFailed."""
-    results = [decoded(callee.signature.result, name, one[0])
+    results = [decoded(callee.signature.result, name, one[0], defaults)
                if isinstance(one, list) else None for one in outcomes]
     failed = {i: one for i, one in enumerate(outcomes) if isinstance(one, dict)}
     if failed:
@@ -324,7 +327,8 @@ class Children:
         if len(outcomes) == len(self._calls):
             by_place = dict(zip(self._places, outcomes))
             outcomes = [by_place[i] for i in range(len(outcomes))]
-        return returned(self._name, self._callee, outcomes, self._is_map)
+        return returned(self._name, self._callee, outcomes, self._is_map,
+                        step.get("defaults"))
 
     async def _give_up(self, why: Error) -> NoReturn:
         """A Redis that is away or full must not cost an attempt."""
@@ -496,7 +500,10 @@ class Children:
                     page, size, n_parts = [], 0, n_parts + 1
                 page.append(one)
                 size += n_bytes
-                failed += [one] if isinstance(one, dict) else []
+                if isinstance(one, dict):
+                    failed.append(one)
+                else:
+                    self._note_defaults(one[0])
         if not failed and not n_parts:
             results = [one[0] for one in page]
             return await self._end("complete", {
@@ -508,6 +515,13 @@ class Children:
             "error": outcome.clean(ChildFailed._summary(failed, len(refs)),
                                    ERROR_BYTES_MAX),
             "error_class": failed[0]["error_class"], "parts": n_parts + 1})
+
+    def _note_defaults(self, result: Any) -> None:
+        codec = self._callee.signature.result
+        if not codec.is_plain:
+            with contextlib.suppress(_json.Unfit):  # `returned` says why.
+                model_defaults.note(self._kind.setdefault("defaults", {}),
+                                    codec.decode(result))
 
     async def _page_store(self, k: int, outcomes: list[Outcome]) -> None:
         name, value = self._part_name("results", k), {"outcomes": outcomes}

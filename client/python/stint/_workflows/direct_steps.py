@@ -34,8 +34,7 @@ class _NoWorker:
 
 class _Forgetful(Journal):
     async def complete(self, manner: Manner, name: str, ms: int, result: str,
-                       digest: int, change: str | None, typed: str | None,
-                       outlasted: int) -> dict[str, Any]:
+                       found: dict[str, Any]) -> dict[str, Any]:
         return {"stored": True}
 
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",

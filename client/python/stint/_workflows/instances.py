@@ -6,6 +6,7 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import re
+from datetime import datetime
 from typing import Any
 
 from .._base.stored_error import _SECRET, class_of, path_of
@@ -35,16 +36,19 @@ def _private_changes(value: Any, read: Any) -> dict[str, Any]:
     return changes
 
 
-def private_lost(value: Any, read: Any) -> str | None:
-    """Returns the name of a private attribute of a model within the value, if
-    the value as it was read back has another there."""
+def part_lost(value: Any, read: Any) -> str | None:
+    """Names what an annotation has dropped of a value that it has read back: a
+    private attribute of a model, or the zone of a time."""
     if changes := _private_changes(value, read):
-        return next(iter(changes))
+        return "the private attribute " + next(iter(changes))
+    if isinstance(value, datetime):
+        zone = getattr(value.tzinfo, "key", "UTC")
+        return None if zone == "UTC" else "the time zone %s" % zone
     x, y = _members(value), _members(read)
     pairs = ([(x[key], y[key]) for key in x if key in y]
              if isinstance(x, dict) and isinstance(y, dict) else zip(x, y)
              if isinstance(x, list) and isinstance(y, list) else ())
-    return next(filter(None, (private_lost(*pair) for pair in pairs)), None)
+    return next(filter(None, (part_lost(*pair) for pair in pairs)), None)
 
 
 def built(path: str, given: list[str], fields: dict[str, Any]) -> Any:
@@ -57,7 +61,8 @@ def built(path: str, given: list[str], fields: dict[str, Any]) -> Any:
         return kind(fields["url"])
     if _is_model(kind):
         private = fields.keys() & kind.__private_attributes__.keys()
-        made = kind.model_construct(
+        # SQLAlchemy prepares a row of SQLModel only in its __init__.
+        made = (kind if hasattr(kind, "__mapper__") else kind.model_construct)(
             **{name: fields[name] for name in fields if name not in private})
         for name in private:
             setattr(made, name, fields[name])

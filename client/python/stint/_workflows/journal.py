@@ -16,6 +16,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from json.encoder import encode_basestring
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar, Union
 
+from .._base import json as _json
 from .._base.errors import Error
 from .._base.generated import JOURNAL_STEPS_MAX
 from .._client import aio_calls
@@ -297,11 +298,10 @@ class Journal:
                              % JOURNAL_STEPS_MAX)
 
     def complete(self, manner: Manner, name: str, ms: int, result: str,
-                 digest: int, change: str | None, typed: str | None,
-                 outlasted: int) -> Awaitable[dict[str, Any]]:
-        """Stores the JSON of a step's result, and what step_inputs.py,
-        step_values.py and lost_races.py have found. The answer has "stored" if
-        the step has that result now. Otherwise pass the answer to `step_of`.
+                 found: dict[str, Any]) -> Awaitable[dict[str, Any]]:
+        """Stores the JSON of a step's result, and beside it the members of
+        `found` that are true. The answer has "stored" if the step has that
+        result now. Otherwise pass the answer to `step_of`.
         Raises Cancelled if the run is cancelled, because that may have cut the
         step short."""
         run = self._run
@@ -309,14 +309,10 @@ class Journal:
             self.check()
         self.is_changed = True
         self.open.pop(name, None)
-        if digest:
-            result += f',"digest":{digest}'
-        if change:
-            result += ',"changed":' + encode_basestring(change)
-        if typed:
-            result += ',"typed":' + encode_basestring(typed)
-        if outlasted:
-            result += f',"outlasted":{outlasted}'
+        for key, value in found.items():
+            if value:
+                result += f',"{key}":' + (
+                    str(value) if type(value) is int else _json.dumps(value))
         # Real work is stored before another step can block the loop or crash.
         return self._exchange(manner, (
             f'"op":"complete","brief":true,"name":{encode_basestring(name)},'

@@ -8,15 +8,18 @@ import contextlib
 import marshal
 import zlib
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from datetime import date, datetime
 from itertools import islice
 from operator import is_
 from types import CellType, CodeType, FunctionType, ModuleType
 from typing import Any
+from uuid import UUID
 
 from .instances import is_kept
 
 _SEEN_MAX = 200  # members of one input
 _SCALARS = frozenset((str, int, float, bool, type(None)))
+_SIMPLE = _SCALARS | {UUID, date, datetime}
 _DATA = frozenset((str, int, float, bool, dict, list, tuple))
 
 # What an input is called, the input itself, and its snapshot.
@@ -24,12 +27,24 @@ Input = tuple[str, Any, tuple[list[int], list[Any]]]
 
 
 def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
-    """Returns a checksum of the texts and numbers among the arguments, or 0. It
-    is short, because it is stored, and an argument may be a secret."""
-    scalars = [value for value in (*args, *vars.values())
-               if type(value) in _SCALARS]
+    """Returns a checksum of the texts, numbers, UUIDs and times among the
+    arguments, or 0. It is short, because it is stored, and an argument may be a
+    secret."""
+    scalars = [value if type(value) in _SCALARS else str(value)
+               for value in (*args, *vars.values()) if type(value) in _SIMPLE]
     # In version 2, the bytes do not depend on how the values were made.
     return zlib.crc32(marshal.dumps(scalars, 2)) >> 16 if scalars else 0
+
+
+def variables_of(fn: FunctionType, caller: CodeType) -> list[Any]:
+    """Returns the values that a closure takes from the function that calls the
+    step, because a lambda has them instead of arguments."""
+    found = []
+    for name, cell in zip(fn.__code__.co_freevars, fn.__closure__ or ()):
+        if name in caller.co_cellvars:
+            with contextlib.suppress(ValueError):  # it is empty
+                found.append(cell.cell_contents)
+    return found
 
 
 def _count_set(value: object) -> int:
@@ -82,6 +97,19 @@ def _snapshot(value: Any) -> tuple[list[int], list[Any]]:
     return sizes, parts
 
 
+def _collections_of(owner: object, caller: CodeType) -> list[Any]:
+    """Returns the public dicts, lists and sets of an object whose class the
+    workflow names or belongs to. Those of a client or a mock are its own."""
+    kind = type(owner)
+    method = getattr(kind, "__dict__", {}).get(caller.co_name)
+    if is_kept(kind) or not kind.__dictoffset__ or not (
+            kind.__name__ in caller.co_names
+            or getattr(method, "__code__", None) is caller):
+        return []
+    return [one for name, one in islice(vars(owner).items(), _SEEN_MAX)
+            if type(one) in (dict, list, set) and str(name)[:1] != "_"]
+
+
 def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
               vars: Mapping[str, Any], caller: CodeType) -> list[Input]:
     """Returns what the workflow shares with a step, before the step runs."""
@@ -95,6 +123,8 @@ def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
             if (owner := getattr(fn, "__self__", None)) is not None:
                 found.append(("its " + type(owner).__name__, owner,
                               _snapshot(owner)))
+                found += [(found[-1][0], one, _snapshot(one))
+                          for one in _collections_of(owner, caller)]
         elif fn.__closure__:
             for name, cell in zip(fn.__code__.co_freevars, fn.__closure__):
                 if name in caller.co_cellvars:

@@ -9,7 +9,6 @@ import json
 import typing
 from collections import Counter, defaultdict
 from collections.abc import Callable
-from datetime import datetime
 from enum import Enum
 from functools import partial
 from typing import Any, NoReturn
@@ -23,13 +22,16 @@ from .._functions.signature import result_codec
 from .._functions.typed_values import Codec, WouldChange, _is_same
 from .._runs import outcome
 from .._runs.run import Run
-from . import instances
+from . import instances, model_defaults
 from .journal import Trouble
 
 # The tags of a whole value: one that holds further tags, so that nobody has to
 # search the others for any, and one that could not be stored.
 _TAGGED, _LOST = "value", "lost"
 TAGGED = '{"%s":' % TAG  # how the JSON of either begins
+CHECKS_AGAIN = (
+    "Each replay checks it again, so a validator must not depend on the time, "
+    "and a new field needs a default. Change the annotation, and requeue")
 # Within an instance these are kept, too, because its methods rely on them.
 _COLLECTIONS = {kind.__name__: kind for kind in (tuple, set, frozenset)}
 # These read what JSON lacks for some values of its own types: NaN, a NUL or
@@ -92,6 +94,8 @@ def _with_tags(value: Any) -> Any:
         nonlocal n_tags
         if isinstance(one, Job):
             return one.id
+        if type(one).__module__ == "numpy" and getattr(one, "ndim", 1) == 0:
+            one = one.item()
         if room == 0:
             raise Unfit("must not be nested deeper than %d" % JSON_DEPTH_MAX)
         if is_field and type(one) in _COLLECTIONS.values():
@@ -143,8 +147,6 @@ def _change_in(value: Any) -> str | None:
 def _text(codec: Codec, value: Any) -> tuple[str, str | None]:
     """Returns the JSON, and why that does not hold the value, or None. Raises
     Unfit if the value does not fit its annotation."""
-    if isinstance(value, datetime) and hasattr(value.tzinfo, "key"):
-        codec = Codec()  # An annotation would drop the name of the zone.
     try:
         return _json.dumps(value if codec.is_plain
                            else codec.encode_result(value)), None
@@ -182,13 +184,14 @@ class Lost:
     __class__ = property(_refuse)
     __bool__ = __call__ = __contains__ = __eq__ = __format__ = _refuse
     __getitem__ = __hash__ = __iter__ = __len__ = __str__ = _refuse
+    __add__ = __ge__ = __gt__ = __le__ = __lt__ = __mul__ = __sub__ = _refuse
 
 
 def _lost(name: str, why: str) -> Lost:
     return Lost(
         "the value of step %s was not stored: it %s. Let the %s return plain "
-        "data, or annotate the result of its function. Of a row of an ORM, "
-        "return the id. A requeue with "
+        "data: the fields that the workflow needs, a list, or the id of a row. "
+        "A requeue with "
         "--from-step %s runs it again, and so repeats its effect"
         % (name, why, "mock" if "Mock, " in why else "step", name))
 
@@ -229,20 +232,24 @@ def _read(codec: Codec, name: str, data: Any) -> Any:
     return codec.decode(data)
 
 
-def decoded(codec: Codec, name: str, data: Any) -> Any:
+def decoded(codec: Codec, name: str, data: Any,
+            defaults: model_defaults.Defaults | None) -> Any:
     try:
-        return _read(codec, name, data)
+        value = _read(codec, name, data)
     except Unfit as why:
-        raise Trouble(TypeError("the stored value of step %s %s"
-                                % (name, why))) from None
+        raise Trouble(TypeError("the stored value of step %s %s. %s"
+                                % (name, why, CHECKS_AGAIN))) from None
+    if defaults:
+        model_defaults.restore(defaults, value)
+    return value
 
 
-def _with_private(run: Run, name: str, value: Any, text: str,
-                  read: Any) -> tuple[str, Any]:
+def _whole(run: Run, name: str, value: Any, text: str,
+           read: Any) -> tuple[str, Any]:
     """Returns `text` and `read`, which an annotation has made of the value. If
-    that has dropped a private attribute, it stores the value as one without
-    an annotation."""
-    lost = instances.private_lost(value, read)
+    that has dropped a part, it stores the value as one without an annotation.
+    """
+    lost = instances.part_lost(value, read)
     if lost is None:
         return text, read
     with contextlib.suppress(Unfit):
@@ -250,9 +257,8 @@ def _with_private(run: Run, name: str, value: Any, text: str,
         if _is_same(value, read) and (
                 len(whole.encode("utf-8")) <= RESULT_BYTES_MAX):
             return whole, _read(Codec(), name, _json.loads(whole))
-    run.log("stint: warning: the private attribute %s in the value of step %s "
-            "is not stored. The workflow gets it as a new model has it."
-            % (lost, name))
+    run.log("stint: warning: %s in the value of step %s is not stored, and the "
+            "workflow gets the value without it." % (lost, name))
     return text, read
 
 
@@ -273,7 +279,7 @@ def stored_form(run: Run, codec: Codec, name: str,
                     % (name, change))
         read = _read(codec, name, _json.loads(text))
         if not codec.is_plain and loss is None:
-            return _with_private(run, name, value, text, read)
+            return _whole(run, name, value, text, read)
         return text, read
     except Unfit as why:  # another try would repeat what the step has done
         loss = str(why)

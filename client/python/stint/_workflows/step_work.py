@@ -17,10 +17,10 @@ from .._base.errors import StepFailed
 from .._functions.registry import handlers
 from .._functions.typed_values import Codec
 from .._runs import outcome
-from . import lost_races
+from . import lost_races, model_defaults
 from .journal import Manner, Step, Waits
 from .step_inputs import (Input, change_of, digest_of, has_transaction,
-                          inputs_of, is_among)
+                          inputs_of, is_among, variables_of)
 from .step_retries import NONE, Rules, detail_of, rules_of
 from .step_values import (TAGGED, annotator_of, codec_at, codec_of, decoded,
                           stored_form)
@@ -86,7 +86,9 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     inner = args[0] if args and fn is asyncio.to_thread else fn
     inner = inner.func if type(inner) is partial else inner
     rules = rules_of(inner) if hasattr(inner, "options") else NONE
-    digest = digest_of(args, vars) if args or vars else 0
+    shared = (variables_of(fn, caller)
+              if type(fn) is FunctionType and fn.__closure__ else ())
+    digest = digest_of((*args, *shared), vars) if args or vars or shared else 0
     if step is None or step["status"] == "RETRYING":
         if step is not None and step.get("until"):
             await journal.ask(manner, "sleep", name, "retry")
@@ -106,27 +108,32 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         n_begun = flow.names.n_begun
         task = asyncio.current_task() if manner.is_async else None
         waiters = task and lost_races.waiters(task)
+        found: dict[str, Any] = {"digest": digest}
         try:
             returned = await _call(flow, manner, name, rules, fn, args, vars)
-            text, value, typed = "null", None, None
+            text, value = "null", None
             if returned is not None:
                 codec = codec_of(fn)
                 text, value = stored_form(flow.run, codec, name, returned)
                 if not codec.is_plain and not text.startswith(TAGGED):
-                    typed = annotator_of(fn, value)
+                    found["typed"] = annotator_of(fn, value)
+                    found["defaults"] = model_defaults.note({}, value)
         except Exception as e:
             cause = e
         ms = int((time.monotonic() - start) * 1000)
         outlasted = (lost_races.age_ms(flow.run) if waiters
                      and lost_races.has_one_left(task, waiters) else 0)
         if cause is not None:
+            _check_options(flow, name, vars, cause)
             step = await _fail(flow, manner, name, str(ms), cause, rules,
                                outlasted)
         else:
-            change = (_check_inputs(flow, name, inputs, returned, n_begun)
-                      if inputs else None)
-            answer = await journal.complete(manner, name, ms, text, digest,
-                                            change, typed, outlasted)
+            if inputs:
+                found["changed"] = _check_inputs(flow, name, inputs, returned,
+                                                 n_begun)
+            if outlasted:
+                found["outlasted"] = outlasted
+            answer = await journal.complete(manner, name, ms, text, found)
             if "stored" in answer:
                 return value
             step = journal.step_of(name, answer)
@@ -143,7 +150,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         flow.names.note_other_arguments(name)
     if "changed" in step:
         _note_change(flow, name, step["changed"])
-    return decoded(_codec_for(flow, fn, name, step), name, step.get("result"))
+    return decoded(_codec_for(flow, fn, name, step), name, step.get("result"),
+                   step.get("defaults"))
 
 
 def _codec_for(flow: Workflow, fn: Callable[..., Any], name: str,
@@ -186,6 +194,16 @@ def _note_change(flow: Workflow, name: str, change: str) -> None:
         "step %s has changed %s. A replay does not call the step, and so "
         "lacks that change. Let the step return it."
         % (name.partition("#")[0], change))
+
+
+def _check_options(flow: Workflow, name: str, vars: Mapping[str, Any],
+                   error: Exception) -> None:
+    """Other queues take the options of a step as keyword arguments."""
+    for key in vars if type(error) is TypeError else ():
+        if key.startswith(("timeout", "retr")) and repr(key) in str(error):
+            flow.run.log("stint: run.step passes %s to the function of step %s."
+                         " For options of the step, put that function under "
+                         "@task(timeout=..., retry_failed=...)." % (key, name))
 
 
 def _note_unused(flow: Workflow, name: str, rules: Rules) -> None:

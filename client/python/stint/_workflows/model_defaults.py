@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: MIT
+"""Keeps the defaults that a stored model has had. Its annotation writes no
+unset field, so a replay would get the defaults of a later deployment."""
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from .._base import json as _json
+from .._base.stored_error import _SECRET, path_of, plain, untagged
+from .._functions.typed_values import _may_be_left_out, _members
+
+# For the path of each class, the JSON of each default.
+Defaults = dict[str, dict[str, Any]]
+
+
+def _unset(value: Any) -> Iterator[tuple[Any, str]]:
+    """Yields each model within the value with each field that it leaves out."""
+    members = _members(value)
+    if hasattr(value, "__pydantic_fields_set__"):
+        yield from ((value, name) for name in members
+                    if _may_be_left_out(value, name, False))
+    for one in (members.values() if isinstance(members, dict)
+                else members if isinstance(members, list) else ()):
+        if type(one) not in (str, int, float):
+            yield from _unset(one)
+
+
+def note(defaults: Defaults, value: Any) -> Defaults:
+    """Adds the defaults that are plain data and no credentials."""
+    for model, name in _unset(value):
+        known = defaults.setdefault(path_of(type(model)), {})
+        if name not in known and not re.search(_SECRET, name):
+            with contextlib.suppress(_json.Unfit):
+                data = plain(getattr(model, name))
+                _json.check(data)
+                known[name] = data
+    return defaults
+
+
+def restore(defaults: Defaults, value: Any) -> None:
+    """Gives those to the models of a value, whose fields stay unset."""
+    now = note({}, value)
+    if now == defaults:
+        return
+    for model, name in list(_unset(value)):
+        path = path_of(type(model))
+        stored = defaults.get(path, {})
+        if name in stored and stored[name] != now[path].get(name, ...):
+            vars(model)[name] = untagged(stored[name])
