@@ -14,18 +14,56 @@ class Declined extends PaymentError {
     request = {send() {}};
 }
 
-scenario('a failure that is not caught tells how to catch it', async () => {
+scenario('a catch that tests a failure as if it were the error of the step warns', async () => {
     const pay = (run) => run.step('pay', () => { throw new Declined(); });
+    const isExpired = (err) => err.code === 'expired';
     const handlers = {
-        misses: (run) => pay(run).catch((err) => err instanceof Declined || Promise.reject(err)),
+        missesClass: (run) => pay(run).catch((err) => err instanceof Declined || Promise.reject(err)),
+        missesName: (run) => pay(run).catch((err) => err.constructor && err.name === 'Declined'),
+        missesTest: (run) => pay(run).catch((err) => isExpired(err)),
+        async missesField(run) {
+            try {
+                return await pay(run);
+            } catch (e) {
+                return e.card?.last;
+            }
+        },
         knows: (run) => pay(run).catch((err) => err.name !== 'StepFailed' || Promise.reject(err)),
+        logs: (run) => pay(run).catch((err) => err instanceof Error && err.message),
         undoes: (run) => pay(run).catch((err) => run.step('undo', () => 1)
             .then(() => Promise.reject(err))),
+        catchesWithin: (run) => run.step('a', () => Promise.resolve().catch((err) => err.code))
+            .then(() => pay(run)),
         ignores: (run) => pay(run)};
     for (const [name, handler] of Object.entries(handlers)) {
         const job = await task(name, handler).delay();
-        await failureOf(job);
-        assert.equal(/To handle \S+, catch StepFailed/.test(await outputOf(job)), name === 'misses');
+        await job.result().catch(() => {});
+        assert.equal(/To handle Declined, catch StepFailed/.test(await outputOf(job)),
+                     name.startsWith('misses'), name);
+    }
+});
+
+scenario('a handler that misses a method of the cause is told that it has a copy', async () => {
+    const job = await task('flattens', (run) => run.step('parse', () => {
+        throw Object.assign(new Error(), {flatten() {}});
+    }).catch((err) => err.cause.flatten())).delay();
+    await failureOf(job);
+    assert.match(await outputOf(job), /the cause of a StepFailed is a copy/);
+});
+
+scenario('of headers, the cause keeps only Retry-After', async () => {
+    const given = {'retry-after': '2', 'set-cookie': 'SECRET'};
+    for (const fields of [{headers: new Headers(given)}, {response: {headers: given}},
+                          {response: new Response('', {headers: given})}]) {
+        done.length = 0;
+        await resultOf(async (run) => {
+            const {cause} = await run.step('get', () => { throw Object.assign(new Error(), fields); })
+                .catch((err) => err);
+            const {headers} = cause.response ?? cause;
+            note([{...headers}, headers.get('Retry-After'), headers.get('set-cookie')]);
+            await run.sleep('s', 1);
+        });
+        assert.deepEqual(done, Array(2).fill([{'retry-after': '2'}, '2', null]));
     }
 });
 
@@ -98,7 +136,7 @@ scenario('the cause keeps what handlers branch on, and nothing has credentials',
     });
     const {traceback} = await failureOf(job);
     assert.deepEqual(done, Array(2).fill({
-        code: 'ECONNRESET', at: new Date(5), bytes: Buffer.from('a'), reply: {status: 503},
+        code: 'ECONNRESET', at: new Date(5), bytes: Buffer.from('a'), reply: {status: 503, headers: {}},
         response: {status: 402, data: {code: 7}}}));
     for (const part of [/Error: outer/, /Error: inner\n +at /, /code: 'ECONNRESET'/, /late/])
         assert.match(traceback, part);

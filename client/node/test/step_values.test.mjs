@@ -6,6 +6,7 @@ import {once} from 'node:events';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {runInNewContext} from 'node:vm';
 
+import {task} from '../index.js';
 import {done, failureOf, flow, note, outputOf, queue, resultOf, scenario, t} from './scenario.mjs';
 
 scenario('a Date from a step warns once, and a sleep takes its text', async () => {
@@ -79,11 +80,38 @@ scenario('a response may be returned, but is never read as an empty object', asy
     const circle = {ok: true};
     circle.request = circle;
     for (const value of [new Response('paid'), [new Response('paid')], circle]) {
-        const reads = await queue(async (run) => (await run.step('pay', () => value))?.ok);
+        const reads = await queue(async (run) => (await run.step('pay', () => value))?.json);
         assert.match((await failureOf(reads)).error, /the value of step pay was not stored/);
         const returns = await queue((run) => run.step('pay', () => value));
         assert.deepEqual(await returns.result(), Array.isArray(value) ? [{}] : {});
     }
+});
+
+scenario('a response keeps its status and its data, if they are plain and have room', async () => {
+    const reply = (data) => {
+        const response = {status: 201, data, config: {url: 'SECRET'}};
+        return Object.assign(response, {request: {response}});
+    };
+    const job = await queue(async (run) => {
+        const {status, data} = await run.step('axios', () => reply({token: 't'}));
+        note([status, data, (await run.step('fetch', () => new Response('', {status: 404}))).ok]);
+        await run.sleep('s', 1);
+    });
+    await job.result();
+    assert.deepEqual(done, Array(2).fill([201, {token: 't'}, false]));
+    assert.doesNotMatch(JSON.stringify(await t.client.taskSteps(job.id)), /SECRET/);
+    for (const data of ['x'.repeat(262000), Buffer.from('a'), new Map()]) {
+        const reads = await queue(async (run) => (await run.step('a', () => reply(data))).data);
+        assert.match((await failureOf(reads)).error, /the workflow gets only status\./);
+    }
+});
+
+scenario('a child warns of a result that JSON changes, and another task does not', async () => {
+    const dated = task('dated', () => ({ends: new Date(0)})), alone = await dated.delay();
+    await resultOf((run) => run.call('c', dated));
+    const [child] = (await t.client.list({function: 'dated'})).filter(({id}) => id !== alone.id);
+    assert.match(await outputOf(dated.job(child.id)), /the child dated has returned a Date/);
+    assert.equal(await outputOf(alone), '');
 });
 
 scenario('a wait ends at a time, and a Buffer warns', async () => {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The warnings of an undo beside the other branches of a failed Promise.all, of a timer that beats a
-// failure, of a minified class, and of a step that changes a variable of its handler.
+// failure, of a minified class, of a step that changes a variable of its handler, of a finally, and
+// of a sleep that a step outlasts.
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -116,4 +117,33 @@ test('a step that changes only its own variables, or those of its module, does n
         });
         return [rows, status, nCalls];
     }, 0), '');
+});
+
+test('a finally that a pause leaves out warns, unless it has a step or lies within one', async () => {
+    const free = () => nCalls++, nap = (run) => run.sleep('s', 1);
+    const warns = async (handler) => /a finally around steps/.test(await outputOf(handler));
+    assert.ok(await warns(async (flow) => {
+        try { await flow.sleep('s', 1); } finally { free(); }
+    }));
+    assert.ok(await warns(async function named(run) {
+        try { await nap(run); } catch { return; } finally { free(); }
+    }));
+    assert.ok(!await warns(async (run) => {
+        try { await nap(run); } finally { await run.step('free', free); }
+    }));
+    assert.ok(!await warns(async (run) => {
+        try { [run.id].map(String); } finally { free(); }
+        await run.step('a', () => { try { String(run); } finally { free(); } });
+        await nap(run);
+    }));
+});
+
+test('a sleep whose time passes during the step that it races warns', async () => {
+    const warns = async (how, seconds) => /the time of step late has passed during step work/.test(
+        await outputOf(async (run) => {
+            await Promise[how]([run.step('work', () => sleep(100)), run.sleep('late', seconds)]);
+            await run.sleep('s', 1);
+        }));
+    assert.deepEqual([await warns('race', 0.01), await warns('race', 60), await warns('all', 0.01)],
+                     [true, false, false]);
 });

@@ -6,6 +6,7 @@ import gc
 import logging
 import unittest
 import warnings
+from functools import partial
 
 from stint import task
 from stint._workflows.replay import Turns
@@ -135,6 +136,21 @@ class Races(Case):
             self.assertEqual(job.get(), result)
             self.assertEqual("step ship acts on the signal of step paid"
                              in self.output(job), late > 0)
+
+    def test_a_sleep_whose_time_passes_during_the_step_that_it_races(self):
+        async def works(seconds, is_race, run):
+            both = [asyncio.ensure_future(one) for one in (
+                run.step("work", asyncio.sleep, 0.1),
+                run.sleep("late", seconds))]
+            await (asyncio.wait(both, return_when=asyncio.FIRST_COMPLETED)
+                   if is_race else asyncio.gather(*both))
+            await run.sleep("s", 1)
+
+        for case in (0.01, True), (60, True), (0.01, False):
+            job = self.queue(partial(works, *case))
+            job.get()
+            self.assertEqual("the time of step late has passed during step work"
+                             in self.output(job), case == (0.01, True))
 
     def test_no_wait_takes_a_signal_after_the_function_has_ended(self):
         for starts_over, result, unread in (True, 2, []), (False, 0, ["go"]):

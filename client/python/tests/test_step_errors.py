@@ -18,6 +18,7 @@ from unittest import mock
 
 import stint
 from stint import StepFailed, current_run, task
+from stint._base import stored_error
 from test_workflows import Case, done, note
 
 
@@ -88,7 +89,8 @@ class Causes(Case):
             self.assertEqual(cause.values,
                              [Reason.FUNDS, Decimal("1.10"), b"\0\xff"])
             self.assertEqual(repr(cause.response),
-                             "{'status_code': 402, 'data': {'code': 7}}")
+                             "{'status_code': 402, 'data': {'code': 7}, "
+                             "'headers': <headers is not stored>}")
             for owner, name in (cause, "request"), (cause.response, "body"):
                 self.assertRaisesRegex(TypeError, "the field " + name,
                                        bool, getattr(owner, name))
@@ -107,14 +109,25 @@ class Causes(Case):
         error.request = SimpleNamespace(url="SECRET")
         error.response = SimpleNamespace(status=429, headers={"a": "SECRET"})
         for cause in self.causes(mock.Mock(side_effect=error)):
-            after = cause.response.headers.get("Retry-After")
+            after = cause.response.headers.get("a")
             self.assertEqual(
                 f"{cause!r} {cause.request.url[:9]} {after:>5}",
                 "Failed('declined') <request is not stored> "
-                "<headers is not stored>")
+                "<headers['a'] is not stored>")
             for use in bool, int, list, lambda one: one == "5":
                 self.assertRaisesRegex(TypeError, "field headers", use, after)
             self.assertFalse(hasattr(cause.response, "status_code"))
+
+    def test_of_headers_the_cause_keeps_only_retry_after(self):
+        error = OSError("slow down")
+        error.headers = {"Set-Cookie": "SECRET"}
+        error.response = SimpleNamespace(headers={"Retry-After": "2"})
+        self.assertNotIn("SECRET", str(stored_error.stored(error)))
+        for cause in self.causes(mock.Mock(side_effect=error)):
+            self.assertEqual([cause.response.headers["retry-after"],
+                              "Retry-After" in cause.response.headers,
+                              cause.headers.get("Retry-After", 5)],
+                             ["2", True, 5])
 
     def test_the_cause_keeps_both_ends_of_a_long_text(self):
         text = "first" + "x" * 50000 + "last"

@@ -7,6 +7,7 @@ from collections import Counter, defaultdict, namedtuple
 from dataclasses import dataclass, field, make_dataclass
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
+from functools import partial
 from http import HTTPStatus
 from pathlib import Path
 from unittest import mock
@@ -66,6 +67,46 @@ class Values(Case):
                 (lambda run: run.call("a", mock.MagicMock()), "patch what")]:
             with self.subTest(text):
                 self.assertIn(text, self.failure(self.queue(fn)).error)
+
+    def test_a_response_keeps_its_status_and_a_body_that_has_room(self):
+        class Response:
+            ok = property(lambda _: True)
+            text = property(lambda self: self._content.decode())
+
+            def __init__(self, content):
+                self.status_code, self._content = 201, content
+                self.url = "SECRET"
+
+        def reads(content, run):
+            response = run.step("get", Response, content)
+            note([response.status_code, response.ok])
+            run.sleep("s", 1)
+            return response.json()
+
+        job = self.queue(partial(reads, b'{"id": 7}'))
+        self.assertEqual(job.get(), {"id": 7})
+        self.assertNotIn("SECRET", str(self.client.task_steps(job.id)))
+        for content in b"x" * 262000, b"\0" * 100000, None:
+            self.assertIn("can only read the data", self.failure(
+                self.queue(partial(reads, content))).error)
+        self.assertEqual(done, [[201, True]] * 8)
+
+    def test_an_object_of_stripe_keeps_its_data(self):
+        class Intent:
+            def __init__(self, **data):
+                self._data = data
+
+            def __getattr__(self, name):
+                raise AttributeError(name)
+
+        def pays(run):
+            paid = run.step("pay", Intent, id=7, charges=[Intent(net=5)])
+            note([paid.id, paid.charges[0].net])
+            run.sleep("s", 1)
+            paid.cancel()
+
+        self.assertIn("it holds a Intent", self.failure(self.queue(pays)).error)
+        self.assertEqual(done, [[7, 5]] * 2)
 
     def test_a_time_keeps_its_zone(self):
         at = datetime(2027, 3, 20, 9, tzinfo=ZoneInfo("Europe/Berlin"))

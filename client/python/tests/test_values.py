@@ -217,7 +217,7 @@ class Values(unittest.TestCase):
         reminds.delay().get()
         self.assertEqual(got, ["2027-03-29T09:00:00+02:00"] * 2)
 
-    def test_a_step_keeps_a_row_of_sqlmodel_and_the_numbers_of_numpy(self):
+    def test_a_step_keeps_the_rows_of_sqlmodel_and_the_numbers_of_numpy(self):
         engine = sqlmodel.create_engine("sqlite://")
         self.addCleanup(engine.dispose)
         Invoice.metadata.create_all(engine)
@@ -229,17 +229,22 @@ class Values(unittest.TestCase):
                 session.commit()
                 return row
 
+        def read():
+            with engine.connect() as connection:
+                return connection.execute(sqlmodel.select(Invoice)).all()
+
         @task
         def counts():
             run = stint.current_run()
             row = run.step("create", write, Invoice(total=0))
             numbers = run.step("sum", lambda: [numpy.arange(3).sum(),
                                                numpy.float32(1) > 0])
+            rows = run.step("read", read)
             run.sleep("s", 1)
-            return [run.step("update", write, row).model_dump(), numbers]
+            return [run.step("update", write, row).model_dump(), numbers, rows]
 
         self.assertEqual(counts.delay().get(),
-                         [{"id": 1, "total": 2}, [3, True]])
+                         [{"id": 1, "total": 2}, [3, True], [[1, 1]]])
 
     def test_a_validator_that_refuses_in_a_replay_is_named_as_the_cause(self):
         def offer() -> Offer:

@@ -30,15 +30,18 @@ function isError(thrown) {
 
 const isObject = (/** @type {unknown} */ v) => typeof v === 'object' && v !== null;
 
+const isStored = (/** @type {string} */ name) => name === 'headers' || !SECRET.test(name);
+
+const RETRY_AFTER = 'retry-after';
 const FIELDS_BYTES_MAX = 16384; // of all causes together
 const TEXT_BYTES_MAX = 4096;
 const DEPTH_MAX = 8;
 const ITEMS_MAX = 100; // of an array of objects
 const CLASSES_MAX = 32;
 const BUILT_IN = {EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError};
-const TAG = '$stint'; // the only key of an object that stands for a Date or a Buffer
+const TAG = '$stint'; // the only key of an object that stands for a Date, a Buffer or headers
 const NO_FIELDS = ['name', 'message', 'stack', 'cause'];
-const INHERITED = ['code', 'status']; // by a DOMException, and by a Response
+const INHERITED = ['code', 'status', 'headers']; // by a DOMException, and by a Response
 const PROBED = ['cause', 'errors', 'then', 'toJSON']; // JavaScript and this package look for these
 
 /** @typedef {{classes: string[], name: string, message: string, fields: object, cause?: Cause,
@@ -60,8 +63,18 @@ function plain(v, depth = DEPTH_MAX) {
     if (depth === 0 || typeof v !== 'object' || TAG in v || (base && Object.getPrototypeOf(base)))
         throw new TypeError('no plain data');
     return Object.fromEntries(Object.entries(v)
-        .filter(([name, one]) => one !== undefined && !SECRET.test(name))
-        .map(([name, one]) => [name, plain(one, depth - 1)]));
+        .filter(([name, one]) => one !== undefined && (isObject(one) ? isStored(name) : !SECRET.test(name)))
+        .map(([name]) => [name, member(v, name, depth - 1)]));
+}
+
+/** Does what `plain` does for a field. Of headers it keeps only Retry-After.
+ * @param {any} owner @param {string} name @param {number} [depth] @returns {unknown} */
+function member(owner, name, depth) {
+    const v = owner[name];
+    if (name !== 'headers')
+        return plain(v, depth);
+    const after = typeof v.get === 'function' ? v.get(RETRY_AFTER) : v[RETRY_AFTER] ?? v['Retry-After'];
+    return {[TAG]: typeof after === 'string' ? {[RETRY_AFTER]: after} : {}};
 }
 
 /** Returns the names of a class and of its bases.
@@ -104,7 +117,7 @@ class Writer {
      * @param {any} owner @param {string} name */
     #fitted(owner, name) {
         try {
-            const text = jsonWrite([name, plain(owner[name])]), size = Buffer.byteLength(text);
+            const text = jsonWrite([name, member(owner, name)]), size = Buffer.byteLength(text);
             if (size > this.#room)
                 return undefined;
             this.#room -= size;
@@ -120,8 +133,8 @@ class Writer {
     #field(owner, name) {
         const whole = this.#fitted(owner, name);
         const v = Object.getOwnPropertyDescriptor(owner, name)?.value;
-        if (whole !== undefined || typeof v !== 'object' || this.#fitted({name}, 'name') !== name ||
-            ArrayBuffer.isView(v))
+        if (whole !== undefined || typeof v !== 'object' || name === 'headers' ||
+            this.#fitted({name}, 'name') !== name || ArrayBuffer.isView(v))
             return whole;
         if (Array.isArray(v)) {
             const items = Array.isArray(owner) || v.length > ITEMS_MAX ? [undefined]
@@ -136,7 +149,7 @@ class Writer {
     /** @param {string[]} names @param {(name: string) => unknown} read */
     #fields(names, read) {
         return Object.fromEntries([...new Set([...INHERITED, ...names])]
-            .filter((name) => !SECRET.test(name)).map((name) => [name, read(name)])
+            .filter(isStored).map((name) => [name, read(name)])
             .filter(([, v]) => v !== undefined));
     }
 
@@ -150,7 +163,7 @@ class Writer {
                 name: cut(String(thrown.name), TEXT_BYTES_MAX),
                 message: cut(String(thrown.message), TEXT_BYTES_MAX),
                 fields: this.#fields(names, (name) => this.#field(thrown, name)),
-                hidden: names.filter((name) => SECRET.test(name) && this.#fitted({name}, 'name') &&
+                hidden: names.filter((name) => !isStored(name) && this.#fitted({name}, 'name') &&
                     isObject(Object.getOwnPropertyDescriptor(thrown, name)?.value)),
                 ...isFunctionClass(thrown.constructor) && {is_function: true},
                 ...nCauses > 0 && thrown.cause !== undefined &&
@@ -182,6 +195,9 @@ function valueOf(data) {
         return data;
     if (Array.isArray(data))
         return data.map(valueOf);
+    if (isObject(data[TAG]))
+        return Object.defineProperty({...data[TAG]}, 'get', {
+            value: (name) => name.toLowerCase() === RETRY_AFTER && data[TAG][RETRY_AFTER] || null});
     if (TAG in data)
         return typeof data[TAG] === 'string' ? Buffer.from(data[TAG], 'base64') : new Date(data[TAG]);
     return Object.fromEntries(Object.entries(data).map(([name, one]) => [name, valueOf(one)]));

@@ -13,6 +13,7 @@ const {hooksAround} = require('../runs/hooks.js');
 const {failureFrame, isFinal, markFinal, resultText} = require('../runs/outcome.js');
 const {isTracing, traceRun} = require('../runs/tracing.js');
 const {handlerNote} = require('../workflows/branches.js');
+const {changeWarn} = require('../workflows/step_values.js');
 const {Run} = require('./run.js');
 
 /** @typedef {import('../tasks/settings.js').Definition} Definition */
@@ -41,8 +42,13 @@ function mismatchThrow(err) {
 /** Returns the text of the frame "done", without its run.
  * @param {Run} run @param {unknown} value */
 function doneFrame(run, value) {
-    const text = resultText(value, (loss) =>
-        run.log(`stint: warning: the result could not be kept: it ${loss}\n`));
+    let isWhole = true;
+    const text = resultText(value, (loss) => {
+        isWhole = false;
+        run.log(`stint: warning: the result could not be kept: it ${loss}\n`);
+    });
+    if (isWhole && run.task.caller)
+        changeWarn(run, value, 'the child');
     return text === undefined ? '{"type":"done"}' : `{"type":"done","result":${text}}`;
 }
 

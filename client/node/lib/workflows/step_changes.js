@@ -70,4 +70,4 @@ function changeWarn(run, name, fn) {
     return variable !== undefined;
 }
 
-module.exports = {changeWarn};
+module.exports = {changeWarn, codeOf};

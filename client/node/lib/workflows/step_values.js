@@ -11,7 +11,7 @@ const {Trouble} = require('./journal.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
 
-// {[TAG]: ['lost', why, json?]} stands for a value that could not be stored, and
+// {[TAG]: ['lost', why, json?, fields?]} stands for a value that could not be stored, and
 // {[TAG]: ['value', json]} for one that holds the tags of SCALARS.
 const TAG = '$stint';
 // By its type, how to write and to read what Stint's JSON lacks: NaN, a NUL or half a pair of
@@ -20,19 +20,21 @@ const TAG = '$stint';
 const SCALARS = {number: [String, Number], string: [JSON.stringify, JSON.parse],
                  bigint: [String, BigInt]};
 const HOLLOW = /^(?:null|[[\]{},]+)$/; // JSON without any content
+const OF_RESPONSE = ['ok', 'status', 'statusCode', 'statusText', 'data', 'body'];
+const SPARE_BYTES = 1024; // for the tag around those
 const warnedRuns = new WeakSet();
 
 /** Returns a stand-in for a value that could not be stored. Any use of it throws. But if it has
- * `json`, a task may return it, as it may return the value itself.
- * @param {string} name @param {string} why @param {object} [json] */
-function lostValue(name, why, json) {
+ * `json`, a task may return it, as it may return the value itself. Its `fields` can be read.
+ * @param {string} name @param {string} why @param {object} [json] @param {object} [fields] */
+function lostValue(name, why, json, fields) {
     const refuse = () => {
         throw markFinal(new TypeError(`the value of step ${name} was not stored: it ${why}. Let ` +
             `the step return plain data. A requeue with --from-step ${name} runs it again, and ` +
             'so repeats its effect'));
     };
     /** @type {Record<string | symbol, unknown>} */
-    const allowed = {then: undefined, [Symbol.toStringTag]: undefined,
+    const allowed = {...fields, then: undefined, [Symbol.toStringTag]: undefined,
                      toJSON: () => json ?? refuse()};
     return new Proxy({}, {
         get: (_, key) => Object.hasOwn(allowed, key) ? allowed[key] : refuse(),
@@ -69,7 +71,7 @@ function eachMember(whole, change) {
  * @param {Schema | undefined} schema @param {string} name @param {any} json */
 function decoded(schema, name, json) {
     if (json?.[TAG]?.[0] === 'lost')
-        return lostValue(name, json[TAG][1], json[TAG][2]);
+        return lostValue(name, json[TAG][1], json[TAG][2], json[TAG][3]);
     if (json?.[TAG]?.[0] === 'value')
         return withoutTags(json[TAG][1]);
     return schema === undefined ? json
@@ -136,15 +138,18 @@ function lossWarner(run, name) {
         `stint: warning: the value of step ${name} could not be kept: it ${loss}\n`);
 }
 
-/** Warns once in the output of each run, and once in the log of the process.
- * @param {import('../worker/run.js').Run} run @param {object} changed */
-function changeWarn(run, changed) {
-    if (warnedRuns.has(run))
+/** Warns of a value that JSON changes, once in the output of each run, and once in the log of the
+ * process.
+ * @param {import('../worker/run.js').Run} run @param {unknown} value that has JSON
+ * @param {string} who is followed by the name of the function */
+function changeWarn(run, value, who) {
+    const changed = !warnedRuns.has(run) && changedIn(value);
+    if (!changed)
         return;
     warnedRuns.add(run);
-    const text = `a step of ${run.function} has returned a ${changed.constructor?.name}, and the ` +
+    const text = `${who} ${run.function} has returned a ${changed.constructor?.name}, and the ` +
         'workflow gets only its JSON, as a replay does. Convert it back, as in new Date(text), ' +
-        "or pass a schema as the step's option result";
+        'or pass a schema as its option result';
     run.log(`stint: ${text}.\n`);
     warnOnce(text);
 }
@@ -161,6 +166,24 @@ function taggedText(value, warn) {
     }
 }
 
+/** Returns the plain fields that a response of fetch, axios or got has, and that have room.
+ * @param {any} value @returns {Record<string, unknown>} */
+function responseFields(value) {
+    /** @type {Record<string, unknown>} */
+    const fields = {};
+    for (const key of typeof (value?.status ?? value?.statusCode) === 'number' ? OF_RESPONSE : []) {
+        try {
+            let isWhole = value[key] !== undefined;
+            resultText([fields, value[key], ' '.repeat(SPARE_BYTES)], () => { isWhole = false; });
+            if (isWhole && !changedIn(value[key]))
+                fields[key] = value[key];
+        } catch { // It is no JSON, or too large.
+            continue;
+        }
+    }
+    return fields;
+}
+
 /** Returns the JSON that is stored for a step without a schema.
  * @param {import('../worker/run.js').Run} run @param {string} name @param {unknown} value */
 function plainText(run, name, value) {
@@ -169,12 +192,17 @@ function plainText(run, name, value) {
     const warn = lossWarner(run, name);
     try {
         let loss;
-        const text = taggedText(value, (found) => warn(loss = found));
-        if (loss !== undefined && HOLLOW.test(text)) // such as a response
-            return jsonWrite({[TAG]: ['lost', loss, JSON.parse(text) ?? {}]});
-        const changed = text !== 'null' && loss === undefined && changedIn(value);
-        if (changed)
-            changeWarn(run, changed);
+        const text = taggedText(value, (found) => { loss = found; });
+        const isLost = loss !== undefined && HOLLOW.test(text);
+        const fields = isLost ? responseFields(value) : {}, kept = Object.keys(fields).join(', ');
+        if (kept)
+            loss = `is a response, of which the workflow gets only ${kept}`;
+        if (loss !== undefined)
+            warn(loss);
+        if (isLost)
+            return jsonWrite({[TAG]: ['lost', loss, JSON.parse(text) ?? {}, fields]});
+        if (text !== 'null' && loss === undefined)
+            changeWarn(run, value, 'a step of');
         return text;
     } catch (err) {
         const why = refusalOf(value);
@@ -185,4 +213,4 @@ function plainText(run, name, value) {
     }
 }
 
-module.exports = {decoded, encoded, lossWarner, plainText, storedText};
+module.exports = {changeWarn, decoded, encoded, lossWarner, plainText, storedText};

@@ -31,6 +31,8 @@ class Waits {
     #last;
     /** @type {Map<string, Step>} the new waits that ask again */
     #later = new Map();
+    /** @type {{name: string, until: number} | undefined} the open wait that ends first */
+    #first;
     #listener = ''; // the rival of stored waits: the last new wait that was told WAITING
     #hasWaited = false; // Until a stored wait is told WAITING, the others ask one by one.
     /** @type {boolean | undefined} */
@@ -152,6 +154,8 @@ class Waits {
         }
         if (answered.status === 'COMPLETED')
             return answered;
+        if (answered.until && !(this.#first?.until <= answered.until))
+            this.#first = {name, until: answered.until};
         this.#hasWaited ||= step !== undefined;
         if (isNewWait && this.#hasDated)
             this.#listener = ` rival=${answered.index}`;
@@ -198,6 +202,16 @@ class Waits {
         };
         const mine = this.#asking = answer?.then(end, end);
         return answer;
+    }
+
+    /** Is told that a run.step ends during a race.
+     * @param {string} name */
+    overdueCheck(name) {
+        if (!(this.#first?.until <= performance.now() + this.#journal.clockOffsetMs))
+            return;
+        warn(this.#flow.run, `the time of step ${this.#first.name} has passed during step ${name}, ` +
+            'but a wait never wins against a run.step. To let it win, make that step a child.');
+        this.#first = undefined;
     }
 
     /** Is told that a wait ends during a race, while the step `working` is under way.

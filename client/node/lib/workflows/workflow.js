@@ -16,6 +16,7 @@ const {argsWrite} = require('../functions/typed_values.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
 const {LOOK_MS, inside, isOneDue, longestFired, outcomeNote,
        timersOf} = require('./branches.js');
+const {catchCheck, copyNote, finallyCheck} = require('./error_handling.js');
 const {failedAlls, undoCheck} = require('./failed_alls.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
@@ -99,17 +100,11 @@ class StepArgument {
     }
 }
 
-/** Tells whether the handler catches errors, and does not know of StepFailed.
- * @param {import('../worker/run.js').Run} run */
-function catchesOthers(run) {
-    const source = String(registry.tasks.get(run.function)?.source);
-    return /\bcatch\b/.test(source) && !source.includes('StepFailed');
-}
-
 class Workflow {
     #nBusy = 0; // steps under way
     /** @type {Promise<void> | undefined} */
     #loading;
+    #hasNotedCatch = false;
     #hasNotedPass = false;
     #hasNotedOldState = false;
     #pause;
@@ -237,7 +232,8 @@ class Workflow {
                             this.waits.overtakingCheck(name, [...this.#working.keys()][0]);
                         this.#overlaps.end(kind, name, what);
                         this.#pause.timers.delete(name);
-                    }
+                    } else if (how !== undefined && this.#overlaps.isRacing)
+                        this.#waits?.overdueCheck(name);
                     how?.(what);
                 }
                 this.#endSoon();
@@ -272,6 +268,7 @@ class Workflow {
                 else if (err instanceof Trouble)
                     this.#trouble ??= err;
                 else if (err instanceof StepFailed) {
+                    this.#hasNotedCatch = this.#hasNotedCatch || catchCheck(this.run, err);
                     this.#failures.set(promise, err);
                     promise.putOff();
                 }
@@ -507,10 +504,10 @@ class Workflow {
             ? this.#ending : this.#withFailures(this.#ending ?? this.#outcome));
         if (this.#trouble || !('error' in (outcome ?? {}))) // Otherwise the run's stack has them.
             this.#thrownShow();
-        if (outcome?.error instanceof StepFailed && outcome.error.errorClass && !this.#hasHandled &&
-            !outcome.error.error.includes('the result ') && catchesOthers(this.run))
-            this.run.log('stint: a workflow gets the error of a step only as StepFailed. To ' +
-                `handle ${outcome.error.errorClass}, catch StepFailed and test its cause.\n`);
+        if (this.#outcome === undefined && !this.run.isCancelled)
+            finallyCheck(this.run);
+        if (this.#failures.size > 0 && this.#outcome?.error instanceof TypeError)
+            copyNote(this.run);
         if (this.#openCall && this.#outcome && !this.#stop && !this.run.isCancelled)
             warn(this.run, `the function has ended while the children of step ${this.#openCall} ` +
                 'go on, and nothing undoes their work. To stop them, call startOver, as the ' +

@@ -144,6 +144,15 @@ class _Writer:
         self._room -= size
         return data
 
+    def _headers(self, owner: Any) -> dict[str, Any]:
+        """Keeps only Retry-After, because any other may hold credentials."""
+        with contextlib.suppress(Exception):
+            get = owner.headers.get
+            after = get("Retry-After") or get("retry-after")
+            return {"headers": {TAG: self._fitted(
+                ["headers", after if isinstance(after, str) else None])}}
+        return {}
+
     def _field(self, value: Any, n_causes: int) -> Any:
         """Copies an exception as a cause is copied. Of another object, it keeps
         the public fields that are plain data. The same holds for each item of
@@ -169,6 +178,7 @@ class _Writer:
             for name in _PROPERTIES:
                 with contextlib.suppress(Exception):
                     fields.update(self._fitted({name: getattr(value, name)}))
+            fields.update(self._headers(value))
         if not fields:
             raise _json.Unfit
         if "ok" in fields and not value:  # as a response of requests is
@@ -191,6 +201,9 @@ class _Writer:
                 if not re.search(_SECRET, name):
                     found["fields"][name] = self._field(value, n_causes)
                     found["dropped"].pop()
+        if "headers" in found["dropped"] and (headers := self._headers(e)):
+            found["dropped"].remove("headers")
+            found["fields"].update(headers)
         if type(e).__module__.startswith("pydantic_core"):
             with contextlib.suppress(Exception):  # An input may be a password.
                 found["errors"] = self._fitted(
@@ -282,6 +295,30 @@ class Unstored:
     __add__ = __float__ = __ge__ = __gt__ = __int__ = __le__ = __lt__ = _refuse
 
 
+class Headers(Unstored):
+    """Stands for headers, of which only Retry-After is stored."""
+
+    def __init__(self, retry_after: str | None) -> None:
+        super().__init__("headers")
+        self._retry_after = retry_after
+
+    def get(self, name: str, default: Any = None) -> Any:
+        if name.lower() != "retry-after":
+            return Unstored("headers[%r]" % name)
+        return default if self._retry_after is None else self._retry_after
+
+    def __getitem__(self, name: str) -> Any:
+        if (value := self.get(name)) is None:
+            raise KeyError(name)
+        return value
+
+    def __contains__(self, name: str) -> bool:  # type: ignore[override]
+        return bool(self.get(name))
+
+    def __bool__(self) -> bool:  # type: ignore[override]
+        return True
+
+
 def _refuse_of_task(_: object, name: str) -> NoReturn:
     raise AttributeError(
         "the cause lacks the field %s, because a task keeps only the class and "
@@ -324,6 +361,8 @@ def untagged(data: Any,
         return more[tag](*data[TAG][1:-1], value)
     if tag == "object":
         return Fields(**value)
+    if tag == "headers":
+        return Headers(value)
     if tag == "error":
         return built(json.loads(value))
     if tag == "enum":

@@ -203,9 +203,12 @@ class Journal:
 
     def note_retry(self, until_ms: int) -> None:
         """Is told that a step is tried again at that time of Redis's clock."""
+        self._retry_due = min(self._retry_due, self.local_time(until_ms))
+
+    def local_time(self, ms: int) -> float:
+        """Returns a time of Redis's clock as one of time.monotonic, or 0."""
         at, mono = self._run._deadline
-        self._retry_due = min(self._retry_due, (
-            0 if at is None or mono is None else mono + until_ms / 1000 - at))
+        return 0 if at is None or mono is None else mono + ms / 1000 - at
 
     def is_retry_due(self) -> bool:
         return time.monotonic() >= self._retry_due

@@ -32,7 +32,7 @@ def _given(name: str) -> str:
     return name.partition("#")[0]
 
 
-def _is_raced() -> bool:
+def is_raced() -> bool:
     """Does asyncio.wait or as_completed wait for the caller's task?"""
     task = asyncio.current_task() if asyncio._get_running_loop() else None
     return any(getattr(fn, "__name__", "").endswith("_completion")
@@ -79,7 +79,7 @@ class Overlaps:
             self.yielding.update(loser for loser in list(self._winners)
                                  if _given(loser) == _given(name))
             self.signals.add(name)
-            if _is_raced():
+            if is_raced():
                 self._raced.add(name)
             self._note_sharing(name)
 
@@ -103,12 +103,12 @@ class Overlaps:
 
     def end(self, kind: str, name: str, value: object) -> None:
         """Is told that the function gets the outcome of a wait."""
-        is_raced = name in self._raced
+        was_raced = name in self._raced
         if value is not None and (name in self._left
-                                  or is_raced and _is_left_behind()):
+                                  or was_raced and _is_left_behind()):
             self.has_lost = True
             self._unread = name, (
-                self._winners.get(name, "a race") if is_raced else None)
+                self._winners.get(name, "a race") if was_raced else None)
         self.forget(name)
         for other in [] if kind == "call" else list(self.level):
             if other not in self.signals:

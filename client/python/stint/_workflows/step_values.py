@@ -8,7 +8,7 @@ import inspect
 import json
 import typing
 from collections import Counter, defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from enum import Enum
 from functools import partial
 from typing import Any, NoReturn
@@ -85,6 +85,11 @@ def codec_at(path: str) -> Codec:
                 Codec())
 
 
+def _is_row(value: Any) -> bool:
+    """Those of SQLAlchemy behave like named tuples."""
+    return hasattr(type(value), "_fields") and isinstance(value, Sequence)
+
+
 def _with_tags(value: Any) -> Any:
     """Returns the value with the id of each Job in its place, and with a tag
     for each datetime, Decimal, dataclass and the like."""
@@ -100,7 +105,7 @@ def _with_tags(value: Any) -> Any:
             raise Unfit("must not be nested deeper than %d" % JSON_DEPTH_MAX)
         if is_field and type(one) in _COLLECTIONS.values():
             return {TAG: [type(one).__name__, write(list(one), room, True)]}
-        if isinstance(one, (list, tuple)):
+        if isinstance(one, (list, tuple)) or _is_row(one):
             return [write(item, room - 1, is_field) for item in one]
         tag = stored_error.tag_of(one)
         if isinstance(one, dict) and TAG not in one:
@@ -119,6 +124,9 @@ def _with_tags(value: Any) -> Any:
                 tag = None
         elif parts := instances.parts_of(one):
             tag = {TAG: ["instance", *parts[:2], write(parts[2], room, True)]}
+        elif (fields := instances.fields_of(one, one is value)) is not None:
+            tag = {TAG: ["fields", type(one).__name__,
+                         write(fields, room, False)]}
         n_tags += tag is not None
         return one if tag is None else tag
 
@@ -129,9 +137,8 @@ def _with_tags(value: Any) -> Any:
 def _change_in(value: Any) -> str | None:
     """Describes the first part of a value that comes back as its plain base
     class, and so behaves differently."""
-    if isinstance(value, (dict, list, tuple)):
-        if isinstance(value, (Counter, defaultdict)) or hasattr(
-                type(value), "_fields"):
+    if isinstance(value, (dict, list, tuple)) or _is_row(value):
+        if isinstance(value, (Counter, defaultdict)) or _is_row(value):
             return "a %s, and the workflow gets a plain %s. Convert it" % (
                 type(value).__name__,
                 "dict" if isinstance(value, dict) else "list")
@@ -215,10 +222,19 @@ def _instance(name: str, path: str, given: list[str],
               fields: dict[str, Any]) -> Any:
     """Without its class, only the fields of an instance can be read."""
     made = instances.built(path, given, fields)
-    if made is None:
-        made = _unknown(name, path)
-        vars(made).update({**fields, **vars(made)})
-    return made
+    return _with_fields(_unknown(name, path), fields) if made is None else made
+
+
+def _with_fields(lost: Lost, fields: dict[str, Any]) -> Lost:
+    vars(lost).update({**fields, **vars(lost)})
+    return lost
+
+
+def _data_of(name: str, kind: str, fields: dict[str, Any]) -> Lost:
+    if "status_code" in fields and "text" in fields:
+        fields["json"] = partial(json.loads, fields["text"])
+    why = "holds a %s, and the workflow can only read the data of that" % kind
+    return _with_fields(_lost(name, why), fields)
 
 
 def _read(codec: Codec, name: str, data: Any) -> Any:
@@ -228,7 +244,8 @@ def _read(codec: Codec, name: str, data: Any) -> Any:
     if type(tag) is list and tag[:1] == [_TAGGED]:
         return stored_error.untagged(tag[-1], {
             **_COLLECTIONS, **_ODD, "instance": partial(_instance, name),
-            "enum": partial(_member, name)})
+            "enum": partial(_member, name),
+            "fields": partial(_data_of, name)})
     return codec.decode(data)
 
 

@@ -12,12 +12,13 @@ import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable
 from functools import cached_property
+from time import monotonic
 from typing import Any
 
 from .._base.errors import StepFailed
 from .._runs.run import Run
 from .journal import Journal, Manner, Step, Trouble, Waits
-from .racing_waits import Overlaps, warn
+from .racing_waits import Overlaps, is_raced, warn
 from .replay import Turns
 
 STOP_THEM = "To stop them, call start_over, as the recipe for a fan-out does."
@@ -53,6 +54,8 @@ class Waiting:
         self._ended_calls: set[str] = set()  # Their children have.
         # The last asyncio task that has taken a signal, and its wait.
         self._taker: tuple[object, str] | None = None
+        # The deadline and the name of the wait in a race that ends first.
+        self._first: tuple[int, str] | None = None
         self._cancelled_waits: list[str] = []
         self._has_missed_answer = False  # of one of those
         #: A call that was cancelled while its children go on.
@@ -162,6 +165,9 @@ class Waiting:
             if not stored and rival and 0 < step["until"] <= step["start"]:
                 self._later[name] = step
                 raise _Later(step["until"], step["index"])
+            if step.get("until") and is_raced():
+                first = step["until"], name
+                self._first = min(first, self._first or first)
             self._has_waited |= stored is not None
             if not stored and op == "signal" and self._has_dated:
                 self._listener = " rival=%d" % step["index"]
@@ -170,6 +176,15 @@ class Waiting:
         if "result" in step and manner.is_async:
             self._taker = asyncio.current_task(), name
         return step
+
+    def check_overdue(self, name: str) -> None:
+        """Is told that a run.step ends beside open waits."""
+        if self._first and self._first[1] in self._overlaps.level and (
+                0 < self._journal.local_time(self._first[0]) <= monotonic()):
+            warn(self._run, "the time of step %s has passed during step %s, but"
+                 " a wait never wins against a run.step. To let it win, make "
+                 "that step a child." % (self._first[1], name))
+            self._first = None
 
     # ---- Cancels ------------------------------------------------------------
 

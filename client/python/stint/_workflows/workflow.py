@@ -222,6 +222,8 @@ class Workflow:
                     self._overlaps.report()
                 if kind != "step":
                     self._overlaps.end(kind, name, value)
+                elif self._overlaps.level:
+                    self.waits.check_overdue(name)
                 return value
             except StepFailed:
                 self._overlaps.forget(name)

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: MIT
+// Finds a `catch` that tests a StepFailed as if it were the step's own error, and a `finally` that
+// a pause leaves out. It reads the source of the handler, so only a warning may depend on it.
+'use strict';
+const {registry} = require('../functions/registry.js');
+const {warn} = require('./racing_waits.js');
+const {codeOf} = require('./step_changes.js');
+
+const STEP = '\\.(?:step|sleep|waitFor|waitAny|call|map|startOver)\\b';
+
+/** For each handler, its source, its code outside the steps, and whether it has such a `finally`.
+ * @type {WeakMap<Function, {source: string, code: string, hasFinally: boolean}>} */
+const handlers = new WeakMap();
+
+/** Returns the place behind the bracket that closes the one before `at`.
+ * @param {string} code @param {number} at */
+function endOf(code, at) {
+    for (let depth = 1; depth > 0 && at < code.length; at++)
+        depth += Number('({['.includes(code[at])) - Number(')}]'.includes(code[at]));
+    return at;
+}
+
+/** @param {string} code */
+function withoutSteps(code) {
+    let rest = '', from = 0;
+    for (const {index, 0: head} of code.matchAll(/\.step\(/g)) {
+        if (index >= from) {
+            rest += code.slice(from, index + head.length);
+            from = endOf(code, index + head.length) - 1;
+        }
+    }
+    return rest + code.slice(from);
+}
+
+/** Tells whether a `try` with steps has a `finally` without any.
+ * @param {string} code */
+function hasFinally(code) {
+    const [, run] = /^(?:async\b\s*)?(?:[^(=]*\()?\s*(\w+)/.exec(code) ?? [];
+    const step = new RegExp(`\\b${run}(?:${STEP}|\\s*[,)])`);
+    return [...code.matchAll(/\btry\s*\{/g)].some(({index, 0: head}) => {
+        let end = endOf(code, index + head.length);
+        const caught = /^\s*catch\s*(?:\([^)]*\))?\s*\{/.exec(code.slice(end));
+        end = caught ? endOf(code, end + caught[0].length) : end;
+        const last = /^\s*finally\s*\{/.exec(code.slice(end));
+        return last && step.test(code.slice(index, end)) &&
+            !step.test(code.slice(end, endOf(code, end + last[0].length)));
+    });
+}
+
+/** @param {import('../worker/run.js').Run} run */
+function handlerOf(run) {
+    const handler = registry.tasks.get(run.function)?.source;
+    if (typeof handler !== 'function')
+        return undefined;
+    if (!handlers.has(handler)) {
+        const source = String(handler), code = withoutSteps(codeOf(source));
+        handlers.set(handler, {source, code, hasFinally: hasFinally(code)});
+    }
+    return handlers.get(handler);
+}
+
+/** Is told that a run ends before its handler.
+ * @param {import('../worker/run.js').Run} run */
+function finallyCheck(run) {
+    if (handlerOf(run)?.hasFinally)
+        warn(run, 'a finally around steps does not run at a pause, a retry or a shutdown, so the ' +
+            'process keeps what it frees, such as a connection of a pool. Get and free that ' +
+            'within one step. Put other work of the finally into a step.');
+}
+
+/** Is told that the handler gets a failure. Returns true if it has warned.
+ * @param {import('../worker/run.js').Run} run @param {any} failure a StepFailed */
+function catchCheck(run, {step, cause, errorClass, errorClasses}) {
+    const {source, code} = handlerOf(run) ?? {};
+    if (!source || !errorClass || /StepFailed|ChildFailed|\bcause\b|errorClass|'TIMEOUT'/.test(source))
+        return false;
+    const caught = [...code.matchAll(/\bcatch\s*\(\s*(?:async\b\s*)?\(?\s*(\w+)/g)].map((one) => one[1]);
+    const tests = new RegExp(`\\b(\\w+)(?:\\s+instanceof\\s+(?:\\w+\\.)*(\\w+)|\\??\\.(\\w+))|` +
+                             '\\bis[A-Z]\\w*\\((\\w+)\\)', 'g');
+    const fields = [...Object.keys(cause ?? {}), ...source.includes(errorClass) ? ['name'] : []];
+    const misses = [...code.matchAll(tests)].some(([, name, kind, field, passed]) =>
+        caught.includes(name ?? passed) && (passed !== undefined || fields.includes(field) ||
+            (kind !== 'Error' && [errorClass, ...errorClasses ?? []].includes(kind))));
+    if (misses)
+        warn(run, `a workflow gets the error of step ${step} only as StepFailed. To handle ${
+            errorClass}, catch StepFailed and test its cause.`);
+    return misses;
+}
+
+/** Is told that the handler throws a TypeError after it has got a failure.
+ * @param {import('../worker/run.js').Run} run */
+function copyNote(run) {
+    if (/\bcause\b/.test(handlerOf(run)?.code ?? ''))
+        run.log("stint: the cause of a StepFailed is a copy, with the error's plain fields. To " +
+                'use its methods or other fields, catch the error inside the step.\n');
+}
+
+module.exports = {catchCheck, copyNote, finallyCheck};
