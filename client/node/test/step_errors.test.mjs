@@ -3,6 +3,7 @@
 // same cases.
 import assert from 'node:assert/strict';
 import {createRequire} from 'node:module';
+import {inspect} from 'node:util';
 
 import {NoRetry, task} from '../index.js';
 import {done, failureOf, note, outputOf, queue, resultOf, scenario} from './scenario.mjs';
@@ -49,6 +50,25 @@ scenario('a handler that misses a method of the cause is told that it has a copy
     }).catch((err) => err.cause.flatten())).delay();
     await failureOf(job);
     assert.match(await outputOf(job), /the cause of a StepFailed is a copy/);
+});
+
+scenario('the cause keeps an answer whole, and warns of a field that it lacks', async () => {
+    const data = {errors: {password: ['too short']}};
+    const fields = {response: {data, headers: {}}, config: {url: 'SECRET'}, token: 'SECRET',
+                    intent: {id: 7, client_secret: 'SECRET'}, text: 'x'.repeat(20000)};
+    const missOf = async (read) => {
+        const job = await queue((run) =>
+            run.step('a', () => { throw Object.assign(new Error(), fields); })
+                .catch(({cause}) => read(cause)));
+        const result = await job.result();
+        return [result, /lacks the field (\S+),/.exec(await outputOf(job))?.[1]];
+    };
+    assert.deepEqual(await missOf((cause) => cause.response.data), [data, undefined]);
+    for (const path of ['config.url', 'token', 'intent.client_secret', 'text', 'response.headers.etag'])
+        assert.deepEqual(await missOf((cause) => path.split('.').reduce((v, key) => v[key], cause) ?? 0),
+                         [0, path]);
+    assert.deepEqual(await missOf((cause) => cause.config && !cause.response.headers['retry-after'] &&
+        /SECRET/.test(inspect(cause) + JSON.stringify(cause))), [false, undefined]);
 });
 
 scenario('of headers, the cause keeps only Retry-After', async () => {
@@ -125,7 +145,7 @@ scenario('the cause keeps what handlers branch on, and nothing has credentials',
     const inner = Object.assign(new Error('inner'), {
         code: 'ECONNRESET', at: new Date(5), bytes: Buffer.from('a'), config,
         reply: new Response('', {status: 503}),
-        response: {body: 'x'.repeat(20000), status: 402, data: {code: 7, cookie: 'SECRET'}, config,
+        response: {body: 'x'.repeat(20000), status: 402, data: {code: 7}, cookie: 'SECRET', config,
                    socket: new Map()}});
     const job = await queue(async (run) => {
         const err = await run.step('pay', () => { throw new Error('outer', {cause: inner}); })

@@ -83,7 +83,8 @@ scenario('a response may be returned, but is never read as an empty object', asy
         const reads = await queue(async (run) => (await run.step('pay', () => value))?.json);
         assert.match((await failureOf(reads)).error, /the value of step pay was not stored/);
         const returns = await queue((run) => run.step('pay', () => value));
-        assert.deepEqual(await returns.result(), Array.isArray(value) ? [{}] : {});
+        assert.deepEqual(await returns.result(), value.status
+            ? {ok: true, status: 200, statusText: ''} : Array.isArray(value) ? [{}] : {});
     }
 });
 
@@ -99,6 +100,7 @@ scenario('a response keeps its status and its data, if they are plain and have r
     });
     await job.result();
     assert.deepEqual(done, Array(2).fill([201, {token: 't'}, false]));
+    assert.equal(await outputOf(job), '');
     assert.doesNotMatch(JSON.stringify(await t.client.taskSteps(job.id)), /SECRET/);
     for (const data of ['x'.repeat(262000), Buffer.from('a'), new Map()]) {
         const reads = await queue(async (run) => (await run.step('a', () => reply(data))).data);

@@ -80,7 +80,8 @@ class Causes(Case):
             e.values = [Reason.FUNDS, Decimal("1.10"), b"\0\xff"]
             e.response = SimpleNamespace(
                 body="x" * 20000, status_code=402, headers={"a": "SECRET"},
-                data={"code": 7, "cookies": "SECRET"})
+                data={"password": 7}, sent={"cookies": "SECRET"})
+            e.detail = {"password": ["too short"]}
             e.request = SimpleNamespace(body="SECRET")
             raise stint.NoRetry("no") from e
 
@@ -89,8 +90,10 @@ class Causes(Case):
             self.assertEqual(cause.values,
                              [Reason.FUNDS, Decimal("1.10"), b"\0\xff"])
             self.assertEqual(repr(cause.response),
-                             "{'status_code': 402, 'data': {'code': 7}, "
+                             "{'status_code': 402, 'data': {'password': 7}, "
+                             "'sent': {'cookies': '<cookies is not stored>'}, "
                              "'headers': <headers is not stored>}")
+            self.assertEqual(cause.detail, {"password": ["too short"]})
             for owner, name in (cause, "request"), (cause.response, "body"):
                 self.assertRaisesRegex(TypeError, "the field " + name,
                                        bool, getattr(owner, name))

@@ -11,6 +11,8 @@ const CAUSES_MAX = 4; // behind the error itself
 // The names of fields that may hold credentials, as in the file of this name for Python.
 const SECRET = new RegExp('(headers?|hdrs|cookies?|config|configuration|options|request|' +
     '^_?req|auth|authorization|password|secret|token|api[-_]?key|credentials?)$', 'i');
+// Within these, a name such as `password` belongs to what a service or a validator has answered.
+const ANSWER = /(^|_)(body|data|details?|errors|issues|messages)$/;
 
 // Returns at most so many bytes of UTF-8, without a broken character.
 function cut(text, bytes) {
@@ -30,8 +32,6 @@ function isError(thrown) {
 
 const isObject = (/** @type {unknown} */ v) => typeof v === 'object' && v !== null;
 
-const isStored = (/** @type {string} */ name) => name === 'headers' || !SECRET.test(name);
-
 const RETRY_AFTER = 'retry-after';
 const FIELDS_BYTES_MAX = 16384; // of all causes together
 const TEXT_BYTES_MAX = 4096;
@@ -39,17 +39,19 @@ const DEPTH_MAX = 8;
 const ITEMS_MAX = 100; // of an array of objects
 const CLASSES_MAX = 32;
 const BUILT_IN = {EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError};
-const TAG = '$stint'; // the only key of an object that stands for a Date, a Buffer or headers
+// The only key of an object that stands for a Date, a Buffer or headers. With true or false, it
+// stands for a field that is not stored, and tells whether that may be a request or the like.
+const TAG = '$stint';
 const NO_FIELDS = ['name', 'message', 'stack', 'cause'];
 const INHERITED = ['code', 'status', 'headers']; // by a DOMException, and by a Response
 const PROBED = ['cause', 'errors', 'then', 'toJSON']; // JavaScript and this package look for these
 
 /** @typedef {{classes: string[], name: string, message: string, fields: object, cause?: Cause,
- *      hidden?: string[], is_function?: boolean} | {value?: unknown}} Cause */
+ *      is_function?: boolean} | {value?: unknown}} Cause */
 
 /** Returns plain data as JSON can keep it, and throws for anything else.
- * @param {any} v @param {number} depth @returns {unknown} */
-function plain(v, depth = DEPTH_MAX) {
+ * @param {any} v @param {number} depth @param {boolean} isAnswer @returns {unknown} */
+function plain(v, depth, isAnswer) {
     if (v === null || !['object', 'function', 'symbol', 'undefined'].includes(typeof v))
         return v;
     if (types.isDate(v))
@@ -57,22 +59,23 @@ function plain(v, depth = DEPTH_MAX) {
     if (Buffer.isBuffer(v))
         return {[TAG]: v.toString('base64')};
     if (depth > 0 && Array.isArray(v))
-        return v.map((one) => plain(one, depth - 1));
+        return v.map((one) => plain(one, depth - 1, isAnswer));
     // A test runner may have an Object.prototype of its own.
     const base = Object.getPrototypeOf(v);
     if (depth === 0 || typeof v !== 'object' || TAG in v || (base && Object.getPrototypeOf(base)))
         throw new TypeError('no plain data');
-    return Object.fromEntries(Object.entries(v)
-        .filter(([name, one]) => one !== undefined && (isObject(one) ? isStored(name) : !SECRET.test(name)))
-        .map(([name]) => [name, member(v, name, depth - 1)]));
+    return Object.fromEntries(Object.keys(v).filter((name) => v[name] !== undefined)
+        .map((name) => [name, member(v, name, depth - 1, isAnswer)]));
 }
 
-/** Does what `plain` does for a field. Of headers it keeps only Retry-After.
- * @param {any} owner @param {string} name @param {number} [depth] @returns {unknown} */
-function member(owner, name, depth) {
+/** Does what `plain` does for a field, but leaves out credentials.
+ * @param {any} owner @param {string} name @returns {unknown} */
+function member(owner, name, depth = DEPTH_MAX, isAnswer = false) {
     const v = owner[name];
-    if (name !== 'headers')
-        return plain(v, depth);
+    if (isAnswer || v === undefined || !SECRET.test(name))
+        return plain(v, depth, isAnswer || ANSWER.test(name));
+    if (name !== 'headers' || !isObject(v))
+        return {[TAG]: isObject(v)};
     const after = typeof v.get === 'function' ? v.get(RETRY_AFTER) : v[RETRY_AFTER] ?? v['Retry-After'];
     return {[TAG]: typeof after === 'string' ? {[RETRY_AFTER]: after} : {}};
 }
@@ -133,8 +136,8 @@ class Writer {
     #field(owner, name) {
         const whole = this.#fitted(owner, name);
         const v = Object.getOwnPropertyDescriptor(owner, name)?.value;
-        if (whole !== undefined || typeof v !== 'object' || name === 'headers' ||
-            this.#fitted({name}, 'name') !== name || ArrayBuffer.isView(v))
+        if (whole !== undefined || !isObject(v) || SECRET.test(name) || ArrayBuffer.isView(v) ||
+            this.#fitted({name}, 'name') !== name)
             return whole;
         if (Array.isArray(v)) {
             const items = Array.isArray(owner) || v.length > ITEMS_MAX ? [undefined]
@@ -142,29 +145,30 @@ class Writer {
             return items.includes(undefined) ? undefined : items;
         }
         const names = Object.keys(v).filter((key) => !key.startsWith('_') && key !== TAG);
-        return this.#fields(isError(v) ? ['name', 'message', ...names] : names,
+        return this.#fields(v, isError(v) ? ['name', 'message', ...names] : names,
                             (key) => this.#fitted(v, key));
     }
 
-    /** @param {string[]} names @param {(name: string) => unknown} read */
-    #fields(names, read) {
-        return Object.fromEntries([...new Set([...INHERITED, ...names])]
-            .filter(isStored).map((name) => [name, read(name)])
-            .filter(([, v]) => v !== undefined));
+    /** @param {any} owner @param {string[]} names @param {(name: string) => unknown} read */
+    #fields(owner, names, read) {
+        const missing = (name) => Object.getOwnPropertyDescriptor(owner, name)?.value !== undefined &&
+            this.#fitted({name}, 'name') ? {[TAG]: false} : undefined;
+        return Object.fromEntries([...new Set([...INHERITED, ...names])].flatMap((name) => {
+            const v = read(name), kept = v === undefined ? missing(name) : v;
+            return kept === undefined ? [] : [[name, kept]];
+        }));
     }
 
     /** @param {any} thrown @param {number} nCauses @returns {Cause} */
     cause(thrown, nCauses) {
         if (!isError(thrown))
-            return this.#fields(['value'], (name) => this.#field({value: thrown}, name));
+            return {value: this.#field({value: thrown}, 'value')};
         const names = [...Object.getOwnPropertyNames(thrown), ...gettersOf(thrown)]
             .filter((one) => !NO_FIELDS.includes(one));
         return {classes: classesOf(Object.getPrototypeOf(thrown)),
                 name: cut(String(thrown.name), TEXT_BYTES_MAX),
                 message: cut(String(thrown.message), TEXT_BYTES_MAX),
-                fields: this.#fields(names, (name) => this.#field(thrown, name)),
-                hidden: names.filter((name) => !isStored(name) && this.#fitted({name}, 'name') &&
-                    isObject(Object.getOwnPropertyDescriptor(thrown, name)?.value)),
+                fields: this.#fields(thrown, names, (name) => this.#field(thrown, name)),
                 ...isFunctionClass(thrown.constructor) && {is_function: true},
                 ...nCauses > 0 && thrown.cause !== undefined &&
                     {cause: this.cause(thrown.cause, nCauses - 1)}};
@@ -189,18 +193,51 @@ function storedOfTask(errorClass, error) {
             fields: {}};
 }
 
-/** @param {any} data @returns {unknown} */
-function valueOf(data) {
+/** @typedef {(field: string) => void} OnMiss is told that somebody reads what is not stored.
+ *     Throwing instead would break loggers, which try many names */
+
+/** Returns an object that reports the keys which somebody looks for in vain.
+ * @param {any} known @param {OnMiss} onMiss */
+function watched(known, onMiss) {
+    return new Proxy(known, {get(target, key) {
+        if (typeof key === 'string' && !(key in target) && !PROBED.includes(key))
+            onMiss(key);
+        return target[key];
+    }});
+}
+
+/** Gives stored fields to an object. Those that are not stored are not enumerable.
+ * @param {object} owner @param {object} fields @param {OnMiss} onMiss */
+function fieldsDefine(owner, fields, onMiss) {
+    const define = (name, value, enumerable = true) =>
+        Object.defineProperty(owner, name, {value, enumerable, writable: true, configurable: true});
+    for (const [name, data] of Object.entries(fields)) {
+        const onInnerMiss = (key) => onMiss(`${name}.${key}`);
+        if (data?.[TAG] === false)
+            Object.defineProperty(owner, name, {get: () => onMiss(name), configurable: true,
+                                                set: (value) => { define(name, value); }});
+        else if (data?.[TAG] === true) // A handler may ask whether the error has a request.
+            define(name, watched({}, onInnerMiss), false);
+        else
+            define(name, valueOf(data, onInnerMiss));
+    }
+    return owner;
+}
+
+/** @param {any} data @param {OnMiss} onMiss @returns {unknown} */
+function valueOf(data, onMiss) {
     if (data === null || typeof data !== 'object')
         return data;
     if (Array.isArray(data))
-        return data.map(valueOf);
-    if (isObject(data[TAG]))
-        return Object.defineProperty({...data[TAG]}, 'get', {
-            value: (name) => name.toLowerCase() === RETRY_AFTER && data[TAG][RETRY_AFTER] || null});
+        return data.map((one) => valueOf(one, onMiss));
+    if (isObject(data[TAG])) {
+        const onHeaderMiss = (name) => name === RETRY_AFTER ? undefined : onMiss(name);
+        const headers = watched({...data[TAG]}, onHeaderMiss);
+        return Object.defineProperty(headers, 'get', {value: (name) => headers[name.toLowerCase()] ?? null});
+    }
     if (TAG in data)
         return typeof data[TAG] === 'string' ? Buffer.from(data[TAG], 'base64') : new Date(data[TAG]);
-    return Object.fromEntries(Object.entries(data).map(([name, one]) => [name, valueOf(one)]));
+    return fieldsDefine({}, data, onMiss);
 }
 
 /** @type {WeakMap<object, string[]>} the names of the classes of each copy's original */
@@ -253,45 +290,45 @@ function prototypeFind(names) {
 }
 
 /** Until `instanceof` has asked, the error has the nearest built-in class.
- * @param {any} stored a Cause @returns {unknown} */
-function causeBuilt({classes, name, message, fields, hidden, value, cause, is_function: isFunction}) {
+ * @param {any} stored a Cause @param {OnMiss} onMiss @returns {unknown} */
+function causeBuilt({classes, name, message, fields, value, cause, is_function: isFunction}, onMiss) {
     if (classes === undefined)
-        return valueOf(value);
+        return valueOf(value, onMiss);
     const err = classes.includes('DOMException') ? new globalThis['DOMException'](message, name)
         : new (BUILT_IN[classes.find((one) => Object.hasOwn(BUILT_IN, one))] ?? Error)(message);
-    const own = (v, enumerable) => ({value: v, enumerable, writable: true, configurable: true});
-    Object.defineProperties(err, {name: own(name, false), stack: own(`${name}: ${message}`, false)});
+    const own = (v) => ({value: v, enumerable: false, writable: true, configurable: true});
+    Object.defineProperties(err, {name: own(name), stack: own(`${name}: ${message}`)});
     if (cause)
-        Object.defineProperty(err, 'cause', own(causeBuilt(cause), false));
-    for (const [key, v] of Object.entries(fields))
-        Object.defineProperty(err, key, own(valueOf(v), true));
-    for (const key of hidden ?? []) // A handler may ask whether the error has a request.
-        Object.defineProperty(err, key, own({}, false));
+        Object.defineProperty(err, 'cause', own(causeBuilt(cause, onMiss)));
+    fieldsDefine(err, fields, onMiss);
     if (isFunction && !classes.includes('DOMException'))
         Reflect.setPrototypeOf(err, prototypeFind(classes) ?? Object.getPrototypeOf(err));
     if (classes.some((one) => /^\$?ZodError$/.test(one))) // zod 4 answers `instanceof` by this.
-        Object.defineProperty(err, '_zod', own({traits: new Set([...classes, '$ZodError'])}, false));
+        Object.defineProperty(err, '_zod', own({traits: new Set([...classes, '$ZodError'])}));
     originals.set(err, classes);
     if (!Object.hasOwn(Error, Symbol.hasInstance))
-        Reflect.defineProperty(Error, Symbol.hasInstance, own(hasInstance, false));
+        Reflect.defineProperty(Error, Symbol.hasInstance, own(hasInstance));
     return err;
 }
 
-/** Builds what a task has failed with. It lacks the fields, so `onMiss` gets the name of the first
- * one that somebody reads. Throwing instead would break loggers, which try many names.
- * @param {string} errorClass @param {string} error @param {(field: string) => void} onMiss */
+/** Builds what a task has failed with. It lacks all fields.
+ * @param {string} errorClass @param {string} error @param {OnMiss} onMiss */
 function causeOfTask(errorClass, error, onMiss) {
     const stored = storedOfTask(errorClass, error);
-    let hasMissed = false;
-    const err = new Proxy(Object(causeBuilt(stored)), {get(target, key) {
-        if (!hasMissed && typeof key === 'string' && !(key in target) && !PROBED.includes(key)) {
-            hasMissed = true;
-            onMiss(key);
-        }
-        return target[key];
-    }});
+    const err = watched(causeBuilt(stored, onMiss), onMiss);
     originals.set(err, stored.classes);
     return err;
 }
 
-module.exports = {CAUSES_MAX, SECRET, causeBuilt, causeOfTask, causeStored, cut, isError};
+/** Returns an OnMiss that passes on only its first field.
+ * @param {OnMiss} onMiss @returns {OnMiss} */
+function firstMiss(onMiss) {
+    let hasMissed = false;
+    return (field) => {
+        if (!hasMissed)
+            onMiss(field);
+        hasMissed = true;
+    };
+}
+
+module.exports = {CAUSES_MAX, SECRET, causeBuilt, causeOfTask, causeStored, cut, firstMiss, isError};

@@ -18,7 +18,7 @@ const {CHUNK_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} = require('../base/ge
 const {idJoin} = require('../base/ids.js');
 const {jsonWrite} = require('../base/json.js');
 const {CALLEE, groupOf, GROUPS, idText, inSnakeCase} = require('../base/option_names.js');
-const {causeOfTask, cut} = require('../base/stored_error.js');
+const {causeOfTask, cut, firstMiss} = require('../base/stored_error.js');
 const {warnOnce} = require('../base/warn.js');
 const {RETRIED} = require('../connection/scripts.js');
 const {requeueAll} = require('../control/requeue.js');
@@ -89,7 +89,8 @@ async function returned(name, callee, outcomes, isMap) {
         return isMap ? results : results[0];
     const [{status, error, error_class: errorClass}] = failures;
     throw new ChildFailed(name, failures, results, status === 'FAILED' && errorClass
-        ? {cause: causeOfTask(errorClass, error, (field) => missWarn(name, field))} : undefined);
+        ? {cause: causeOfTask(errorClass, error, firstMiss((field) => missWarn(name, field)))}
+        : undefined);
 }
 
 /** Writes each value by itself, since it may have the greatest depth.

@@ -11,7 +11,7 @@ const {Trouble} = require('./journal.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
 
-// {[TAG]: ['lost', why, json?, fields?]} stands for a value that could not be stored, and
+// {[TAG]: ['lost', why, json?]} stands for a value that could not be stored, and
 // {[TAG]: ['value', json]} for one that holds the tags of SCALARS.
 const TAG = '$stint';
 // By its type, how to write and to read what Stint's JSON lacks: NaN, a NUL or half a pair of
@@ -25,17 +25,17 @@ const SPARE_BYTES = 1024; // for the tag around those
 const warnedRuns = new WeakSet();
 
 /** Returns a stand-in for a value that could not be stored. Any use of it throws. But if it has
- * `json`, a task may return it, as it may return the value itself. Its `fields` can be read.
- * @param {string} name @param {string} why @param {object} [json] @param {object} [fields] */
-function lostValue(name, why, json, fields) {
+ * `json`, a task may return it, as it may return the value itself, and may read its fields.
+ * @param {string} name @param {string} why @param {object} [json] */
+function lostValue(name, why, json) {
     const refuse = () => {
         throw markFinal(new TypeError(`the value of step ${name} was not stored: it ${why}. Let ` +
             `the step return plain data. A requeue with --from-step ${name} runs it again, and ` +
             'so repeats its effect'));
     };
     /** @type {Record<string | symbol, unknown>} */
-    const allowed = {...fields, then: undefined, [Symbol.toStringTag]: undefined,
-                     toJSON: () => json ?? refuse()};
+    const allowed = {...Array.isArray(json) ? {} : json, then: undefined,
+                     [Symbol.toStringTag]: undefined, toJSON: () => json ?? refuse()};
     return new Proxy({}, {
         get: (_, key) => Object.hasOwn(allowed, key) ? allowed[key] : refuse(),
         has: refuse, set: refuse, ownKeys: refuse});
@@ -71,7 +71,7 @@ function eachMember(whole, change) {
  * @param {Schema | undefined} schema @param {string} name @param {any} json */
 function decoded(schema, name, json) {
     if (json?.[TAG]?.[0] === 'lost')
-        return lostValue(name, json[TAG][1], json[TAG][2], json[TAG][3]);
+        return lostValue(name, json[TAG][1], json[TAG][2]);
     if (json?.[TAG]?.[0] === 'value')
         return withoutTags(json[TAG][1]);
     return schema === undefined ? json
@@ -141,8 +141,8 @@ function lossWarner(run, name) {
 /** Warns of a value that JSON changes, once in the output of each run, and once in the log of the
  * process.
  * @param {import('../worker/run.js').Run} run @param {unknown} value that has JSON
- * @param {string} who is followed by the name of the function */
-function changeWarn(run, value, who) {
+ * @param {string} who is followed by the name of the function @param {string} [step] */
+function changeWarn(run, value, who, step) {
     const changed = !warnedRuns.has(run) && changedIn(value);
     if (!changed)
         return;
@@ -150,7 +150,7 @@ function changeWarn(run, value, who) {
     const text = `${who} ${run.function} has returned a ${changed.constructor?.name}, and the ` +
         'workflow gets only its JSON, as a replay does. Convert it back, as in new Date(text), ' +
         'or pass a schema as its option result';
-    run.log(`stint: ${text}.\n`);
+    run.log(`stint: ${text}${step ? ` (step ${step})` : ''}.\n`);
     warnOnce(text);
 }
 
@@ -196,13 +196,14 @@ function plainText(run, name, value) {
         const isLost = loss !== undefined && HOLLOW.test(text);
         const fields = isLost ? responseFields(value) : {}, kept = Object.keys(fields).join(', ');
         if (kept)
-            loss = `is a response, of which the workflow gets only ${kept}`;
+            return jsonWrite({[TAG]: [
+                'lost', `is a response, of which the workflow gets only ${kept}`, fields]});
         if (loss !== undefined)
             warn(loss);
         if (isLost)
-            return jsonWrite({[TAG]: ['lost', loss, JSON.parse(text) ?? {}, fields]});
+            return jsonWrite({[TAG]: ['lost', loss, JSON.parse(text) ?? {}]});
         if (text !== 'null' && loss === undefined)
-            changeWarn(run, value, 'a step of');
+            changeWarn(run, value, 'a step of', name);
         return text;
     } catch (err) {
         const why = refusalOf(value);

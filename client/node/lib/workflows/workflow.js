@@ -10,7 +10,7 @@ const {StepFailed, StintError} = require('../base/errors.js');
 const {ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX} = require('../base/generated.js');
 const {HALVES, jsonRead, jsonWrite} = require('../base/json.js');
 const {setTimeout} = require('../base/real_timers.js');
-const {causeBuilt, causeStored} = require('../base/stored_error.js');
+const {causeBuilt, causeStored, firstMiss} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
 const {argsWrite} = require('../functions/typed_values.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
@@ -77,11 +77,14 @@ async function startOverFrame(run, given) {
     return `{"type":"again","workflow":true,"start_over":${text}}`;
 }
 
-/** @param {string} name @param {import('./journal.js').Step} step a FAILED one */
-function failureOf(name, {error, error_class: errorClass, timeout, cause}) {
+/** @param {import('../worker/run.js').Run} run @param {string} name
+ * @param {import('./journal.js').Step} step a FAILED one */
+function failureOf(run, name, {error, error_class: errorClass, timeout, cause}) {
+    const onMiss = firstMiss((field) => warn(run, `the cause of step ${name} lacks the field ${
+        field}, which is not stored. To use it, catch the error inside the step.`));
     return new StepFailed(name, error, errorClass, {
         status: timeout ? 'TIMEOUT' : 'FAILED', errorClasses: cause?.classes,
-        ...cause && {cause: causeBuilt(cause)}});
+        ...cause && {cause: causeBuilt(cause, onMiss)}});
 }
 
 // The function of a step gets this. Few functions ask for the key.
@@ -576,7 +579,7 @@ class Workflow {
         }
         if (step.status !== 'FAILED')
             return decoded(schema, name, step.result ?? null);
-        const failure = failureOf(name, step);
+        const failure = failureOf(this.run, name, step);
         if (MINIFIED.test(step.cause?.classes?.[0] ?? ''))
             warn(this.run, `the error of step ${name} has the class ${step.cause.classes[0]}. A ` +
                 'replay knows a class by its name, so let a minifier keep the names of classes.');

@@ -36,6 +36,8 @@ _PROPERTIES = ("ok", "is_success", "is_error", "is_client_error",
 _SECRET = (
     "(?i)(headers?|hdrs|cookies?|config|configuration|options|request|^_?req|"
     "auth|authorization|password|secret|token|api[-_]?key|credentials?)$")
+# Within these, such a name belongs to what a service or a validator answers.
+_ANSWER = "(^|_)(body|data|details?|errors|issues|messages)$"
 
 
 def _time_write(at: datetime) -> str:
@@ -90,7 +92,11 @@ def enum_tag(member: Enum, data: Any) -> dict[str, Any]:
     return {TAG: ["enum", path_of(type(member)), data]}
 
 
-def plain(value: Any, depth: int = _DEPTH_MAX) -> Any:
+def _is_answer(name: object) -> bool:
+    return bool(re.search(_ANSWER, str(name)))
+
+
+def plain(value: Any, depth: int = _DEPTH_MAX, is_answer: bool = False) -> Any:
     """Returns plain data as JSON can keep it. Raises Unfit."""
     if depth == 0:
         raise _json.Unfit
@@ -99,10 +105,12 @@ def plain(value: Any, depth: int = _DEPTH_MAX) -> Any:
     if tag := tag_of(value):
         return tag
     if isinstance(value, (list, tuple)):
-        return [plain(one, depth - 1) for one in value]
+        return [plain(one, depth - 1, is_answer) for one in value]
     if isinstance(value, dict) and TAG not in value:
-        return {key: plain(one, depth - 1) for key, one in value.items()
-                if not re.search(_SECRET, str(key))}
+        return {key: repr(Unstored(str(key)))  # A handler may dump the dict.
+                if not is_answer and re.search(_SECRET, str(key))
+                else plain(one, depth - 1, is_answer or _is_answer(key))
+                for key, one in value.items()}
     if value is None or isinstance(value, (str, int, float)):
         return value
     raise _json.Unfit
@@ -135,9 +143,9 @@ class _Writer:
     def __init__(self) -> None:
         self._room = VALUES_BYTES_MAX
 
-    def _fitted(self, value: Any) -> Any:
+    def _fitted(self, value: Any, is_answer: bool = False) -> Any:
         """Raises Unfit for what is no plain data, or finds no room."""
-        data = plain(value)
+        data = plain(value, is_answer=is_answer)
         size = len(_json.dumps(data).encode("utf-8"))
         if size > self._room:
             raise _json.Unfit
@@ -153,12 +161,12 @@ class _Writer:
                 ["headers", after if isinstance(after, str) else None])}}
         return {}
 
-    def _field(self, value: Any, n_causes: int) -> Any:
+    def _field(self, value: Any, n_causes: int, is_answer: bool = False) -> Any:
         """Copies an exception as a cause is copied. Of another object, it keeps
         the public fields that are plain data. The same holds for each item of
         a list."""
         with contextlib.suppress(_json.Unfit):
-            return self._fitted(value)
+            return self._fitted(value, is_answer)
         if isinstance(value, (str, bytes)) and len(value) > 2 * _END_CHARS:
             gap: Any = " ... " if isinstance(value, str) else b" ... "
             return self._fitted(value[:_END_CHARS] + gap + value[-_END_CHARS:])
@@ -199,7 +207,8 @@ class _Writer:
             with contextlib.suppress(Exception):  # also of a strange object
                 found["dropped"].append(self._fitted(name))
                 if not re.search(_SECRET, name):
-                    found["fields"][name] = self._field(value, n_causes)
+                    found["fields"][name] = self._field(value, n_causes,
+                                                        _is_answer(name))
                     found["dropped"].pop()
         if "headers" in found["dropped"] and (headers := self._headers(e)):
             found["dropped"].remove("headers")

@@ -36,7 +36,8 @@ def note(defaults: Defaults, value: Any) -> Defaults:
             with contextlib.suppress(_json.Unfit):
                 data = plain(getattr(model, name))
                 _json.check(data)
-                known[name] = data
+                if untagged(data) == getattr(model, name):
+                    known[name] = data
     return defaults
 
 
