@@ -165,16 +165,19 @@ class Causes(Case):
 
     def test_the_cause_keeps_the_fields_that_an_object_has_in_its_data(self):
         class Details:
-            def __init__(self):
-                self._data = {"decline_code": "funds", "client_secret": "x"}
+            def __init__(self, **data):
+                self._data = data
 
             def __getattr__(self, name):
                 return getattr(SimpleNamespace(**self._data), name)
 
         error = OSError("declined")
-        error.error = Details()
+        error.error = Details(code="funds",
+                              intent=Details(id=7, client_secret="SECRET"))
+        self.assertNotIn("SECRET", str(stored_error.stored(error)))
         for cause in self.causes(mock.Mock(side_effect=error)):
-            self.assertEqual(repr(cause.error), "{'decline_code': 'funds'}")
+            self.assertEqual([cause.error.code, cause.error.intent.id],
+                             ["funds", 7])
 
     @unittest.skipUnless(hasattr(asyncio, "TaskGroup"), "needs Python 3.11")
     def test_the_cause_keeps_the_members_of_a_group(self):

@@ -10,6 +10,7 @@ from decimal import Decimal
 from functools import partial
 from http import HTTPStatus
 from pathlib import Path
+from types import SimpleNamespace
 from unittest import mock
 from uuid import uuid4
 from zoneinfo import ZoneInfo
@@ -75,10 +76,13 @@ class Values(Case):
 
             def __init__(self, content):
                 self.status_code, self._content = 201, content
-                self.url = "SECRET"
+                self.url = self.headers = "SECRET"
+
+        def get(content) -> Response:
+            return Response(content)
 
         def reads(content, run):
-            response = run.step("get", Response, content)
+            response = run.step("get", get, content)
             note([response.status_code, response.ok])
             run.sleep("s", 1)
             return response.json()
@@ -87,9 +91,33 @@ class Values(Case):
         self.assertEqual(job.get(), {"id": 7})
         self.assertNotIn("SECRET", str(self.client.task_steps(job.id)))
         for content in b"x" * 262000, b"\0" * 100000, None:
-            self.assertIn("can only read the data", self.failure(
+            self.assertIn("can only read status_code", self.failure(
                 self.queue(partial(reads, content))).error)
         self.assertEqual(done, [[201, True]] * 8)
+
+    def test_any_other_object_keeps_its_public_data(self):
+        user = SimpleNamespace(id=7, since=date(2020, 1, 2), password="SECRET",
+                               dsn="SECRET", _hash="SECRET")
+        user.team = SimpleNamespace(members=[user])
+
+        def reads(use, run):
+            first, = run.step("users", lambda: [user])
+            note([bool(first), first.id, first.since])
+            run.sleep("s", 1)
+            use(first)
+
+        for use in (lambda one: one.team, lambda one: one.password, str,
+                    lambda one: one.save(), lambda one: setattr(one, "id", 8)):
+            job = self.queue(partial(reads, use))
+            self.assertIn("can only read id, since.", self.failure(job).error)
+            self.assertNotIn("SECRET", str(self.client.task_steps(job.id)))
+        self.assertEqual(done, [[True, 7, user.since]] * 10)
+
+    def test_an_object_whose_data_is_too_large_does_not_fail_its_step(self):
+        job = self.queue(lambda run: [run.step(
+            "a", SimpleNamespace, stdout="x" * 300000), 1][1])
+        self.assertEqual(job.get(), 1)
+        self.assertIn("its data is too large", self.output(job))
 
     def test_an_object_of_stripe_keeps_its_data(self):
         class Intent:
@@ -101,7 +129,7 @@ class Values(Case):
 
         def pays(run):
             paid = run.step("pay", Intent, id=7, charges=[Intent(net=5)])
-            note([paid.id, paid.charges[0].net])
+            note([paid.id, paid["charges"][0]["net"]])
             run.sleep("s", 1)
             paid.cancel()
 

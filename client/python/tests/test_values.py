@@ -34,6 +34,10 @@ class Invoice(sqlmodel.SQLModel, table=True):
     total: int
 
 
+class Parsed(pydantic.BaseModel):
+    parsed: None = None  # as the default of a type variable makes it
+
+
 class Offer(pydantic.BaseModel):
     has_expired: ClassVar[bool] = False
     price: int
@@ -204,6 +208,18 @@ class Values(unittest.TestCase):
             [[(one.vat, one.model_fields_set) for one in two] for two in got],
             [[(19, {"net"}), (7, {"net", "vat"})]] * 4)
 
+    def test_a_model_that_its_annotation_cannot_write_is_kept_without_it(self):
+        def parse() -> Parsed:
+            return Parsed.model_construct(parsed=Offer(price=5))
+
+        @task
+        def asks():
+            got.append(stint.current_run().step("parse", parse).parsed)
+            stint.current_run().sleep("s", 1)
+
+        asks.delay().get()
+        self.assertEqual(got, [Offer(price=5)] * 2)
+
     def test_a_time_within_an_annotated_value_keeps_its_zone(self):
         def slots() -> list[datetime]:
             return [datetime(2027, 3, 27, 9, tzinfo=ZoneInfo("Europe/Berlin"))]
@@ -231,7 +247,8 @@ class Values(unittest.TestCase):
 
         def read():
             with engine.connect() as connection:
-                return connection.execute(sqlmodel.select(Invoice)).all()
+                rows = connection.execute(sqlmodel.select(Invoice)).all()
+                return rows[0], rows[0]._mapping
 
         @task
         def counts():
@@ -239,12 +256,14 @@ class Values(unittest.TestCase):
             row = run.step("create", write, Invoice(total=0))
             numbers = run.step("sum", lambda: [numpy.arange(3).sum(),
                                                numpy.float32(1) > 0])
-            rows = run.step("read", read)
+            plain, mapping = run.step("read", read)
             run.sleep("s", 1)
-            return [run.step("update", write, row).model_dump(), numbers, rows]
+            return [run.step("update", write, row).model_dump(), numbers,
+                    plain.total, plain, mapping]
 
         self.assertEqual(counts.delay().get(),
-                         [{"id": 1, "total": 2}, [3, True], [[1, 1]]])
+                         [{"id": 1, "total": 2}, [3, True], 1, [1, 1],
+                          {"id": 1, "total": 1}])
 
     def test_a_validator_that_refuses_in_a_replay_is_named_as_the_cause(self):
         def offer() -> Offer:

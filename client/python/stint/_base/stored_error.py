@@ -92,6 +92,12 @@ def enum_tag(member: Enum, data: Any) -> dict[str, Any]:
     return {TAG: ["enum", path_of(type(member)), data]}
 
 
+def is_record(value: Any) -> bool:
+    """Tells whether it keeps its data as an object of Stripe does."""
+    return (type(getattr(value, "__dict__", {}).get("_data")) is dict
+            and hasattr(type(value), "__getattr__"))
+
+
 def _is_answer(name: object) -> bool:
     return bool(re.search(_ANSWER, str(name)))
 
@@ -113,6 +119,8 @@ def plain(value: Any, depth: int = _DEPTH_MAX, is_answer: bool = False) -> Any:
                 for key, one in value.items()}
     if value is None or isinstance(value, (str, int, float)):
         return value
+    if is_record(value):
+        return {TAG: ["object", plain(value._data, depth, is_answer)]}
     raise _json.Unfit
 
 
@@ -130,8 +138,8 @@ def _attributes(owner: object) -> dict[str, Any]:
              for name in _slots_of(kind) if hasattr(owner, name)
              and not (kind is OSError and getattr(owner, name) is None)}
     found.update(getattr(owner, "__dict__", {}))
-    if type(found.get("_data")) is dict and hasattr(type(owner), "__getattr__"):
-        found.update(found.pop("_data"))  # Stripe keeps its fields there.
+    if is_record(owner):
+        found.update(found.pop("_data"))
     return {name: value for name, value in found.items()
             if isinstance(name, str) and name.isidentifier()
             and not name.startswith(("__", "_stint_"))}
@@ -280,7 +288,7 @@ class Unstored:
     A handler may log it before it undoes its work, but cannot branch on it."""
 
     def __init__(self, name: str, _: object = None) -> None:
-        self._name = name
+        self._name = name.lstrip("_")
 
     def __repr__(self) -> str:
         return "<%s is not stored>" % self._name

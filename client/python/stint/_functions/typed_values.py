@@ -190,7 +190,7 @@ def _refuse_text_for_bytes(given: Any, read: Any) -> None:
 
 
 class WouldChange(Unfit):
-    """The value fits its annotation, but another would arrive."""
+    """The value fits its annotation, but another would arrive, or none."""
 
 
 def _not_brought_back(value: Any, read: Any) -> Unfit:
@@ -286,12 +286,15 @@ class Codec:
                 raise Unfit("%s. Its annotation %s" % (why, NEEDS)) from None
         try:
             boxed = self._adapter.validate_python([value])
-            _refuse_text_for_bytes(value, boxed[0])
+        except ValueError as e:
+            raise _misfit(e) from None
+        _refuse_text_for_bytes(value, boxed[0])
+        try:
             return self._write(boxed)
         except Unfit:
             raise
         except ValueError as e:
-            raise _misfit(e) from None
+            raise WouldChange(*_misfit(e).args) from None
 
     def encode_result(self, value: Any) -> Any:
         """A result that is plain JSON need not fit: the task's work is done."""

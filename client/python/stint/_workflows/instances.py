@@ -1,22 +1,16 @@
 # SPDX-License-Identifier: MIT
 """Takes a dataclass or a pydantic model apart, and builds it again. Neither
-calls __init__ or a validator, which could change the fields. Of some other
-objects, only the data is kept."""
+calls __init__ or a validator, which could change the fields."""
 from __future__ import annotations
 
 import contextlib
 import dataclasses
-import json
 import re
 from datetime import datetime
 from typing import Any
 
-from .._base.generated import RESULT_BYTES_MAX
 from .._base.stored_error import _SECRET, class_of, path_of
 from .._functions.typed_values import _members
-
-_OF_RESPONSE = ("status_code", "ok", "is_success", "is_error")
-_BODY_BYTES_MAX = RESULT_BYTES_MAX - 1024  # The rest is for its tags.
 
 
 def _is_model(kind: type) -> bool:
@@ -86,23 +80,6 @@ def built(path: str, given: list[str], fields: dict[str, Any]) -> Any:
     for name, value in fields.items():
         object.__setattr__(made, name, value)
     return made
-
-
-def fields_of(value: Any, is_whole: bool) -> dict[str, Any] | None:
-    """Returns the data of an object of Stripe, or of a response of requests or
-    httpx that is the whole value of its step."""
-    own = getattr(value, "__dict__", {})
-    if type(own.get("_data")) is dict and hasattr(type(value), "__getattr__"):
-        return dict(own["_data"])
-    if not (is_whole and type(own.get("status_code")) is int):
-        return None
-    fields = {name: getattr(value, name) for name in _OF_RESPONSE
-              if hasattr(type(value), name) or name in own}
-    body = own.get("_content")  # Reading a stream could take any time.
-    if type(body) is bytes and len(body) <= _BODY_BYTES_MAX and len(
-            json.dumps(json.dumps(value.text))) <= _BODY_BYTES_MAX:
-        fields["text"] = value.text
-    return fields
 
 
 def parts_of(value: Any) -> tuple[str, list[str], dict[str, Any]] | None:

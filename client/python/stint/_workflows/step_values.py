@@ -7,11 +7,11 @@ import contextlib
 import inspect
 import json
 import typing
-from collections import Counter, defaultdict
-from collections.abc import Callable, Sequence
+from collections import Counter, defaultdict, namedtuple
+from collections.abc import Callable, Mapping, Sequence
 from enum import Enum
-from functools import partial
-from typing import Any, NoReturn
+from functools import lru_cache, partial
+from typing import Any
 
 from .._base import json as _json, stored_error
 from .._base.generated import JSON_DEPTH_MAX, RESULT_BYTES_MAX
@@ -22,7 +22,7 @@ from .._functions.signature import result_codec
 from .._functions.typed_values import Codec, WouldChange, _is_same
 from .._runs import outcome
 from .._runs.run import Run
-from . import instances, model_defaults
+from . import instances, model_defaults, stand_ins
 from .journal import Trouble
 
 # The tags of a whole value: one that holds further tags, so that nobody has to
@@ -85,18 +85,21 @@ def codec_at(path: str) -> Codec:
                 Codec())
 
 
-def _is_row(value: Any) -> bool:
-    """Those of SQLAlchemy behave like named tuples."""
-    return hasattr(type(value), "_fields") and isinstance(value, Sequence)
+class _Tagger:
+    """Writes a value with the id of each Job in its place, and with a tag for
+    each datetime, Decimal, dataclass and the like."""
 
+    def __init__(self) -> None:
+        self._n_tags = 0
+        self._is_within = False  # a stand-in, whose fields get none themselves
+        self.has_stand_in = False
 
-def _with_tags(value: Any) -> Any:
-    """Returns the value with the id of each Job in its place, and with a tag
-    for each datetime, Decimal, dataclass and the like."""
-    n_tags = 0
+    def text_of(self, value: Any) -> str:
+        data = self._write(value, JSON_DEPTH_MAX, False)
+        return _json.dumps({TAG: [_TAGGED, data]} if self._n_tags else data)
 
-    def write(one: Any, room: int, is_field: bool) -> Any:
-        nonlocal n_tags
+    def _write(self, one: Any, room: int, is_field: bool) -> Any:
+        write = self._write
         if isinstance(one, Job):
             return one.id
         if type(one).__module__ == "numpy" and getattr(one, "ndim", 1) == 0:
@@ -105,8 +108,10 @@ def _with_tags(value: Any) -> Any:
             raise Unfit("must not be nested deeper than %d" % JSON_DEPTH_MAX)
         if is_field and type(one) in _COLLECTIONS.values():
             return {TAG: [type(one).__name__, write(list(one), room, True)]}
-        if isinstance(one, (list, tuple)) or _is_row(one):
+        if isinstance(one, (list, tuple)):
             return [write(item, room - 1, is_field) for item in one]
+        if type(one).__name__ == "RowMapping" and isinstance(one, Mapping):
+            one = dict(one)  # It is SQLAlchemy's, as is the Row below.
         tag = stored_error.tag_of(one)
         if isinstance(one, dict) and TAG not in one:
             if all(isinstance(key, str) and not _is_odd(key) for key in one):
@@ -122,23 +127,44 @@ def _with_tags(value: Any) -> Any:
             tag = stored_error.enum_tag(one, write(one.value, room - 1, False))
             if stored_error.untagged(tag) is not one:  # a local class
                 tag = None
+        elif isinstance(one, Sequence) and hasattr(one, "_fields"):
+            tag = {TAG: ["row", list(one._fields),
+                         write(list(one), room, True)]}
         elif parts := instances.parts_of(one):
             tag = {TAG: ["instance", *parts[:2], write(parts[2], room, True)]}
-        elif (fields := instances.fields_of(one, one is value)) is not None:
-            tag = {TAG: ["fields", type(one).__name__,
-                         write(fields, room, False)]}
-        n_tags += tag is not None
+        elif tag is None and not isinstance(one, (str, int, float, dict)):
+            tag = self._stand_in(one, room)
+        self._n_tags += tag is not None
         return one if tag is None else tag
 
-    data = write(value, JSON_DEPTH_MAX, False)
-    return {TAG: [_TAGGED, data]} if n_tags else data
+    def _stand_in(self, one: Any, room: int) -> dict[str, Any] | None:
+        if self._is_within:
+            return None
+        fields = {}
+        self._is_within = not stored_error.is_record(one)
+        for name, field in stand_ins.fields_of(one).items():
+            data = self._write(field, room - 1, True)
+            with contextlib.suppress(Unfit):
+                _json.check({name: data})
+                fields[name] = data
+        self._is_within = False
+        if not (fields or stored_error.is_record(one)):
+            return None
+        self.has_stand_in = True
+        return {TAG: ["fields", type(one).__name__,
+                      {**fields, **stand_ins.truth_of(one)}]}
+
+
+def _fits(text: str) -> bool:
+    return len(text.encode("utf-8")) <= RESULT_BYTES_MAX
 
 
 def _change_in(value: Any) -> str | None:
     """Describes the first part of a value that comes back as its plain base
     class, and so behaves differently."""
-    if isinstance(value, (dict, list, tuple)) or _is_row(value):
-        if isinstance(value, (Counter, defaultdict)) or _is_row(value):
+    if isinstance(value, (dict, list, tuple)):
+        if isinstance(value, (Counter, defaultdict)) or hasattr(
+                type(value), "_fields"):
             return "a %s, and the workflow gets a plain %s. Convert it" % (
                 type(value).__name__,
                 "dict" if isinstance(value, dict) else "list")
@@ -164,55 +190,20 @@ def _text(codec: Codec, value: Any) -> tuple[str, str | None]:
         if codec._adapter is not None and not isinstance(why, WouldChange):
             raise
         try:
-            return _json.dumps(_with_tags(value)), None
+            tagger = _Tagger()
+            text = tagger.text_of(value)
+            if _fits(text) or not tagger.has_stand_in:
+                return text, None
+            loss = "%s, and its data is too large" % why
         except Unfit as rest:
             loss = str(rest if codec.is_plain else why)
     return _json.dumps({TAG: [_LOST, loss]}), loss
 
 
-class Lost:
-    """Stands for a value that cannot be brought back. Any use of it raises."""
-
-    def __init__(self, text: str) -> None:
-        self._text = text
-
-    def __repr__(self) -> str:
-        return "<%s>" % self._text
-
-    def _refuse(self, *_: Any, **__: Any) -> NoReturn:
-        raise outcome.final(TypeError(self._text))
-
-    def __getattr__(self, name: str) -> NoReturn:
-        if name.startswith("_"):  # Python and libraries probe for these.
-            raise AttributeError(name)
-        self._refuse()
-
-    # isinstance asks for __class__.
-    __class__ = property(_refuse)
-    __bool__ = __call__ = __contains__ = __eq__ = __format__ = _refuse
-    __getitem__ = __hash__ = __iter__ = __len__ = __str__ = _refuse
-    __add__ = __ge__ = __gt__ = __le__ = __lt__ = __mul__ = __sub__ = _refuse
-
-
-def _lost(name: str, why: str) -> Lost:
-    return Lost(
-        "the value of step %s was not stored: it %s. Let the %s return plain "
-        "data: the fields that the workflow needs, a list, or the id of a row. "
-        "A requeue with "
-        "--from-step %s runs it again, and so repeats its effect"
-        % (name, why, "mock" if "Mock, " in why else "step", name))
-
-
-def _unknown(name: str, path: str) -> Lost:
-    return Lost("step %s has returned a %s, and this process has not loaded "
-                "that class. Import it at the top of the module, and keep its "
-                "name while workflows are under way" % (name, path))
-
-
 def _member(name: str, path: str, value: Any) -> Any:
     kind = stored_error.class_of(path, Enum)
     if kind is None:
-        return _unknown(name, path)
+        return stand_ins.unknown(name, path, {})
     with contextlib.suppress(TypeError, ValueError):  # The member is gone.
         return kind(value)
     return value
@@ -222,30 +213,27 @@ def _instance(name: str, path: str, given: list[str],
               fields: dict[str, Any]) -> Any:
     """Without its class, only the fields of an instance can be read."""
     made = instances.built(path, given, fields)
-    return _with_fields(_unknown(name, path), fields) if made is None else made
+    return stand_ins.unknown(name, path, fields) if made is None else made
 
 
-def _with_fields(lost: Lost, fields: dict[str, Any]) -> Lost:
-    vars(lost).update({**fields, **vars(lost)})
-    return lost
+@lru_cache(maxsize=256)
+def _row_class(*names: str) -> Any:
+    return namedtuple("Row", names, rename=True)
 
 
-def _data_of(name: str, kind: str, fields: dict[str, Any]) -> Lost:
-    if "status_code" in fields and "text" in fields:
-        fields["json"] = partial(json.loads, fields["text"])
-    why = "holds a %s, and the workflow can only read the data of that" % kind
-    return _with_fields(_lost(name, why), fields)
+def _row(names: list[str], values: list[Any]) -> Any:
+    return _row_class(*names)(*values)
 
 
 def _read(codec: Codec, name: str, data: Any) -> Any:
     tag = data.get(TAG) if type(data) is dict else None
     if type(tag) is list and tag[:1] == [_LOST]:
-        return _lost(name, tag[-1])
+        return stand_ins.lost(name, tag[-1])
     if type(tag) is list and tag[:1] == [_TAGGED]:
         return stored_error.untagged(tag[-1], {
             **_COLLECTIONS, **_ODD, "instance": partial(_instance, name),
             "enum": partial(_member, name),
-            "fields": partial(_data_of, name)})
+            "fields": partial(stand_ins.with_fields, name), "row": _row})
     return codec.decode(data)
 
 
@@ -270,9 +258,9 @@ def _whole(run: Run, name: str, value: Any, text: str,
     if lost is None:
         return text, read
     with contextlib.suppress(Unfit):
-        whole = _json.dumps(_with_tags(value))
-        if _is_same(value, read) and (
-                len(whole.encode("utf-8")) <= RESULT_BYTES_MAX):
+        tagger = _Tagger()
+        whole = tagger.text_of(value)
+        if _is_same(value, read) and _fits(whole) and not tagger.has_stand_in:
             return whole, _read(Codec(), name, _json.loads(whole))
     run.log("stint: warning: %s in the value of step %s is not stored, and the "
             "workflow gets the value without it." % (lost, name))
@@ -295,7 +283,7 @@ def stored_form(run: Run, codec: Codec, name: str,
             run.log("stint: step %s has returned %s, or annotate the result."
                     % (name, change))
         read = _read(codec, name, _json.loads(text))
-        if not codec.is_plain and loss is None:
+        if not (codec.is_plain or text.startswith(TAGGED)):
             return _whole(run, name, value, text, read)
         return text, read
     except Unfit as why:  # another try would repeat what the step has done
@@ -303,7 +291,7 @@ def stored_form(run: Run, codec: Codec, name: str,
         raise outcome.final(TypeError("the result " + loss)) from None
     except Exception as why:  # The value has run code, as a lazy row does.
         loss = "raises %s when it is read" % type(why).__name__
-        return _json.dumps({TAG: [_LOST, loss]}), _lost(name, loss)
+        return _json.dumps({TAG: [_LOST, loss]}), stand_ins.lost(name, loss)
     finally:
         if loss is not None:
             run.log("stint: warning: the value of step %s could not be kept: "

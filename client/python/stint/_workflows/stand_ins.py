@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: MIT
+"""What a workflow gets for a value that cannot be brought back: a stand-in that
+has the public data of that value. Any other use of it raises."""
+from __future__ import annotations
+
+import contextlib
+import json
+import re
+from functools import partial
+from types import ModuleType
+from typing import Any, NoReturn
+
+from .._base.generated import RESULT_BYTES_MAX
+from .._base.stored_error import _SECRET, is_record
+from .._runs import outcome
+
+_OF_RESPONSE = ("status_code", "ok", "is_success", "is_error")
+_BODY_BYTES_MAX = RESULT_BYTES_MAX - 1024  # The rest is for its tags.
+TRUTH = "_is_true"  # the field for what bool() has said
+
+
+def _of_response(response: Any) -> dict[str, Any]:
+    """Leaves out the URL and the headers, which may hold credentials."""
+    own = vars(response)
+    fields = {name: getattr(response, name) for name in _OF_RESPONSE
+              if hasattr(type(response), name) or name in own}
+    body = own.get("_content")  # Reading a stream could take any time.
+    if type(body) is bytes and len(body) <= _BODY_BYTES_MAX and len(
+            json.dumps(json.dumps(response.text))) <= _BODY_BYTES_MAX:
+        fields["text"] = response.text
+    return fields
+
+
+def fields_of(value: Any) -> dict[str, Any]:
+    """Returns the fields that a stand-in may have. It loads nothing."""
+    own = getattr(value, "__dict__", {})
+    if isinstance(value, (type, ModuleType)):
+        return {}
+    if is_record(value):
+        return dict(own["_data"])
+    if type(own.get("status_code")) is int and "headers" in own:
+        return _of_response(value)
+    return {name: one for name, one in own.items() if isinstance(name, str)
+            and name[:1] != "_" and not re.search(_SECRET + "|dsn$", name)}
+
+
+def truth_of(value: Any) -> dict[str, bool]:
+    """Asks no collection, because a query would load its rows."""
+    with contextlib.suppress(Exception):
+        if not hasattr(type(value), "__len__") or is_record(value):
+            return {TRUTH: bool(value)}
+    return {}
+
+
+class Lost:
+    def __init__(self, text: str, fields: dict[str, Any]) -> None:
+        vars(self).update(fields, _text=text)
+        if "status_code" in fields and "text" in fields:
+            vars(self).setdefault("json", partial(json.loads, fields["text"]))
+
+    def __repr__(self) -> str:
+        return "<%s>" % vars(self)["_text"]
+
+    def _refuse(self, *_: Any, **__: Any) -> NoReturn:
+        raise outcome.final(TypeError(vars(self)["_text"]))
+
+    def __getattr__(self, name: str) -> NoReturn:
+        if name.startswith("_"):  # Python and libraries probe for these.
+            raise AttributeError(name)
+        self._refuse()
+
+    def __getitem__(self, name: Any) -> Any:
+        return vars(self)[name] if type(name) is str and name in vars(
+            self) else self._refuse()
+
+    def __bool__(self) -> bool:
+        return bool(self[TRUTH])
+
+    # isinstance asks for __class__.
+    __class__ = property(_refuse)
+    __call__ = __contains__ = __eq__ = __format__ = __hash__ = _refuse
+    __iter__ = __len__ = __setattr__ = __str__ = _refuse
+    __add__ = __ge__ = __gt__ = __le__ = __lt__ = __mul__ = __sub__ = _refuse
+
+
+def lost(name: str, why: str, fields: dict[str, Any] | None = None) -> Lost:
+    return Lost(
+        "the value of step %s was not stored: it %s. Let the %s return plain "
+        "data: the fields that the workflow needs, a list, or the id of a row. "
+        "A requeue with --from-step %s runs it again, and so repeats its effect"
+        % (name, why, "mock" if "Mock, " in why else "step", name),
+        fields or {})
+
+
+def with_fields(name: str, kind: str, fields: dict[str, Any]) -> Lost:
+    names = [one for one in fields if one != TRUTH]
+    return lost(name, "holds a %s, of which the workflow can only read %.200s"
+                % (kind, ", ".join(names)), fields)
+
+
+def unknown(name: str, path: str, fields: dict[str, Any]) -> Lost:
+    return Lost("step %s has returned a %s, and this process has not loaded "
+                "that class. Import it at the top of the module, and keep its "
+                "name while workflows are under way" % (name, path), fields)
