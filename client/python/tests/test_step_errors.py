@@ -121,6 +121,13 @@ class Causes(Case):
                 self.assertRaisesRegex(TypeError, "field headers", use, after)
             self.assertFalse(hasattr(cause.response, "status_code"))
 
+    def test_the_cause_keeps_the_errors_of_each_field_of_a_form(self):
+        error = ValueError("invalid")
+        error.error_dict = {"password": [KeyError("too short")]}
+        for cause in self.causes(mock.Mock(side_effect=error)):
+            self.assertEqual(cause.error_dict["password"][0].args,
+                             ("too short",))
+
     def test_of_headers_the_cause_keeps_only_retry_after(self):
         error = OSError("slow down")
         error.headers = {"Set-Cookie": "SECRET"}

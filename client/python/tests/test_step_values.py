@@ -106,12 +106,36 @@ class Values(Case):
             run.sleep("s", 1)
             use(first)
 
-        for use in (lambda one: one.team, lambda one: one.password, str,
+        for use in (lambda one: one.team, lambda one: one.password, len,
                     lambda one: one.save(), lambda one: setattr(one, "id", 8)):
             job = self.queue(partial(reads, use))
             self.assertIn("can only read id, since.", self.failure(job).error)
             self.assertNotIn("SECRET", str(self.client.task_steps(job.id)))
         self.assertEqual(done, [[True, 7, user.since]] * 10)
+
+    def test_a_stand_in_prints_as_its_value_unless_that_has_credentials(self):
+        def logs(run):
+            for fields in {"id": 7}, {"id": 7, "token": "SECRET"}:
+                note(f"{run.step('row', SimpleNamespace, **fields)}")
+            run.sleep("s", 1)
+
+        self.queue(logs).get()
+        self.assertEqual(done, ["namespace(id=7)", "<SimpleNamespace>"] * 2)
+
+    def test_a_dict_whose_keys_are_attributes_keeps_them(self):
+        class Intent(dict):
+            __getattr__ = dict.get
+
+        def pays(run):
+            paid, = run.step("pay", lambda: [Intent(card=Intent(last=4))])
+            note([paid.card.last, paid, hasattr(paid, "id")])
+            run.sleep("s", 1)
+
+        job = self.queue(pays)
+        job.get()
+        self.assertEqual(done, [[4, {"card": {"last": 4}}, False]] * 2)
+        self.assertEqual(self.client.task_steps(job.id)[0]["result"],
+                         [{"card": {"last": 4}}])
 
     def test_an_object_whose_data_is_too_large_does_not_fail_its_step(self):
         job = self.queue(lambda run: [run.step(

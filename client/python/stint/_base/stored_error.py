@@ -37,7 +37,7 @@ _SECRET = (
     "(?i)(headers?|hdrs|cookies?|config|configuration|options|request|^_?req|"
     "auth|authorization|password|secret|token|api[-_]?key|credentials?)$")
 # Within these, such a name belongs to what a service or a validator answers.
-_ANSWER = "(^|_)(body|data|details?|errors|issues|messages)$"
+_ANSWER = "(^|_)(body|data|details?|errors|error_dict|issues|messages)$"
 
 
 def _time_write(at: datetime) -> str:
@@ -181,6 +181,9 @@ class _Writer:
         if (type(value) in (list, tuple) and len(value) <= _ITEMS_MAX
                 and not any(isinstance(one, (list, tuple)) for one in value)):
             return [self._field(one, n_causes) for one in value]
+        if is_answer and type(value) is dict and len(value) <= _ITEMS_MAX:
+            return {self._fitted(str(key)): self._field(one, n_causes)
+                    for key, one in value.items()}
         if isinstance(value, Exception) and n_causes:
             copy = self.exception(value, 0)
             self._fitted([copy["classes"], copy["message"]])

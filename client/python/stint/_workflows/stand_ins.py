@@ -16,7 +16,8 @@ from .._runs import outcome
 
 _OF_RESPONSE = ("status_code", "ok", "is_success", "is_error")
 _BODY_BYTES_MAX = RESULT_BYTES_MAX - 1024  # The rest is for its tags.
-TRUTH = "_is_true"  # the field for what bool() has said
+_TEXT_BYTES_MAX = 1000
+_TRUTH, _TEXT = "_is_true", "_str"  # the fields for what bool and str have said
 
 
 def _of_response(response: Any) -> dict[str, Any]:
@@ -31,8 +32,12 @@ def _of_response(response: Any) -> dict[str, Any]:
     return fields
 
 
+def _is_secret(name: object) -> bool:
+    return bool(re.search(_SECRET + "|dsn$", str(name)))
+
+
 def fields_of(value: Any) -> dict[str, Any]:
-    """Returns the fields that a stand-in may have. It loads nothing."""
+    """Returns the fields that a stand-in may have. It loads no relation."""
     own = getattr(value, "__dict__", {})
     if isinstance(value, (type, ModuleType)):
         return {}
@@ -40,16 +45,23 @@ def fields_of(value: Any) -> dict[str, Any]:
         return dict(own["_data"])
     if type(own.get("status_code")) is int and "headers" in own:
         return _of_response(value)
+    if "_state" in own and hasattr(type(value), "pk"):  # a row of Django
+        own = {**own, "pk": value.pk}
     return {name: one for name, one in own.items() if isinstance(name, str)
-            and name[:1] != "_" and not re.search(_SECRET + "|dsn$", name)}
+            and name[:1] != "_" and not _is_secret(name)}
 
 
-def truth_of(value: Any) -> dict[str, bool]:
-    """Asks no collection, because a query would load its rows."""
+def answers_of(value: Any) -> dict[str, Any]:
+    """Returns what bool and str say of a value. It does not test a collection,
+    because a query would load its rows, and keeps no text that may show
+    credentials."""
+    answers: dict[str, Any] = {_TEXT: "<%s>" % type(value).__name__}
     with contextlib.suppress(Exception):
         if not hasattr(type(value), "__len__") or is_record(value):
-            return {TRUTH: bool(value)}
-    return {}
+            answers[_TRUTH] = bool(value)
+            if not any(_is_secret(name) for name in vars(value)):
+                answers[_TEXT] = outcome.clean(str(value), _TEXT_BYTES_MAX)
+    return answers
 
 
 class Lost:
@@ -74,12 +86,18 @@ class Lost:
             self) else self._refuse()
 
     def __bool__(self) -> bool:
-        return bool(self[TRUTH])
+        return bool(self[_TRUTH])
+
+    def __str__(self) -> str:
+        return str(self[_TEXT])
+
+    def __format__(self, spec: str) -> str:
+        return format(str(self), spec)
 
     # isinstance asks for __class__.
     __class__ = property(_refuse)
-    __call__ = __contains__ = __eq__ = __format__ = __hash__ = _refuse
-    __iter__ = __len__ = __setattr__ = __str__ = _refuse
+    __call__ = __contains__ = __eq__ = __hash__ = _refuse
+    __iter__ = __len__ = __setattr__ = _refuse
     __add__ = __ge__ = __gt__ = __le__ = __lt__ = __mul__ = __sub__ = _refuse
 
 
@@ -93,7 +111,7 @@ def lost(name: str, why: str, fields: dict[str, Any] | None = None) -> Lost:
 
 
 def with_fields(name: str, kind: str, fields: dict[str, Any]) -> Lost:
-    names = [one for one in fields if one != TRUTH]
+    names = [one for one in fields if one[:1] != "_"]
     return lost(name, "holds a %s, of which the workflow can only read %.200s"
                 % (kind, ", ".join(names)), fields)
 
@@ -102,3 +120,29 @@ def unknown(name: str, path: str, fields: dict[str, Any]) -> Lost:
     return Lost("step %s has returned a %s, and this process has not loaded "
                 "that class. Import it at the top of the module, and keep its "
                 "name while workflows are under way" % (name, path), fields)
+
+
+# ---- Dicts whose keys are attributes ----------------------------------------
+
+
+class Attributes(dict[str, Any]):
+    """Stands for a dict such as an object of Stripe before its version 15."""
+
+    def __getattr__(self, name: str) -> Any:
+        if name not in self:
+            raise AttributeError(name)
+        return self[name]
+
+
+def has_attributes(value: Any) -> bool:
+    if isinstance(value, dict):
+        return hasattr(type(value), "__getattr__") or any(
+            map(has_attributes, value.values()))
+    return isinstance(value, (list, tuple)) and any(map(has_attributes, value))
+
+
+def with_attributes(value: Any) -> Any:
+    if type(value) is dict:
+        return Attributes({key: with_attributes(one)
+                           for key, one in value.items()})
+    return list(map(with_attributes, value)) if type(value) is list else value

@@ -152,7 +152,7 @@ class _Tagger:
             return None
         self.has_stand_in = True
         return {TAG: ["fields", type(one).__name__,
-                      {**fields, **stand_ins.truth_of(one)}]}
+                      {**fields, **stand_ins.answers_of(one)}]}
 
 
 def _fits(text: str) -> bool:

@@ -17,7 +17,7 @@ from .._base.errors import StepFailed
 from .._functions.registry import handlers
 from .._functions.typed_values import Codec
 from .._runs import outcome
-from . import lost_races, model_defaults
+from . import lost_races, model_defaults, stand_ins
 from .journal import Manner, Step, Waits
 from .step_inputs import (Input, change_of, digest_of, has_transaction,
                           inputs_of, is_among, variables_of)
@@ -118,6 +118,10 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                 if not codec.is_plain and not text.startswith(TAGGED):
                     found["typed"] = annotator_of(fn, value)
                     found["defaults"] = model_defaults.note({}, value)
+                if type(value) in (dict, list) and stand_ins.has_attributes(
+                        returned):
+                    found["attributes"] = True
+                    value = stand_ins.with_attributes(value)
         except Exception as e:
             cause = e
         ms = int((time.monotonic() - start) * 1000)
@@ -150,8 +154,9 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         flow.names.note_other_arguments(name)
     if "changed" in step:
         _note_change(flow, name, step["changed"])
-    return decoded(_codec_for(flow, fn, name, step), name, step.get("result"),
-                   step.get("defaults"))
+    value = decoded(_codec_for(flow, fn, name, step), name, step.get("result"),
+                    step.get("defaults"))
+    return stand_ins.with_attributes(value) if "attributes" in step else value
 
 
 def _codec_for(flow: Workflow, fn: Callable[..., Any], name: str,
