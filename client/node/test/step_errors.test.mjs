@@ -106,6 +106,8 @@ scenario('the cause is the same in every run', async () => {
     const expected = [true, 'no', {code: 'expired', card: {last: [4, 2]}},
                       ['Declined', 'PaymentError', 'TypeError', 'Error']];
     assert.deepEqual(seen, [expected, expected]);
+    const thrown = new Declined('no');
+    assert.equal((await causesOf(thrown)).cause.stack, thrown.stack.slice(0, 2048));
     assert.deepEqual((await causesOf({status: 402})).cause, {status: 402});
 });
 

@@ -12,10 +12,23 @@ scenario('steps with one name at once are warned of, unless they begin together'
         await run.step('get', () => sleep(100));
     })));
     await job.result();
-    assert.match(await outputOf(job), /get run at the same time/);
+    assert.match(await outputOf(job), /share the step name get/);
     const together = await queue((run) => Promise.all([1, 2].map((n) => run.step('get', () => n))));
     await together.result();
     assert.equal(await outputOf(together), '');
+});
+
+scenario('so are branches that await something else before steps with one name', async () => {
+    for (const looksUp of [true, false]) {
+        const job = await queue((run) => Promise.all([1, 300].map(async (ms) => {
+            await run.step(`load ${ms}`, () => sleep(ms));
+            await (looksUp && sleep(5));
+            await run.step('get', () => 1);
+            await run.sleep(`nap ${ms}`, 1);
+        })));
+        await job.result();
+        assert.equal(/share the step name get/.test(await outputOf(job)), looksUp);
+    }
 });
 
 scenario('deployments can change the signals of a wait with a name', async () => {

@@ -59,7 +59,25 @@ class Names(Case):
 
         job = self.queue(both)
         job.get()
-        self.assertIn("get run at the same time", self.runs(job)[0]["output"])
+        self.assertIn("share the step name get", self.runs(job)[0]["output"])
+
+    def test_so_are_branches_whose_steps_with_one_name_do_not_overlap(self):
+        async def both(is_parallel, run):
+            async def one(seconds):
+                await asyncio.sleep(seconds)
+                await run.step("get", int)
+                await run.sleep("nap %s" % seconds, 1)
+
+            if is_parallel:
+                await asyncio.gather(one(0), one(0.05))
+            for seconds in () if is_parallel else (0, 0.05):
+                await asyncio.ensure_future(one(seconds))
+
+        for is_parallel in True, False:
+            job = self.queue(partial(both, is_parallel))
+            job.get()
+            self.assertEqual("share the step name get" in self.output(job),
+                             is_parallel)
 
     def test_a_step_that_takes_the_name_of_a_removed_one_warns(self):
         def before(run):

@@ -3,6 +3,7 @@
 client/node/test/step_values.test.mjs has the same cases."""
 import enum
 import io
+import logging
 from collections import Counter, defaultdict, namedtuple
 from dataclasses import dataclass, field, make_dataclass
 from datetime import date, datetime, time, timedelta, timezone
@@ -116,11 +117,24 @@ class Values(Case):
     def test_a_stand_in_prints_as_its_value_unless_that_has_credentials(self):
         def logs(run):
             for fields in {"id": 7}, {"id": 7, "token": "SECRET"}:
-                note(f"{run.step('row', SimpleNamespace, **fields)}")
+                row = run.step("row", SimpleNamespace, **fields)
+                self.assertIsInstance(row, SimpleNamespace)
+                with self.assertLogs("shop") as logs:
+                    logging.getLogger("shop").info("%s", row)
+                self.assertEqual(logs.records[0].message, note(f"{row}"))
             run.sleep("s", 1)
 
         self.queue(logs).get()
         self.assertEqual(done, ["namespace(id=7)", "<SimpleNamespace>"] * 2)
+
+    def test_a_later_step_may_return_a_stand_in(self):
+        def passes_on(run):
+            row = run.step("row", SimpleNamespace, id=7)
+            row = run.step("again", lambda: row)
+            run.sleep("s", 1)
+            return [row.id, isinstance(row, SimpleNamespace)]
+
+        self.assertEqual(self.queue(passes_on).get(), [7, True])
 
     def test_a_dict_whose_keys_are_attributes_keeps_them(self):
         class Intent(dict):

@@ -19,6 +19,8 @@ from zoneinfo import ZoneInfo
 import numpy
 import pydantic
 import sqlmodel
+from django.core.exceptions import ValidationError
+from django.utils.functional import lazy
 
 import stint
 from stint import task
@@ -288,6 +290,20 @@ class Values(unittest.TestCase):
         for job in jobs:
             self.t.client.requeue_task(job.id)
             self.assertIsNone(job.get())
+
+    def test_the_copy_of_an_error_of_django_has_its_messages(self):
+        def cleans():
+            raise ValidationError({"password": ValidationError(
+                lazy(str, str)("at least %(n)d"), params={"n": 8})})
+
+        @task
+        def signs_up():
+            try:
+                stint.current_run().step("clean", cleans)
+            except stint.StepFailed as e:
+                return e.cause.message_dict
+
+        self.assertEqual(signs_up.delay().get(), {"password": ["at least 8"]})
 
     def test_the_copy_of_a_validation_error_has_its_errors(self):
         @task

@@ -35,6 +35,7 @@ const isObject = (/** @type {unknown} */ v) => typeof v === 'object' && v !== nu
 const RETRY_AFTER = 'retry-after';
 const FIELDS_BYTES_MAX = 16384; // of all causes together
 const TEXT_BYTES_MAX = 4096;
+const STACK_BYTES_MAX = 2048;
 const DEPTH_MAX = 8;
 const ITEMS_MAX = 100; // of an array of objects
 const CLASSES_MAX = 32;
@@ -47,7 +48,7 @@ const INHERITED = ['code', 'status', 'headers']; // by a DOMException, and by a 
 const PROBED = ['cause', 'errors', 'then', 'toJSON']; // JavaScript and this package look for these
 
 /** @typedef {{classes: string[], name: string, message: string, fields: object, cause?: Cause,
- *      is_function?: boolean} | {value?: unknown}} Cause */
+ *      stack?: string, is_function?: boolean} | {value?: unknown}} Cause */
 
 /** Returns plain data as JSON can keep it, and throws for anything else.
  * @param {any} v @param {number} depth @param {boolean} isAnswer @returns {unknown} */
@@ -168,6 +169,7 @@ class Writer {
         return {classes: classesOf(Object.getPrototypeOf(thrown)),
                 name: cut(String(thrown.name), TEXT_BYTES_MAX),
                 message: cut(String(thrown.message), TEXT_BYTES_MAX),
+                stack: cut(String(thrown.stack ?? ''), STACK_BYTES_MAX),
                 fields: this.#fields(thrown, names, (name) => this.#field(thrown, name)),
                 ...isFunctionClass(thrown.constructor) && {is_function: true},
                 ...nCauses > 0 && thrown.cause !== undefined &&
@@ -291,13 +293,14 @@ function prototypeFind(names) {
 
 /** Until `instanceof` has asked, the error has the nearest built-in class.
  * @param {any} stored a Cause @param {OnMiss} onMiss @returns {unknown} */
-function causeBuilt({classes, name, message, fields, value, cause, is_function: isFunction}, onMiss) {
+function causeBuilt(stored, onMiss) {
+    const {classes, name, message, stack, fields, value, cause, is_function: isFunction} = stored;
     if (classes === undefined)
         return valueOf(value, onMiss);
     const err = classes.includes('DOMException') ? new globalThis['DOMException'](message, name)
         : new (BUILT_IN[classes.find((one) => Object.hasOwn(BUILT_IN, one))] ?? Error)(message);
     const own = (v) => ({value: v, enumerable: false, writable: true, configurable: true});
-    Object.defineProperties(err, {name: own(name), stack: own(`${name}: ${message}`)});
+    Object.defineProperties(err, {name: own(name), stack: own(stack || `${name}: ${message}`)});
     if (cause)
         Object.defineProperty(err, 'cause', own(causeBuilt(cause, onMiss)));
     fieldsDefine(err, fields, onMiss);

@@ -23,6 +23,8 @@ class StepNames {
     #functions = new Map();
     /** @type {Set<string>} the names of the steps that have begun since the last await */
     #together = new Set();
+    /** @type {object | undefined} It is set while the handler acts in the order of a replay. */
+    #ordered = {};
     #hasWarnedOfTwins = false;
     #hasWarnedOfOrder = false;
     #hasWarnedOfChange = false;
@@ -36,21 +38,33 @@ class StepNames {
     }
 
     /** Returns the name with its count.
-     * @param {string} given @param {Map<string, unknown>} working the names of the steps under way */
-    count(given, working) {
+     * @param {string} given @param {Map<string, unknown>} working the names of the steps under way
+     * @param {boolean} isBeside another branch has a step or a wait that has not ended */
+    count(given, working, isBeside) {
         const count = (this.counts.get(given) ?? 0) + 1;
         this.counts.set(given, count);
         if (count > 1 && !this.#hasWarnedOfTwins && !this.#together.has(given) &&
-            working.has(counted(given, count - 1))) {
+            (working.has(counted(given, count - 1)) || (isBeside && !this.#ordered))) {
             this.#hasWarnedOfTwins = true;
-            warn(this.#run, `steps with the name ${given} run at the same time. If their ` +
-                'branches await anything but steps, a replay can swap their values. Give each a ' +
+            warn(this.#run, `branches that run at the same time share the step name ${given}. If ` +
+                'they await anything but steps, a replay can swap their values. Give each step a ' +
                 'name of its own.');
         }
         if (this.#together.size === 0)
             RESOLVED.then(() => this.#together.clear());
         this.#together.add(given);
         return counted(given, count);
+    }
+
+    /** Is told that a branch gets an outcome. A lone one may take its time.
+     * @param {boolean} isBeside see `count` */
+    turnNote(isBeside) {
+        const turn = this.#ordered = {};
+        if (isBeside)
+            RESOLVED.then(() => nextTick(() => {
+                if (this.#ordered === turn)
+                    this.#ordered = undefined;
+            }));
     }
 
     /** @param {string} name of a run.step @param {Function} fn */

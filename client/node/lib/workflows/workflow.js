@@ -174,7 +174,11 @@ class Workflow {
             warn(this.run, `step ${name} is inside a transaction. After a pause, a retry or a ` +
                 'shutdown, nothing commits it or frees its connection, and its steps do not run ' +
                 'again. Open the transaction within the step.');
-        return this.names.count(name, this.#working);
+        return this.names.count(name, this.#working, this.#hasBranches);
+    }
+
+    get #hasBranches() {
+        return this.#nBusy > 0 || this.#pause.wait !== undefined;
     }
 
     /** @param {string} name */
@@ -229,6 +233,7 @@ class Workflow {
                     else
                         this.names.turn = undefined;
                     outcomeNote(this.run);
+                    this.names.turnNote(this.#hasBranches);
                     this.#overlaps.report();
                     if (how !== undefined && kind !== 'step') {
                         if (this.#working.size > 0 && this.#overlaps.isRacing)

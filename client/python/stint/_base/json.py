@@ -22,6 +22,10 @@ _SHORT = 8  # items of a list
 _ESCAPE = re.compile(r"\\(?:u(....)|.)")
 
 
+class StandIn:
+    """Stands for something that is not stored. Its repr says what that is."""
+
+
 class Unfit(ValueError):
     """The value has no JSON that Stint takes. The text says why, to stand
     behind a name: "holds a set"."""
@@ -52,6 +56,8 @@ def _check(v: Any, room: int) -> None:
         if isinstance(v, dict):
             for child in v.values():
                 _check(child, room - 1)
+    elif isinstance(v, StandIn):
+        raise Unfit("holds %r" % (v,))
     elif v is not None:
         raise Unfit("holds a %s, which JSON cannot "
                     "represent" % type(v).__name__)

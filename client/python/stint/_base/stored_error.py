@@ -119,6 +119,9 @@ def plain(value: Any, depth: int = _DEPTH_MAX, is_answer: bool = False) -> Any:
                 for key, one in value.items()}
     if value is None or isinstance(value, (str, int, float)):
         return value
+    if type(value).__module__ == "django.utils.functional" and (
+            type(value).__name__ == "__proxy__"):  # a text to be translated
+        return str(value)
     if is_record(value):
         return {TAG: ["object", plain(value._data, depth, is_answer)]}
     raise _json.Unfit
@@ -286,7 +289,7 @@ def _lack(name: str) -> str:
             % name)
 
 
-class Unstored:
+class Unstored(_json.StandIn):
     """Stands for a field that is not stored, and for all that is read from it.
     A handler may log it before it undoes its work, but cannot branch on it."""
 

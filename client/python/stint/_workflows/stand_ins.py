@@ -11,13 +11,15 @@ from types import ModuleType
 from typing import Any, NoReturn
 
 from .._base.generated import RESULT_BYTES_MAX
-from .._base.stored_error import _SECRET, is_record
+from .._base.json import StandIn
+from .._base.stored_error import _SECRET, class_of, is_record
 from .._runs import outcome
 
 _OF_RESPONSE = ("status_code", "ok", "is_success", "is_error")
 _BODY_BYTES_MAX = RESULT_BYTES_MAX - 1024  # The rest is for its tags.
 _TEXT_BYTES_MAX = 1000
-_TRUTH, _TEXT = "_is_true", "_str"  # the fields for what bool and str have said
+# The fields for what bool and str have said, and for the path of the class.
+_TRUTH, _TEXT, _CLASS = "_is_true", "_str", "_path"
 
 
 def _of_response(response: Any) -> dict[str, Any]:
@@ -64,7 +66,7 @@ def answers_of(value: Any) -> dict[str, Any]:
     return answers
 
 
-class Lost:
+class Lost(StandIn):
     def __init__(self, text: str, fields: dict[str, Any]) -> None:
         vars(self).update(fields, _text=text)
         if "status_code" in fields and "text" in fields:
@@ -78,7 +80,7 @@ class Lost:
 
     def __getattr__(self, name: str) -> NoReturn:
         if name.startswith("_"):  # Python and libraries probe for these.
-            raise AttributeError(name)
+            raise AttributeError("%s: %s" % (name, vars(self).get("_text")))
         self._refuse()
 
     def __getitem__(self, name: Any) -> Any:
@@ -94,8 +96,10 @@ class Lost:
     def __format__(self, spec: str) -> str:
         return format(str(self), spec)
 
-    # isinstance asks for __class__.
-    __class__ = property(_refuse)
+    def _class(self) -> Any:
+        return class_of(self[_CLASS], object) or self._refuse()
+
+    __class__ = property(_class)  # isinstance asks for it, and so logging does.
     __call__ = __contains__ = __eq__ = __hash__ = _refuse
     __iter__ = __len__ = __setattr__ = _refuse
     __add__ = __ge__ = __gt__ = __le__ = __lt__ = __mul__ = __sub__ = _refuse
@@ -110,10 +114,11 @@ def lost(name: str, why: str, fields: dict[str, Any] | None = None) -> Lost:
         fields or {})
 
 
-def with_fields(name: str, kind: str, fields: dict[str, Any]) -> Lost:
+def with_fields(name: str, path: str, fields: dict[str, Any]) -> Lost:
     names = [one for one in fields if one[:1] != "_"]
     return lost(name, "holds a %s, of which the workflow can only read %.200s"
-                % (kind, ", ".join(names)), fields)
+                % (path.rpartition(".")[2], ", ".join(names)),
+                {**fields, _CLASS: path})
 
 
 def unknown(name: str, path: str, fields: dict[str, Any]) -> Lost:

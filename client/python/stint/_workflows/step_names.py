@@ -5,9 +5,11 @@ step, and a replay cannot tell that from a step that has taken another's name.
 """
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Container, Mapping
 from contextvars import ContextVar
 from types import CodeType
+from typing import Any
 
 from .._runs.run import Run
 from .journal import Step
@@ -45,6 +47,7 @@ class StepNames:
         self.counts: dict[str, int] = {}
         self.n_begun = 0
         self._places: dict[str, Place] = {}  # the first with each name
+        self._branches: dict[str, Any] = {}  # the last asyncio task with each
         self._warnings: set[str] = set()
         self._has_noted_order = self._has_noted_arguments = False
 
@@ -64,13 +67,16 @@ class StepNames:
                 "steps at two places have the name %s. If a deployment removes "
                 "the first, workflows under way skip the second. Give each a "
                 "name of its own." % given)
+        branch = asyncio._get_running_loop() and asyncio.current_task()
+        other, self._branches[given] = self._branches.get(given), branch
         if count == 1:
             return given
-        if _counted(given, count - 1) in working:
+        if _counted(given, count - 1) in working or (
+                other and other is not branch and not other.done()):
             self.warn_once(
-                "steps with the name %s run at the same time. If their "
-                "branches await anything but steps, a replay can swap their "
-                "values. Give each a name of its own." % given)
+                "branches that run at the same time share the step name %s. If "
+                "they await anything but steps, a replay can swap their "
+                "values. Give each step a name of its own." % given)
         return _counted(given, count)
 
     def has_begun(self, name: str) -> bool:

@@ -151,7 +151,7 @@ class _Tagger:
         if not (fields or stored_error.is_record(one)):
             return None
         self.has_stand_in = True
-        return {TAG: ["fields", type(one).__name__,
+        return {TAG: ["fields", stored_error.path_of(one.__class__),
                       {**fields, **stand_ins.answers_of(one)}]}
 
 
