@@ -108,6 +108,21 @@ scenario('a response keeps its status and its data, if they are plain and have r
     }
 });
 
+scenario('the bodies of responses take only a part of the room of a workflow', async () => {
+    const response = {status: 200, data: 'x'.repeat(250000)};
+    response.request = {response};
+    const job = await queue(async (run) => {
+        for (let i = 0; i < 70; i++) {
+            await run.step('warm', () => response);
+            if (i === 10)
+                await run.sleep('s', 1);
+        }
+    });
+    await job.result();
+    const steps = await t.client.taskSteps(job.id);
+    assert.equal(steps.filter((step) => JSON.stringify(step).length > 250000).length, 17);
+});
+
 scenario('a child warns of a result that JSON changes, and another task does not', async () => {
     const dated = task('dated', () => ({ends: new Date(0)})), alone = await dated.delay();
     await resultOf((run) => run.call('c', dated));

@@ -22,6 +22,10 @@ const SCALARS = {number: [String, Number], string: [JSON.stringify, JSON.parse],
 const HOLLOW = /^(?:null|[[\]{},]+)$/; // JSON without any content
 const OF_RESPONSE = ['ok', 'status', 'statusCode', 'statusText', 'data', 'body'];
 const SPARE_BYTES = 1024; // for the tag around those
+// A handler that never reads its responses must not fill the room of its steps with their bodies.
+const BODIES_BYTES_MAX = 4 << 20;
+/** @type {WeakMap<object, number>} what the responses take to which a run has come */
+const responseBytes = new WeakMap();
 const warnedRuns = new WeakSet();
 
 /** Returns a stand-in for a value that could not be stored. Any use of it throws. But if it has
@@ -167,13 +171,13 @@ function taggedText(value, warn) {
 }
 
 /** Returns the plain fields that a response of fetch, axios or got has, and that have room.
- * @param {any} value @returns {Record<string, unknown>} */
-function responseFields(value) {
+ * @param {any} value @param {boolean} hasRoom for a body @returns {Record<string, unknown>} */
+function responseFields(value, hasRoom) {
     /** @type {Record<string, unknown>} */
     const fields = {};
     for (const key of typeof (value?.status ?? value?.statusCode) === 'number' ? OF_RESPONSE : []) {
         try {
-            let isWhole = value[key] !== undefined;
+            let isWhole = value[key] !== undefined && (hasRoom || !['data', 'body'].includes(key));
             resultText([fields, value[key], ' '.repeat(SPARE_BYTES)], () => { isWhole = false; });
             if (isWhole && !changedIn(value[key]))
                 fields[key] = value[key];
@@ -182,6 +186,13 @@ function responseFields(value) {
         }
     }
     return fields;
+}
+
+/** Is told of a stored value, and counts it if it is a response.
+ * @param {object} run @param {any} json */
+function responseNote(run, json) {
+    if (json?.[TAG]?.[2] !== undefined)
+        responseBytes.set(run, (responseBytes.get(run) ?? 0) + Buffer.byteLength(jsonWrite(json)));
 }
 
 /** Returns the JSON that is stored for a step without a schema.
@@ -194,10 +205,13 @@ function plainText(run, name, value) {
         let loss;
         const text = taggedText(value, (found) => { loss = found; });
         const isLost = loss !== undefined && HOLLOW.test(text);
-        const fields = isLost ? responseFields(value) : {}, kept = Object.keys(fields).join(', ');
-        if (kept)
-            return jsonWrite({[TAG]: [
-                'lost', `is a response, of which the workflow gets only ${kept}`, fields]});
+        const fields = isLost && responseFields(value, !(responseBytes.get(run) > BODIES_BYTES_MAX));
+        const kept = fields && Object.keys(fields).join(', ');
+        if (kept) {
+            const json = {[TAG]: ['lost', `is a response, of which the workflow gets only ${kept}`, fields]};
+            responseNote(run, json);
+            return jsonWrite(json);
+        }
         if (loss !== undefined)
             warn(loss);
         if (isLost)
@@ -214,4 +228,4 @@ function plainText(run, name, value) {
     }
 }
 
-module.exports = {changeWarn, decoded, encoded, lossWarner, plainText, storedText};
+module.exports = {changeWarn, decoded, encoded, lossWarner, plainText, responseNote, storedText};

@@ -25,7 +25,8 @@ const {Turns} = require('./replay.js');
 const {StepNames} = require('./step_names.js');
 const {StepPromise} = require('./step_promise.js');
 const {detailOf} = require('./step_retries.js');
-const {decoded, encoded, lossWarner, plainText, storedText} = require('./step_values.js');
+const {decoded, encoded, lossWarner, plainText, responseNote,
+       storedText} = require('./step_values.js');
 const {transactionTake} = require('./transactions.js');
 const {signalOf} = require('./wait_signals.js');
 const {Waits} = require('./waits.js');
@@ -582,8 +583,10 @@ class Workflow {
             if (step === undefined || (step.status === 'COMPLETED' && !('result' in step)))
                 return decoded(schema, name, jsonRead(text ?? 'null'));
         }
-        if (step.status !== 'FAILED')
+        if (step.status !== 'FAILED') {
+            responseNote(this.run, step.result);
             return decoded(schema, name, step.result ?? null);
+        }
         const failure = failureOf(this.run, name, step);
         if (MINIFIED.test(step.cause?.classes?.[0] ?? ''))
             warn(this.run, `the error of step ${name} has the class ${step.cause.classes[0]}. A ` +
