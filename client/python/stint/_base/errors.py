@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from functools import cached_property
 from typing import Any
 
-from . import stored_error
+from . import error_copy, stored_error
 from .generated import SYNONYMS
 
 _CAUSE = vars(BaseException)["__cause__"]
@@ -111,7 +111,7 @@ class StepFailed(Error):
         stored can be printed, and testing it raises TypeError. It is None after
         a timeout or a crash. `__cause__` is the same."""
         stored = self._stored
-        return None if stored is None else stored_error.built(stored)
+        return None if stored is None else error_copy.built(stored)
 
     @property
     def __cause__(self) -> BaseException | None:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""Stores the exception of a step as JSON, and builds an exception from that.
-The first run and every replay get the built one, so that they cannot differ."""
+"""Stores the exception of a step as JSON, with tags for the types that JSON
+lacks. error_copy.py builds an exception from that."""
 from __future__ import annotations
 
 import contextlib
@@ -10,10 +10,10 @@ import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from datetime import date, datetime, time, timedelta
 from enum import Enum
-from functools import cache, partial
+from functools import cache
 from pathlib import Path
-from types import MemberDescriptorType, ModuleType, SimpleNamespace
-from typing import Any, NoReturn
+from types import MemberDescriptorType, ModuleType
+from typing import Any
 from uuid import UUID
 
 from . import json as _json
@@ -24,6 +24,7 @@ _CAUSES_MAX = 4  # behind the exception itself
 _DEPTH_MAX = 8
 _END_CHARS = 1000  # what stays of each end of a text that has no room
 _ITEMS_MAX = 100  # of a list of objects
+UNSTORED = "<%s is not stored>"
 TAG = "$stint"  # the only key of an object that stands for another type
 # Exceptions of Python itself keep these outside their __dict__.
 _SLOTS = {"OSError": ("errno", "strerror", "filename"),
@@ -76,7 +77,7 @@ def tag_of(value: Any) -> dict[str, Any] | None:
     return None
 
 
-def _text(e: BaseException) -> str | None:
+def text_of(e: BaseException) -> str | None:
     try:
         text = str(e)[:MESSAGE_CHARS_MAX].replace("\0", "\ufffd")
     except Exception:
@@ -113,7 +114,7 @@ def plain(value: Any, depth: int = _DEPTH_MAX, is_answer: bool = False) -> Any:
     if isinstance(value, (list, tuple)):
         return [plain(one, depth - 1, is_answer) for one in value]
     if isinstance(value, dict) and TAG not in value:
-        return {key: repr(Unstored(str(key)))  # A handler may dump the dict.
+        return {key: UNSTORED % (key,)  # A handler may dump the dict.
                 if not is_answer and re.search(_SECRET, str(key))
                 else plain(one, depth - 1, is_answer or _is_answer(key))
                 for key, one in value.items()}
@@ -216,7 +217,8 @@ class _Writer:
         found: dict[str, Any] = {
             "classes": [path_of(kind) for kind in type(e).__mro__
                         if issubclass(kind, Exception)],
-            "message": _text(e) or "", "fields": {}, "dropped": [], "args": []}
+            "message": text_of(e) or "", "fields": {}, "dropped": [],
+            "args": []}
         for name, value in _attributes(e).items():
             with contextlib.suppress(Exception):  # also of a strange object
                 found["dropped"].append(self._fitted(name))
@@ -268,107 +270,6 @@ def class_of(path: str, base: type) -> Any:
                  if isinstance(one, type) and issubclass(one, base)), None)
 
 
-def classes_of(paths: list[str]) -> list[Any]:
-    """Returns the loaded ones of the classes of an exception. One that has
-    moved to another module is known by its name and its base."""
-    found: list[Any] = [None]
-    for path in reversed(paths):
-        kind = class_of(path, Exception)
-        if kind is None and found[-1] and "<locals>" not in path:
-            moved = [one for one in type.__subclasses__(found[-1])
-                     if one.__qualname__ == path.rpartition(".")[2]
-                     and class_of(path_of(one), Exception) is one]
-            kind = moved[0] if len(moved) == 1 else None
-        found.append(kind)
-    return [kind for kind in reversed(found) if kind is not None]
-
-
-def _lack(name: str) -> str:
-    return ("the stored copy of a step's error lacks the field %s. Catch the "
-            "error inside the step, and return or raise what the workflow needs"
-            % name)
-
-
-class Unstored(_json.StandIn):
-    """Stands for a field that is not stored, and for all that is read from it.
-    A handler may log it before it undoes its work, but cannot branch on it."""
-
-    def __init__(self, name: str, _: object = None) -> None:
-        self._name = name.lstrip("_")
-
-    def __repr__(self) -> str:
-        return "<%s is not stored>" % self._name
-
-    def __format__(self, _: str) -> str:
-        return repr(self)
-
-    def __getattr__(self, name: str) -> Unstored:
-        if name.startswith("_"):  # Python and libraries probe for these.
-            raise AttributeError(name)
-        return self
-
-    def __call__(self, *_: Any, **__: Any) -> Unstored:
-        return self
-
-    def _refuse(self, *_: Any) -> NoReturn:
-        raise TypeError(_lack(self._name))
-
-    __getitem__ = __call__
-    __bool__ = __contains__ = __eq__ = __hash__ = __iter__ = __len__ = _refuse
-    __add__ = __float__ = __ge__ = __gt__ = __int__ = __le__ = __lt__ = _refuse
-
-
-class Headers(Unstored):
-    """Stands for headers, of which only Retry-After is stored."""
-
-    def __init__(self, retry_after: str | None) -> None:
-        super().__init__("headers")
-        self._retry_after = retry_after
-
-    def get(self, name: str, default: Any = None) -> Any:
-        if name.lower() != "retry-after":
-            return Unstored("headers[%r]" % name)
-        return default if self._retry_after is None else self._retry_after
-
-    def __getitem__(self, name: str) -> Any:
-        if (value := self.get(name)) is None:
-            raise KeyError(name)
-        return value
-
-    def __contains__(self, name: str) -> bool:  # type: ignore[override]
-        return bool(self.get(name))
-
-    def __bool__(self) -> bool:  # type: ignore[override]
-        return True
-
-
-def _refuse_of_task(_: object, name: str) -> NoReturn:
-    raise AttributeError(
-        "the cause lacks the field %s, because a task keeps only the class and "
-        "the message of its error. Catch the error inside the child, and "
-        "return what the workflow needs" % name)
-
-
-class Fields(SimpleNamespace):
-    """Stands for an object that was a field of an exception."""
-
-    def __getattr__(self, name: str) -> Unstored:
-        if name not in vars(self).get("_dropped", ()):
-            raise AttributeError(_lack(name))
-        return Unstored(name)
-
-    def __repr__(self) -> str:
-        return repr({name: value for name, value in vars(self).items()
-                     if name[0] != "_"})
-
-    def __bool__(self) -> bool:
-        return "_is_false" not in vars(self)
-
-    def json(self) -> Any:
-        text = self.text
-        return text if isinstance(text, Unstored) else json.loads(text)
-
-
 def untagged(data: Any,
              more: Mapping[str, Callable[..., Any]] | None = None) -> Any:
     """Returns the data with the value of each tag in its place. `more` has
@@ -382,94 +283,8 @@ def untagged(data: Any,
     tag, value = data[TAG][0], untagged(data[TAG][-1], more)
     if more and tag in more:
         return more[tag](*data[TAG][1:-1], value)
-    if tag == "object":
-        return Fields(**value)
-    if tag == "headers":
-        return Headers(value)
-    if tag == "error":
-        return built(json.loads(value))
     if tag == "enum":
         with contextlib.suppress(TypeError, ValueError):  # its class is gone
             return class_of(data[TAG][1], Enum)(value)
     return next((read(value) for kind, (_, read) in _types().items()
                  if kind.__name__ == tag), value)
-
-
-def _instance(kind: type[Exception], cause: dict[str, Any]) -> Exception:
-    """It does not call __init__, whose arguments are unknown."""
-    e = kind.__new__(kind)
-    object.__setattr__(e, "args", tuple(
-        untagged(cause["args"]) or cause["message"] and [cause["message"]]))
-    # Some classes look into their __dict__. Properties hide these entries.
-    vars(e).update(dict.fromkeys(cause["dropped"]))
-    for name, value in cause["fields"].items():
-        with contextlib.suppress(AttributeError, TypeError):
-            object.__setattr__(e, name, untagged(value))
-    if "errors" in cause:
-        vars(e).update(
-            error_count=cause["errors"].__len__,
-            json=lambda **_: json.dumps(cause["errors"]),
-            errors=lambda **_: [dict(one, loc=tuple(one["loc"]))
-                                for one in cause["errors"]])
-    if "cause" in cause:
-        object.__setattr__(e, "__cause__", built(cause["cause"]))
-    return e
-
-
-def _is_fixed(e: Exception, name: str) -> bool:
-    """Tells whether it is a field of a class in C that nobody can set."""
-    try:
-        if isinstance(getattr(type(e), name, None), MemberDescriptorType):
-            object.__setattr__(e, name, getattr(e, name))
-    except AttributeError:
-        return True
-    return False
-
-
-def _subclasses(base: type) -> Iterator[type]:
-    """Yields each class before its bases, and leaves out those of this file."""
-    kinds: list[type] = type.__subclasses__(base)
-    for kind in kinds:
-        if "_stint_copy" not in vars(kind):
-            yield from _subclasses(kind)
-            yield kind
-
-
-def _class_now(paths: list[str], known: type, _: object) -> type:
-    """Returns what `isinstance` takes for the class of a copy. boto3 makes its
-    classes when they are first named, and again for each session. So this looks
-    at each test, and inherits from all classes with one of these paths."""
-    kinds = [kind for kind in _subclasses(known) if path_of(kind) in paths]
-    if len(kinds) > 1:
-        with contextlib.suppress(Exception):
-            return type(kinds[0].__name__, tuple(dict.fromkeys(kinds)),
-                        {"_stint_copy": True})
-    return kinds[0] if kinds else known
-
-
-def built(cause: dict[str, Any]) -> Exception:
-    """Returns an exception of the first stored class that this process can make
-    one of. `isinstance` is true for each class that the exception had."""
-    kinds = classes_of(cause["classes"]) or [Exception]
-    is_known = len(kinds) == len(cause["classes"]) and "of_task" not in cause
-    missing = {"__getattr__": _refuse_of_task} if "of_task" in cause else {}
-    for kind in kinds:
-        with contextlib.suppress(Exception):
-            e = _instance(kind, cause)
-            fixed = {name: None for name in cause["fields"]
-                     if _is_fixed(e, name)}  # A subclass hides these.
-            if (kind is kinds[0] and is_known and not fixed
-                    and not cause["dropped"] and _text(e) == cause["message"]):
-                return e
-            # A class, a field, or what its text needs, is missing.
-            return _instance(type(kinds[0].__name__, (kind,), {
-                **{name: property(partial(Unstored, name))
-                   for name in cause["dropped"]},
-                **missing, **fixed, "_stint_copy": True,
-                "__class__": property(
-                    partial(_class_now, cause["classes"], kinds[0])),
-                "__module__": kinds[0].__module__,
-                "__repr__": lambda _: "%s(%r)" % (
-                    cause["classes"][0].rpartition(".")[2], cause["message"]),
-                "__str__": lambda _: cause["message"]}), cause)
-    return _instance(Exception, cause)
