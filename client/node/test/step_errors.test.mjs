@@ -54,7 +54,8 @@ scenario('a handler that misses a method of the cause is told that it has a copy
 
 scenario('the cause keeps an answer whole, and warns of a field that it lacks', async () => {
     const data = {errors: {password: ['too short']}};
-    const fields = {response: {data, headers: {}}, config: {url: 'SECRET'}, token: 'SECRET',
+    const fields = {response: {status: 422, data, headers: {cookie: 'SECRET'}},
+                    config: {url: 'SECRET'}, token: 'SECRET', headers: {custom: 'SECRET'},
                     intent: {id: 7, client_secret: 'SECRET'}, text: 'x'.repeat(20000)};
     const missOf = async (read) => {
         const job = await queue((run) =>
@@ -64,17 +65,19 @@ scenario('the cause keeps an answer whole, and warns of a field that it lacks', 
         return [result, /lacks the field (\S+),/.exec(await outputOf(job))?.[1]];
     };
     assert.deepEqual(await missOf((cause) => cause.response.data), [data, undefined]);
-    for (const path of ['config.url', 'token', 'intent.client_secret', 'text', 'response.headers.etag'])
+    for (const path of ['config.url', 'token', 'intent.client_secret', 'text', 'headers.custom',
+                        'response.headers.cookie'])
         assert.deepEqual(await missOf((cause) => path.split('.').reduce((v, key) => v[key], cause) ?? 0),
                          [0, path]);
     assert.deepEqual(await missOf((cause) => cause.config && !cause.response.headers['retry-after'] &&
         /SECRET/.test(inspect(cause) + JSON.stringify(cause))), [false, undefined]);
 });
 
-scenario('of headers, the cause keeps only Retry-After', async () => {
+scenario('the cause keeps the headers of a response, but no credentials', async () => {
     const given = {'retry-after': '2', 'set-cookie': 'SECRET'};
-    for (const fields of [{headers: new Headers(given)}, {response: {headers: given}},
-                          {response: new Response('', {headers: given})}]) {
+    for (const fields of [{status: 429, headers: new Headers(given)},
+                          {response: {status: 429, headers: given}},
+                          {response: new Response(null, {headers: given})}]) {
         done.length = 0;
         await resultOf(async (run) => {
             const {cause} = await run.step('get', () => { throw Object.assign(new Error(), fields); })
@@ -146,7 +149,7 @@ scenario('the cause keeps what handlers branch on, and nothing has credentials',
     const config = {headers: {Authorization: 'SECRET'}};
     const inner = Object.assign(new Error('inner'), {
         code: 'ECONNRESET', at: new Date(5), bytes: Buffer.from('a'), config,
-        reply: new Response('', {status: 503}),
+        reply: new Response(null, {status: 503}),
         response: {body: 'x'.repeat(20000), status: 402, data: {code: 7}, cookie: 'SECRET', config,
                    socket: new Map()}});
     const job = await queue(async (run) => {

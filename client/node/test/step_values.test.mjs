@@ -84,27 +84,30 @@ scenario('a response may be returned, but is never read as an empty object', asy
         assert.match((await failureOf(reads)).error, /the value of step pay was not stored/);
         const returns = await queue((run) => run.step('pay', () => value));
         assert.deepEqual(await returns.result(), value.status
-            ? {ok: true, status: 200, statusText: ''} : Array.isArray(value) ? [{}] : {});
+            ? {ok: true, status: 200, statusText: '', headers: {'content-type': 'text/plain;charset=UTF-8'}}
+            : Array.isArray(value) ? [{}] : {});
     }
 });
 
 scenario('a response keeps its status and its data, if they are plain and have room', async () => {
     const reply = (data) => {
-        const response = {status: 201, data, config: {url: 'SECRET'}};
+        const response = {status: 201, data, config: {url: 'SECRET'},
+                          headers: {Location: '/7', 'set-cookie': 'SECRET'}};
         return Object.assign(response, {request: {response}});
     };
     const job = await queue(async (run) => {
-        const {status, data} = await run.step('axios', () => reply({token: 't'}));
-        note([status, data, (await run.step('fetch', () => new Response('', {status: 404}))).ok]);
+        const {status, data, headers} = await run.step('axios', () => reply({token: 't'}));
+        const {ok} = await run.step('fetch', () => new Response('', {status: 404}));
+        note([status, data, headers.location, ok]);
         await run.sleep('s', 1);
     });
     await job.result();
-    assert.deepEqual(done, Array(2).fill([201, {token: 't'}, false]));
+    assert.deepEqual(done, Array(2).fill([201, {token: 't'}, '/7', false]));
     assert.equal(await outputOf(job), '');
     assert.doesNotMatch(JSON.stringify(await t.client.taskSteps(job.id)), /SECRET/);
     for (const data of ['x'.repeat(262000), Buffer.from('a'), new Map()]) {
         const reads = await queue(async (run) => (await run.step('a', () => reply(data))).data);
-        assert.match((await failureOf(reads)).error, /the workflow gets only status\./);
+        assert.match((await failureOf(reads)).error, /the workflow gets only status, headers\./);
     }
 });
 

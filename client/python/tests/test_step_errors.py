@@ -79,7 +79,7 @@ class Causes(Case):
             e = OSError("declined")
             e.values = [Reason.FUNDS, Decimal("1.10"), b"\0\xff"]
             e.response = SimpleNamespace(
-                body="x" * 20000, status_code=402, headers={"a": "SECRET"},
+                body="x" * 20000, status_code=402, headers={"Cookie": "SECRET"},
                 data={"password": 7}, sent={"cookies": "SECRET"})
             e.detail = {"password": ["too short"]}
             e.request = SimpleNamespace(body="SECRET")
@@ -92,7 +92,8 @@ class Causes(Case):
             self.assertEqual(repr(cause.response),
                              "{'status_code': 402, 'data': {'password': 7}, "
                              "'sent': {'cookies': '<cookies is not stored>'}, "
-                             "'headers': <headers is not stored>}")
+                             "'headers': {'cookie': "
+                             "<headers['cookie'] is not stored>}}")
             self.assertEqual(cause.detail, {"password": ["too short"]})
             for owner, name in (cause, "request"), (cause.response, "body"):
                 self.assertRaisesRegex(TypeError, "the field " + name,
@@ -110,16 +111,27 @@ class Causes(Case):
 
         error = Failed("declined")
         error.request = SimpleNamespace(url="SECRET")
-        error.response = SimpleNamespace(status=429, headers={"a": "SECRET"})
+        error.response = SimpleNamespace(status=429, headers={"Auth": "SECRET"})
         for cause in self.causes(mock.Mock(side_effect=error)):
-            after = cause.response.headers.get("a")
-            self.assertEqual(
-                f"{cause!r} {cause.request.url[:9]} {after:>5}",
-                "Failed('declined') <request is not stored> "
-                "<headers['a'] is not stored>")
+            hidden = cause.response.headers.get("Auth")
+            with self.assertLogs("stint", "WARNING") as logs:
+                self.assertEqual(
+                    f"{cause!r} {cause.request.url[:9]} {hidden:>5}",
+                    "Failed('declined') <request is not stored> "
+                    "<headers['Auth'] is not stored>")
+            self.assertIn("lacks the field request", logs.output[0])
             for use in bool, int, list, lambda one: one == "5":
-                self.assertRaisesRegex(TypeError, "field headers", use, after)
+                self.assertRaisesRegex(TypeError, "field headers", use, hidden)
             self.assertFalse(hasattr(cause.response, "status_code"))
+
+    def test_the_cause_keeps_the_url_of_a_request_if_its_message_has_it(self):
+        error = OSError("404 for http://shop/7")
+        error.request = SimpleNamespace(url="http://shop/7", method="GET",
+                                        headers={"a": "SECRET"})
+        self.assertNotIn("SECRET", str(stored_error.stored(error)))
+        for cause in self.causes(mock.Mock(side_effect=error)):
+            self.assertEqual([cause.request.method, cause.request.url],
+                             ["GET", "http://shop/7"])
 
     def test_the_cause_keeps_the_errors_of_each_field_of_a_form(self):
         error = ValueError("invalid")
@@ -128,16 +140,18 @@ class Causes(Case):
             self.assertEqual(cause.error_dict["password"][0].args,
                              ("too short",))
 
-    def test_of_headers_the_cause_keeps_only_retry_after(self):
+    def test_the_cause_keeps_the_headers_of_a_response_only(self):
+        given = {"Retry-After": "2", "Set-Cookie": "SECRET"}
         error = OSError("slow down")
-        error.headers = {"Set-Cookie": "SECRET"}
-        error.response = SimpleNamespace(headers={"Retry-After": "2"})
-        self.assertNotIn("SECRET", str(stored_error.stored(error)))
-        for cause in self.causes(mock.Mock(side_effect=error)):
-            self.assertEqual([cause.response.headers["retry-after"],
-                              "Retry-After" in cause.response.headers,
-                              cause.headers.get("Retry-After", 5)],
-                             ["2", True, 5])
+        error.headers = {"Custom": "SECRET"}
+        error.response = SimpleNamespace(status_code=429, headers=given)
+        for one in error, urllib.error.HTTPError("u", 429, "no", given, None):
+            self.assertNotIn("SECRET", str(stored_error.stored(one)))
+            for cause in self.causes(mock.Mock(side_effect=one)):
+                headers = (cause.response if one is error else cause).headers
+                self.assertEqual(
+                    [headers["retry-after"], "Set-Cookie" in headers,
+                     headers.get("ETag", 5)], ["2", True, 5])
 
     def test_the_cause_keeps_both_ends_of_a_long_text(self):
         text = "first" + "x" * 50000 + "last"

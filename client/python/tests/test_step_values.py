@@ -77,14 +77,16 @@ class Values(Case):
 
             def __init__(self, content):
                 self.status_code, self._content = 201, content
-                self.url = self.headers = "SECRET"
+                self.url = "SECRET"
+                self.headers = {"Location": "/7", "Set-Cookie": "SECRET"}
 
         def get(content) -> Response:
             return Response(content)
 
         def reads(content, run):
             response = run.step("get", get, content)
-            note([response.status_code, response.ok])
+            note([response.raise_for_status().status_code, response.ok,
+                  response.headers["location"]])
             run.sleep("s", 1)
             return response.json()
 
@@ -94,7 +96,7 @@ class Values(Case):
         for content in b"x" * 262000, b"\0" * 100000, None:
             self.assertIn("can only read status_code", self.failure(
                 self.queue(partial(reads, content))).error)
-        self.assertEqual(done, [[201, True]] * 8)
+        self.assertEqual(done, [[201, True, "/7"]] * 8)
 
     def test_any_other_object_keeps_its_public_data(self):
         user = SimpleNamespace(id=7, since=date(2020, 1, 2), password="SECRET",
@@ -116,7 +118,7 @@ class Values(Case):
 
     def test_a_stand_in_prints_as_its_value_unless_that_has_credentials(self):
         def logs(run):
-            for fields in {"id": 7}, {"id": 7, "token": "SECRET"}:
+            for fields in {"id": 7}, {"id": 7, "password": "SECRET"}:
                 row = run.step("row", SimpleNamespace, **fields)
                 self.assertIsInstance(row, SimpleNamespace)
                 with self.assertLogs("shop") as logs:
@@ -124,7 +126,9 @@ class Values(Case):
                 self.assertEqual(logs.records[0].message, note(f"{row}"))
             run.sleep("s", 1)
 
-        self.queue(logs).get()
+        with self.assertLogs("stint", "WARNING") as warned:
+            self.queue(logs).get()
+        self.assertIn("a text has got <SimpleNamespace>", warned.output[0])
         self.assertEqual(done, ["namespace(id=7)", "<SimpleNamespace>"] * 2)
 
     def test_a_later_step_may_return_a_stand_in(self):

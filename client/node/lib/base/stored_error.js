@@ -32,7 +32,9 @@ function isError(thrown) {
 
 const isObject = (/** @type {unknown} */ v) => typeof v === 'object' && v !== null;
 
-const RETRY_AFTER = 'retry-after';
+const SECRET_HEADER = /cookie|auth|token$|secret|key|signature|session|credential/;
+const STATUSES = ['status', 'statusCode'];
+const HEADER_CHARS_MAX = 512;
 const FIELDS_BYTES_MAX = 16384; // of all causes together
 const TEXT_BYTES_MAX = 4096;
 const STACK_BYTES_MAX = 2048;
@@ -44,7 +46,7 @@ const BUILT_IN = {EvalError, RangeError, ReferenceError, SyntaxError, TypeError,
 // stands for a field that is not stored, and tells whether that may be a request or the like.
 const TAG = '$stint';
 const NO_FIELDS = ['name', 'message', 'stack', 'cause'];
-const INHERITED = ['code', 'status', 'headers']; // by a DOMException, and by a Response
+const INHERITED = ['code', 'status']; // by a DOMException, and by a Response
 const PROBED = ['cause', 'errors', 'then', 'toJSON']; // JavaScript and this package look for these
 
 /** @typedef {{classes: string[], name: string, message: string, fields: object, cause?: Cause,
@@ -75,10 +77,27 @@ function member(owner, name, depth = DEPTH_MAX, isAnswer = false) {
     const v = owner[name];
     if (isAnswer || v === undefined || !SECRET.test(name))
         return plain(v, depth, isAnswer || ANSWER.test(name));
-    if (name !== 'headers' || !isObject(v))
-        return {[TAG]: isObject(v)};
-    const after = typeof v.get === 'function' ? v.get(RETRY_AFTER) : v[RETRY_AFTER] ?? v['Retry-After'];
-    return {[TAG]: typeof after === 'string' ? {[RETRY_AFTER]: after} : {}};
+    return {[TAG]: (name === 'headers' && headersOf(owner)) || isObject(v)};
+}
+
+/** Returns the headers of what has the status of a response, with null for each value that may be a
+ * credential or is long.
+ * @param {any} owner @returns {Record<string, string | null> | undefined} */
+function headersOf(owner) {
+    const {headers} = owner;
+    if (!isObject(headers) || !STATUSES.some((name) => typeof owner[name] === 'number'))
+        return undefined;
+    return Object.fromEntries([...Symbol.iterator in headers ? headers : Object.entries(headers)]
+        .map(([name, value]) => [name.toLowerCase(), typeof value === 'string' &&
+            value.length <= HEADER_CHARS_MAX && !SECRET_HEADER.test(name.toLowerCase()) ? value : null]));
+}
+
+/** Returns headers that can be read as fields, and with `get`.
+ * @param {Record<string, string | null>} stored by headersOf @param {OnMiss} onMiss */
+function headersBuilt(stored, onMiss) {
+    const headers = fieldsDefine({}, Object.fromEntries(Object.entries(stored)
+        .map(([name, value]) => [name, value ?? {[TAG]: false}])), onMiss);
+    return Object.defineProperty(headers, 'get', {value: (name) => headers[name.toLowerCase()] ?? null});
 }
 
 /** Returns the names of a class and of its bases.
@@ -154,7 +173,8 @@ class Writer {
     #fields(owner, names, read) {
         const missing = (name) => Object.getOwnPropertyDescriptor(owner, name)?.value !== undefined &&
             this.#fitted({name}, 'name') ? {[TAG]: false} : undefined;
-        return Object.fromEntries([...new Set([...INHERITED, ...names])].flatMap((name) => {
+        return Object.fromEntries([...new Set([...INHERITED, ...names.filter(
+            (name) => name !== 'headers'), 'headers'])].flatMap((name) => {
             const v = read(name), kept = v === undefined ? missing(name) : v;
             return kept === undefined ? [] : [[name, kept]];
         }));
@@ -232,11 +252,8 @@ function valueOf(data, onMiss) {
         return data;
     if (Array.isArray(data))
         return data.map((one) => valueOf(one, onMiss));
-    if (isObject(data[TAG])) {
-        const onHeaderMiss = (name) => name === RETRY_AFTER ? undefined : onMiss(name);
-        const headers = watched({...data[TAG]}, onHeaderMiss);
-        return Object.defineProperty(headers, 'get', {value: (name) => headers[name.toLowerCase()] ?? null});
-    }
+    if (isObject(data[TAG]))
+        return headersBuilt(data[TAG], onMiss);
     if (TAG in data)
         return typeof data[TAG] === 'string' ? Buffer.from(data[TAG], 'base64') : new Date(data[TAG]);
     return fieldsDefine({}, data, onMiss);
@@ -334,4 +351,5 @@ function firstMiss(onMiss) {
     };
 }
 
-module.exports = {CAUSES_MAX, SECRET, causeBuilt, causeOfTask, causeStored, cut, firstMiss, isError};
+module.exports = {CAUSES_MAX, SECRET, causeBuilt, causeOfTask, causeStored, cut, firstMiss,
+                  headersBuilt, headersOf, isError};

@@ -3,6 +3,7 @@
 // too, so that it cannot differ from a replay.
 'use strict';
 const {isCircular, jsonWrite, lossOf} = require('../base/json.js');
+const {headersBuilt, headersOf} = require('../base/stored_error.js');
 const {warnOnce} = require('../base/warn.js');
 const {Job} = require('../client/job.js');
 const {valueRead, valueWrite} = require('../functions/typed_values.js');
@@ -20,7 +21,7 @@ const TAG = '$stint';
 const SCALARS = {number: [String, Number], string: [JSON.stringify, JSON.parse],
                  bigint: [String, BigInt]};
 const HOLLOW = /^(?:null|[[\]{},]+)$/; // JSON without any content
-const OF_RESPONSE = ['ok', 'status', 'statusCode', 'statusText', 'data', 'body'];
+const OF_RESPONSE = ['ok', 'status', 'statusCode', 'statusText', 'data', 'body', 'headers'];
 const SPARE_BYTES = 1024; // for the tag around those
 // A handler that never reads its responses must not fill the room of its steps with their bodies.
 const BODIES_BYTES_MAX = 4 << 20;
@@ -40,6 +41,8 @@ function lostValue(name, why, json) {
     /** @type {Record<string | symbol, unknown>} */
     const allowed = {...Array.isArray(json) ? {} : json, then: undefined,
                      [Symbol.toStringTag]: undefined, toJSON: () => json ?? refuse()};
+    if (allowed.headers)
+        allowed.headers = headersBuilt(Object(allowed.headers), refuse);
     return new Proxy({}, {
         get: (_, key) => Object.hasOwn(allowed, key) ? allowed[key] : refuse(),
         has: refuse, set: refuse, ownKeys: refuse});
@@ -171,16 +174,17 @@ function taggedText(value, warn) {
 }
 
 /** Returns the plain fields that a response of fetch, axios or got has, and that have room.
- * @param {any} value @param {boolean} hasRoom for a body @returns {Record<string, unknown>} */
+ * @param {any} value @param {boolean} hasRoom for more than the status @returns {Record<string, unknown>} */
 function responseFields(value, hasRoom) {
     /** @type {Record<string, unknown>} */
     const fields = {};
     for (const key of typeof (value?.status ?? value?.statusCode) === 'number' ? OF_RESPONSE : []) {
         try {
-            let isWhole = value[key] !== undefined && (hasRoom || !['data', 'body'].includes(key));
-            resultText([fields, value[key], ' '.repeat(SPARE_BYTES)], () => { isWhole = false; });
-            if (isWhole && !changedIn(value[key]))
-                fields[key] = value[key];
+            const field = key === 'headers' ? headersOf(value) : value[key];
+            let isWhole = field !== undefined && (hasRoom || typeof field === 'number' || key === 'ok');
+            resultText([fields, field, ' '.repeat(SPARE_BYTES)], () => { isWhole = false; });
+            if (isWhole && !changedIn(field))
+                fields[key] = field;
         } catch { // It is no JSON, or too large.
             continue;
         }

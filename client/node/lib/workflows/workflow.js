@@ -526,7 +526,7 @@ class Workflow {
             !this.run.isCancelled)
             warn(this.run, 'this run has only replayed its steps, and fails. A retry gets the ' +
                 'stored values, so check a value within its step. To run the last step again, ' +
-                `requeue with --from-step ${this.replay.last.name}.`);
+                `requeue with --from-step ${this.replay.last.name}. To fail on purpose, throw NoRetry.`);
         if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome &&
             !this.#openCall && !this.#overlaps.isOutrun(this.#pause.wait))
             this.run.log(`stint: ${this.run.function} has returned while step ${

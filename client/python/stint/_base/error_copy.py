@@ -5,7 +5,8 @@ from __future__ import annotations
 
 import contextlib
 import json
-from collections.abc import Iterator
+import logging
+from collections.abc import Iterator, Mapping
 from functools import partial
 from types import MemberDescriptorType, SimpleNamespace
 from typing import Any, NoReturn
@@ -35,6 +36,13 @@ def _lack(name: str) -> str:
             % name)
 
 
+def printed(text: str, why: str) -> str:
+    """Returns a text that stands for another. It may go into a request or a
+    result, so that warns."""
+    logging.getLogger("stint").warning("a text has got %s: %s", text, why)
+    return text
+
+
 class Unstored(_json.StandIn):
     """Stands for a field that is not stored, and for all that is read from it.
     A handler may log it before it undoes its work, but cannot branch on it."""
@@ -45,8 +53,11 @@ class Unstored(_json.StandIn):
     def __repr__(self) -> str:
         return UNSTORED % self._name
 
+    def __str__(self) -> str:
+        return printed(repr(self), _lack(self._name))
+
     def __format__(self, _: str) -> str:
-        return repr(self)
+        return str(self)
 
     def __getattr__(self, name: str) -> Unstored:
         if name.startswith("_"):  # Python and libraries probe for these.
@@ -64,28 +75,24 @@ class Unstored(_json.StandIn):
     __add__ = __float__ = __ge__ = __gt__ = __int__ = __le__ = __lt__ = _refuse
 
 
-class Headers(Unstored):
-    """Stands for headers, of which only Retry-After is stored."""
+class Headers(Mapping[str, Any]):
+    """Has what stored_error.headers_of has returned."""
 
-    def __init__(self, retry_after: str | None) -> None:
-        super().__init__("headers")
-        self._retry_after = retry_after
-
-    def get(self, name: str, default: Any = None) -> Any:
-        if name.lower() != "retry-after":
-            return Unstored("headers[%r]" % name)
-        return default if self._retry_after is None else self._retry_after
+    def __init__(self, stored: dict[str, str | None]) -> None:
+        self._stored = stored
 
     def __getitem__(self, name: str) -> Any:
-        if (value := self.get(name)) is None:
-            raise KeyError(name)
-        return value
+        value = self._stored[name.lower()]
+        return Unstored("headers[%r]" % name) if value is None else value
 
-    def __contains__(self, name: str) -> bool:  # type: ignore[override]
-        return bool(self.get(name))
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._stored)
 
-    def __bool__(self) -> bool:  # type: ignore[override]
-        return True
+    def __len__(self) -> int:
+        return len(self._stored)
+
+    def __repr__(self) -> str:
+        return repr(dict(self))
 
 
 def _refuse_of_task(_: object, name: str) -> NoReturn:

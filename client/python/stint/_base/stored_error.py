@@ -37,6 +37,9 @@ _PROPERTIES = ("ok", "is_success", "is_error", "is_client_error",
 _SECRET = (
     "(?i)(headers?|hdrs|cookies?|config|configuration|options|request|^_?req|"
     "auth|authorization|password|secret|token|api[-_]?key|credentials?)$")
+_SECRET_HEADER = "cookie|auth|token$|secret|key|signature|session|credential"
+_HEADER_CHARS_MAX = 512
+_STATUSES = ("status_code", "status", "http_status", "code")
 # Within these, such a name belongs to what a service or a validator answers.
 _ANSWER = "(^|_)(body|data|details?|errors|error_dict|issues|messages)$"
 
@@ -149,6 +152,18 @@ def _attributes(owner: object) -> dict[str, Any]:
             and not name.startswith(("__", "_stint_"))}
 
 
+def headers_of(owner: Any) -> dict[str, str | None]:
+    """Returns the headers of what has the status of a response, with None for
+    each value that may be a credential or is long. Raises for anything else."""
+    if not any(isinstance(getattr(owner, name, None), int)
+               for name in _STATUSES):
+        raise _json.Unfit
+    return {name.lower(): value if type(value) is str
+            and len(value) <= _HEADER_CHARS_MAX
+            and not re.search(_SECRET_HEADER, name.lower()) else None
+            for name, value in owner.headers.items()}
+
+
 class _Writer:
     """Writes an exception and its causes, which share the room."""
 
@@ -165,12 +180,19 @@ class _Writer:
         return data
 
     def _headers(self, owner: Any) -> dict[str, Any]:
-        """Keeps only Retry-After, because any other may hold credentials."""
         with contextlib.suppress(Exception):
-            get = owner.headers.get
-            after = get("Retry-After") or get("retry-after")
             return {"headers": {TAG: self._fitted(
-                ["headers", after if isinstance(after, str) else None])}}
+                ["headers", headers_of(owner)], is_answer=True)}}
+        return {}
+
+    def _request(self, e: Any, message: str) -> dict[str, Any]:
+        """A URL may hold credentials. It stays if the message has it, too."""
+        with contextlib.suppress(Exception):
+            url, method = str(e.request.url), e.request.method
+            if url in message:
+                return {TAG: ["object", self._fitted({
+                    "url": url, "method": method,
+                    "_dropped": ["headers", "content", "body"]})]}
         return {}
 
     def _field(self, value: Any, n_causes: int, is_answer: bool = False) -> Any:
@@ -226,9 +248,13 @@ class _Writer:
                     found["fields"][name] = self._field(value, n_causes,
                                                         _is_answer(name))
                     found["dropped"].pop()
-        if "headers" in found["dropped"] and (headers := self._headers(e)):
-            found["dropped"].remove("headers")
-            found["fields"].update(headers)
+        for name in list(found["dropped"]):
+            if kept := (self._headers(e).get("headers")
+                        if name in ("headers", "hdrs") else
+                        name in ("request", "_request")
+                        and self._request(e, found["message"])):
+                found["dropped"].remove(name)
+                found["fields"][name] = kept
         if type(e).__module__.startswith("pydantic_core"):
             with contextlib.suppress(Exception):  # An input may be a password.
                 found["errors"] = self._fitted(

@@ -7,26 +7,32 @@ import contextlib
 import json
 import re
 from functools import partial
-from types import ModuleType
+from types import ModuleType, SimpleNamespace
 from typing import Any, NoReturn
 
+from .._base.error_copy import Headers, printed
 from .._base.generated import RESULT_BYTES_MAX
 from .._base.json import StandIn
-from .._base.stored_error import _SECRET, class_of, is_record
+from .._base.stored_error import class_of, headers_of, is_record
 from .._runs import outcome
 
+# A step may return a client or a user by accident.
+_SECRET = ("(?i)(password|secret|api_?key|credentials?|auth|authorization|dsn|"
+           "cookies?|headers)$")
 _OF_RESPONSE = ("status_code", "ok", "is_success", "is_error")
-_BODY_BYTES_MAX = RESULT_BYTES_MAX - 1024  # The rest is for its tags.
-_TEXT_BYTES_MAX = 1000
+_BODY_BYTES_MAX = RESULT_BYTES_MAX - 16384  # The rest is for its headers.
+_TEXT_CHARS_MAX = 4096
 # The fields for what bool and str have said, and for the path of the class.
 _TRUTH, _TEXT, _CLASS = "_is_true", "_str", "_path"
 
 
 def _of_response(response: Any) -> dict[str, Any]:
-    """Leaves out the URL and the headers, which may hold credentials."""
+    """Leaves out the URL, which may hold credentials."""
     own = vars(response)
     fields = {name: getattr(response, name) for name in _OF_RESPONSE
               if hasattr(type(response), name) or name in own}
+    with contextlib.suppress(Exception):  # It may be a mock.
+        fields["headers"] = headers_of(response)
     body = own.get("_content")  # Reading a stream could take any time.
     if type(body) is bytes and len(body) <= _BODY_BYTES_MAX and len(
             json.dumps(json.dumps(response.text))) <= _BODY_BYTES_MAX:
@@ -35,7 +41,7 @@ def _of_response(response: Any) -> dict[str, Any]:
 
 
 def _is_secret(name: object) -> bool:
-    return bool(re.search(_SECRET + "|dsn$", str(name)))
+    return bool(re.search(_SECRET, str(name)))
 
 
 def fields_of(value: Any) -> dict[str, Any]:
@@ -54,23 +60,23 @@ def fields_of(value: Any) -> dict[str, Any]:
 
 
 def answers_of(value: Any) -> dict[str, Any]:
-    """Returns what bool and str say of a value. It does not test a collection,
-    because a query would load its rows, and keeps no text that may show
-    credentials."""
-    answers: dict[str, Any] = {_TEXT: "<%s>" % type(value).__name__}
+    """Returns what bool and str say of a value. It asks no collection, because
+    a query would load its rows, and keeps no text that shows credentials."""
+    answers: dict[str, Any] = {}
     with contextlib.suppress(Exception):
         if not hasattr(type(value), "__len__") or is_record(value):
             answers[_TRUTH] = bool(value)
-            if not any(_is_secret(name) for name in vars(value)):
-                answers[_TEXT] = outcome.clean(str(value), _TEXT_BYTES_MAX)
+            text = str(value)
+            if len(text) <= _TEXT_CHARS_MAX and not any(
+                    one and _is_secret(name) and str(one) in text
+                    for name, one in vars(value).items()):
+                answers[_TEXT] = outcome.clean(text, 4 * _TEXT_CHARS_MAX)
     return answers
 
 
 class Lost(StandIn):
     def __init__(self, text: str, fields: dict[str, Any]) -> None:
         vars(self).update(fields, _text=text)
-        if "status_code" in fields and "text" in fields:
-            vars(self).setdefault("json", partial(json.loads, fields["text"]))
 
     def __repr__(self) -> str:
         return "<%s>" % vars(self)["_text"]
@@ -81,7 +87,7 @@ class Lost(StandIn):
     def __getattr__(self, name: str) -> NoReturn:
         if name.startswith("_"):  # Python and libraries probe for these.
             raise AttributeError("%s: %s" % (name, vars(self).get("_text")))
-        self._refuse()
+        raise outcome.final(TypeError("%s: %s" % (name, vars(self)["_text"])))
 
     def __getitem__(self, name: Any) -> Any:
         return vars(self)[name] if type(name) is str and name in vars(
@@ -91,7 +97,8 @@ class Lost(StandIn):
         return bool(self[_TRUTH])
 
     def __str__(self) -> str:
-        return str(self[_TEXT])
+        return vars(self).get(_TEXT) or printed(
+            "<%s>" % self[_CLASS].rpartition(".")[2], vars(self)["_text"])
 
     def __format__(self, spec: str) -> str:
         return format(str(self), spec)
@@ -114,7 +121,19 @@ def lost(name: str, why: str, fields: dict[str, Any] | None = None) -> Lost:
         fields or {})
 
 
+def _with_methods(response: dict[str, Any]) -> dict[str, Any]:
+    more: dict[str, Any] = {"headers": Headers(response["headers"])}
+    if "text" in response:
+        more["json"] = partial(json.loads, response["text"])
+    if 200 <= response["status_code"] < 300:
+        same = SimpleNamespace(**{**response, **more})
+        more["raise_for_status"] = lambda: same  # That of httpx is chained.
+    return {**response, **more}
+
+
 def with_fields(name: str, path: str, fields: dict[str, Any]) -> Lost:
+    if type(fields.get("status_code")) is int and "headers" in fields:
+        fields = _with_methods(fields)
     names = [one for one in fields if one[:1] != "_"]
     return lost(name, "holds a %s, of which the workflow can only read %.200s"
                 % (path.rpartition(".")[2], ", ".join(names)),

@@ -675,7 +675,8 @@ class Workflow:
             warn(self.run, "this run has only replayed its steps, and fails. "
                  "A retry gets the stored values, so check a value within its "
                  "step. To run the last step again, requeue with "
-                 "--from-step %s." % self.replay.last)
+                 "--from-step %s. To fail on purpose, raise NoRetry."
+                 % self.replay.last)
         if self._overlaps.level and raised is None and not self._open_call:
             self.run.log("stint: %s has returned while step %s waits, and ends "
                          "without it. A wait never wins against a run.step "
