@@ -17,11 +17,13 @@ class Declined extends PaymentError {
 
 scenario('a catch that tests a failure as if it were the error of the step warns', async () => {
     const pay = (run) => run.step('pay', () => { throw new Declined(); });
-    const isExpired = (err) => err.code === 'expired';
+    const isExpired = (err) => err.code === 'expired', library = {isExpired};
     const handlers = {
         missesClass: (run) => pay(run).catch((err) => err instanceof Declined || Promise.reject(err)),
         missesName: (run) => pay(run).catch((err) => err.constructor && err.name === 'Declined'),
         missesTest: (run) => pay(run).catch((err) => isExpired(err)),
+        missesMethod: (run) => pay(run).catch((err) => library.isExpired(err)),
+        missesOwnName: (run) => pay(run).catch((err) => err.name === 'TypeError'),
         async missesField(run) {
             try {
                 return await pay(run);

@@ -263,6 +263,18 @@ class Causes(Case):
         self.assertRegex(self.failure(self.queue(misses)).task["output"],
                          r"To handle \S*Declined, catch StepFailed")
 
+        def swallows(run):
+            try:
+                run.step("pay", decline)
+            except Declined:
+                return "declined"
+            except Exception:
+                return "other"
+
+        job = self.queue(swallows)
+        job.get()
+        self.assertRegex(self.output(job), r"To handle \S*Declined, catch")
+
         def saga(run):
             try:
                 run.step("pay", decline)

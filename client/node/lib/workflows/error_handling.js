@@ -75,9 +75,10 @@ function catchCheck(run, {step, cause, errorClass, errorClasses}) {
     if (!source || !errorClass || /StepFailed|ChildFailed|\bcause\b|errorClass|'TIMEOUT'/.test(source))
         return false;
     const caught = [...code.matchAll(/\bcatch\s*\(\s*(?:async\b\s*)?\(?\s*(\w+)/g)].map((one) => one[1]);
-    const tests = new RegExp(`\\b(\\w+)(?:\\s+instanceof\\s+(?:\\w+\\.)*(\\w+)|\\??\\.(\\w+))|` +
+    const tests = new RegExp(`\\b(\\w+)(?:\\s+instanceof\\s+(?:\\w+\\.)*(\\w+)|\\??\\.(?!is[A-Z]\\w*\\()(\\w+))|` +
                              '\\bis[A-Z]\\w*\\((\\w+)\\)', 'g');
-    const fields = [...Object.keys(cause ?? {}), ...source.includes(errorClass) ? ['name'] : []];
+    const isNamed = [errorClass, cause?.name].some((name) => name && source.includes(name));
+    const fields = [...Object.keys(cause ?? {}), ...isNamed ? ['name'] : []];
     const misses = [...code.matchAll(tests)].some(([, name, kind, field, passed]) =>
         caught.includes(name ?? passed) && (passed !== undefined || fields.includes(field) ||
             (kind !== 'Error' && [errorClass, ...errorClasses ?? []].includes(kind))));

@@ -21,12 +21,16 @@ from . import lost_races, model_defaults, stand_ins
 from .journal import Manner, Step, Waits
 from .step_inputs import (Input, change_of, digest_of, has_transaction,
                           inputs_of, is_among, variables_of)
+from .step_names import StepNames
 from .step_retries import NONE, Rules, detail_of, rules_of
 from .step_values import (TAGGED, annotator_of, codec_at, codec_of, decoded,
                           stored_form)
 
 if TYPE_CHECKING:
     from .workflow import Workflow
+
+# A function with one of these names knows that it gets a StepFailed.
+_KNOWING = frozenset(("StepFailed", "cause", "__cause__", "error_class"))
 
 # The step that this code belongs to: its workflow, name, rules and function.
 inside: ContextVar[tuple[Workflow, str, Rules, object] | None] = ContextVar(
@@ -147,6 +151,9 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         failure = StepFailed(name, step["error"], step.get("error_class"),
                              "TIMEOUT" if step.get("timeout") else "FAILED",
                              step.get("cause"))
+        if _KNOWING.isdisjoint(caller.co_names) and (
+                "the result " not in failure.error):
+            check_handlers(flow.names, failure, [caller])
         if cause is not None:
             flow.raised.append((failure, cause))
         raise failure
@@ -157,6 +164,18 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     value = decoded(_codec_for(flow, fn, name, step), name, step.get("result"),
                     step.get("defaults"))
     return stand_ins.with_attributes(value) if "attributes" in step else value
+
+
+def check_handlers(names: StepNames, failure: StepFailed,
+                   functions: list[CodeType]) -> None:
+    """Warns if one of the functions names a class of the step's own error, as
+    in `except CardDeclined`."""
+    classes = {path.rpartition(".")[2] for path in (
+        failure._stored or {}).get("classes", ())} - {"Exception"}
+    if any(not classes.isdisjoint(code.co_names) for code in functions):
+        names.warn_once(
+            "a workflow gets the error of a step only as StepFailed. To handle "
+            "%s, catch StepFailed and test its cause." % failure.error_class)
 
 
 def _codec_for(flow: Workflow, fn: Callable[..., Any], name: str,

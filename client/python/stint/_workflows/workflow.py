@@ -34,7 +34,7 @@ from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
 from .step_names import Place, StepNames
 from .step_retries import NONE, rules_of
-from .step_work import inside, try_of
+from .step_work import check_handlers, inside, try_of
 from .wait_signals import StoredWaits, signal_of
 from .waits import STOP_THEM, Waiting
 
@@ -78,16 +78,6 @@ def _is_unbegun(step: Coroutine[Any, Any, Any]) -> bool:
 def _not_awaited(name: str) -> BaseException:
     return outcome.final(RuntimeError(
         "step %s has not run: in an async def, await it" % name))
-
-
-def _may_be_expected(failure: StepFailed) -> bool:
-    """Does a function that the failure has left name the class of its cause, as
-    in `except CardDeclined`?"""
-    names = {kind.__name__ for kind in type(failure.cause).__mro__
-             if kind not in Exception.__mro__}
-    return any(not names.isdisjoint(frame.f_code.co_names)
-               and frame.f_globals.get("__name__", "").split(".")[0] != "stint"
-               for frame, _ in traceback.walk_tb(failure.__traceback__))
 
 
 class Workflow:
@@ -651,12 +641,13 @@ class Workflow:
         if is_own_error and (self._races or self.journal.cancels):
             with contextlib.suppress(Trouble):  # Its own error says more.
                 await self._lost_races().annul(manner)
-        if (isinstance(raised, StepFailed) and raised.error_class
-                and not self._has_handled and _may_be_expected(raised)
+        if (isinstance(raised, StepFailed) and not self._has_handled
                 and "the result " not in raised.error):
-            self.run.log("stint: a workflow gets the error of a step only as "
-                         "StepFailed. To handle %s, catch StepFailed and test "
-                         "its cause." % raised.error_class)
+            check_handlers(self.names, raised, [
+                frame.f_code
+                for frame, _ in traceback.walk_tb(raised.__traceback__)
+                if frame.f_globals.get("__name__", "").split(".")[0] != "stint"
+            ])
         if self._open_call and not (self.waits.cancelled_call
                                     or isinstance(raised, Again)):
             warn(self.run, "the function has ended while the children of step "
