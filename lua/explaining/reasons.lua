@@ -290,7 +290,15 @@ end
 
 -- ---- Workflows ---------------------------------------------------------------------------
 
-local OF_CHILD = {FAILED = 'child_failed', TIMEOUT = 'child_failed', STOPPED = 'child_stopped'}
+local function explain_child(e)
+    local group, id = string.match(callers.option(e.r), '^([^~/]*)[^/]*/([^@]*)')
+    local workflow = string.format('%s/%s', group or '', id or '')
+    if e.r.status == 'STOPPED' then
+        say(e, 'child_stopped', {workflow = workflow})
+    elseif e.r.status == 'FAILED' or e.r.status == 'TIMEOUT' then
+        say(e, 'child_failed', {workflow = workflow})
+    end
+end
 
 -- Names the step that is tried again next, and a failure that has to wait for it.
 local function explain_retry(e, step)
@@ -392,9 +400,8 @@ function reasons.choose(t, fleet)
     if r.has_branches and r.status == 'QUEUED' then
         explain_branches(e)
     end
-    if r.caller and not r.detached and OF_CHILD[r.status] then
-        local group, id = string.match(callers.option(r), '^([^~/]*)[^/]*/([^@]*)')
-        say(e, OF_CHILD[r.status], {workflow = string.format('%s/%s', group or '', id or '')})
+    if r.caller and not r.detached then
+        explain_child(e)
     end
     if r.named_kept then
         explain_named_signals(e)
