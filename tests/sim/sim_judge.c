@@ -236,8 +236,7 @@ void sim_judge_report(struct sim *s, struct sim_task *t,
 static int is_dated(const struct sim_task *t)
 {
     return t->cronline != NULL || t->options.prevent_drift ||
-           t->rec.steps > 0 || t->rec.awaits ||
-           (t->rec.start_ms == 0 && t->rec.stop_ms == 0);
+           t->rec.steps > 0 || (t->rec.start_ms == 0 && t->rec.stop_ms == 0);
 }
 
 /* Nothing more will happen to it soon, and it may be as it is. */
