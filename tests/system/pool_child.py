@@ -5,6 +5,7 @@ A task's first argument names one of the do_ functions. Runs of `shared` can
 overlap, those of `alone` and `other` cannot. Files in the working directory
 steer its start: `broken`, `loading`, and `hello.json` with more keys for hello.
 It notes what happens in $NOTES. With `attach ARG...` it starts a worker."""
+import contextlib
 import json
 import os
 import socket
@@ -213,7 +214,9 @@ if ATTACHED:
         pass_fds=[theirs.fileno()], start_new_session=True)
     theirs.close()
     note("worker", worker.pid)
-    serve()
+    # The worker may exit while a pong or a late answer is on its way.
+    with contextlib.suppress(ConnectionError):
+        serve()
     note("status", worker.wait())
 else:
     sock = socket.socket(fileno=int(os.environ["STINT_CHILD_FD"]))
