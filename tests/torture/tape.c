@@ -20,6 +20,7 @@
 
 #define GROUP    "{stint:main}"
 #define USAGE_MS 1000
+#define DEAD_MAX 64
 
 /* One worker a process: what the decorator cannot be handed. */
 static struct tape {
@@ -31,6 +32,8 @@ static struct tape {
     pid_t pid;             /* whose history it is */
     int64_t sequence;      /* of reports */
     int64_t usage_mono_ms; /* when the next is due */
+    long dead[DEAD_MAX];   /* the children that the last look found dead */
+    size_t n_dead;
 } tape = {.history = {.fd = -1}};
 
 struct tape_store {
@@ -143,10 +146,13 @@ static size_t usage_read(const char *path, char *text, size_t cap)
 }
 
 /* Children of the main thread, which is the one that forks; and how many of
- * them are dead and not waited for. */
+ * them are dead and not waited for. Every child is dead for a moment before the
+ * loop reaps it, so one counts only if the last look found it dead, too. */
 static void usage_children(int64_t *n, int64_t *zombies)
 {
     char text[8192], path[64], stat[512];
+    long dead[DEAD_MAX];
+    size_t n_dead = 0;
     snprintf(path, sizeof(path), "/proc/self/task/%d/children", getpid());
     usage_read(path, text, sizeof(text));
     for (char *p = text, *end; *p != '\0'; p = end) {
@@ -157,8 +163,15 @@ static void usage_children(int64_t *n, int64_t *zombies)
         snprintf(path, sizeof(path), "/proc/%ld/stat", pid);
         usage_read(path, stat, sizeof(stat));
         const char *state = strrchr(stat, ')');
-        *zombies += state != NULL && state[1] == ' ' && state[2] == 'Z';
+        if (state == NULL || strncmp(state, ") Z", 3) != 0)
+            continue;
+        for (size_t i = 0; i < tape.n_dead; i++)
+            *zombies += tape.dead[i] == pid;
+        if (n_dead < DEAD_MAX)
+            dead[n_dead++] = pid;
     }
+    memcpy(tape.dead, dead, n_dead * sizeof(*dead));
+    tape.n_dead = n_dead;
 }
 
 static void tape_usage(void)
