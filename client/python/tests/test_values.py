@@ -235,6 +235,50 @@ class Values(unittest.TestCase):
         reminds.delay().get()
         self.assertEqual(got, ["2027-03-29T09:00:00+02:00"] * 2)
 
+    def test_what_an_annotation_drops_is_stored_beside_the_result(self):
+        at = datetime(2027, 3, 27, 9, tzinfo=ZoneInfo("Europe/Berlin"))
+
+        def deployed():  # Its class cannot be found by its name.
+            class Visit(pydantic.BaseModel, frozen=True):
+                hours: dict[int, tuple[datetime, datetime]]
+                _room: int = 0
+
+            def book():
+                visit = Visit(hours={1: (NOW, at)})
+                visit._room = 7
+                return visit
+
+            book.__annotations__["return"] = Visit
+            return book
+
+        @task
+        def visits():
+            visit = stint.current_run().step("book", deployed())
+            got.append(([str(one.tzinfo) for one in visit.hours[1]],
+                        visit._room))
+            stint.current_run().sleep("s", 1)
+
+        job = visits.delay()
+        job.get()
+        self.assertEqual(got, [(["UTC", "Europe/Berlin"], 7)] * 2)
+        self.assertEqual(self.t.client.task_steps(job.id)[0]["result"], {
+            "hours": {"1": ["2026-01-02T03:04:05.000006Z", at.isoformat()]}})
+
+    def test_zones_without_room_warn_and_the_step_completes(self):
+        at = datetime(2027, 3, 27, 9, tzinfo=ZoneInfo("Europe/Berlin"))
+
+        def slots() -> list[datetime]:
+            return [at] * 8000
+
+        @task
+        def plans():
+            return stint.current_run().step("slots", slots) == [at] * 8000
+
+        job = plans.delay()
+        self.assertIs(job.get(), True)
+        self.assertIn("the time zone Europe/Berlin in the value of step slots",
+                      str(self.t.client.task_status(job.id, runs=True)))
+
     def test_a_step_keeps_the_rows_of_sqlmodel_and_the_numbers_of_numpy(self):
         engine = sqlmodel.create_engine("sqlite://")
         self.addCleanup(engine.dispose)

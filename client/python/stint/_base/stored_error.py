@@ -102,6 +102,10 @@ def is_record(value: Any) -> bool:
             and hasattr(type(value), "__getattr__"))
 
 
+def is_secret(name: object) -> bool:
+    return bool(re.search(_SECRET, str(name)))
+
+
 def _is_answer(name: object) -> bool:
     return bool(re.search(_ANSWER, str(name)))
 
@@ -118,7 +122,7 @@ def plain(value: Any, depth: int = _DEPTH_MAX, is_answer: bool = False) -> Any:
         return [plain(one, depth - 1, is_answer) for one in value]
     if isinstance(value, dict) and TAG not in value:
         return {key: UNSTORED % (key,)  # A handler may dump the dict.
-                if not is_answer and re.search(_SECRET, str(key))
+                if not is_answer and is_secret(key)
                 else plain(one, depth - 1, is_answer or _is_answer(key))
                 for key, one in value.items()}
     if value is None or isinstance(value, (str, int, float)):
@@ -217,7 +221,7 @@ class _Writer:
         fields = {}
         if not isinstance(value, (type, ModuleType)):
             for name, one in _attributes(value).items():
-                if not name.startswith("_") and not re.search(_SECRET, name):
+                if not name.startswith("_") and not is_secret(name):
                     with contextlib.suppress(_json.Unfit):
                         fields.update(self._fitted({name: one}))
             for name in _PROPERTIES:
@@ -244,7 +248,7 @@ class _Writer:
         for name, value in _attributes(e).items():
             with contextlib.suppress(Exception):  # also of a strange object
                 found["dropped"].append(self._fitted(name))
-                if not re.search(_SECRET, name):
+                if not is_secret(name):
                     found["fields"][name] = self._field(value, n_causes,
                                                         _is_answer(name))
                     found["dropped"].pop()

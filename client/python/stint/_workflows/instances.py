@@ -5,12 +5,9 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
-import re
-from datetime import datetime
 from typing import Any
 
-from .._base.stored_error import _SECRET, class_of, path_of
-from .._functions.typed_values import _members
+from .._base.stored_error import class_of, is_secret, path_of
 
 
 def _is_model(kind: type) -> bool:
@@ -26,7 +23,7 @@ def is_kept(kind: type) -> bool:
     return _is_model(kind) or _is_url(kind) or dataclasses.is_dataclass(kind)
 
 
-def _private_changes(value: Any, read: Any) -> dict[str, Any]:
+def private_changes(value: Any, read: Any) -> dict[str, Any]:
     """Returns the private attributes of a model that `read` does not have."""
     changes = dict(getattr(value, "__pydantic_private__", None) or {})
     for name in list(changes):
@@ -34,21 +31,6 @@ def _private_changes(value: Any, read: Any) -> dict[str, Any]:
             if getattr(read, name) == changes[name]:
                 del changes[name]
     return changes
-
-
-def part_lost(value: Any, read: Any) -> str | None:
-    """Names what an annotation has dropped of a value that it has read back: a
-    private attribute of a model, or the zone of a time."""
-    if changes := _private_changes(value, read):
-        return "the private attribute " + next(iter(changes))
-    if isinstance(value, datetime):
-        zone = getattr(value.tzinfo, "key", "UTC")
-        return None if zone == "UTC" else "the time zone %s" % zone
-    x, y = _members(value), _members(read)
-    pairs = ([(x[key], y[key]) for key in x if key in y]
-             if isinstance(x, dict) and isinstance(y, dict) else zip(x, y)
-             if isinstance(x, list) and isinstance(y, list) else ())
-    return next(filter(None, (part_lost(*pair) for pair in pairs)), None)
 
 
 def built(path: str, given: list[str], fields: dict[str, Any]) -> Any:
@@ -95,8 +77,8 @@ def parts_of(value: Any) -> tuple[str, list[str], dict[str, Any]] | None:
         if _is_model(kind):
             parts = path_of(kind), sorted(value.model_fields_set), dict(value)
             parts[2].update(
-                one for one in _private_changes(value, built(*parts)).items()
-                if not re.search(_SECRET, one[0]))
+                one for one in private_changes(value, built(*parts)).items()
+                if not is_secret(one[0]))
             return parts if built(*parts) == value else None
         parts = path_of(kind), [], {
             **{field.name: getattr(value, field.name)

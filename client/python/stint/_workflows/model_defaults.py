@@ -4,12 +4,11 @@ unset field, so a replay would get the defaults of a later deployment."""
 from __future__ import annotations
 
 import contextlib
-import re
 from collections.abc import Iterator
 from typing import Any
 
 from .._base import json as _json
-from .._base.stored_error import _SECRET, path_of, plain, untagged
+from .._base.stored_error import is_secret, path_of, plain, untagged
 from .._functions.typed_values import _may_be_left_out, _members
 
 # For the path of each class, the JSON of each default.
@@ -32,7 +31,7 @@ def note(defaults: Defaults, value: Any) -> Defaults:
     """Adds the defaults that are plain data and no credentials."""
     for model, name in _unset(value):
         known = defaults.setdefault(path_of(type(model)), {})
-        if name not in known and not re.search(_SECRET, name):
+        if name not in known and not is_secret(name):
             with contextlib.suppress(_json.Unfit):
                 data = plain(getattr(model, name))
                 _json.check(data)

@@ -36,15 +36,17 @@ def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
     return zlib.crc32(marshal.dumps(scalars, 2)) >> 16 if scalars else 0
 
 
+def _cells_of(fn: FunctionType, caller: CodeType) -> list[tuple[str, CellType]]:
+    """Returns the variables that a closure takes from the function that calls
+    the step."""
+    return [one for one in zip(fn.__code__.co_freevars, fn.__closure__ or ())
+            if one[0] in caller.co_cellvars]
+
+
 def variables_of(fn: FunctionType, caller: CodeType) -> list[Any]:
-    """Returns the values that a closure takes from the function that calls the
-    step, because a lambda has them instead of arguments."""
-    found = []
-    for name, cell in zip(fn.__code__.co_freevars, fn.__closure__ or ()):
-        if name in caller.co_cellvars:
-            with contextlib.suppress(ValueError):  # it is empty
-                found.append(cell.cell_contents)
-    return found
+    """Returns their values, because a lambda has them instead of arguments."""
+    return [value for _, cell in _cells_of(fn, caller)
+            for value in _members(cell)[1]]
 
 
 def _count_set(value: object) -> int:
@@ -126,10 +128,8 @@ def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
                 found += [(found[-1][0], one, _snapshot(one))
                           for one in _collections_of(owner, caller)]
         elif fn.__closure__:
-            for name, cell in zip(fn.__code__.co_freevars, fn.__closure__):
-                if name in caller.co_cellvars:
-                    found.append(("the variable " + name, cell,
-                                  _snapshot(cell)))
+            found += [("the variable " + name, cell, _snapshot(cell))
+                      for name, cell in _cells_of(fn, caller)]
     except RuntimeError:  # Another thread changes it.
         return []
     return found

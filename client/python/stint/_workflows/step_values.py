@@ -9,6 +9,7 @@ import json
 import typing
 from collections import Counter, defaultdict, namedtuple
 from collections.abc import Callable, Mapping, Sequence
+from datetime import datetime
 from enum import Enum
 from functools import lru_cache, partial
 from typing import Any
@@ -19,16 +20,16 @@ from .._base.json import Unfit
 from .._base.stored_error import TAG
 from .._client.job import Job
 from .._functions.signature import result_codec
-from .._functions.typed_values import Codec, WouldChange, _is_same
+from .._functions.typed_values import Codec, WouldChange
 from .._runs import outcome
 from .._runs.run import Run
-from . import instances, model_defaults, stand_ins
+from . import dropped_parts, instances, model_defaults, stand_ins
 from .journal import Trouble
 
 # The tags of a whole value: one that holds further tags, so that nobody has to
 # search the others for any, and one that could not be stored.
 _TAGGED, _LOST = "value", "lost"
-TAGGED = '{"%s":' % TAG  # how the JSON of either begins
+_HAS_TAG = '{"%s":' % TAG  # how the JSON of either begins
 CHECKS_AGAIN = (
     "Each replay checks it again, so a validator must not depend on the time, "
     "and a new field needs a default. Change the annotation, and requeue")
@@ -68,7 +69,7 @@ def _is_json(value: Any) -> bool:
     return value is None or type(value) in (str, int, float, bool)
 
 
-def annotator_of(fn: Any, value: Any) -> str | None:
+def _annotator_of(fn: Any, value: Any) -> str | None:
     """Returns the path of a step's function if only its annotation makes the
     value of what is stored."""
     while isinstance(fn, partial):
@@ -79,7 +80,7 @@ def annotator_of(fn: Any, value: Any) -> str | None:
 
 
 def codec_at(path: str) -> Codec:
-    """Takes what annotator_of has returned. The codec is plain if that function
+    """Takes what _annotator_of returns. The codec is plain if that function
     or its annotation is gone."""
     return next(map(codec_of, filter(callable, stored_error.named(path))),
                 Codec())
@@ -97,6 +98,9 @@ class _Tagger:
     def text_of(self, value: Any) -> str:
         data = self._write(value, JSON_DEPTH_MAX, False)
         return _json.dumps({TAG: [_TAGGED, data]} if self._n_tags else data)
+
+    def field_of(self, value: Any) -> Any:
+        return self._write(value, JSON_DEPTH_MAX, True)
 
     def _write(self, one: Any, room: int, is_field: bool) -> Any:
         write = self._write
@@ -155,8 +159,8 @@ class _Tagger:
                       {**fields, **stand_ins.answers_of(one)}]}
 
 
-def _fits(text: str) -> bool:
-    return len(text.encode("utf-8")) <= RESULT_BYTES_MAX
+def _size(text: str) -> int:
+    return len(text.encode("utf-8"))
 
 
 def _change_in(value: Any) -> str | None:
@@ -192,7 +196,7 @@ def _text(codec: Codec, value: Any) -> tuple[str, str | None]:
         try:
             tagger = _Tagger()
             text = tagger.text_of(value)
-            if _fits(text) or not tagger.has_stand_in:
+            if _size(text) <= RESULT_BYTES_MAX or not tagger.has_stand_in:
                 return text, None
             loss = "%s, and its data is too large" % why
         except Unfit as rest:
@@ -225,15 +229,19 @@ def _row(names: list[str], values: list[Any]) -> Any:
     return _row_class(*names)(*values)
 
 
+def _untagged(name: str, data: Any) -> Any:
+    return stored_error.untagged(data, {
+        **_COLLECTIONS, **_ODD, "instance": partial(_instance, name),
+        "enum": partial(_member, name),
+        "fields": partial(stand_ins.with_fields, name), "row": _row})
+
+
 def _read(codec: Codec, name: str, data: Any) -> Any:
     tag = data.get(TAG) if type(data) is dict else None
     if type(tag) is list and tag[:1] == [_LOST]:
         return stand_ins.lost(name, tag[-1])
     if type(tag) is list and tag[:1] == [_TAGGED]:
-        return stored_error.untagged(tag[-1], {
-            **_COLLECTIONS, **_ODD, "instance": partial(_instance, name),
-            "enum": partial(_member, name),
-            "fields": partial(stand_ins.with_fields, name), "row": _row})
+        return _untagged(name, tag[-1])
     return codec.decode(data)
 
 
@@ -249,33 +257,47 @@ def decoded(codec: Codec, name: str, data: Any,
     return value
 
 
-def _whole(run: Run, name: str, value: Any, text: str,
-           read: Any) -> tuple[str, Any]:
-    """Returns `text` and `read`, which an annotation has made of the value. If
-    that has dropped a part, it stores the value as one without an annotation.
-    """
-    lost = instances.part_lost(value, read)
-    if lost is None:
-        return text, read
-    with contextlib.suppress(Unfit):
-        tagger = _Tagger()
-        whole = tagger.text_of(value)
-        if _is_same(value, read) and _fits(whole) and not tagger.has_stand_in:
-            return whole, _read(Codec(), name, _json.loads(whole))
-    run.log("stint: warning: %s in the value of step %s is not stored, and the "
-            "workflow gets the value without it." % (lost, name))
-    return text, read
+def _dropped(run: Run, name: str, value: Any, read: Any,
+             room: int) -> list[Any]:
+    """Returns the place and the JSON of each part that an annotation has
+    dropped, as far as these fit into `room` bytes. It warns of the others."""
+    parts, lost = [], []
+    for place, part in dropped_parts.found(value, read):
+        with contextlib.suppress(Unfit):
+            tagger = _Tagger()
+            one = [place, tagger.field_of(part)]
+            room -= _size(_json.dumps([one]))
+            if room >= 0 and not tagger.has_stand_in and (
+                    isinstance(part, datetime)
+                    or not stored_error.is_secret(place[-1])):
+                parts.append(one)
+                continue
+        lost.append("the time zone %s" % part.tzinfo if isinstance(
+            part, datetime) else "the private attribute " + place[-1])
+    if lost:
+        run.log("stint: warning: %s in the value of step %s is not stored, and "
+                "the workflow gets the value without it." % (lost[0], name))
+    return parts
 
 
-def stored_form(run: Run, codec: Codec, name: str,
-                value: Any) -> tuple[str, Any]:
-    """Returns the JSON of a step's value, and the value as a replay gets it."""
-    loss = None
+def completed(name: str, value: Any, beside: Mapping[str, Any]) -> Any:
+    """Gives the value of a step what is stored beside its JSON."""
+    if beside.get("dropped"):
+        parts = _untagged(name, beside["dropped"])
+        value = dropped_parts.restored(value, parts)
+    return stand_ins.with_attributes(value) if "attributes" in beside else value
+
+
+def stored_form(run: Run, fn: Callable[..., Any], name: str,
+                value: Any) -> tuple[str, dict[str, Any], Any]:
+    """Returns the JSON of a step's value, what is to be stored beside that, and
+    the value as a replay gets it."""
+    loss, codec = None, codec_of(fn)
     try:
         text, loss = _text(codec, value)
         if type(value) is int and codec.is_plain and loss is None:
-            return text, value
-        size = len(text.encode("utf-8"))
+            return text, {}, value
+        size = _size(text)
         if size > RESULT_BYTES_MAX:
             raise Unfit("has %d bytes of JSON, more than %d"
                         % (size, RESULT_BYTES_MAX))
@@ -283,15 +305,22 @@ def stored_form(run: Run, codec: Codec, name: str,
             run.log("stint: step %s has returned %s, or annotate the result."
                     % (name, change))
         read = _read(codec, name, _json.loads(text))
-        if not (codec.is_plain or text.startswith(TAGGED)):
-            return _whole(run, name, value, text, read)
-        return text, read
+        beside: dict[str, Any] = {}
+        if not (codec.is_plain or text.startswith(_HAS_TAG)):
+            beside = {"typed": _annotator_of(fn, read),
+                      "defaults": model_defaults.note({}, read),
+                      "dropped": _dropped(run, name, value, read,
+                                          RESULT_BYTES_MAX - size)}
+        if type(read) in (dict, list) and stand_ins.has_attributes(value):
+            beside["attributes"] = True
+        return text, beside, completed(name, read, beside)
     except Unfit as why:  # another try would repeat what the step has done
         loss = str(why)
         raise outcome.final(TypeError("the result " + loss)) from None
     except Exception as why:  # The value has run code, as a lazy row does.
         loss = "raises %s when it is read" % type(why).__name__
-        return _json.dumps({TAG: [_LOST, loss]}), stand_ins.lost(name, loss)
+        return (_json.dumps({TAG: [_LOST, loss]}), {},
+                stand_ins.lost(name, loss))
     finally:
         if loss is not None:
             run.log("stint: warning: the value of step %s could not be kept: "

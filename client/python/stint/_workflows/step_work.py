@@ -17,14 +17,13 @@ from .._base.errors import StepFailed
 from .._functions.registry import handlers
 from .._functions.typed_values import Codec
 from .._runs import outcome
-from . import lost_races, model_defaults, stand_ins
+from . import lost_races
 from .journal import Manner, Step, Waits
 from .step_inputs import (Input, change_of, digest_of, has_transaction,
                           inputs_of, is_among, variables_of)
 from .step_names import StepNames
 from .step_retries import NONE, Rules, detail_of, rules_of
-from .step_values import (TAGGED, annotator_of, codec_at, codec_of, decoded,
-                          stored_form)
+from .step_values import codec_at, codec_of, completed, decoded, stored_form
 
 if TYPE_CHECKING:
     from .workflow import Workflow
@@ -117,15 +116,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             returned = await _call(flow, manner, name, rules, fn, args, vars)
             text, value = "null", None
             if returned is not None:
-                codec = codec_of(fn)
-                text, value = stored_form(flow.run, codec, name, returned)
-                if not codec.is_plain and not text.startswith(TAGGED):
-                    found["typed"] = annotator_of(fn, value)
-                    found["defaults"] = model_defaults.note({}, value)
-                if type(value) in (dict, list) and stand_ins.has_attributes(
-                        returned):
-                    found["attributes"] = True
-                    value = stand_ins.with_attributes(value)
+                text, beside, value = stored_form(flow.run, fn, name, returned)
+                found.update(beside)
         except Exception as e:
             cause = e
         ms = int((time.monotonic() - start) * 1000)
@@ -163,7 +155,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         _note_change(flow, name, step["changed"])
     value = decoded(_codec_for(flow, fn, name, step), name, step.get("result"),
                     step.get("defaults"))
-    return stand_ins.with_attributes(value) if "attributes" in step else value
+    return completed(name, value, step)
 
 
 def check_handlers(names: StepNames, failure: StepFailed,
