@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Workflows within testing(). client/python/tests/test_workflows.py has the same cases, and
+// Workflows within testing(). The tests in client/python/tests have the same cases, and
 // workflow_worker.test.mjs those that need a real worker.
 import assert from 'node:assert/strict';
 import {execFile} from 'node:child_process';

@@ -6,7 +6,7 @@ import asyncio
 import random
 import unittest
 
-from test_workflows import Case
+from workflow_case import Case
 
 SEEDS = 60
 

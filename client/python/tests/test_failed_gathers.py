@@ -5,7 +5,7 @@ import asyncio
 import unittest
 
 from stint import StepFailed
-from test_workflows import Case, fail
+from workflow_case import Case, fail
 
 
 async def hotel(run):

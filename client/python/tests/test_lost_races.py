@@ -5,7 +5,7 @@ import sys
 import unittest
 
 from stint import StepFailed, task
-from test_workflows import Case, done, double, fail, note
+from workflow_case import Case, done, double, fail, note
 
 TIMER_S = 0.1
 

@@ -10,7 +10,7 @@ from functools import partial
 
 from stint import task
 from stint._workflows.replay import Turns
-from test_workflows import Case, done, note
+from workflow_case import Case, done, note
 
 
 class OrderOfTurns(unittest.TestCase):

@@ -10,7 +10,7 @@ from functools import partial
 from unittest import mock
 
 from stint import StepFailed
-from test_workflows import Case, body, done, note
+from workflow_case import Case, body, done, note
 
 
 class Status(enum.Enum):

@@ -3,7 +3,7 @@
 client/node/test/replay.test.mjs has the same cases."""
 import unittest
 
-from test_workflows import Case
+from workflow_case import Case
 
 
 class Deployments(Case):

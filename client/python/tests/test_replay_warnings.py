@@ -6,7 +6,7 @@ import functools
 import unittest
 
 from stint import Again
-from test_workflows import Case, done, double, note
+from workflow_case import Case, done, double, note
 
 
 class Warnings(Case):

@@ -19,7 +19,7 @@ from unittest import mock
 import stint
 from stint import StepFailed, current_run, task
 from stint._base import stored_error
-from test_workflows import Case, done, note
+from workflow_case import Case, done, note
 
 
 class Declined(ValueError):

@@ -6,7 +6,7 @@ import unittest
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from test_workflows import Case
+from workflow_case import Case
 
 
 @dataclass(init=False)

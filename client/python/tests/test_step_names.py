@@ -11,7 +11,7 @@ from random import random
 from uuid import uuid4
 
 from stint import Again, task
-from test_workflows import Case, body, double
+from workflow_case import Case, body, double
 
 
 def steps(*names):

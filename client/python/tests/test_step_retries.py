@@ -7,7 +7,7 @@ from collections import defaultdict
 from functools import partial
 
 from stint import Retry, StepFailed, current_run, task
-from test_workflows import Case, broken, done, double, note
+from workflow_case import Case, broken, done, double, note
 
 
 @task(retry_failed=2, retry_delay=3600)

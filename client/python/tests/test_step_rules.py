@@ -8,7 +8,7 @@ from unittest import mock
 
 import stint
 from stint import StepFailed, current_run, task
-from test_workflows import Case, body, done, double, fail, flow, note
+from workflow_case import Case, body, done, double, fail, flow, note
 
 
 @task(timeout=600, retry_failed=2, retry_delay=5, priority=3)

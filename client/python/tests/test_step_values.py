@@ -16,7 +16,7 @@ from unittest import mock
 from uuid import uuid4
 from zoneinfo import ZoneInfo
 
-from test_workflows import Case, done, note
+from workflow_case import Case, done, note
 
 
 class Reason(enum.Enum):

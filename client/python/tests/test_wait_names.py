@@ -3,7 +3,7 @@
 client/node/test/step_names.test.mjs has the same cases."""
 import itertools
 
-from test_workflows import Case
+from workflow_case import Case
 
 
 class Deployments(Case):
