@@ -85,7 +85,7 @@ scenario('a response may be returned, but is never read as an empty object', asy
         const returns = await queue((run) => run.step('pay', () => value));
         assert.deepEqual(await returns.result(), value.status
             ? {ok: true, status: 200, statusText: '', headers: {'content-type': 'text/plain;charset=UTF-8'}}
-            : Array.isArray(value) ? [{}] : {});
+            : Array.isArray(value) ? [{}] : null);
     }
 });
 
@@ -152,6 +152,30 @@ scenario('a value that was returned by accident is a warning, as for a task', as
     circle.self = circle;
     const job = await queue(async (run) =>
         [await run.step('a', () => circle), await run.step('b', () => note)]);
-    assert.deepEqual(await job.result(), [{}, {}]);
+    assert.deepEqual(await job.result(), [null, null]);
     assert.match(await outputOf(job), /step a could not be kept: it refers to itself.*\n.*step b/);
+});
+
+scenario('data that looks like a tag stays data', async () => {
+    const likeTags = [{$stint: ['value', 1]}, {$stint: ['lost', 'x']}, {$stint: ['number', '1']}];
+    const values = [...likeTags, [NaN, ...likeTags]];
+    for (const value of values) {
+        done.length = 0;
+        await resultOf(async (run) => {
+            note(await run.step('a', () => value));
+            await run.sleep('s', 1);
+        });
+        assert.deepEqual(done, [value, value]);
+    }
+    const child = task('likeTag', () => likeTags[0]);
+    assert.deepEqual(await resultOf((run) => run.call('c', child)), likeTags[0]);
+});
+
+scenario('whoever reads the steps gets what JSON makes of a lost value', async () => {
+    const job = await queue(async (run) => {
+        await run.step('a', () => new AbortController().signal);
+        await run.step('b', () => () => 1);
+    });
+    await job.result();
+    assert.deepEqual((await t.client.taskSteps(job.id)).map((one) => one.result), [{}, null]);
 });

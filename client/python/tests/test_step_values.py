@@ -16,6 +16,7 @@ from unittest import mock
 from uuid import uuid4
 from zoneinfo import ZoneInfo
 
+from stint import task
 from workflow_case import Case, done, note
 
 
@@ -177,6 +178,21 @@ class Values(Case):
 
         self.assertIn("it holds a Intent", self.failure(self.queue(pays)).error)
         self.assertEqual(done, [[7, 5]] * 2)
+
+    def test_data_that_looks_like_a_tag_stays_data(self):
+        def keeps(run):
+            note(run.step("a", lambda: value))
+            run.sleep("s", 1)
+
+        like_tags = [{"$stint": ["value", 1]}, {"$stint": ["lost", "x"]},
+                     {"$stint": ["date", "2020-01-01"]}]
+        for value in *like_tags, [date(2000, 1, 1), *like_tags]:
+            done.clear()
+            self.queue(keeps).get()
+            self.assertEqual(done, [value] * 2)
+        echo = task(name="echo")(lambda one: one)
+        job = self.queue(lambda run: run.call("c", echo, like_tags[0]))
+        self.assertEqual(job.get(), like_tags[0])
 
     def test_a_time_keeps_its_zone(self):
         at = datetime(2027, 3, 20, 9, tzinfo=ZoneInfo("Europe/Berlin"))

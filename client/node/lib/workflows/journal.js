@@ -3,6 +3,7 @@
 // change them (worker/PROTOCOL.md, Workflows).
 'use strict';
 const {StintError} = require('../base/errors.js');
+const {jsonWrite} = require('../base/json.js');
 const {markFinal} = require('../runs/outcome.js');
 
 /** A step as frames have it, with the members of its value.
@@ -182,17 +183,16 @@ class Journal {
     /** Stores the JSON of a step's result. If the step has that result now, the answer may lack
      * `step`. Throws if the run is cancelled, because that may have cut the step short.
      * @param {string} name @param {number} ms @param {string} result
-     * @param {number} outlasted the ms of the longest timer that has begun with the step and has
-     *     fired meanwhile, or 0
+     * @param {object} [beside] further members of the step's value
      * @returns {Promise<{step?: Step}>} */
-    complete(name, ms, result, outlasted) {
+    complete(name, ms, result, beside) {
         if (!this.isStopEarly)
             this.check();
         this.isChanged = true;
         this.open.delete(name);
         return this.#exchange(`"op":"complete","brief":true,"name":${JSON.stringify(name)
             },"detail":"${ms} seen=${this.seen.get(name)}","value":{"result":${result}${
-            outlasted ? `,"outlasted":${outlasted}` : ''}}`, name);
+            beside ? `,${jsonWrite(beside).slice(1, -1)}` : ''}}`, name);
     }
 
     /** Returns the step as it stands after the operation. It may lack the value just sent.

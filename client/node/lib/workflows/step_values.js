@@ -12,8 +12,11 @@ const {Trouble} = require('./journal.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
 
-// {[TAG]: ['lost', why, json?]} stands for a value that could not be stored, and
-// {[TAG]: ['value', json]} for one that holds the tags of SCALARS.
+/** The members beside a step's result. They tell how to read that, so no data of a user can pass
+ * for a tag. `tagged`: it has tags. `lost`: why it does not hold the value. `refused`: nor may a
+ * task return it.
+ * @typedef {{tagged?: true, lost?: string, refused?: true}} Beside */
+
 const TAG = '$stint';
 // By its type, how to write and to read what Stint's JSON lacks: NaN, a NUL or half a pair of
 // surrogates in a text, and a huge integer.
@@ -31,7 +34,7 @@ const warnedRuns = new WeakSet();
 
 /** Returns a stand-in for a value that could not be stored. Any use of it throws. But if it has
  * `json`, a task may return it, as it may return the value itself, and may read its fields.
- * @param {string} name @param {string} why @param {object} [json] */
+ * @param {string} name @param {string} why @param {object | null} [json] */
 function lostValue(name, why, json) {
     const refuse = () => {
         throw markFinal(new TypeError(`the value of step ${name} was not stored: it ${why}. Let ` +
@@ -40,7 +43,7 @@ function lostValue(name, why, json) {
     };
     /** @type {Record<string | symbol, unknown>} */
     const allowed = {...Array.isArray(json) ? {} : json, then: undefined,
-                     [Symbol.toStringTag]: undefined, toJSON: () => json ?? refuse()};
+                     [Symbol.toStringTag]: undefined, toJSON: json === undefined ? refuse : () => json};
     if (allowed.headers)
         allowed.headers = headersBuilt(Object(allowed.headers), refuse);
     return new Proxy({}, {
@@ -57,15 +60,18 @@ function withTags(given) {
         return {[TAG]: [typeof one, SCALARS[typeof one][0](one)]};
     if (one === null || typeof one !== 'object' || lossOf(one) !== undefined)
         return one;
-    return eachMember(one, withTags);
+    return Object.hasOwn(one, TAG) ? {[TAG]: ['pairs', withTags(Object.entries(one))]}
+                                   : eachMember(one, withTags);
 }
 
 /** @param {any} json @returns {unknown} */
 function withoutTags(json) {
     if (json === null || typeof json !== 'object')
         return json;
-    return Object.hasOwn(SCALARS, json[TAG]?.[0]) ? SCALARS[json[TAG][0]][1](json[TAG][1])
-                                                  : eachMember(json, withoutTags);
+    if (!Object.hasOwn(json, TAG))
+        return eachMember(json, withoutTags);
+    const [tag, data] = json[TAG];
+    return tag === 'pairs' ? Object.fromEntries(data.map(withoutTags)) : SCALARS[tag][1](data);
 }
 
 /** @param {object} whole @param {(member: unknown) => unknown} change */
@@ -75,12 +81,13 @@ function eachMember(whole, change) {
 }
 
 /** Returns a stored value as the handler gets it.
- * @param {Schema | undefined} schema @param {string} name @param {any} json */
-function decoded(schema, name, json) {
-    if (json?.[TAG]?.[0] === 'lost')
-        return lostValue(name, json[TAG][1], json[TAG][2]);
-    if (json?.[TAG]?.[0] === 'value')
-        return withoutTags(json[TAG][1]);
+ * @param {Schema | undefined} schema @param {string} name @param {any} json
+ * @param {Beside} [beside] */
+function decoded(schema, name, json, beside) {
+    if (beside?.lost !== undefined)
+        return lostValue(name, beside.lost, beside.refused ? undefined : json);
+    if (beside?.tagged)
+        return withoutTags(json);
     return schema === undefined ? json
         : valueRead(schema, `the stored value of step ${name}`, json).catch((err) => {
             throw new Trouble(markFinal(new TypeError(err.message)));
@@ -162,14 +169,14 @@ function changeWarn(run, value, who, step) {
 }
 
 /** Returns the JSON of a value, with tags if it needs them.
- * @param {unknown} value @param {(loss: string) => void} warn */
+ * @param {unknown} value @param {(loss: string) => void} warn @returns {[string, Beside?]} */
 function taggedText(value, warn) {
     try {
-        return storedText(value, warn);
+        return [storedText(value, warn)];
     } catch (err) {
         if (refusalOf(value) === undefined) // It is too large.
             throw err;
-        return storedText({[TAG]: ['value', withTags(value)]}, warn);
+        return [storedText(withTags(value), warn), {tagged: true}];
     }
 }
 
@@ -192,43 +199,42 @@ function responseFields(value, hasRoom) {
     return fields;
 }
 
-/** Is told of a stored value, and counts it if it is a response.
- * @param {object} run @param {any} json */
+/** Counts the result of a step whose value was lost, as that of a response is.
+ * @param {object} run @param {unknown} json */
 function responseNote(run, json) {
-    if (json?.[TAG]?.[2] !== undefined)
-        responseBytes.set(run, (responseBytes.get(run) ?? 0) + Buffer.byteLength(jsonWrite(json)));
+    responseBytes.set(run, (responseBytes.get(run) ?? 0) + Buffer.byteLength(jsonWrite(json)));
 }
 
-/** Returns the JSON that is stored for a step without a schema.
- * @param {import('../worker/run.js').Run} run @param {string} name @param {unknown} value */
+/** Returns the JSON that is stored for a step without a schema, and the members beside it.
+ * @param {import('../worker/run.js').Run} run @param {string} name @param {unknown} value
+ * @returns {[string, Beside?]} */
 function plainText(run, name, value) {
     if (value === undefined)
-        return 'null';
+        return ['null'];
     const warn = lossWarner(run, name);
     try {
         let loss;
-        const text = taggedText(value, (found) => { loss = found; });
+        const [text, beside] = taggedText(value, (found) => { loss = found; });
         const isLost = loss !== undefined && HOLLOW.test(text);
         const fields = isLost && responseFields(value, !(responseBytes.get(run) > BODIES_BYTES_MAX));
         const kept = fields && Object.keys(fields).join(', ');
         if (kept) {
-            const json = {[TAG]: ['lost', `is a response, of which the workflow gets only ${kept}`, fields]};
-            responseNote(run, json);
-            return jsonWrite(json);
+            responseNote(run, fields);
+            return [jsonWrite(fields), {lost: `is a response, of which the workflow gets only ${kept}`}];
         }
         if (loss !== undefined)
             warn(loss);
         if (isLost)
-            return jsonWrite({[TAG]: ['lost', loss, JSON.parse(text) ?? {}]});
+            return [text, {lost: loss}];
         if (text !== 'null' && loss === undefined)
             changeWarn(run, value, 'a step of', name);
-        return text;
+        return [text, beside];
     } catch (err) {
         const why = refusalOf(value);
         warn(why ?? err.message.replace(/^the result /, ''));
         if (why === undefined) // It is too large.
             throw err;
-        return jsonWrite({[TAG]: ['lost', why]});
+        return ['null', {lost: why, refused: true}];
     }
 }
 

@@ -564,14 +564,14 @@ class Workflow {
             this.journal.begin(name, 'begin', rules.detail, rules.timeoutMs);
             const startMs = performance.now(), {run} = this;
             const within = {flow: this, name, rules, hasEnded: false};
-            let text;
+            let text, beside;
             try {
                 /** @type {any} */
                 let value = inside.run(within, fn, new StepArgument(run.task, name));
                 if (typeof value?.then === 'function')
                     value = await value;
-                text = schema === undefined ? plainText(run, name, value)
-                    : storedText(await encoded(schema, value), lossWarner(run, name));
+                [text, beside] = schema === undefined ? plainText(run, name, value)
+                    : [storedText(await encoded(schema, value), lossWarner(run, name))];
             } catch (err) {
                 cause = {cause: err};
             }
@@ -579,13 +579,15 @@ class Workflow {
             const ms = Math.floor(performance.now() - startMs);
             const outlasted = longestFired(timers);
             step = cause ? await this.#fail(name, String(ms), cause.cause, rules, outlasted)
-                         : (await this.journal.complete(name, ms, text, outlasted)).step;
+                : (await this.journal.complete(
+                    name, ms, text, outlasted ? {...beside, outlasted} : beside)).step;
             if (step === undefined || (step.status === 'COMPLETED' && !('result' in step)))
-                return decoded(schema, name, jsonRead(text ?? 'null'));
+                return decoded(schema, name, jsonRead(text ?? 'null'), beside);
         }
         if (step.status !== 'FAILED') {
-            responseNote(this.run, step.result);
-            return decoded(schema, name, step.result ?? null);
+            if (step.lost !== undefined)
+                responseNote(this.run, step.result);
+            return decoded(schema, name, step.result ?? null, step);
         }
         const failure = failureOf(this.run, name, step);
         if (MINIFIED.test(step.cause?.classes?.[0] ?? ''))
@@ -604,7 +606,8 @@ class Workflow {
     }
 
     /** @param {string} name @param {string} took @param {unknown} err @param {Rules} rules
-     * @param {number} outlasted see Journal.complete */
+     * @param {number} outlasted the ms of the longest timer that has begun with the step and has
+     *     fired meanwhile, or 0 */
     async #fail(name, took, err, rules, outlasted) {
         this.journal.check(); // the cancel may have caused the error
         const {error, error_class, retry} =

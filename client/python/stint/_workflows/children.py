@@ -243,7 +243,8 @@ def returned(name: str, callee: Callee, outcomes: list[Outcome],
              is_map: bool, defaults: model_defaults.Defaults | None = None
              ) -> Any:
     """Returns what the step returns, or raises ChildFailed."""
-    results = [decoded(callee.signature.result, name, one[0], defaults)
+    beside = {"defaults": defaults}
+    results = [decoded(callee.signature.result, name, one[0], beside)
                if isinstance(one, list) else None for one in outcomes]
     failed = {i: one for i, one in enumerate(outcomes) if isinstance(one, dict)}
     if failed:

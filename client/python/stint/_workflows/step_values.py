@@ -1,6 +1,16 @@
 # SPDX-License-Identifier: MIT
 """Writes the value of a step as JSON, and reads it back. The first run gets
-what was read back, too, so that it cannot differ from a replay."""
+what was read back, too, so that it cannot differ from a replay.
+
+Members beside the step's `result` tell how to read that, so no data of a user
+can pass for a tag:
+
+tagged      The result has tags for the types that JSON lacks.
+lost        Why the value could not be stored. The result is null.
+typed       The path of the function whose annotation has written the result.
+defaults    See model_defaults.py.
+dropped     See dropped_parts.py.
+attributes  The keys of its dicts are also attributes."""
 from __future__ import annotations
 
 import contextlib
@@ -26,10 +36,6 @@ from .._runs.run import Run
 from . import dropped_parts, instances, model_defaults, stand_ins
 from .journal import Trouble
 
-# The tags of a whole value: one that holds further tags, so that nobody has to
-# search the others for any, and one that could not be stored.
-_TAGGED, _LOST = "value", "lost"
-_HAS_TAG = '{"%s":' % TAG  # how the JSON of either begins
 CHECKS_AGAIN = (
     "Each replay checks it again, so a validator must not depend on the time, "
     "and a new field needs a default. Change the annotation, and requeue")
@@ -91,16 +97,12 @@ class _Tagger:
     each datetime, Decimal, dataclass and the like."""
 
     def __init__(self) -> None:
-        self._n_tags = 0
+        self.has_tag = False
         self._is_within = False  # a stand-in, whose fields get none themselves
         self.has_stand_in = False
 
-    def text_of(self, value: Any) -> str:
-        data = self._write(value, JSON_DEPTH_MAX, False)
-        return _json.dumps({TAG: [_TAGGED, data]} if self._n_tags else data)
-
-    def field_of(self, value: Any) -> Any:
-        return self._write(value, JSON_DEPTH_MAX, True)
+    def data_of(self, value: Any, is_field: bool) -> Any:
+        return self._write(value, JSON_DEPTH_MAX, is_field)
 
     def _write(self, one: Any, room: int, is_field: bool) -> Any:
         write = self._write
@@ -117,8 +119,9 @@ class _Tagger:
         if type(one).__name__ == "RowMapping" and isinstance(one, Mapping):
             one = dict(one)  # It is SQLAlchemy's, as is the Row below.
         tag = stored_error.tag_of(one)
-        if isinstance(one, dict) and TAG not in one:
-            if all(isinstance(key, str) and not _is_odd(key) for key in one):
+        if isinstance(one, dict):
+            if all(isinstance(key, str) and key != TAG and not _is_odd(key)
+                   for key in one):
                 return {key: write(item, room - 1, is_field)
                         for key, item in one.items()}
             tag = {TAG: ["pairs", [
@@ -136,9 +139,9 @@ class _Tagger:
                          write(list(one), room, True)]}
         elif parts := instances.parts_of(one):
             tag = {TAG: ["instance", *parts[:2], write(parts[2], room, True)]}
-        elif tag is None and not isinstance(one, (str, int, float, dict)):
+        elif tag is None and not isinstance(one, (str, int, float)):
             tag = self._stand_in(one, room)
-        self._n_tags += tag is not None
+        self.has_tag |= tag is not None
         return one if tag is None else tag
 
     def _stand_in(self, one: Any, room: int) -> dict[str, Any] | None:
@@ -181,12 +184,12 @@ def _change_in(value: Any) -> str | None:
     return None
 
 
-def _text(codec: Codec, value: Any) -> tuple[str, str | None]:
-    """Returns the JSON, and why that does not hold the value, or None. Raises
-    Unfit if the value does not fit its annotation."""
+def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
+    """Returns the JSON, and the members beside it. Raises Unfit if the value
+    does not fit its annotation."""
     try:
         return _json.dumps(value if codec.is_plain
-                           else codec.encode_result(value)), None
+                           else codec.encode_result(value)), {}
     except Unfit as why:
         if inspect.isgenerator(value) or inspect.isasyncgen(value):
             raise Unfit("is a generator, whose code runs only when somebody "
@@ -195,13 +198,13 @@ def _text(codec: Codec, value: Any) -> tuple[str, str | None]:
             raise
         try:
             tagger = _Tagger()
-            text = tagger.text_of(value)
+            text = _json.dumps(tagger.data_of(value, False))
             if _size(text) <= RESULT_BYTES_MAX or not tagger.has_stand_in:
-                return text, None
+                return text, {"tagged": True} if tagger.has_tag else {}
             loss = "%s, and its data is too large" % why
         except Unfit as rest:
             loss = str(rest if codec.is_plain else why)
-    return _json.dumps({TAG: [_LOST, loss]}), loss
+    return "null", {"lost": loss}
 
 
 def _member(name: str, path: str, value: Any) -> Any:
@@ -236,25 +239,29 @@ def _untagged(name: str, data: Any) -> Any:
         "fields": partial(stand_ins.with_fields, name), "row": _row})
 
 
-def _read(codec: Codec, name: str, data: Any) -> Any:
-    tag = data.get(TAG) if type(data) is dict else None
-    if type(tag) is list and tag[:1] == [_LOST]:
-        return stand_ins.lost(name, tag[-1])
-    if type(tag) is list and tag[:1] == [_TAGGED]:
-        return _untagged(name, tag[-1])
-    return codec.decode(data)
+def _read(codec: Codec, name: str, data: Any, beside: Mapping[str, Any]) -> Any:
+    if "lost" in beside:
+        return stand_ins.lost(name, beside["lost"])
+    return _untagged(name, data) if "tagged" in beside else codec.decode(data)
+
+
+def _completed(name: str, value: Any, beside: Mapping[str, Any]) -> Any:
+    if beside.get("dropped"):
+        parts = _untagged(name, beside["dropped"])
+        value = dropped_parts.restored(value, parts)
+    return stand_ins.with_attributes(value) if "attributes" in beside else value
 
 
 def decoded(codec: Codec, name: str, data: Any,
-            defaults: model_defaults.Defaults | None) -> Any:
+            beside: Mapping[str, Any]) -> Any:
     try:
-        value = _read(codec, name, data)
+        value = _read(codec, name, data, beside)
     except Unfit as why:
         raise Trouble(TypeError("the stored value of step %s %s. %s"
                                 % (name, why, CHECKS_AGAIN))) from None
-    if defaults:
-        model_defaults.restore(defaults, value)
-    return value
+    if beside.get("defaults"):
+        model_defaults.restore(beside["defaults"], value)
+    return _completed(name, value, beside)
 
 
 def _dropped(run: Run, name: str, value: Any, read: Any,
@@ -265,7 +272,7 @@ def _dropped(run: Run, name: str, value: Any, read: Any,
     for place, part in dropped_parts.found(value, read):
         with contextlib.suppress(Unfit):
             tagger = _Tagger()
-            one = [place, tagger.field_of(part)]
+            one = [place, tagger.data_of(part, True)]
             room -= _size(_json.dumps([one]))
             if room >= 0 and not tagger.has_stand_in and (
                     isinstance(part, datetime)
@@ -280,23 +287,16 @@ def _dropped(run: Run, name: str, value: Any, read: Any,
     return parts
 
 
-def completed(name: str, value: Any, beside: Mapping[str, Any]) -> Any:
-    """Gives the value of a step what is stored beside its JSON."""
-    if beside.get("dropped"):
-        parts = _untagged(name, beside["dropped"])
-        value = dropped_parts.restored(value, parts)
-    return stand_ins.with_attributes(value) if "attributes" in beside else value
-
-
 def stored_form(run: Run, fn: Callable[..., Any], name: str,
                 value: Any) -> tuple[str, dict[str, Any], Any]:
     """Returns the JSON of a step's value, what is to be stored beside that, and
     the value as a replay gets it."""
     loss, codec = None, codec_of(fn)
     try:
-        text, loss = _text(codec, value)
-        if type(value) is int and codec.is_plain and loss is None:
-            return text, {}, value
+        text, beside = _text(codec, value)
+        if type(value) is int and codec.is_plain and not beside:
+            return text, beside, value
+        loss = beside.get("lost")
         size = _size(text)
         if size > RESULT_BYTES_MAX:
             raise Unfit("has %d bytes of JSON, more than %d"
@@ -304,23 +304,21 @@ def stored_form(run: Run, fn: Callable[..., Any], name: str,
         if codec.is_plain and loss is None and (change := _change_in(value)):
             run.log("stint: step %s has returned %s, or annotate the result."
                     % (name, change))
-        read = _read(codec, name, _json.loads(text))
-        beside: dict[str, Any] = {}
-        if not (codec.is_plain or text.startswith(_HAS_TAG)):
+        read = _read(codec, name, _json.loads(text), beside)
+        if not (codec.is_plain or beside):
             beside = {"typed": _annotator_of(fn, read),
                       "defaults": model_defaults.note({}, read),
                       "dropped": _dropped(run, name, value, read,
                                           RESULT_BYTES_MAX - size)}
         if type(read) in (dict, list) and stand_ins.has_attributes(value):
             beside["attributes"] = True
-        return text, beside, completed(name, read, beside)
+        return text, beside, _completed(name, read, beside)
     except Unfit as why:  # another try would repeat what the step has done
         loss = str(why)
         raise outcome.final(TypeError("the result " + loss)) from None
     except Exception as why:  # The value has run code, as a lazy row does.
         loss = "raises %s when it is read" % type(why).__name__
-        return (_json.dumps({TAG: [_LOST, loss]}), {},
-                stand_ins.lost(name, loss))
+        return "null", {"lost": loss}, stand_ins.lost(name, loss)
     finally:
         if loss is not None:
             run.log("stint: warning: the value of step %s could not be kept: "

@@ -23,7 +23,7 @@ from .step_inputs import (Input, change_of, digest_of, has_transaction,
                           inputs_of, is_among, variables_of)
 from .step_names import StepNames
 from .step_retries import NONE, Rules, detail_of, rules_of
-from .step_values import codec_at, codec_of, completed, decoded, stored_form
+from .step_values import codec_at, codec_of, decoded, stored_form
 
 if TYPE_CHECKING:
     from .workflow import Workflow
@@ -153,9 +153,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         flow.names.note_other_arguments(name)
     if "changed" in step:
         _note_change(flow, name, step["changed"])
-    value = decoded(_codec_for(flow, fn, name, step), name, step.get("result"),
-                    step.get("defaults"))
-    return completed(name, value, step)
+    return decoded(_codec_for(flow, fn, name, step), name, step.get("result"),
+                   step)
 
 
 def check_handlers(names: StepNames, failure: StepFailed,
