@@ -86,6 +86,9 @@ export interface Run {
     waitAny<Data>(names: readonly string[],
         options?: {timeout?: number | string | Date; step?: string}
     ): Promise<{name: string; data: Data} | null>;
+    waitAny<Name extends string>(...names: Name[]
+        | [...Name[], {timeout?: number | string | Date; step?: string}]
+    ): Promise<{name: Name; data: any} | null>;
     /** Ends the run, so the promise never settles. The workflow begins again under the same
      * id, with these arguments, and without steps or a saved state. It keeps its `vars`, and
      * the signals that it has not read. */

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {NoRetry, Retry, testing} from '../index.js';
+import {NoRetry, Retry, task, testing} from '../index.js';
 import {deploy, done, double, failureOf, flow, hang, note, outputOf, queue, resultOf, runsOf, scenario,
         t} from './scenario.mjs';
 
@@ -89,7 +89,7 @@ scenario('the next step begins with its first attempt', async () => {
 });
 
 scenario('giving up names the clock', async () => {
-    await assert.rejects(resultOf((run) => run.sleep('s', new Date('2026-01-01'))),
+    await assert.rejects(resultOf((run) => run.waitFor('never')),
                          /at 2000-01-01.*testing\({now}\)/);
 });
 
@@ -265,7 +265,13 @@ scenario('waitAny takes the oldest signal, or times out', async () => {
     assert.equal(await t.client.signalTask(job.id, 2, {name: 'done'}), 'WOKEN');
     assert.deepEqual(await job.result(),
                      [{name: 'error', data: false}, {name: 'done', data: 2}, null]);
-    assert.match((await failureOf(await queue((run) => run.waitAny('done')))).error, /an array/);
+    assert.match((await failureOf(await queue((run) => run.waitAny()))).error, /one or more/);
+    assert.match((await failureOf(await queue((run) => run.waitAny('a'.repeat(50), 'b'.repeat(50)))))
+        .error, /100 bytes together/);
+    const listed = await queue(async (run) => [await run.waitAny('error', 'done'),
+                                               await run.waitAny('done', 'error', {timeout: 1})]);
+    await t.client.signalTask(listed.id, 3, {name: 'done'});
+    assert.deepEqual(await listed.result(), [{name: 'done', data: 3}, null]);
     assert.match((await failureOf(await queue((run) => run.waitAny(['a', 'b#2'])))).error,
                  /without #/);
 });
@@ -310,4 +316,69 @@ scenario('what cannot start over', async () => {
         [/a schedule/, (run) => run.startOver(), {repeats: 2}]])
         assert.match((await failureOf(await queue(fn, options))).error, text);
     await assert.rejects(flow.direct(), /direct call/);
+});
+
+scenario('startOver warns of an argument that JSON changes', async () => {
+    const job = await queue((run, at) => at ? typeof at : run.startOver(new Date()));
+    assert.equal(await job.result(), 'string');
+    assert.match(await outputOf(job), /flow has started over with a Date.* its option schema/);
+});
+
+scenario('startOver refuses only a schema that changes its own output', async () => {
+    const rounds = (name, change, first) => {
+        let n = 0;
+        const schema = {'~standard': {validate: (value) => typeof value === typeof first
+            ? {value: change(value)} : {issues: [{message: 'another type'}]}}};
+        return task(name, {schema}, (run, given) => n++ < 2 ? run.startOver(first) : given)
+            .delay(first);
+    };
+    assert.match((await failureOf(await rounds('cents', (n) => n * 100, 5))).error,
+                 /would transform the arguments again/);
+    assert.equal(await (await rounds('trims', (text) => text.trim(), ' a ')).result(), 'a');
+    assert.equal(await (await rounds('counts', (text) => text.length, 'abc')).result(), 3);
+});
+
+scenario('a task that a step calls without the run fails, and names direct', async () => {
+    const mail = task('mail', (run, to) => `sent to ${to}`);
+    for (const fn of [() => mail('a@b'), () => mail({to: 'a@b'}), mail])
+        assert.match((await failureOf(await queue((run) => run.step('m', fn)))).error,
+                     /mail takes the run as its first argument. Write mail.direct/);
+    assert.deepEqual(
+        await resultOf((run) => [mail(run), mail({...run}), mail(null), mail({}, 'a')]),
+        ['sent to undefined', 'sent to undefined', 'sent to undefined', 'sent to a']);
+    assert.equal(mail({}), 'sent to undefined');
+});
+
+scenario('a wait for a job goes on to a time that the real clock has given', async () => {
+    const end = new Date('2031-01-01'), endless = await queue((run) => run.waitFor('never'));
+    await t.run();
+    const sleeps = task('sleeps', (run) => run.sleep('s', end).then(() => 'woken'));
+    assert.equal(await (await sleeps.delay()).result(), 'woken');
+    assert.deepEqual(t.now, end);
+    await assert.rejects(endless.result(), /has not ended/);
+    assert.deepEqual(t.now, end);
+});
+
+scenario('a step that blocks warns only beside another step', async () => {
+    const block = () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 520);
+    const warns = async (fn) => {
+        const job = await queue(fn);
+        await job.result();
+        return /has blocked the event loop/.test(await outputOf(job));
+    };
+    const beside = (fn) => (run) => Promise.all([run.step('a', () => sleep(50)), run.step('b', fn)]);
+    assert.deepEqual([await warns(beside(block)), await warns(beside(() => sleep(520))),
+                      await warns((run) => run.step('b', block))], [true, false, false]);
+});
+
+scenario('a handler that has read its state may skip many steps without a warning', async () => {
+    const job = await queue(async (run) => {
+        for (const name of run.state ? [] : ['a', 'b', 'c'])
+            await run.step(name, () => 1);
+        await run.save(1);
+        await run.sleep('s', 1);
+        await run.step('new', () => 1);
+    });
+    await job.result();
+    assert.doesNotMatch(await outputOf(job), /has not come to/);
 });

@@ -10,6 +10,18 @@ from workflow_case import Case, done, double, note
 
 
 class Warnings(Case):
+    def test_a_function_that_has_read_its_state_may_skip_many_steps(self):
+        def skips(run):
+            for name in "" if run.state else "abc":
+                run.step(name, int)
+            run.save(1)
+            run.sleep("s", 1)
+            run.step("new", int)
+
+        job = self.queue(skips)
+        job.get()
+        self.assertNotIn("has not come to", self.output(job))
+
     def test_a_replay_that_builds_on_the_saved_state_warns(self):
         def chat(reads, run):
             seen = reads and run.state or []

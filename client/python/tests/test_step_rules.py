@@ -320,6 +320,11 @@ class Signals(Case):
         self.assertEqual(job.get(), [["error", 1], ["done", False],
                                      ["error", True], None])
         self.assertEqual(self.passed(), 65)
+        listed = self.queue(lambda run: run.wait_any(["done", "error"]))
+        self.client.signal_task(listed.id, 3, name="done")
+        self.assertEqual(listed.get(), ["done", 3])
+        self.assertIn("100 bytes together", self.failure(self.queue(
+            lambda run: run.wait_any("a" * 50, "b" * 50))).error)
         self.assertIn("without |", self.failure(self.queue(
             lambda run: run.wait_any("a|b"))).error)
         self.assertIn("without #", self.failure(self.queue(
@@ -407,7 +412,7 @@ class SmallerThings(Case):
         self.assertEqual(job.get(), 5)
 
     def test_giving_up_names_the_clock(self):
-        job = self.queue(lambda run: run.sleep("s", self.t.now.replace(2026)))
+        job = self.queue(lambda run: run.wait_for("never"))
         self.assertRaisesRegex(stint.WaitTimeout,
                                r"at 2000-01-01.*testing\(now=", job.get)
 

@@ -16,7 +16,7 @@ from unittest import mock
 from uuid import uuid4
 from zoneinfo import ZoneInfo
 
-from stint import task
+from stint import WaitTimeout, task
 from workflow_case import Case, done, note
 
 
@@ -345,3 +345,16 @@ class Values(Case):
         self.assertEqual(job.status()["status"], "QUEUED")
         self.t.advance("1d")
         self.assertEqual(job.status()["status"], "COMPLETED")
+
+    def test_a_wait_for_a_job_goes_on_to_a_time_of_the_real_clock(self):
+        end = datetime(2031, 1, 1, tzinfo=timezone.utc)
+
+        def waits(run, is_endless):
+            return run.wait_for("never") if is_endless else run.sleep("s", end)
+
+        endless, job = self.queue(waits, True), self.queue(waits, False)
+        with self.assertLogs("stint"):
+            job.get()
+        self.assertEqual(self.t.now, end)
+        self.assertRaises(WaitTimeout, endless.get)
+        self.assertEqual(self.t.now, end)

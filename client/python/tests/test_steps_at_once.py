@@ -13,6 +13,21 @@ from workflow_case import Case, broken, done, double, fail, note
 
 
 class AtOnce(Case):
+    def test_a_step_that_blocks_warns_only_beside_another_step(self):
+        def warns(n_others, *call):
+            async def both(run):
+                await asyncio.gather(*[run.step("a", asyncio.sleep, 0.05)
+                                       for _ in range(n_others)],
+                                     run.step("b", *call, 0.52))
+
+            job = self.queue(both)
+            job.get()
+            return "has blocked the event loop" in self.output(job)
+
+        self.assertEqual([warns(1, time.sleep), warns(0, time.sleep),
+                          warns(1, asyncio.to_thread, time.sleep)],
+                         [True, False, False])
+
     def test_async_def_does_all_kinds_of_steps(self):
         async def later(x):
             await asyncio.sleep(0)

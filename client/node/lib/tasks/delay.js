@@ -10,6 +10,7 @@ const {warnOnce} = require('../base/warn.js');
 const {Job, YOUNG_MS} = require('../client/job.js');
 const {argsRead, argsShorten, argsWrite, Mismatch} = require('../functions/typed_values.js');
 const {DELAY_NOTE, currentRun} = require('../runs/current.js');
+const {markFinal} = require('../runs/outcome.js');
 const {directRun} = require('./direct_call.js');
 const {optionsJoin} = require('./settings.js');
 
@@ -113,6 +114,11 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
 function callableMake(definition, clientGet) {
     /** @this {unknown} */
     function callable(...args) {
+        // A test may pass anything as the run, so only a task is told that it has forgotten it.
+        if (args.length < definition.handler.length && currentRun() !== undefined &&
+            (args[0] ?? null) !== null && args[0].runId === undefined)
+            throw markFinal(new TypeError(`${definition.name} takes the run as its first ` +
+                `argument. Write ${definition.name}.direct(…) to call it here, or use run.call`));
         return definition.handler.apply(this, args);
     }
     Object.defineProperty(callable, 'name', {value: definition.name});

@@ -25,6 +25,7 @@ class Held {
     #payload; // as it was queued
     #deadline;
     #timeout; // of what is due last, in seconds
+    farMs = 0; // the latest time that its sleeps and waits have named
 
     /** @param {import('./fake_redis.js').Call} call @param {string[]} taken
      * @param {boolean} steps */
@@ -116,8 +117,10 @@ class Held {
     /** Returns the members of the frame "stepped".
      * @param {Record<string, any>} asked */
     #step({op, name = '', detail, value, children = []}) {
-        if ((op === 'sleep' || op === 'signal') && /^\d/.test(detail) &&
-            parseInt(detail, 10) > this.#call('CLOCK') + TEN_YEARS_S * 1000)
+        const endMs = (op === 'sleep' || op === 'signal') && /^\d/.test(detail)
+            ? parseInt(detail, 10) : 0;
+        this.farMs = Math.max(this.farMs, endMs);
+        if (endMs > 0 && endMs > this.#call('CLOCK') + TEN_YEARS_S * 1000)
             warnOnce("a workflow waits for a time that is more than ten years after the test's " +
                      'clock. If it reads the real clock, use testing({now: new Date()})');
         let reply;

@@ -25,7 +25,8 @@ const {Held} = require('./fake_worker.js');
 
 const RUNS_MAX = 20000; // at one instant, as in <stint/testing.h>
 // A wait without a timeout gives up after so many moves of the clock, and before
-// a move of this length: tasks that wait for a signal are due in ten years.
+// a move of this length: tasks that wait for a signal are due in ten years. It does move on to a
+// time that a workflow has named, as by the real clock.
 const JUMPS_MAX = 1000;
 const DORMANT_MS = 5 * 365 * 86400000;
 const CALLS_PER_TURN = 50; // of handlers, between two turns of the event loop
@@ -84,6 +85,7 @@ class Worker {
     #held = new Set();
     /** @type {Promise<unknown>} */
     #turn = Promise.resolve();
+    #farMs = 0; // the latest time that a workflow has named
     /** @type {'new' | 'starting' | 'started'} */
     #phase = 'new';
 
@@ -136,6 +138,7 @@ class Worker {
         for (const one of held) {
             this.#held.delete(one);
             one.end(frame);
+            this.#farMs = Math.max(this.#farMs, one.farMs);
         }
     }
 
@@ -167,8 +170,9 @@ class Worker {
             }
             const toMs = Math.min(dueMs ?? Infinity, untilMs);
             const byMs = toMs - this.#call('CLOCK');
+            const isDormant = byMs > DORMANT_MS && toMs > this.#farMs;
             if (byMs <= 0 || !goesOn() ||
-                (untilMs === Infinity && (nJumps++ === JUMPS_MAX || byMs > DORMANT_MS)))
+                (untilMs === Infinity && (nJumps++ === JUMPS_MAX || isDormant)))
                 break;
             this.command(['CLOCK', Math.ceil(toMs)]);
             nBefore = n;

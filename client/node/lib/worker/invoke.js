@@ -48,7 +48,7 @@ function doneFrame(run, value) {
         run.log(`stint: warning: the result could not be kept: it ${loss}\n`);
     });
     if (isWhole && run.task.caller)
-        changeWarn(run, value, 'the child');
+        changeWarn(run, value, `the child ${run.function} has returned`, 'result');
     return text === undefined ? '{"type":"done"}' : `{"type":"done","result":${text}}`;
 }
 

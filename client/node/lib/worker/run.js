@@ -215,8 +215,8 @@ class Run {
         return Run.#stepsOf(this).waitFor(name, options);
     }
 
-    waitAny(names, options) {
-        return Run.#stepsOf(this).waitAny(names, options);
+    waitAny(...given) {
+        return Run.#stepsOf(this).waitAny(...given);
     }
 
     startOver(...args) {

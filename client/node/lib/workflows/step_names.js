@@ -118,10 +118,10 @@ class StepNames {
         const hasNew = nBegun > stored.length - strays.length;
         const missed = replay?.hasReadState // The handler may skip steps because of that.
             ? strays.filter((name) => this.counts.has(name.split('#')[0])) : strays;
-        if (strays.length >= STRAYS_MIN && hasNew)
+        if (missed.length >= STRAYS_MIN && hasNew)
             this.#run.log(`stint: this run has begun a new step, and has not come to ${
-                strays.length} stored steps, such as ${
-                strays.at(-1)}. Does a name differ from run to run? Otherwise a deployment has ` +
+                missed.length} stored steps, such as ${
+                missed.at(-1)}. Does a name differ from run to run? Otherwise a deployment has ` +
                 'sent it into another branch, and it may rely on work that those steps have ' +
                 'undone.\n');
         else if (missed.length > 0 && isOver)

@@ -155,15 +155,15 @@ function lossWarner(run, name) {
 /** Warns of a value that JSON changes, once in the output of each run, and once in the log of the
  * process.
  * @param {import('../worker/run.js').Run} run @param {unknown} value that has JSON
- * @param {string} who is followed by the name of the function @param {string} [step] */
-function changeWarn(run, value, who, step) {
+ * @param {string} words say who has done what with the value
+ * @param {'result' | 'schema'} option that keeps its type @param {string} [step] */
+function changeWarn(run, value, words, option, step) {
     const changed = !warnedRuns.has(run) && changedIn(value);
     if (!changed)
         return;
     warnedRuns.add(run);
-    const text = `${who} ${run.function} has returned a ${changed.constructor?.name}, and the ` +
-        'workflow gets only its JSON, as a replay does. Convert it back, as in new Date(text), ' +
-        'or pass a schema as its option result';
+    const text = `${words} a ${changed.constructor?.name}, and the workflow gets only its JSON, ` +
+        `as a replay does. Convert it back, as in new Date(text), or pass a schema as its option ${option}`;
     run.log(`stint: ${text}${step ? ` (step ${step})` : ''}.\n`);
     warnOnce(text);
 }
@@ -227,7 +227,7 @@ function plainText(run, name, value) {
         if (isLost)
             return [text, {lost: loss}];
         if (text !== 'null' && loss === undefined)
-            changeWarn(run, value, 'a step of', name);
+            changeWarn(run, value, `a step of ${run.function} has returned`, 'result', name);
         return [text, beside];
     } catch (err) {
         const why = refusalOf(value);

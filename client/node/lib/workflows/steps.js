@@ -4,7 +4,7 @@
 'use strict';
 const {isGeneratorFunction} = require('node:util').types;
 
-const {MAP_CHILDREN_MAX, TEN_YEARS_S} = require('../base/generated.js');
+const {MAP_CHILDREN_MAX, STEP_NAME_BYTES_MAX, TEN_YEARS_S} = require('../base/generated.js');
 const {inSnakeCase, namesCheck} = require('../base/option_names.js');
 const {TIME_MS_MAX, dateRead} = require('../base/time.js');
 const {warnOfMilliseconds, warnOnce} = require('../base/warn.js');
@@ -38,12 +38,14 @@ function endWrite(until, what) {
 
 /** @typedef {{timeout?: number | string | Date, step?: string}} WaitOptions */
 
-/** @param {unknown} names of signals */
+/** @param {unknown[]} names of signals */
 function listCheck(names) {
-    if (!Array.isArray(names) || names.length === 0 ||
-        !names.every((one) => typeof one === 'string' && /^[^|]+$/.test(one)))
-        throw new TypeError('waitAny takes an array of one or more names. They cannot contain |, ' +
-                            'nor can that of a waitFor with the option step');
+    if (names.length === 0 || !names.every((one) => typeof one === 'string' && /^[^|]+$/.test(one)))
+        throw new TypeError('waitAny takes one or more names. They cannot contain |, nor can ' +
+                            'that of a waitFor with the option step');
+    if (Buffer.byteLength([...new Set(names)].join('|')) > STEP_NAME_BYTES_MAX)
+        throw new RangeError(`the signals of a wait may have ${STEP_NAME_BYTES_MAX} bytes ` +
+                             'together. Use fewer names, and tell the signals apart by their data');
 }
 
 /** Returns the detail of a wait for a signal.
@@ -116,9 +118,11 @@ class Steps {
         });
     }
 
-    /** @param {string[]} names @param {WaitOptions} options */
-    waitAny(names, options = {}) {
+    /** @param {any[]} given the names, in an array or not, and perhaps WaitOptions */
+    waitAny(...given) {
         return checked(() => {
+            const hasOptions = given.length > 1 && typeof given.at(-1) !== 'string';
+            const options = (hasOptions ? given.pop() : undefined) ?? {}, names = given.flat();
             listCheck(names);
             const detail = deadlineWrite(options);
             return this.flow.wait([...new Set(names)].sort(), options.step, detail, true);

@@ -7,12 +7,11 @@ const {AsyncResource} = require('node:async_hooks');
 const {createHash} = require('node:crypto');
 
 const {StepFailed, StintError} = require('../base/errors.js');
-const {ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX} = require('../base/generated.js');
+const {STEP_NAME_BYTES_MAX} = require('../base/generated.js');
 const {HALVES, jsonRead, jsonWrite} = require('../base/json.js');
 const {setTimeout} = require('../base/real_timers.js');
 const {causeBuilt, causeStored, firstMiss} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
-const {argsWrite} = require('../functions/typed_values.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
 const {LOOK_MS, inside, isOneDue, longestFired, outcomeNote,
        timersOf} = require('./branches.js');
@@ -22,6 +21,7 @@ const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
 const {Overlaps, warn} = require('./racing_waits.js');
 const {Turns} = require('./replay.js');
+const {startOverFrame} = require('./start_over.js');
 const {StepNames} = require('./step_names.js');
 const {StepPromise} = require('./step_promise.js');
 const {detailOf} = require('./step_retries.js');
@@ -40,6 +40,7 @@ const {Waits} = require('./waits.js');
 
 const METHODS = {step: 'run.step', sleep: 'run.sleep', signal: 'run.waitFor',
                  call: 'run.call or run.map'};
+const BLOCKED_MS = 500; // as for the worker's event=stall
 const MINIFIED = /^[\w$]{1,2}$/;
 const LEFT = '{"type":"again","workflow":true,"left":true}';
 
@@ -60,22 +61,6 @@ function nameCheck(name) {
         throw markFinal(new TypeError(`the name of a step must be 1 to ${
             STEP_NAME_BYTES_MAX} bytes of text without # and control characters, not ${
             String(name).slice(0, 120)}`));
-}
-
-/** Returns the frame with which a run starts over. Its named arguments stay.
- * @param {import('../worker/run.js').Run} run @param {unknown[]} given */
-async function startOverFrame(run, given) {
-    if (run.scheduledTime !== null)
-        throw new Error('startOver: a schedule cannot start over');
-    const {schemas} = registry.tasks.get(run.function) ?? {};
-    const args = [...given];
-    while (args.length > 0 && args.at(-1) === undefined) // as null, it would hide a default
-        args.pop();
-    const text = jsonWrite({args: schemas ? await argsWrite(schemas, args) : args,
-                            vars: run.task.vars ?? {}});
-    if (Buffer.byteLength(text) > ARGS_BYTES_MAX)
-        throw new RangeError('startOver: the arguments are too big for a task');
-    return `{"type":"again","workflow":true,"start_over":${text}}`;
 }
 
 /** @param {import('../worker/run.js').Run} run @param {string} name
@@ -106,6 +91,7 @@ class StepArgument {
 
 class Workflow {
     #nBusy = 0; // steps under way
+    #hasBlocked = false;
     /** @type {Promise<void> | undefined} */
     #loading;
     #hasNotedCatch = false;
@@ -568,6 +554,8 @@ class Workflow {
             try {
                 /** @type {any} */
                 let value = inside.run(within, fn, new StepArgument(run.task, name));
+                if (this.journal.open.size > 1 && performance.now() - startMs >= BLOCKED_MS)
+                    this.#blockNote(name);
                 if (typeof value?.then === 'function')
                     value = await value;
                 [text, beside] = schema === undefined ? plainText(run, name, value)
@@ -596,6 +584,14 @@ class Workflow {
         if (cause)
             this.#thrown.set(failure, cause.cause);
         throw failure;
+    }
+
+    /** @param {string} name */
+    #blockNote(name) {
+        if (!this.#hasBlocked)
+            warn(this.run, `step ${name} has blocked the event loop. The steps beside it stood ` +
+                'still, and their timeouts went on. Await an asynchronous call instead.');
+        this.#hasBlocked = true;
     }
 
     /** @param {string} name @param {import('./journal.js').Step} step @param {Outcome} [failure] */

@@ -395,7 +395,7 @@ class Run:
         you pass `step`."""
         return self._steps.wait_for(name, timeout, step=step)
 
-    def wait_any(self, *names: str,
+    def wait_any(self, *names: str | Iterable[str],
                  timeout: float | str | timedelta | datetime | None = None,
                  step: str | None = None) -> Any:
         """Waits for the first signal with one of these names, and returns its

@@ -42,6 +42,7 @@ class Held:
         self._name, group, id, record, function, text, state, signal = taken
         self._output = ""
         self._is_over = False
+        self.far_ms = 0  # the latest time that its sleeps and waits have named
         st = State(record)
         attempt = st.rule("failed") - st.rule("past") + 1
         task = {
@@ -159,12 +160,14 @@ class Held:
     def _step(self, asked: dict[str, Any]) -> dict[str, Any]:
         """Returns the members of the frame "stepped"."""
         end = asked["detail"].partition(" ")[0]
-        if (asked["op"] in ("sleep", "signal") and end.isdigit() and int(end)
-                > self._server.call("CLOCK") + TEN_YEARS_S * 1000):
-            logging.getLogger("stint").warning(
-                "step %s waits for a time that is more than ten years after "
-                "the test's clock. If the workflow reads the real clock, use "
-                "testing(now=datetime.now(timezone.utc))", asked["name"])
+        if asked["op"] in ("sleep", "signal") and end.isdigit():
+            self.far_ms = max(self.far_ms, int(end))
+            if int(end) > self._server.call("CLOCK") + TEN_YEARS_S * 1000:
+                logging.getLogger("stint").warning(
+                    "step %s waits for a time that is more than ten years after"
+                    " the test's clock. If the workflow reads the real clock, "
+                    "use testing(now=datetime.now(timezone.utc))",
+                    asked["name"])
         try:
             reply = self._server.call(
                 "STEP", self._name, asked["op"], asked.get("name", ""),

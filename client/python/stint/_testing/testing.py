@@ -39,7 +39,8 @@ T = TypeVar("T")
 
 RUNS_MAX = 20000  # at one instant, as in <stint/testing.h>
 # A wait without a timeout gives up after so many moves of the clock, and before
-# a move of this length: tasks that wait for a signal are due in ten years.
+# a move of this length: tasks that wait for a signal are due in ten years. It
+# does move on to a time that a workflow has named, as by the real clock.
 JUMPS_MAX = 1000
 DORMANT_MS = 5 * 365 * 86400000
 TURN_S = 60  # for which a thread waits while another runs tasks
@@ -128,6 +129,7 @@ class Testing:
         self._groups: dict[object, Any] = {}  # what each Link knows here
         self._set_up: contextvars.Context | None = None  # by the start hooks
         self._warnings: set[tuple[str, str]] = set()
+        self._far_ms = 0  # the latest time that a workflow has named
         self.skip(now)
 
     @cached_property
@@ -214,6 +216,7 @@ class Testing:
                   "a start hook." % frame["error"], file=sys.stderr)
         for one in held:
             one.end(frame)
+            self._far_ms = max(self._far_ms, one.far_ms)
 
     def _take(self) -> Any:
         keys = keys_load()
@@ -250,7 +253,8 @@ class Testing:
                 to_ms = min(due_ms or math.inf, until_ms)
                 by_ms = to_ms - self._now_ms()
                 if by_ms <= 0 or not goes_on() or (until_ms == math.inf and (
-                        n_jumps == JUMPS_MAX or by_ms > DORMANT_MS)):
+                        n_jumps == JUMPS_MAX
+                        or by_ms > DORMANT_MS and to_ms > self._far_ms)):
                     break
                 self._command("CLOCK", math.ceil(to_ms))
                 n_before, n_jumps = n, n_jumps + 1

@@ -115,6 +115,9 @@ class StepNames:
                  if step.get("kind", "part") != "part"]
         strays = [name for name in names if not self.has_begun(name)]
         has_new = sum(self.counts.values()) > len(names) - len(strays)
+        if replay.has_read_state():  # It may skip steps because of that.
+            strays = [name for name in strays
+                      if name.partition("#")[0] in self.counts]
         if len(strays) >= _STRAYS_MIN and has_new:
             self._run.log(
                 "stint: this run has begun a new step, and has not come to %d "
@@ -122,11 +125,7 @@ class StepNames:
                 "Otherwise a deployment has sent it into another branch, and "
                 "it may rely on work that those steps have undone."
                 % (len(strays), strays[-1]))
-            return
-        if replay.has_read_state():  # It may skip steps because of that.
-            strays = [name for name in strays
-                      if name.partition("#")[0] in self.counts]
-        if strays and is_over:
+        elif strays and is_over:
             warn(self._run,
                  "this run has not come to the stored step %s. That is "
                  "harmless if a deployment has removed just that step. After a "

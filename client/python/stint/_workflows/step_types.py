@@ -50,7 +50,7 @@ class AwaitedSteps(Protocol):
                        timeout: float | str | timedelta | None = None,
                        *, step: str | None = None) -> Any: ...
 
-    async def wait_any(self, *names: str,
+    async def wait_any(self, *names: str | Iterable[str],
                        timeout: float | str | timedelta | None = None,
                        step: str | None = None) -> tuple[str, Any] | None: ...
 

@@ -28,6 +28,7 @@ from .step_values import codec_at, codec_of, decoded, stored_form
 if TYPE_CHECKING:
     from .workflow import Workflow
 
+_BLOCKED_MS = 500  # as for the worker's event=stall
 # A function with one of these names knows that it gets a StepFailed.
 _KNOWING = frozenset(("StepFailed", "cause", "__cause__", "error_class"))
 
@@ -112,6 +113,9 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         task = asyncio.current_task() if manner.is_async else None
         waiters = task and lost_races.waiters(task)
         found: dict[str, Any] = {"digest": digest}
+        turns: list[None] = []  # of the event loop, while the step is at work
+        if is_shared := manner.is_async and len(journal.open) > 1:
+            asyncio.get_running_loop().call_soon(turns.append, None)
         try:
             returned = await _call(flow, manner, name, rules, fn, args, vars)
             text, value = "null", None
@@ -121,6 +125,11 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         except Exception as e:
             cause = e
         ms = int((time.monotonic() - start) * 1000)
+        if is_shared and not turns and ms >= _BLOCKED_MS:
+            flow.names.warn_once(
+                "a step has blocked the event loop. The steps beside it stood "
+                "still, and their timeouts went on. Pass a slow call to a "
+                "thread: run.step(name, asyncio.to_thread, fn, ...).")
         outlasted = (lost_races.age_ms(flow.run) if waiters
                      and lost_races.has_one_left(task, waiters) else 0)
         if cause is not None:

@@ -13,7 +13,7 @@ from types import FrameType
 from typing import Any
 from uuid import UUID
 
-from .._base.generated import MAP_CHILDREN_MAX, TEN_YEARS_S
+from .._base.generated import MAP_CHILDREN_MAX, STEP_NAME_BYTES_MAX, TEN_YEARS_S
 from .._base.time import date_read, time_read
 from .._queueing.options import Wrong, _time
 from .._runs import outcome
@@ -60,8 +60,12 @@ def _check_listed(names: Sequence[str]) -> None:
     if not names or not all(isinstance(one, str) and one and "|" not in one
                             for one in names):
         raise outcome.final(ValueError(
-            "the wait takes one or more names without |, each as an argument, "
-            "not %.120r" % (names,)))
+            "the wait takes one or more names without |, not %.120r"
+            % (names,)))
+    if len("|".join(set(names)).encode(errors="replace")) > STEP_NAME_BYTES_MAX:
+        raise outcome.final(ValueError(
+            "the signals of a wait may have %d bytes together. Use fewer names,"
+            " and tell the signals apart by their data" % STEP_NAME_BYTES_MAX))
 
 
 def _has_fixed_hash(item: object) -> bool:
@@ -113,9 +117,12 @@ class Steps:
         return self._flow.wait([name], step, _deadline(timeout), self._is_async,
                                is_any=False)
 
-    def wait_any(self, *names: str,
+    def wait_any(self, *given: str | Iterable[str],
                  timeout: float | str | timedelta | datetime | None = None,
                  step: str | None = None) -> Any:
+        names = [name for one in given for name in (
+            one if isinstance(one, Iterable) and not isinstance(one, str)
+            else [one])]
         _check_listed(names)
         return self._flow.wait(sorted(set(names)), step, _deadline(timeout),
                                self._is_async, is_any=True)
