@@ -244,10 +244,13 @@ local function explain_running(e)
         say(e, 'run_waits_turn')
     elseif r.run_waits then
         say(e, 'run_lingers', {doing = 'doing_' .. r.run_waits})
-    elseif r.open_step then
+    end
+    if r.open_step then
         local how, name = string.match(r.open_step, '^(%l*):?(.*)$')
         name = string.gsub(name, '%%2[05]', UNESCAPED)
-        if how == 'late' then
+        if r.run_waits then
+            say(e, 'step_has_timed_out', {step = name})
+        elseif how == 'late' then
             say(e, 'step_is_late', {step = name})
             e.has_named_step = true
         else

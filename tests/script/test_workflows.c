@@ -772,6 +772,19 @@ TEST(test_why_names_a_late_step_until_it_or_its_run_has_ended)
     assert_string_equal(rules_field("a", "inside"), "");
 }
 
+TEST(test_why_names_the_step_of_a_run_that_ignores_its_timeout)
+{
+    flow_start("");
+    late_tell();
+    EXPECT("OK", "progress", "w1", "a",
+           rules_text("%s timeout", rules_ticket("a")), "{}");
+    assert_why("run_lingers");
+    assert_why("step_has_timed_out,step,a %20#2");
+    EXPECT("OK", "progress", "w1", "a",
+           rules_text("%s cancel", rules_ticket("a")), "{}");
+    assert_false(why_has("step_"));
+}
+
 TEST(test_why_names_a_slow_step_and_the_progress_stays)
 {
     flow_start("");

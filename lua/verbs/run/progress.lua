@@ -64,6 +64,7 @@ return function(KEYS, ARGV)
         if r and r.status == 'RUNNING' and r.worker == worker
             and r.fence .. ' ' .. r.token == ticket then
             verdict = 'OK'
+            step = step or waits == 'timeout' and r.open_step or nil -- `why` names it.
             -- Saving the record also wakes the clients that follow the task's output.
             if not r.has_live_output or r.watch == watch.FOLLOWED or r.run_waits ~= waits
                 or r.open_step ~= step then

@@ -80,6 +80,7 @@ const SENTENCES = {
     "run_lingers": "Its run {doing:phrase}, but some of its work goes on. It is reported when that work has ended, or else when the other runs of its process have. In Node.js, pass run.signal to what the function awaits.",
     "step_is_under_way": "Step {step} is under way.",
     "step_is_late": "Step {step} is over its timeout. It is cancelled when the steps under way beside it have ended.",
+    "step_has_timed_out": "Step {step} has timed out.",
     "doing_timeout": "has timed out",
     "doing_failure": "has failed",
     "doing_cancel": "was cancelled",
