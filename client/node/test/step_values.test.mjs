@@ -179,3 +179,8 @@ scenario('whoever reads the steps gets what JSON makes of a lost value', async (
     await job.result();
     assert.deepEqual((await t.client.taskSteps(job.id)).map((one) => one.result), [{}, null]);
 });
+
+scenario('a sleep takes the time of a library by its JSON', async () => {
+    await resultOf((run) => run.sleep('s', {toJSON: () => '2000-01-02T01:00:00.000+01:00'}));
+    assert.deepEqual(t.now, new Date('2000-01-02'));
+});

@@ -19,6 +19,8 @@ from zoneinfo import ZoneInfo
 from stint import WaitTimeout, task
 from workflow_case import Case, done, note
 
+Plan = enum.Enum("Plan", "FREE PRO")
+
 
 class Reason(enum.Enum):
     FUNDS = "funds"
@@ -64,12 +66,35 @@ class Values(Case):
         circle = [date.today()]
         circle += [circle, circle]
         for fn, text in [
-                (lambda run: run.step("a", mock.MagicMock()), "Let the mock"),
                 (lambda run: run.step("a", object), "plain data: the"),
                 (lambda run: run.step("a", lambda: circle), "nested deeper"),
                 (lambda run: run.call("a", mock.MagicMock()), "patch what")]:
             with self.subTest(text):
                 self.assertIn(text, self.failure(self.queue(fn)).error)
+
+    def test_a_workflow_gets_the_mock_that_its_step_returns(self):
+        get = mock.MagicMock()
+        get.return_value.json.return_value = {"id": 7}
+
+        def fetches(run):
+            note(run.step("a", get).json())
+            note(run.step("b", lambda: {"all": [get()]})["all"][0].json())
+            run.sleep("s", 1)
+
+        self.queue(fetches).get()
+        self.assertEqual(done, [{"id": 7}] * 4)
+
+    def test_a_replay_knows_a_member_of_an_enum_by_its_name_first(self):
+        def plans(run):
+            plan = run.step("plan", lambda: Plan.PRO)
+            run.sleep("s", 1)
+            return plan.name
+
+        for later, name in ("FREE BASIC PRO", "PRO"), ("FREE PLUS", "PLUS"):
+            job = self.queue(plans)
+            self.t.run()
+            with mock.patch(__name__ + ".Plan", enum.Enum("Plan", later)):
+                self.assertEqual(job.get(), name)
 
     def test_a_response_keeps_its_status_and_a_body_that_has_room(self):
         class Response:
@@ -328,6 +353,8 @@ class Values(Case):
         self.assertIn("annotation of the result", said.getvalue())
         job = self.queue(lambda run: run.start_over(Decimal()))
         self.assertIn("annotation of the parameter", self.failure(job).error)
+        job = self.queue(lambda run: run.save([date(2000, 1, 1)]))
+        self.assertIn("Convert it, as with", self.failure(job).error)
 
     def test_a_wait_ends_at_a_time_and_a_far_one_names_the_clock(self):
         end = datetime(2027, 1, 1, tzinfo=timezone.utc)

@@ -264,6 +264,22 @@ class Values(unittest.TestCase):
         self.assertEqual(self.t.client.task_steps(job.id)[0]["result"], {
             "hours": {"1": ["2026-01-02T03:04:05.000006Z", at.isoformat()]}})
 
+    def test_a_replay_gets_the_id_that_a_model_has_generated(self):
+        def parse() -> Patches:
+            return [{"eMail": "a@b"}]
+
+        @task
+        def patches(patch: Patch):
+            run = stint.current_run()
+            got.append([(one.key, one.model_fields_set) for one in (
+                patch, *run.step("parse", parse).root)])
+            run.sleep("s", 1)
+
+        patches.delay({"name": "n"}).get()
+        first, replayed = got
+        self.assertEqual(first, replayed)
+        self.assertEqual([given for _, given in first], [{"name"}, {"email"}])
+
     def test_zones_without_room_warn_and_the_step_completes(self):
         at = datetime(2027, 3, 27, 9, tzinfo=ZoneInfo("Europe/Berlin"))
 

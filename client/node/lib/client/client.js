@@ -60,7 +60,8 @@ const bareId = (id) => String(id).replace(/^[^/]+\//, '');
 
 function notFound(id) {
     return new StintError('NOTFOUND', `there is no task ${id}. An ended task is deleted ` +
-        'after its result_ttl, or when Redis is short of memory');
+        'after its result_ttl, or when Redis is short of memory. To read it later, give it a ' +
+        'longer result_ttl');
 }
 
 // Ids are unique in a group only.

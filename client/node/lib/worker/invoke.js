@@ -13,7 +13,7 @@ const {hooksAround} = require('../runs/hooks.js');
 const {failureFrame, isFinal, markFinal, resultText} = require('../runs/outcome.js');
 const {isTracing, traceRun} = require('../runs/tracing.js');
 const {handlerNote} = require('../workflows/branches.js');
-const {changeWarn} = require('../workflows/step_values.js');
+const {CHECKS_AGAIN, changeWarn, withDefaults} = require('../workflows/step_values.js');
 const {Run} = require('./run.js');
 
 /** @typedef {import('../tasks/settings.js').Definition} Definition */
@@ -56,8 +56,8 @@ function doneFrame(run, value) {
  * @returns {string | Promise<string>} */
 function resultFrame({result}, run, value) {
     return result === undefined ? doneFrame(run, value)
-        : valueWrite(result, 'the result', value).then(
-            (json) => doneFrame(run, json), mismatchThrow);
+        : valueWrite(result, 'the result', value).then(async (json) => doneFrame(
+            run, run.task.caller ? await withDefaults(result, json) : json), mismatchThrow);
 }
 
 /** Returns the text of the frame "failed", without its run.
@@ -116,11 +116,19 @@ async function answerEach(definition, all) {
         (err) => run.answer(isError(err) ? err : new Error(String(err))))));
 }
 
+/** @param {import('../functions/typed_values.js').Schema[]} schemas @param {Run} run */
+async function argsReplayed(schemas, run) {
+    return argsRead(schemas, await Run.argsStored(run)).catch((err) => {
+        throw err instanceof Mismatch ? new Mismatch(`${err.message}. ${CHECKS_AGAIN}`) : err;
+    });
+}
+
 /** @param {Definition} definition @param {Run} run */
 function answerOne({handler, schemas}, run) {
     handlerNote(run);
     if (schemas)
-        return argsRead(schemas, run.task.args ?? []).then(
+        return (run.task.workflow?.steps > 0 ? argsReplayed(schemas, run)
+                                             : argsRead(schemas, run.task.args ?? [])).then(
             (args) => handler(run, ...(run.args = args)), mismatchThrow);
     try {
         return Promise.resolve(handler(run, ...run.args));

@@ -6,8 +6,9 @@ const {textClean} = require('../base/json.js');
 const {stateFrame} = require('../control/state_and_signals.js');
 const {DELAY_NOTE} = require('../runs/current.js');
 const {markFinal, markUnrun} = require('../runs/outcome.js');
+const {argsFilled} = require('../workflows/argument_defaults.js');
 const {endNote, restartNote, workflowNote} = require('../workflows/branches.js');
-const {Journal} = require('../workflows/journal.js');
+const {Journal, Trouble} = require('../workflows/journal.js');
 const {Replay} = require('../workflows/replay.js');
 const {Steps} = require('../workflows/steps.js');
 const {Workflow} = require('../workflows/workflow.js');
@@ -280,7 +281,7 @@ class Run {
             this.log(`stint: ${this.function} has only replayed its steps, and calls again() ` +
                      'once more. again() keeps the steps, so they do not run again. To poll, ' +
                      'loop with run.sleep, or use run.startOver.\n');
-        if ('value' in outcome && journal === undefined && this.#again === null)
+        if ('value' in outcome && !this.#steps?.flow.names.counts.size && this.#again === null)
             this.#replay?.skipNote();
         if ('value' in outcome)
             this.#replay?.end();
@@ -303,6 +304,16 @@ class Run {
      * @param {Run} run */
     static isWorkflow(run) {
         return run.#steps !== undefined;
+    }
+
+    /** For this package: returns the arguments of a replay, with the stored defaults.
+     * @param {Run} run */
+    static async argsStored(run) {
+        const {flow} = run.#stepsGet();
+        await flow.prepare().catch((err) => {
+            throw err instanceof Trouble ? err.error : err;
+        });
+        return argsFilled(run, flow.journal);
     }
 
     /** For this package: refuses the steps of hooks, at which a run could not pause.

@@ -6,6 +6,7 @@ const {isCircular, jsonWrite, lossOf} = require('../base/json.js');
 const {headersBuilt, headersOf} = require('../base/stored_error.js');
 const {warnOnce} = require('../base/warn.js');
 const {Job} = require('../client/job.js');
+const {generatedOf, withGenerated} = require('../functions/generated_defaults.js');
 const {valueRead, valueWrite} = require('../functions/typed_values.js');
 const {markFinal, resultText} = require('../runs/outcome.js');
 const {Trouble} = require('./journal.js');
@@ -23,6 +24,8 @@ const TAG = '$stint';
 /** @type {Record<string, [(one: any) => string, (text: string) => unknown]>} */
 const SCALARS = {number: [String, Number], string: [JSON.stringify, JSON.parse],
                  bigint: [String, BigInt]};
+const CHECKS_AGAIN = 'Each replay checks it again, so a schema must not depend on the time, and a ' +
+    'new field needs a default. Change the schema, and requeue';
 const HOLLOW = /^(?:null|[[\]{},]+)$/; // JSON without any content
 const OF_RESPONSE = ['ok', 'status', 'statusCode', 'statusText', 'data', 'body', 'headers'];
 const SPARE_BYTES = 1024; // for the tag around those
@@ -90,17 +93,24 @@ function decoded(schema, name, json, beside) {
         return withoutTags(json);
     return schema === undefined ? json
         : valueRead(schema, `the stored value of step ${name}`, json).catch((err) => {
-            throw new Trouble(markFinal(new TypeError(err.message)));
+            throw new Trouble(markFinal(new TypeError(`${err.message}. ${CHECKS_AGAIN}`)));
         });
+}
+
+/** Returns the JSON with the defaults that each replay would generate anew.
+ * @param {Schema} schema @param {unknown} json */
+async function withDefaults(schema, json) {
+    return withGenerated(json, await generatedOf((one) => valueRead(schema, 'it', one), json));
 }
 
 /** Returns a value as it is to be stored.
  * @param {Schema | undefined} schema @param {unknown} value */
 function encoded(schema, value) {
-    return schema === undefined ? value : valueWrite(schema, 'it', value).catch((err) => {
-        throw markFinal(new TypeError(`the result ${
-            err.name === 'Mismatch' ? 'does not fit its schema: ' : ''}${err.message}`));
-    });
+    return schema === undefined ? value : valueWrite(schema, 'it', value).then(
+        (json) => withDefaults(schema, json), (err) => {
+            throw markFinal(new TypeError(`the result ${
+                err.name === 'Mismatch' ? 'does not fit its schema: ' : ''}${err.message}`));
+        });
 }
 
 /** Returns why JSON cannot hold a value, as a text behind "it", or undefined. An object that
@@ -238,4 +248,5 @@ function plainText(run, name, value) {
     }
 }
 
-module.exports = {changeWarn, decoded, encoded, lossWarner, plainText, responseNote, storedText};
+module.exports = {CHECKS_AGAIN, changeWarn, decoded, encoded, lossWarner, plainText, responseNote,
+                  storedText, withDefaults};

@@ -25,11 +25,13 @@ function spanWrite(span, what) {
     return `+${Math.round(Math.max(0, seconds) * 1000)}`;
 }
 
-/** Returns when a sleep or a wait ends. A Date that was the value of a step comes as its text.
+/** Returns when a sleep or a wait ends. A Date that was the value of a step comes as its text,
+ * and the times of libraries have that text as their JSON.
  * @param {any} until @param {string} what */
 function endWrite(until, what) {
-    const ms = typeof until === 'string' ? dateRead(until, true) : until?.getTime?.();
-    if (ms === null || ms === undefined)
+    const text = typeof until === 'string' ? until : until?.toJSON?.();
+    const ms = until?.getTime?.() ?? (typeof text === 'string' ? dateRead(text, true) : null);
+    if (ms === null)
         return spanWrite(until, what);
     if (!(ms >= 0 && ms <= TIME_MS_MAX))
         throw new RangeError(`the end of ${what} must be a time in the years 1970 to 9999`);

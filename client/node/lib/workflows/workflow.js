@@ -13,6 +13,7 @@ const {setTimeout} = require('../base/real_timers.js');
 const {causeBuilt, causeStored, firstMiss} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
+const {defaultsStore} = require('./argument_defaults.js');
 const {LOOK_MS, inside, isOneDue, longestFired, outcomeNote,
        timersOf} = require('./branches.js');
 const {catchCheck, copyNote, finallyCheck} = require('./error_handling.js');
@@ -93,7 +94,9 @@ class Workflow {
     #nBusy = 0; // steps under way
     #hasBlocked = false;
     /** @type {Promise<void> | undefined} */
-    #loading;
+    #preparing;
+    /** @type {Schema[] | undefined} of the arguments */
+    #schemas;
     #hasNotedCatch = false;
     #hasNotedPass = false;
     #hasNotedOldState = false;
@@ -140,6 +143,7 @@ class Workflow {
         this.journal = journal;
         journal.place = () => this.#turns.place();
         this.#end = end;
+        this.#schemas = registry.tasks.get(run.function)?.schemas;
         this.names = new StepNames(run);
         this.#overlaps = new Overlaps(run);
         this.#pause = new Pause(this, {
@@ -340,14 +344,20 @@ class Workflow {
     /** Each promise costs much, so a run that has nothing to replay only does the work.
      * @param {string} kind @param {string} name @param {Work} work @param {any[]} timers */
     #do(kind, name, work, timers) {
-        return this.replay === undefined && kind === 'step'
+        return this.replay === undefined && this.#schemas === undefined && kind === 'step'
             ? work(name, timers) : this.#doChecked(kind, name, work, timers);
+    }
+
+    // Loads the stored steps. A first run stores the defaults of its arguments instead.
+    prepare() {
+        return this.#preparing ??= this.replay !== undefined ? this.journal.load()
+            : inside.run({flow: this, name: ''}, defaultsStore, this.run, this.#schemas, this.journal);
     }
 
     /** @param {string} kind @param {string} name @param {Work} work @param {any[]} timers */
     async #doChecked(kind, name, work, timers) {
-        if (this.replay !== undefined)
-            await (this.#loading ??= this.journal.load());
+        if (this.replay !== undefined || this.#schemas !== undefined)
+            await this.prepare();
         this.journal.check();
         const stored = this.journal.steps.get(name);
         if (stored !== undefined && stored.kind !== kind)

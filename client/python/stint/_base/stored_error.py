@@ -93,7 +93,16 @@ def path_of(kind: type) -> str:
 
 
 def enum_tag(member: Enum, data: Any) -> dict[str, Any]:
-    return {TAG: ["enum", path_of(type(member)), data]}
+    return {TAG: ["enum", path_of(type(member)), member.name, data]}
+
+
+def member_of(path: str, name: str | None, value: Any) -> Any:
+    """A deployment may have renumbered the members, or else renamed one.
+    Returns the value if the member or its class is gone."""
+    kind = class_of(path, Enum)
+    with contextlib.suppress(AttributeError, TypeError, ValueError):
+        return kind[name] if name in kind.__members__ else kind(value)
+    return value
 
 
 def is_record(value: Any) -> bool:
@@ -314,7 +323,6 @@ def untagged(data: Any,
     if more and tag in more:
         return more[tag](*data[TAG][1:-1], value)
     if tag == "enum":
-        with contextlib.suppress(TypeError, ValueError):  # its class is gone
-            return class_of(data[TAG][1], Enum)(value)
+        return member_of(data[TAG][1], data[TAG][2], value)
     return next((read(value) for kind, (_, read) in _types().items()
                  if kind.__name__ == tag), value)

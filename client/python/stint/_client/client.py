@@ -72,7 +72,8 @@ def _bare(id: str) -> str:
 
 def _not_found(id: str) -> NotFound:
     return NotFound("there is no task %.128s. An ended task is deleted after "
-                    "its result_ttl, or when Redis is short of memory" % id)
+                    "its result_ttl, or when Redis is short of memory. To "
+                    "read it later, give it a longer result_ttl" % id)
 
 
 def _several(one: str, other: str, id: str) -> Error:

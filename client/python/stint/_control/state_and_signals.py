@@ -16,7 +16,9 @@ def _text(name: str, value: Any, most: int) -> str:
     try:
         text = _json.dumps(value)
     except _json.Unfit as why:
-        raise Error("%s %s" % (name, why), "INVALID") from None
+        remedy = ('. Convert it, as with model_dump(mode="json") or isoformat()'
+                  if str(why).endswith("JSON cannot represent") else "")
+        raise Error("%s %s%s" % (name, why, remedy), "INVALID") from None
     if len(text.encode("utf-8")) > most:
         raise Error("%s is larger than %d bytes" % (name, most), "TOOBIG")
     return text

@@ -198,7 +198,10 @@ def _not_brought_back(value: Any, read: Any) -> Unfit:
         return WouldChange("holds a %s that would arrive as a %s: convert it "
                            "yourself, or annotate only one of the two"
                            % (was.__name__, arrives.__name__))
-    return WouldChange("holds a value that its annotation would not bring back")
+    return WouldChange("holds a value that its annotation would not bring back:"
+                       " this %s would arrive as another class or with other "
+                       "fields. Annotate its own class, and give each model of "
+                       "a union a Literal field" % type(value).__name__)
 
 
 def _pydantic() -> Any:

@@ -129,6 +129,7 @@ class Testing:
         self._groups: dict[object, Any] = {}  # what each Link knows here
         self._set_up: contextvars.Context | None = None  # by the start hooks
         self._warnings: set[tuple[str, str]] = set()
+        self._mocks: dict[int, object] = {}  # that steps have returned
         self._far_ms = 0  # the latest time that a workflow has named
         self.skip(now)
 
@@ -280,6 +281,10 @@ class Testing:
             self._warnings.add((function, text))
             warnings.showwarning(RuntimeWarning(text), RuntimeWarning,
                                  function, 0)
+
+    def _keep(self, mock: object) -> int:
+        self._mocks[id(mock)] = mock
+        return id(mock)
 
     def _queued(self) -> None:
         if self._is_eager and not self._held:

@@ -13,29 +13,58 @@ from collections.abc import Awaitable
 from typing import Any
 
 from .._functions.registry import Handler
-from .._functions.signature import WrongCall
+from .._functions.signature import Arguments, WrongCall
 from .._runs import hooks, outcome, run as _run, tracing
 from .._runs.outcome import Frame
 from .._runs.run import Run
-from .._workflows.journal import AWAITING, BLOCKING, finish
+from .._workflows import argument_defaults
+from .._workflows.journal import AWAITING, BLOCKING, Manner, Trouble, finish
 from .._workflows.step_names import note_return
-from .._workflows.step_values import CHECKS_AGAIN
+from .._workflows.step_values import CHECKS_AGAIN, result_of_child
 from .._workflows.workflow import Workflow
 from .cancel import Gate, Way, in_this_task
 from .event_loop import Loop
 
 
-def _invoke(run: Run, handler: Handler) -> Any:
+def _arguments(run: Run, handler: Handler) -> Arguments:
     if handler.collects:
-        return handler.fn(list(run.runs or [run]))
+        return [list(run.runs or [run])], {}
     try:
-        args, vars = handler.signature.decode(run.args, run.vars)
+        given = handler.signature.decode(run.args, run.vars)
     except WrongCall as why:
-        if not run.task.get("workflow", {}).get("steps"):
+        if not _is_replay(run):
             raise
         raise WrongCall({field: "%s. %s" % (text, CHECKS_AGAIN)
                          for field, text in why.errors.items()}) from None
-    return handler.fn(*args, **vars)
+    if given[0] is not run.args:
+        run._arguments = given
+    return given
+
+
+def _is_replay(run: Run) -> bool:
+    return "workflow" in run.task and bool(run.task["workflow"].get("steps"))
+
+
+def _lacks_defaults(run: Run) -> bool:
+    return bool(run._arguments and _is_replay(run)
+                and argument_defaults.generated(run, run._arguments))
+
+
+async def _with_defaults(run: Run, manner: Manner, given: Arguments) -> Any:
+    journal = run._steps._flow.journal
+    try:
+        await journal.load(manner)
+    except Trouble as why:
+        raise why.error from None
+    return argument_defaults.restored(run, journal, given)
+
+
+def _returned(value: Any, run: Run, handler: Handler) -> Frame:
+    if "workflow" in run.task:
+        note_return(run)
+    if "caller" in run.task and not handler.collects:
+        value = result_of_child(run, handler.signature.result, value)
+    return outcome.returned(value, run, handler)
 
 
 async def _call_async(gate: Gate, handler: Handler) -> Frame:
@@ -45,7 +74,10 @@ async def _call_async(gate: Gate, handler: Handler) -> Frame:
         try:
             run._is_in_function = True
             try:
-                value = await _invoke(run, handler)
+                args, vars = given = _arguments(run, handler)
+                if _lacks_defaults(run):
+                    args, vars = await _with_defaults(run, AWAITING, given)
+                value = await handler.fn(*args, **vars)
                 while inspect.iscoroutine(value):  # of a decorator
                     value = await value
             except BaseException as e:
@@ -59,9 +91,7 @@ async def _call_async(gate: Gate, handler: Handler) -> Frame:
         finally:
             run._is_in_function = False
             gate.close()
-    if "workflow" in run.task:
-        note_return(run)
-    return outcome.returned(value, run, handler)
+    return _returned(value, run, handler)
 
 
 def _swallowed(run: Run) -> Frame:
@@ -152,7 +182,10 @@ def _call(gate: Gate, handler: Handler, loop: Loop) -> Frame:
     with tracing.running():
         try:
             run._is_in_function = True
-            value = _invoke(run, handler)
+            args, vars = given = _arguments(run, handler)
+            if _lacks_defaults(run):
+                args, vars = finish(_with_defaults(run, BLOCKING, given))
+            value = handler.fn(*args, **vars)
             # The test for a class costs each fork of --preload several pages.
             while value is not None and issubclass(type(value), Awaitable):
                 value = _await(value, gate, loop, contextvars.copy_context())
@@ -166,9 +199,7 @@ def _call(gate: Gate, handler: Handler, loop: Loop) -> Frame:
         finally:
             run._is_in_function = False
             gate.close()
-    if "workflow" in run.task:
-        note_return(run)
-    return outcome.returned(value, run, handler)
+    return _returned(value, run, handler)
 
 
 def _around(gate: Gate, handler: Handler, loop: Loop) -> Frame:

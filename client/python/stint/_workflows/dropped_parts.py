@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: MIT
-"""Keeps what an annotation drops of a step's value: the zone of a time, and the
-private attributes of a model. These are stored beside the step's result, so
-whoever reads the steps gets the plain JSON of the annotation."""
+"""Keeps what an annotation drops of a step's value: the zone of a time, the
+private attributes of a model, and the defaults that factories have made. These
+are stored beside the step's result, so whoever reads the steps gets the plain
+JSON of the annotation."""
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Iterator
 from datetime import datetime
 from typing import Any
@@ -13,6 +15,7 @@ from .instances import private_changes
 
 # The keys, indexes and field names that lead to a part, as texts.
 Place = list[str]
+Part = tuple[Place, Any]
 
 
 def _items(value: Any) -> dict[str, tuple[Any, Any]]:
@@ -23,12 +26,16 @@ def _items(value: Any) -> dict[str, tuple[Any, Any]]:
         else enumerate(members) if isinstance(members, list) else ())}
 
 
-def found(value: Any, read: Any) -> Iterator[tuple[Place, Any]]:
+def has_zone(value: Any) -> bool:
+    return isinstance(value, datetime) and getattr(
+        value.tzinfo, "key", "UTC") != "UTC"
+
+
+def found(value: Any, read: Any) -> Iterator[Part]:
     """Yields each part that `read` lacks, with its place."""
     if isinstance(value, datetime):
         # A validator may have changed the time on purpose.
-        if _is_same(value, read) and getattr(
-                value.tzinfo, "key", "UTC") != "UTC":
+        if has_zone(value) and _is_same(value, read):
             yield [], value
         return
     for name, one in private_changes(value, read).items():
@@ -40,13 +47,38 @@ def found(value: Any, read: Any) -> Iterator[tuple[Place, Any]]:
                 yield [name, *place], part
 
 
-def restored(value: Any, parts: list[tuple[Place, Any]]) -> Any:
+def _made_anew(data: Any, value: Any) -> list[str]:
+    """Returns the fields of a model or a dataclass that a factory has filled
+    when the value was read from the data."""
+    if hasattr(value, "__pydantic_fields_set__"):
+        return [name for name, field in type(value).model_fields.items()
+                if field.default_factory and name not in value.model_fields_set]
+    return [field.name for field in dataclasses.fields(value)
+            if callable(field.default_factory) and field.name not in data
+            ] if dataclasses.is_dataclass(value) and type(data) is dict else []
+
+
+def generated(data: Any, value: Any) -> Iterator[Part]:
+    """Yields each default, such as an id or the time, that another reading of
+    the data would make anew. The workflow may fill a collection itself."""
+    made, given = _made_anew(data, value), _items(data)
+    for name, (_, one) in _items(value).items():
+        if isinstance(_members(one), (dict, list, set)):
+            below = given[name][1] if name in given else {} if (
+                name in made) else None
+            for place, part in generated(below, one):
+                yield [name, *place], part
+        elif name in made:
+            yield [name], one
+
+
+def restored(value: Any, parts: list[Part]) -> Any:
     """Returns the value with the parts. It skips one whose place a deployment
-    has removed, and a time that the annotation now reads as something else."""
-    below: dict[str, list[tuple[Place, Any]]] = {}
+    has removed, and one that the annotation now reads as another type."""
+    below: dict[str, list[Part]] = {}
     for place, part in parts:
         if not place:
-            return part if isinstance(value, datetime) else value
+            return part if isinstance(value, type(part)) else value
         below.setdefault(place[0], []).append((place[1:], part))
     for name in below.keys() & getattr(value, "__private_attributes__", {}):
         setattr(value, name, below[name][0][1])

@@ -18,8 +18,7 @@ import inspect
 import json
 import typing
 from collections import Counter, defaultdict, namedtuple
-from collections.abc import Callable, Mapping, Sequence
-from datetime import datetime
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from enum import Enum
 from functools import lru_cache, partial
 from typing import Any
@@ -29,12 +28,14 @@ from .._base.generated import JSON_DEPTH_MAX, RESULT_BYTES_MAX
 from .._base.json import Unfit
 from .._base.stored_error import TAG
 from .._client.job import Job
+from .._connection import testing_switch
 from .._functions.signature import result_codec
 from .._functions.typed_values import Codec, WouldChange
 from .._runs import outcome
 from .._runs.run import Run
 from . import dropped_parts, instances, model_defaults, stand_ins
 from .journal import Trouble
+from .racing_waits import warn
 
 CHECKS_AGAIN = (
     "Each replay checks it again, so a validator must not depend on the time, "
@@ -106,6 +107,9 @@ class _Tagger:
 
     def _write(self, one: Any, room: int, is_field: bool) -> Any:
         write = self._write
+        if testing_switch.active and type(one).__module__ == "unittest.mock":
+            self.has_tag = True
+            return {TAG: ["mock", testing_switch.active._keep(one)]}
         if isinstance(one, Job):
             return one.id
         if type(one).__module__ == "numpy" and getattr(one, "ndim", 1) == 0:
@@ -207,13 +211,10 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
     return "null", {"lost": loss}
 
 
-def _member(name: str, path: str, value: Any) -> Any:
-    kind = stored_error.class_of(path, Enum)
-    if kind is None:
-        return stand_ins.unknown(name, path, {})
-    with contextlib.suppress(TypeError, ValueError):  # The member is gone.
-        return kind(value)
-    return value
+def _member(name: str, path: str, member: str | None, value: Any) -> Any:
+    return (stored_error.member_of(path, member, value)
+            if stored_error.class_of(path, Enum) is not None
+            else stand_ins.unknown(name, path, {}))
 
 
 def _instance(name: str, path: str, given: list[str],
@@ -232,10 +233,15 @@ def _row(names: list[str], values: list[Any]) -> Any:
     return _row_class(*names)(*values)
 
 
+def _mock(key: int) -> Any:
+    """A test has one process, so its workflows can get the very mock."""
+    return testing_switch.active and testing_switch.active._mocks[key]
+
+
 def _untagged(name: str, data: Any) -> Any:
     return stored_error.untagged(data, {
         **_COLLECTIONS, **_ODD, "instance": partial(_instance, name),
-        "enum": partial(_member, name),
+        "enum": partial(_member, name), "mock": _mock,
         "fields": partial(stand_ins.with_fields, name), "row": _row})
 
 
@@ -245,10 +251,13 @@ def _read(codec: Codec, name: str, data: Any, beside: Mapping[str, Any]) -> Any:
     return _untagged(name, data) if "tagged" in beside else codec.decode(data)
 
 
+def parts_read(name: str, beside: Mapping[str, Any]) -> list[Any]:
+    return list(_untagged(name, beside.get("dropped", [])))
+
+
 def _completed(name: str, value: Any, beside: Mapping[str, Any]) -> Any:
     if beside.get("dropped"):
-        parts = _untagged(name, beside["dropped"])
-        value = dropped_parts.restored(value, parts)
+        value = dropped_parts.restored(value, parts_read(name, beside))
     return stand_ins.with_attributes(value) if "attributes" in beside else value
 
 
@@ -264,27 +273,52 @@ def decoded(codec: Codec, name: str, data: Any,
     return _completed(name, value, beside)
 
 
-def _dropped(run: Run, name: str, value: Any, read: Any,
-             room: int) -> list[Any]:
-    """Returns the place and the JSON of each part that an annotation has
-    dropped, as far as these fit into `room` bytes. It warns of the others."""
-    parts, lost = [], []
-    for place, part in dropped_parts.found(value, read):
+def parts_written(run: Run, name: str, parts: Iterable[dropped_parts.Part],
+                  room: int) -> list[Any]:
+    """Returns the place and the JSON of each part, as far as these fit into
+    `room` bytes. It warns of the others."""
+    written, lost = [], []
+    for place, part in parts:
+        is_private = bool(place) and place[-1].startswith("_")
         with contextlib.suppress(Unfit):
             tagger = _Tagger()
             one = [place, tagger.data_of(part, True)]
             room -= _size(_json.dumps([one]))
-            if room >= 0 and not tagger.has_stand_in and (
-                    isinstance(part, datetime)
-                    or not stored_error.is_secret(place[-1])):
-                parts.append(one)
+            if room >= 0 and not tagger.has_stand_in and not (
+                    is_private and stored_error.is_secret(place[-1])):
+                written.append(one)
                 continue
-        lost.append("the time zone %s" % part.tzinfo if isinstance(
-            part, datetime) else "the private attribute " + place[-1])
+        lost.append("the private attribute " + place[-1] if is_private
+                    else "the time zone %s" % part.tzinfo
+                    if dropped_parts.has_zone(part)
+                    else "the default of " + place[-1])
     if lost:
         run.log("stint: warning: %s in the value of step %s is not stored, and "
                 "the workflow gets the value without it." % (lost[0], name))
-    return parts
+    return written
+
+
+def warn_of_zone(run: Run, value: Any, what: str) -> None:
+    """The arguments and the result of a task have only the offset of a time."""
+    for _, part in dropped_parts.found(value, value):
+        warn(run, "%s keeps only the offset of a time in %s, so a sum across "
+             "summer time is an hour off. Pass the name of the zone, too, and "
+             "use astimezone." % (what, part.tzinfo))
+        return
+
+
+def result_of_child(run: Run, codec: Codec, value: Any) -> Any:
+    """Returns what a child is to return. Each replay of its workflow reads that
+    again, so plain data gets the defaults that factories would make anew."""
+    if codec.is_plain:
+        return value
+    warn_of_zone(run, value, "the result of a child")
+    with contextlib.suppress(Unfit):  # The workflow is told why.
+        if _is_json(value):
+            read = codec.decode(value)
+            if next(dropped_parts.generated(value, read), None):
+                return codec.encode(read)
+    return value
 
 
 def stored_form(run: Run, fn: Callable[..., Any], name: str,
@@ -304,12 +338,15 @@ def stored_form(run: Run, fn: Callable[..., Any], name: str,
         if codec.is_plain and loss is None and (change := _change_in(value)):
             run.log("stint: step %s has returned %s, or annotate the result."
                     % (name, change))
-        read = _read(codec, name, _json.loads(text), beside)
+        data = _json.loads(text)
+        read = _read(codec, name, data, beside)
         if not (codec.is_plain or beside):
+            parts = (*dropped_parts.generated(data, read),
+                     *dropped_parts.found(value, read))
             beside = {"typed": _annotator_of(fn, read),
                       "defaults": model_defaults.note({}, read),
-                      "dropped": _dropped(run, name, value, read,
-                                          RESULT_BYTES_MAX - size)}
+                      "dropped": parts_written(run, name, parts,
+                                               RESULT_BYTES_MAX - size)}
         if type(read) in (dict, list) and stand_ins.has_attributes(value):
             beside["attributes"] = True
         return text, beside, _completed(name, read, beside)

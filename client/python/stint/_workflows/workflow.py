@@ -25,7 +25,7 @@ from .._base.generated import ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX
 from .._functions.registry import handlers
 from .._runs import hooks, outcome
 from .._runs.run import Again, Run
-from . import failed_gathers, lost_races
+from . import argument_defaults, failed_gathers, lost_races
 from .branches import POLL_S, Branches
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
                       Trouble, Waits, deliver, finish)
@@ -34,6 +34,7 @@ from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
 from .step_names import Place, StepNames
 from .step_retries import NONE, rules_of
+from .step_values import warn_of_zone
 from .step_work import check_handlers, inside, try_of
 from .wait_signals import StoredWaits, signal_of
 from .waits import STOP_THEM, Waiting
@@ -87,6 +88,9 @@ class Workflow:
         self._lock = threading.Lock()
         # No earlier run has stored a step, so there is nothing to replay.
         self._is_fresh = run._has_workflows and self.journal.is_loaded
+        # The value of a step that has to be stored before any other.
+        self._defaults = (argument_defaults.value_of(run, run._arguments)
+                          if run._arguments and self._is_fresh else None)
         self.names = StepNames(run)
         # Each StepFailed of this run, with the exception as it was raised.
         self.raised: list[tuple[StepFailed, Exception]] = []
@@ -197,6 +201,10 @@ class Workflow:
                     self._working.add(name)
                 else:
                     self._overlaps.begin(kind, name)
+                if self._defaults:
+                    await argument_defaults.store(journal, manner,
+                                                  self._defaults)
+                    self._defaults = None
                 if not self._is_fresh:
                     await self._prepare(manner, kind, name)
                 if self._races is not None and not (self._has_ended
@@ -522,6 +530,7 @@ class Workflow:
             self.run.function].signature.encode(args, vars))))
         if len(text.encode("utf-8")) > ARGS_BYTES_MAX:
             raise ValueError("start_over: the arguments are too big for a task")
+        warn_of_zone(self.run, (args, vars), "start_over")
         given: dict[str, Any] = json.loads(text)
         return given
 

@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: MIT
+"""What annotations generate, or drop, on the way of a value to a workflow.
+client/node/test/generated_defaults.test.mjs has the same cases."""
+import asyncio
+import dataclasses
+import unittest
+from datetime import datetime
+from unittest import mock
+from uuid import UUID, uuid4
+from zoneinfo import ZoneInfo
+
+from stint import current_run, task
+from workflow_case import Case, done, note
+
+
+@dataclasses.dataclass
+class Line:
+    sku: str
+    id: UUID = dataclasses.field(default_factory=uuid4)
+
+
+@dataclasses.dataclass
+class Order:
+    lines: list[Line]
+    at: datetime = dataclasses.field(default_factory=datetime.now)
+    notes: list[str] = dataclasses.field(default_factory=lambda: ["new"])
+
+
+ORDER = {"lines": [{"sku": "a"}, {"sku": "b"}]}
+BERLIN = datetime(2000, 3, 24, 9, tzinfo=ZoneInfo("Europe/Berlin"))
+
+
+@task
+def orders(order: Order, more: Line | None = None):
+    order.notes.append("seen")
+    note((order, more))
+    current_run().wait_for("go")
+
+
+@task
+async def aorders(order: Order, more: Line | None = None):
+    run = current_run()
+    order.notes.append("seen")
+    note((order, more))
+    await asyncio.gather(run.step("a", int), run.wait_for("go"))
+
+
+@task
+def parse() -> Order:
+    return ORDER
+
+
+@task
+def when() -> datetime:
+    return BERLIN
+
+
+@task
+def daily(at: datetime | None = None):
+    return at is not None or current_run().start_over(BERLIN)
+
+
+class Generated(Case):
+    def finish(self, job):
+        self.t.run()
+        self.client.signal_task(job.id, name="go")
+        job.get()
+
+    def test_a_replay_gets_the_generated_defaults_of_the_arguments(self):
+        for flow in orders, aorders:
+            done.clear()
+            job = flow.delay(ORDER, more={"sku": "c"})
+            self.finish(job)
+            first, replayed = done
+            self.assertEqual(first, replayed)
+            self.assertEqual(replayed[0].notes, ["new", "seen"])
+            self.assertEqual(len({line.id for line in replayed[0].lines}), 2)
+            self.assertEqual(self.steps(job)[0],
+                             "defaults of the arguments COMPLETED")
+            self.assertEqual(self.output(job), "")
+
+    def test_arguments_without_such_defaults_need_no_step(self):
+        job = orders.delay(Order([Line("a")]))
+        self.finish(job)
+        self.assertEqual(self.steps(job), ["go COMPLETED"])
+
+    def test_an_edit_wins_and_a_reset_generates_anew(self):
+        job, own = orders.delay(ORDER), uuid4()
+        self.t.run()
+        edit = {"lines": [{"sku": "a"}, {"sku": "b", "id": str(own)}]}
+        # Only the command line, HTTP and C can edit a task.
+        with mock.patch("stint.Run.args", create=True,
+                        new=property(lambda _: [edit], lambda *_: None)):
+            self.finish(job)
+        self.client.requeue_task(job.id, reset=True)
+        self.t.run()
+        first, edited, reset = (
+            [line.id for line in order.lines] for order, _ in done)
+        self.assertEqual(edited, [first[0], own])
+        self.assertNotEqual(reset[0], first[0])
+
+    def test_a_replay_gets_those_of_a_step_and_of_a_child(self):
+        for method in "step", "call":
+            def parses(run, method=method):
+                note(getattr(run, method)("parse", parse))
+                run.wait_for("go")
+
+            done.clear()
+            self.finish(self.queue(parses))
+            first, replayed = done
+            self.assertIsInstance(first, Order)
+            self.assertEqual(first, replayed)
+
+    def test_a_zone_that_a_task_cannot_carry_warns(self):
+        job = daily.delay()
+        job.get()
+        self.assertIn("start_over keeps only the offset of a time in "
+                      "Europe/Berlin", self.output(job))
+        job = self.queue(lambda run: str(run.call("when", when)))
+        job.get()
+        group, id = self.client.task_steps(job.id)[0]["children"][0].split("/")
+        self.assertIn("the result of a child keeps only the offset", str(
+            self.client.task_status(id, group=group, runs=True)))
+
+
+if __name__ == "__main__":
+    unittest.main()
