@@ -339,7 +339,7 @@ local function explain_step(e)
             and last.index ~= failed.index then
             say(e, 'failure_waits')
         end
-    elseif last and not r.open_step then
+    elseif last and not r.open_step and not string.find(last.name, '#defaults') then
         local name = last.kind == 'part' and string.match(last.name, '^(.*)#') or last.name
         say(e, 'last_step', {step = name})
     end

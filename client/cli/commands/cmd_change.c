@@ -44,7 +44,8 @@ static void result_print(bool json, const char *id, const char *word,
             message("%s: its stop_time has passed, so it runs once", id);
         if (kept)
             message("%s keeps the failure of step %s, because later steps may "
-                    "have undone the work. To do the work again, use --reset, "
+                    "have undone the work. It does retry a failure that no "
+                    "step has followed. To do the work again, use --reset, "
                     "or --from-step with the first step that was undone. If "
                     "none was undone, name the failed step. The later steps "
                     "then run again too, with new keys",

@@ -3,10 +3,11 @@
 // client/python/tests/test_generated_defaults.py has the same cases.
 import assert from 'node:assert/strict';
 import {randomUUID} from 'node:crypto';
+import {once} from 'node:events';
 
 import {task} from '../index.js';
-import {withGenerated} from '../lib/functions/generated_defaults.js';
-import {done, failureOf, note, outputOf, queue, scenario, t} from './scenario.mjs';
+import {withDefaults} from '../lib/functions/schema_defaults.js';
+import {done, failureOf, note, outputOf, queue, resultOf, scenario, t} from './scenario.mjs';
 
 const schemaOf = (read) => ({'~standard': {validate: (given) => {
     try {
@@ -15,8 +16,9 @@ const schemaOf = (read) => ({'~standard': {validate: (given) => {
         return {issues: [{message: err.message}]};
     }
 }}});
+let nReadings = 0; // Two readings in a row mostly agree, as with a time in seconds.
 const line = ({sku, id = randomUUID()}) => ({sku, id});
-const Order = schemaOf(({lines, at = Date.now(), notes = ['new']}) =>
+const Order = schemaOf(({lines, at = ++nReadings >> 3, notes = ['new']}) =>
     ({lines: lines.map(line), at, notes: [...notes]}));
 const Key = schemaOf((key = randomUUID()) => key);
 const ORDER = {lines: [{sku: 'a'}, {sku: 'b'}]};
@@ -30,6 +32,7 @@ const stepsOf = async (job) => (await t.client.taskSteps(job.id)).map(({name}) =
 
 async function finish(job) {
     await t.run();
+    nReadings += 8;
     await t.client.signalTask(job.id, true, {name: 'go'});
     await job.result();
     return job;
@@ -41,18 +44,45 @@ scenario('a replay gets the generated defaults of the arguments', async () => {
     assert.deepEqual(first, replayed);
     assert.deepEqual(replayed.notes, ['new', 'seen']);
     assert.equal(new Set([...replayed.lines.map(({id}) => id), replayed.key]).size, 3);
-    assert.equal((await stepsOf(job))[0], 'defaults of the arguments');
+    assert.deepEqual((await stepsOf(job)).sort(), ['a', 'go']);
     assert.equal(await outputOf(job), '');
 });
 
-scenario('arguments with only constant defaults need no step', async () => {
-    const job = await finish(await orders.delay({lines: [], at: 1}, 'k'));
-    assert.deepEqual((await stepsOf(job)).sort(), ['a', 'go']);
+scenario('a deployment may add a default, and remove one from a strict schema', async () => {
+    let read = (given) => ({...given, old: 1});
+    const job = await task('deployed', {schema: schemaOf((one) => read(one))}, async (run, one) => {
+        note(one);
+        await run.sleep('a', 1);
+        await run.sleep('b', 1);
+        await run.sleep('c', 1);
+    }).delay({sku: 'a'});
+    await t.run();
+    read = line;
+    await t.advance(2);
+    read = ({sku, ...more}) => Object.keys(more).length > 0 ? assert.fail('unknown') : {sku};
+    await job.result();
+    assert.deepEqual(done.slice(1), [line(done[1]), done[1], {sku: 'a'}]);
+});
+
+scenario('a value that a schema makes anew despite its input warns', async () => {
+    const warned = once(process, 'warning');
+    const Anew = schemaOf((given) => ({...given, id: randomUUID()}));
+    await resultOf((run) => run.step('a', () => ({}), {result: Anew}));
+    assert.match((await warned)[0].message, /gives another value each time/);
+});
+
+scenario('startOver takes what the schema has made of a text', async () => {
+    const Due = schemaOf((text) => typeof text === 'string' ? new Date(text) : assert.fail('no text'));
+    const bills = task('bills', {schema: Due}, (run, due) => due.getUTCFullYear() === 2001
+        ? run.startOver(new Date('2002-01-01')) : due.getUTCFullYear() === 2002 || run.startOver(5));
+    assert.equal(await (await bills.delay('2001-01-01')).result(), true);
+    assert.match((await failureOf(await bills.delay('2003-01-01'))).error,
+                 /startOver: argument 1: no text. Pass what the schema takes/);
 });
 
 scenario('an edit wins, and a reset generates anew', async () => {
     const stored = {0: {lines: {0: {id: 'x'}, 1: {id: 'y'}}, at: 1}, 1: 'k'};
-    assert.deepEqual(withGenerated({0: {lines: [{sku: 'a', id: 'own'}]}}, stored),
+    assert.deepEqual(withDefaults({0: {lines: [{sku: 'a', id: 'own'}]}}, stored),
                      {0: {lines: [{sku: 'a', id: 'own'}], at: 1}, 1: 'k'});
     const job = await finish(await orders.delay(ORDER));
     await t.client.requeueTask(job.id, {reset: true});
@@ -88,4 +118,17 @@ scenario('a replay with a schema that returns before its first step warns', asyn
         run.step('a', () => note(1)).then(() => run.sleep('s', 1))).delay('k');
     await job.result();
     assert.match(await outputOf(job), /has returned before its first step/);
+});
+
+scenario('a transform may add an object that refers to itself', async () => {
+    class Row {
+        left = this;
+        right = this;
+    }
+    const circle = {};
+    circle.left = circle.right = circle;
+    const Loaded = schemaOf((given) => ({...line(given), row: new Row(), circle}));
+    await finish(await task('loads', {schema: Loaded}, (run, {id}) => note(id) && run.waitFor('go'))
+        .delay({sku: 'a'}));
+    assert.deepEqual(done, [done[0], done[0]]);
 });

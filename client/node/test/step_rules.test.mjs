@@ -382,3 +382,19 @@ scenario('a handler that has read its state may skip many steps without a warnin
     await job.result();
     assert.doesNotMatch(await outputOf(job), /has not come to/);
 });
+
+scenario('a loop that saves between its races has no branches that share a name', async () => {
+    const job = await queue(async (run) => {
+        for (let i = 0; i < 3; i++) {
+            await run.step('work', () => i);
+            await run.save({i});
+            await Promise.race([run.waitFor('go'), run.sleep('t', 3600)]);
+        }
+    });
+    for (let i = 0; i < 3; i++) {
+        await t.run();
+        await t.client.signalTask(job.id, true, {name: 'go'});
+    }
+    await job.result();
+    assert.doesNotMatch(await outputOf(job), /share the step name/);
+});

@@ -10,6 +10,7 @@ from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
 
 from stint import current_run, task
+from stint._functions.registry import handlers
 from workflow_case import Case, done, note
 
 
@@ -24,6 +25,14 @@ class Order:
     lines: list[Line]
     at: datetime = dataclasses.field(default_factory=datetime.now)
     notes: list[str] = dataclasses.field(default_factory=lambda: ["new"])
+
+
+@dataclasses.dataclass
+class Stamp:
+    id: str | None = None
+
+    def __post_init__(self):
+        self.id = self.id or uuid4().hex
 
 
 ORDER = {"lines": [{"sku": "a"}, {"sku": "b"}]}
@@ -43,6 +52,18 @@ async def aorders(order: Order, more: Line | None = None):
     order.notes.append("seen")
     note((order, more))
     await asyncio.gather(run.step("a", int), run.wait_for("go"))
+
+
+def stamp() -> Stamp:
+    return {}
+
+
+@task
+def stamps(own: Stamp):
+    run = current_run()
+    note((own, run.step("stamp", stamp)))
+    run.sleep("s", 0.001)
+    run.wait_for("go")
 
 
 @task
@@ -75,14 +96,33 @@ class Generated(Case):
             self.assertEqual(first, replayed)
             self.assertEqual(replayed[0].notes, ["new", "seen"])
             self.assertEqual(len({line.id for line in replayed[0].lines}), 2)
-            self.assertEqual(self.steps(job)[0],
-                             "defaults of the arguments COMPLETED")
+            self.assertLessEqual(set(self.steps(job, "name")), {"a", "go"})
             self.assertEqual(self.output(job), "")
 
-    def test_arguments_without_such_defaults_need_no_step(self):
-        job = orders.delay(Order([Line("a")]))
+    def test_a_replay_gets_what_other_code_has_generated(self):
+        job = stamps.delay({})
+        self.t.advance(1)
         self.finish(job)
-        self.assertEqual(self.steps(job), ["go COMPLETED"])
+        self.assertEqual(done, [done[0]] * 3)
+        self.assertEqual(len(done[0][0].id), 32)
+
+    def test_a_default_that_a_deployment_adds_stays_from_then_on(self):
+        def deploy(kind):
+            @task(name="deployed")
+            def flow(line: kind):
+                note(line)
+                current_run().wait_for("go")
+                current_run().sleep("s", 1)
+
+            return flow
+
+        job = deploy(dict).delay({"sku": "a"})
+        self.t.run()
+        with mock.patch.dict(handlers):
+            del handlers["deployed"]
+            deploy(Line)
+            self.finish(job)
+        self.assertEqual(done[1:], [Line("a", done[1].id)] * 2)
 
     def test_an_edit_wins_and_a_reset_generates_anew(self):
         job, own = orders.delay(ORDER), uuid4()
@@ -114,12 +154,12 @@ class Generated(Case):
     def test_a_zone_that_a_task_cannot_carry_warns(self):
         job = daily.delay()
         job.get()
-        self.assertIn("start_over keeps only the offset of a time in "
-                      "Europe/Berlin", self.output(job))
+        self.assertIn("the time zone Europe/Berlin in the arguments of "
+                      "start_over is not kept", self.output(job))
         job = self.queue(lambda run: str(run.call("when", when)))
         job.get()
         group, id = self.client.task_steps(job.id)[0]["children"][0].split("/")
-        self.assertIn("the result of a child keeps only the offset", str(
+        self.assertIn("in the result of a child is not kept", str(
             self.client.task_status(id, group=group, runs=True)))
 
 

@@ -280,6 +280,17 @@ class Values(unittest.TestCase):
         self.assertEqual(first, replayed)
         self.assertEqual([given for _, given in first], [{"name"}, {"email"}])
 
+    def test_start_over_warns_of_a_private_attribute(self):
+        @task
+        def pages(value: Open, is_first=True):
+            value._page = 2
+            return is_first and stint.current_run().start_over(value, False)
+
+        job = pages.delay(Open())
+        job.get()
+        self.assertIn("the private attribute _page in the arguments of",
+                      str(self.t.client.task_status(job.id, runs=True)))
+
     def test_zones_without_room_warn_and_the_step_completes(self):
         at = datetime(2027, 3, 27, 9, tzinfo=ZoneInfo("Europe/Berlin"))
 

@@ -820,7 +820,8 @@ class Client {
                 await deliver(groups.caller, part);
             if (verb === 'requeue_task' && reply[3])
                 process.emitWarning(`task ${id} keeps the failure of step ${reply[3]}, because ` +
-                                    'later steps may have undone the work. To do the work again, ' +
+                                    'later steps may have undone the work. It does retry a failure ' +
+                                    'that no step has followed. To do the work again, ' +
                                     'use reset, or fromStep with the first step that was undone. ' +
                                     'If none was undone, name the failed step. The later steps ' +
                                     'then run again too, with new keys');

@@ -13,7 +13,7 @@ const {hooksAround} = require('../runs/hooks.js');
 const {failureFrame, isFinal, markFinal, resultText} = require('../runs/outcome.js');
 const {isTracing, traceRun} = require('../runs/tracing.js');
 const {handlerNote} = require('../workflows/branches.js');
-const {CHECKS_AGAIN, changeWarn, withDefaults} = require('../workflows/step_values.js');
+const {CHECKS_AGAIN, changeWarn, childResult} = require('../workflows/step_values.js');
 const {Run} = require('./run.js');
 
 /** @typedef {import('../tasks/settings.js').Definition} Definition */
@@ -35,8 +35,8 @@ function withStepsInside(run, body) {
 
 /** Another try would do the same again, and then fail in the same way.
  * @param {unknown} err @returns {never} */
-function mismatchThrow(err) {
-    throw err instanceof Mismatch ? markFinal(new TypeError(err.message)) : err;
+function mismatchThrow(err, advice = '') {
+    throw err instanceof Mismatch ? markFinal(new TypeError(err.message + advice)) : err;
 }
 
 /** Returns the text of the frame "done", without its run.
@@ -57,7 +57,7 @@ function doneFrame(run, value) {
 function resultFrame({result}, run, value) {
     return result === undefined ? doneFrame(run, value)
         : valueWrite(result, 'the result', value).then(async (json) => doneFrame(
-            run, run.task.caller ? await withDefaults(result, json) : json), mismatchThrow);
+            run, run.task.caller ? await childResult(result, json) : json), mismatchThrow);
 }
 
 /** Returns the text of the frame "failed", without its run.
@@ -116,20 +116,13 @@ async function answerEach(definition, all) {
         (err) => run.answer(isError(err) ? err : new Error(String(err))))));
 }
 
-/** @param {import('../functions/typed_values.js').Schema[]} schemas @param {Run} run */
-async function argsReplayed(schemas, run) {
-    return argsRead(schemas, await Run.argsStored(run)).catch((err) => {
-        throw err instanceof Mismatch ? new Mismatch(`${err.message}. ${CHECKS_AGAIN}`) : err;
-    });
-}
-
 /** @param {Definition} definition @param {Run} run */
 function answerOne({handler, schemas}, run) {
     handlerNote(run);
     if (schemas)
-        return (run.task.workflow?.steps > 0 ? argsReplayed(schemas, run)
-                                             : argsRead(schemas, run.task.args ?? [])).then(
-            (args) => handler(run, ...(run.args = args)), mismatchThrow);
+        return Run.argsRead(run, schemas).then(
+            (args) => handler(run, ...(run.args = args)),
+            (err) => mismatchThrow(err, run.task.workflow?.steps > 0 ? `. ${CHECKS_AGAIN}` : ''));
     try {
         return Promise.resolve(handler(run, ...run.args));
     } catch (err) {

@@ -6,7 +6,7 @@ const {textClean} = require('../base/json.js');
 const {stateFrame} = require('../control/state_and_signals.js');
 const {DELAY_NOTE} = require('../runs/current.js');
 const {markFinal, markUnrun} = require('../runs/outcome.js');
-const {argsFilled} = require('../workflows/argument_defaults.js');
+const {Arguments} = require('../workflows/argument_defaults.js');
 const {endNote, restartNote, workflowNote} = require('../workflows/branches.js');
 const {Journal, Trouble} = require('../workflows/journal.js');
 const {Replay} = require('../workflows/replay.js');
@@ -58,6 +58,8 @@ class Run {
     #clientGet;
     /** @type {Steps | undefined} from its first step on */
     #steps;
+    /** @type {Arguments | undefined} if its task has schemas */
+    #typed;
     #resolve; // and #reject take the outcome of its handler
     #reject;
     /** @type {import('./output.js').Tap | undefined} while what it prints is diverted */
@@ -252,6 +254,7 @@ class Run {
             this.runId, (text, mayWait) => this.#isOver || this.#send(text, mayWait));
         const flow = new Workflow(this, journal, (outcome) => this.#end(outcome));
         flow.replay = this.#replay;
+        flow.args = this.#typed;
         flow.isSaving = () => this.#saves.length > 0;
         journal.mustLeave = this.#mustLeave;
         journal.clockOffsetMs = this.#clockOffsetMs ?? 0;
@@ -306,14 +309,16 @@ class Run {
         return run.#steps !== undefined;
     }
 
-    /** For this package: returns the arguments of a replay, with the stored defaults.
-     * @param {Run} run */
-    static async argsStored(run) {
+    /** For this package: returns the arguments as the schemas read them. Throws Mismatch.
+     * @param {Run} run @param {import('../functions/typed_values.js').Schema[]} schemas */
+    static argsRead(run, schemas) {
+        const args = run.#typed = new Arguments(schemas, run.task.args ?? []);
+        if (run.#replay === undefined)
+            return args.read();
         const {flow} = run.#stepsGet();
-        await flow.prepare().catch((err) => {
+        return flow.load().then(() => args.read(flow.journal), (err) => {
             throw err instanceof Trouble ? err.error : err;
         });
-        return argsFilled(run, flow.journal);
     }
 
     /** For this package: refuses the steps of hooks, at which a run could not pause.

@@ -9,8 +9,6 @@ const {markFinal} = require('../runs/outcome.js');
 /** A step as frames have it, with the members of its value.
  * @typedef {Record<string, any>} Step */
 
-const DEFAULTS = 'defaults of the arguments'; // a step that is none of the handler's
-
 // A step cannot go on, for a reason that is not its function's. The run fails with `error`.
 // The workflow must not catch that: it would undo work because of something that a later
 // run does not see.
@@ -30,8 +28,6 @@ const WAITS = Symbol('the step waits');
 const REPLAY_TICK_MS = 10; // A replay tells the worker of one step in this time.
 
 class Journal {
-    /** @type {unknown} see argument_defaults.js */
-    defaults;
     /** @type {Map<string, Step>} the steps that earlier runs have stored */
     steps = new Map();
     /** For each call of this run, the option `caller` of its children.
@@ -182,14 +178,6 @@ class Journal {
             }
             from = next;
         }
-        this.defaults = this.steps.get(DEFAULTS)?.result;
-        this.steps.delete(DEFAULTS);
-    }
-
-    /** That step undoes nothing, so it must not make a requeue keep a failure.
-     * @param {string} value the JSON of an object */
-    defaultsStore(value) {
-        return this.ask('complete', DEFAULTS, '0 seen=0', value);
     }
 
     /** Stores the JSON of a step's result. If the step has that result now, the answer may lack

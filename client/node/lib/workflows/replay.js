@@ -238,11 +238,12 @@ class Turns {
     }
 
     /** Lets the caller keep its turn until Redis has answered.
-     * @template T @param {Promise<T>} answer */
-    hold(answer) {
+     * @template T @param {Promise<T>} answer @param {() => void} [onEnd] */
+    hold(answer, onEnd) {
         this.#nHolders++;
         return answer.finally(() => {
             this.#nHolders--;
+            onEnd?.();
             this.#giveSoon();
         });
     }

@@ -9,11 +9,15 @@ const {registry} = require('../functions/registry.js');
 const {argsRead, argsWrite, travelled} = require('../functions/typed_values.js');
 const {changeWarn} = require('./step_values.js');
 
-/** A handler passes on what its schemas have made. So it refuses a schema that changes its own
- * output, which would change an argument once more in each round.
+/** A handler passes on what its schemas have made, which is taken if its JSON is read as the
+ * same. A schema that changes its own output would change an argument once more in each round.
  * @param {import('../functions/typed_values.js').Schema[]} schemas @param {unknown[]} args */
 async function checkedArgs(schemas, args) {
-    const json = await argsWrite(schemas, args);
+    const read = await argsRead(schemas, travelled(args)).catch(() => undefined);
+    const json = isDeepStrictEqual(read?.slice(0, args.length), args) ? travelled(args)
+        : await argsWrite(schemas, args).catch((err) => {
+            throw new TypeError(`startOver: ${err.message}. Pass what the schema takes, as to delay()`);
+        });
     const once = travelled(await argsRead(schemas, json));
     const twice = await argsRead(schemas, once).then(travelled, () => once);
     if (!isDeepStrictEqual(once, twice))

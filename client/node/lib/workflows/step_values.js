@@ -6,7 +6,7 @@ const {isCircular, jsonWrite, lossOf} = require('../base/json.js');
 const {headersBuilt, headersOf} = require('../base/stored_error.js');
 const {warnOnce} = require('../base/warn.js');
 const {Job} = require('../client/job.js');
-const {generatedOf, withGenerated} = require('../functions/generated_defaults.js');
+const {filledIn, storable, withDefaults} = require('../functions/schema_defaults.js');
 const {valueRead, valueWrite} = require('../functions/typed_values.js');
 const {markFinal, resultText} = require('../runs/outcome.js');
 const {Trouble} = require('./journal.js');
@@ -15,8 +15,8 @@ const {Trouble} = require('./journal.js');
 
 /** The members beside a step's result. They tell how to read that, so no data of a user can pass
  * for a tag. `tagged`: it has tags. `lost`: why it does not hold the value. `refused`: nor may a
- * task return it.
- * @typedef {{tagged?: true, lost?: string, refused?: true}} Beside */
+ * task return it. `defaults`: see schema_defaults.js.
+ * @typedef {{tagged?: true, lost?: string, refused?: true, defaults?: unknown}} Beside */
 
 const TAG = '$stint';
 // By its type, how to write and to read what Stint's JSON lacks: NaN, a NUL or half a pair of
@@ -25,7 +25,7 @@ const TAG = '$stint';
 const SCALARS = {number: [String, Number], string: [JSON.stringify, JSON.parse],
                  bigint: [String, BigInt]};
 const CHECKS_AGAIN = 'Each replay checks it again, so a schema must not depend on the time, and a ' +
-    'new field needs a default. Change the schema, and requeue';
+    'new field needs a constant default. Change the schema, and requeue';
 const HOLLOW = /^(?:null|[[\]{},]+)$/; // JSON without any content
 const OF_RESPONSE = ['ok', 'status', 'statusCode', 'statusText', 'data', 'body', 'headers'];
 const SPARE_BYTES = 1024; // for the tag around those
@@ -91,26 +91,45 @@ function decoded(schema, name, json, beside) {
         return lostValue(name, beside.lost, beside.refused ? undefined : json);
     if (beside?.tagged)
         return withoutTags(json);
-    return schema === undefined ? json
-        : valueRead(schema, `the stored value of step ${name}`, json).catch((err) => {
-            throw new Trouble(markFinal(new TypeError(`${err.message}. ${CHECKS_AGAIN}`)));
-        });
+    if (schema === undefined)
+        return json;
+    const read = (one) => valueRead(schema, `the stored value of step ${name}`, one);
+    // A deployment may have removed a member that had a default.
+    return (beside?.defaults === undefined ? read(json)
+        : read(withDefaults(json, beside.defaults)).catch(() => read(json))).catch((err) => {
+        throw new Trouble(markFinal(new TypeError(`${err.message}. ${CHECKS_AGAIN}`)));
+    });
 }
 
-/** Returns the JSON with the defaults that each replay would generate anew.
+/** Returns the defaults that a schema fills into a result, if they can be stored with it.
  * @param {Schema} schema @param {unknown} json */
-async function withDefaults(schema, json) {
-    return withGenerated(json, await generatedOf((one) => valueRead(schema, 'it', one), json));
+async function defaultsOf(schema, json) {
+    const read = (one) => valueRead(schema, 'it', one), defaults = filledIn(json, await read(json));
+    return storable(read, json, defaults, [json, defaults]);
+}
+
+/** Returns the JSON of a child's result with those defaults.
+ * @param {Schema} schema @param {unknown} json */
+async function childResult(schema, json) {
+    return withDefaults(json, await defaultsOf(schema, json));
 }
 
 /** Returns a value as it is to be stored.
  * @param {Schema | undefined} schema @param {unknown} value */
 function encoded(schema, value) {
-    return schema === undefined ? value : valueWrite(schema, 'it', value).then(
-        (json) => withDefaults(schema, json), (err) => {
-            throw markFinal(new TypeError(`the result ${
-                err.name === 'Mismatch' ? 'does not fit its schema: ' : ''}${err.message}`));
-        });
+    return schema === undefined ? value : valueWrite(schema, 'it', value).catch((err) => {
+        throw markFinal(new TypeError(`the result ${
+            err.name === 'Mismatch' ? 'does not fit its schema: ' : ''}${err.message}`));
+    });
+}
+
+/** Returns the JSON that is stored for a step with a schema, and the members beside it.
+ * @param {import('../worker/run.js').Run} run @param {Schema} schema @param {string} name
+ * @param {unknown} value @returns {Promise<[string, Beside?]>} */
+async function typedText(run, schema, name, value) {
+    const json = await encoded(schema, value), text = storedText(json, lossWarner(run, name));
+    const defaults = await defaultsOf(schema, json);
+    return [text, defaults === undefined ? undefined : {defaults}];
 }
 
 /** Returns why JSON cannot hold a value, as a text behind "it", or undefined. An object that
@@ -248,5 +267,5 @@ function plainText(run, name, value) {
     }
 }
 
-module.exports = {CHECKS_AGAIN, changeWarn, decoded, encoded, lossWarner, plainText, responseNote,
-                  storedText, withDefaults};
+module.exports = {CHECKS_AGAIN, changeWarn, childResult, decoded, encoded, plainText, responseNote,
+                  storedText, typedText};

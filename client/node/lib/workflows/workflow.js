@@ -13,7 +13,6 @@ const {setTimeout} = require('../base/real_timers.js');
 const {causeBuilt, causeStored, firstMiss} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
-const {defaultsStore} = require('./argument_defaults.js');
 const {LOOK_MS, inside, isOneDue, longestFired, outcomeNote,
        timersOf} = require('./branches.js');
 const {catchCheck, copyNote, finallyCheck} = require('./error_handling.js');
@@ -26,8 +25,7 @@ const {startOverFrame} = require('./start_over.js');
 const {StepNames} = require('./step_names.js');
 const {StepPromise} = require('./step_promise.js');
 const {detailOf} = require('./step_retries.js');
-const {decoded, encoded, lossWarner, plainText, responseNote,
-       storedText} = require('./step_values.js');
+const {decoded, plainText, responseNote, typedText} = require('./step_values.js');
 const {transactionTake} = require('./transactions.js');
 const {signalOf} = require('./wait_signals.js');
 const {Waits} = require('./waits.js');
@@ -94,9 +92,11 @@ class Workflow {
     #nBusy = 0; // steps under way
     #hasBlocked = false;
     /** @type {Promise<void> | undefined} */
-    #preparing;
-    /** @type {Schema[] | undefined} of the arguments */
-    #schemas;
+    #loading;
+    /** @type {import('./argument_defaults.js').Arguments | undefined} if the task has schemas */
+    args;
+    /** @type {Promise<void> | undefined} of their defaults */
+    #storing;
     #hasNotedCatch = false;
     #hasNotedPass = false;
     #hasNotedOldState = false;
@@ -143,7 +143,6 @@ class Workflow {
         this.journal = journal;
         journal.place = () => this.#turns.place();
         this.#end = end;
-        this.#schemas = registry.tasks.get(run.function)?.schemas;
         this.names = new StepNames(run);
         this.#overlaps = new Overlaps(run);
         this.#pause = new Pause(this, {
@@ -309,7 +308,8 @@ class Workflow {
     /** Lets no other branch get an outcome while the caller waits for what takes no time in a replay.
      * @template T @param {Promise<T>} answer */
     turnKept(answer) {
-        return inside.getStore()?.flow === this ? answer : this.#turns.hold(answer);
+        return inside.getStore()?.flow === this ? answer : this.#turns.hold(
+            answer, () => this.names.turnNote(this.#hasBranches));
     }
 
     /** @param {string} name of a FAILED step @param {any[]} timers @param {() => void} give */
@@ -344,20 +344,20 @@ class Workflow {
     /** Each promise costs much, so a run that has nothing to replay only does the work.
      * @param {string} kind @param {string} name @param {Work} work @param {any[]} timers */
     #do(kind, name, work, timers) {
-        return this.replay === undefined && this.#schemas === undefined && kind === 'step'
+        return this.replay === undefined && this.args === undefined && kind === 'step'
             ? work(name, timers) : this.#doChecked(kind, name, work, timers);
     }
 
-    // Loads the stored steps. A first run stores the defaults of its arguments instead.
-    prepare() {
-        return this.#preparing ??= this.replay !== undefined ? this.journal.load()
-            : inside.run({flow: this, name: ''}, defaultsStore, this.run, this.#schemas, this.journal);
+    load() {
+        return this.#loading ??= this.journal.load();
     }
 
     /** @param {string} kind @param {string} name @param {Work} work @param {any[]} timers */
     async #doChecked(kind, name, work, timers) {
-        if (this.replay !== undefined || this.#schemas !== undefined)
-            await this.prepare();
+        if (this.replay !== undefined)
+            await this.load();
+        if (this.args !== undefined)
+            await (this.#storing ??= inside.run({flow: this, name}, () => this.args.store(this.journal)));
         this.journal.check();
         const stored = this.journal.steps.get(name);
         if (stored !== undefined && stored.kind !== kind)
@@ -569,7 +569,7 @@ class Workflow {
                 if (typeof value?.then === 'function')
                     value = await value;
                 [text, beside] = schema === undefined ? plainText(run, name, value)
-                    : [storedText(await encoded(schema, value), lossWarner(run, name))];
+                    : await typedText(run, schema, name, value);
             } catch (err) {
                 cause = {cause: err};
             }

@@ -734,11 +734,12 @@ class Client:
                 elif verb == "requeue_task" and len(reply) > 3:
                     logging.getLogger("stint").warning(
                         "task %s keeps the failure of step %s, because later "
-                        "steps may have undone the work. To do the work again, "
-                        "use reset, or from_step with the first step that was "
-                        "undone. If none was undone, name the failed step. The "
-                        "later steps then run again too, with new keys",
-                        id, reply[3])
+                        "steps may have undone the work. It does retry a "
+                        "failure that no step has followed. To do the work "
+                        "again, use reset, or from_step with the first step "
+                        "that was undone. If none was undone, name the failed "
+                        "step. The later steps then run again too, with new "
+                        "keys", id, reply[3])
                 return str(reply[1])
             except Failed as why:
                 state = {"NOTFOUND": "GONE", "STATE": why.text.split(" ")[-1]

@@ -200,8 +200,8 @@ def _not_brought_back(value: Any, read: Any) -> Unfit:
                            % (was.__name__, arrives.__name__))
     return WouldChange("holds a value that its annotation would not bring back:"
                        " this %s would arrive as another class or with other "
-                       "fields. Annotate its own class, and give each model of "
-                       "a union a Literal field" % type(value).__name__)
+                       "fields. Change the class or the annotation, or use "
+                       "plain data" % type(value).__name__)
 
 
 def _pydantic() -> Any:

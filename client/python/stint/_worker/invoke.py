@@ -42,21 +42,17 @@ def _arguments(run: Run, handler: Handler) -> Arguments:
 
 
 def _is_replay(run: Run) -> bool:
-    return "workflow" in run.task and bool(run.task["workflow"].get("steps"))
+    return run._has_workflows and bool(
+        run.task.get("workflow", {}).get("steps"))
 
 
-def _lacks_defaults(run: Run) -> bool:
-    return bool(run._arguments and _is_replay(run)
-                and argument_defaults.generated(run, run._arguments))
-
-
-async def _with_defaults(run: Run, manner: Manner, given: Arguments) -> Any:
+async def _with_defaults(run: Run, manner: Manner) -> Any:
     journal = run._steps._flow.journal
     try:
         await journal.load(manner)
     except Trouble as why:
         raise why.error from None
-    return argument_defaults.restored(run, journal, given)
+    return argument_defaults.restored(run, journal)
 
 
 def _returned(value: Any, run: Run, handler: Handler) -> Frame:
@@ -74,9 +70,9 @@ async def _call_async(gate: Gate, handler: Handler) -> Frame:
         try:
             run._is_in_function = True
             try:
-                args, vars = given = _arguments(run, handler)
-                if _lacks_defaults(run):
-                    args, vars = await _with_defaults(run, AWAITING, given)
+                args, vars = _arguments(run, handler)
+                if run._arguments and _is_replay(run):
+                    args, vars = await _with_defaults(run, AWAITING)
                 value = await handler.fn(*args, **vars)
                 while inspect.iscoroutine(value):  # of a decorator
                     value = await value
@@ -182,9 +178,9 @@ def _call(gate: Gate, handler: Handler, loop: Loop) -> Frame:
     with tracing.running():
         try:
             run._is_in_function = True
-            args, vars = given = _arguments(run, handler)
-            if _lacks_defaults(run):
-                args, vars = finish(_with_defaults(run, BLOCKING, given))
+            args, vars = _arguments(run, handler)
+            if run._arguments and _is_replay(run):
+                args, vars = finish(_with_defaults(run, BLOCKING))
             value = handler.fn(*args, **vars)
             # The test for a class costs each fork of --preload several pages.
             while value is not None and issubclass(type(value), Awaitable):

@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: MIT
 """Keeps what an annotation drops of a step's value: the zone of a time, the
-private attributes of a model, and the defaults that factories have made. These
-are stored beside the step's result, so whoever reads the steps gets the plain
-JSON of the annotation."""
+private attributes of a model, and what it has generated. These are stored
+beside the step's result, so whoever reads the steps gets the plain JSON of the
+annotation."""
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from datetime import datetime
 from typing import Any
+from uuid import UUID
 
 from .._functions.typed_values import _is_same, _members
 from .instances import private_changes
@@ -16,6 +17,7 @@ from .instances import private_changes
 # The keys, indexes and field names that lead to a part, as texts.
 Place = list[str]
 Part = tuple[Place, Any]
+_COMPARED = str, int, float, UUID, datetime
 
 
 def _items(value: Any) -> dict[str, tuple[Any, Any]]:
@@ -26,16 +28,23 @@ def _items(value: Any) -> dict[str, tuple[Any, Any]]:
         else enumerate(members) if isinstance(members, list) else ())}
 
 
-def has_zone(value: Any) -> bool:
+def _has_zone(value: Any) -> bool:
     return isinstance(value, datetime) and getattr(
         value.tzinfo, "key", "UTC") != "UTC"
+
+
+def words_for(place: Place, part: Any) -> str:
+    if place and place[-1].startswith("_"):
+        return "the private attribute " + place[-1]
+    return ("the time zone %s" % part.tzinfo if _has_zone(part)
+            else "the default of " + place[-1])
 
 
 def found(value: Any, read: Any) -> Iterator[Part]:
     """Yields each part that `read` lacks, with its place."""
     if isinstance(value, datetime):
         # A validator may have changed the time on purpose.
-        if has_zone(value) and _is_same(value, read):
+        if _has_zone(value) and _is_same(value, read):
             yield [], value
         return
     for name, one in private_changes(value, read).items():
@@ -58,18 +67,32 @@ def _made_anew(data: Any, value: Any) -> list[str]:
             ] if dataclasses.is_dataclass(value) and type(data) is dict else []
 
 
-def generated(data: Any, value: Any) -> Iterator[Part]:
-    """Yields each default, such as an id or the time, that another reading of
-    the data would make anew. The workflow may fill a collection itself."""
-    made, given = _made_anew(data, value), _items(data)
-    for name, (_, one) in _items(value).items():
+def _generated(data: Any, first: Any, second: Any,
+               value: Any) -> Iterator[Part]:
+    made = _made_anew(data, first)
+    given, seconds, own = _items(data), _items(second), _items(value)
+    for name, (_, one) in _items(first).items():
+        if name not in own or name not in seconds:
+            continue
         if isinstance(_members(one), (dict, list, set)):
+            if one is seconds[name][1]:  # No annotation has read it.
+                continue
             below = given[name][1] if name in given else {} if (
                 name in made) else None
-            for place, part in generated(below, one):
+            for place, part in _generated(below, one, seconds[name][1],
+                                          own[name][1]):
                 yield [name, *place], part
-        elif name in made:
-            yield [name], one
+        elif name in made or isinstance(one, _COMPARED) and (
+                one != seconds[name][1]):
+            yield [name], own[name][1]
+
+
+def generated(data: Any, value: Any,
+              read: Callable[[Any], Any]) -> Iterator[Part]:
+    """Yields each part of a value, such as an id or the time, that another
+    reading of its data would make anew: by a factory, or by other code if two
+    readings differ. The workflow may fill a collection itself."""
+    return _generated(data, read(data), read(data), value)
 
 
 def restored(value: Any, parts: list[Part]) -> Any:

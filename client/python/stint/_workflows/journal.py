@@ -29,7 +29,6 @@ if TYPE_CHECKING:
 
 REPLAY_TICK_S = 0.01  # A replay tells the worker of one step in this time.
 CANCEL = "cancelled by asyncio"  # see lost_races.py
-DEFAULTS = "defaults of the arguments"  # see argument_defaults.py
 
 T = TypeVar("T")
 Step = dict[str, Any]
@@ -151,8 +150,6 @@ class Journal:
         self.steps: dict[str, Step] = {}
         #: Those of the name CANCEL, which are no steps of the function.
         self.cancels: list[Step] = []
-        #: That of the name DEFAULTS, which is none either.
-        self.defaults: Step = {}
         self.is_loaded = not run.task.get("workflow", {}).get("steps")
         #: For each call of this run, the option `caller` of its children.
         self.callers: dict[str, str] = {}
@@ -290,7 +287,6 @@ class Journal:
             page = await self._exchange(
                 manner, '"op":"load","detail":"%s"' % page["next"])
             self.steps.update((step["name"], step) for step in page["steps"])
-        self.defaults = self.steps.pop(DEFAULTS, {})
         while cancel := self.steps.pop(
                 "%s#%d" % (CANCEL, len(self.cancels) + 1), None):
             self.cancels.append(cancel)

@@ -39,7 +39,8 @@ from .racing_waits import warn
 
 CHECKS_AGAIN = (
     "Each replay checks it again, so a validator must not depend on the time, "
-    "and a new field needs a default. Change the annotation, and requeue")
+    "and a new field needs a constant default. Change the annotation, and "
+    "requeue")
 # Within an instance these are kept, too, because its methods rely on them.
 _COLLECTIONS = {kind.__name__: kind for kind in (tuple, set, frozenset)}
 # These read what JSON lacks for some values of its own types: NaN, a NUL or
@@ -273,7 +274,7 @@ def decoded(codec: Codec, name: str, data: Any,
     return _completed(name, value, beside)
 
 
-def parts_written(run: Run, name: str, parts: Iterable[dropped_parts.Part],
+def parts_written(run: Run, whole: str, parts: Iterable[dropped_parts.Part],
                   room: int) -> list[Any]:
     """Returns the place and the JSON of each part, as far as these fit into
     `room` bytes. It warns of the others."""
@@ -288,36 +289,32 @@ def parts_written(run: Run, name: str, parts: Iterable[dropped_parts.Part],
                     is_private and stored_error.is_secret(place[-1])):
                 written.append(one)
                 continue
-        lost.append("the private attribute " + place[-1] if is_private
-                    else "the time zone %s" % part.tzinfo
-                    if dropped_parts.has_zone(part)
-                    else "the default of " + place[-1])
+        lost.append(dropped_parts.words_for(place, part))
     if lost:
-        run.log("stint: warning: %s in the value of step %s is not stored, and "
-                "the workflow gets the value without it." % (lost[0], name))
+        run.log("stint: warning: %s in %s is not stored, and the workflow gets "
+                "the value without it." % (lost[0], whole))
     return written
 
 
-def warn_of_zone(run: Run, value: Any, what: str) -> None:
-    """The arguments and the result of a task have only the offset of a time."""
-    for _, part in dropped_parts.found(value, value):
-        warn(run, "%s keeps only the offset of a time in %s, so a sum across "
-             "summer time is an hour off. Pass the name of the zone, too, and "
-             "use astimezone." % (what, part.tzinfo))
+def warn_of_dropped(run: Run, value: Any, read: Any, whole: str) -> None:
+    """The arguments and the result of a task have nothing beside their JSON."""
+    for place, part in dropped_parts.found(value, read):
+        warn(run, "%s in %s is not kept. Pass it as a field of its own."
+             % (dropped_parts.words_for(place, part), whole))
         return
 
 
 def result_of_child(run: Run, codec: Codec, value: Any) -> Any:
     """Returns what a child is to return. Each replay of its workflow reads that
-    again, so plain data gets the defaults that factories would make anew."""
-    if codec.is_plain:
+    again, so it gets what the annotation would generate each time."""
+    if codec.is_plain or value is None:
         return value
-    warn_of_zone(run, value, "the result of a child")
-    with contextlib.suppress(Unfit):  # The workflow is told why.
-        if _is_json(value):
-            read = codec.decode(value)
-            if next(dropped_parts.generated(value, read), None):
-                return codec.encode(read)
+    with contextlib.suppress(Unfit):  # The end of the run says why.
+        data = codec.encode_result(value)
+        read = codec.decode(data)
+        warn_of_dropped(run, value, read, "the result of a child")
+        if next(dropped_parts.generated(data, read, codec.decode), None):
+            return codec.encode(read)
     return value
 
 
@@ -341,12 +338,13 @@ def stored_form(run: Run, fn: Callable[..., Any], name: str,
         data = _json.loads(text)
         read = _read(codec, name, data, beside)
         if not (codec.is_plain or beside):
-            parts = (*dropped_parts.generated(data, read),
-                     *dropped_parts.found(value, read))
+            parts = list(dropped_parts.found(value, read))
+            if not instances.is_kept(type(value)):  # Its data has them all.
+                parts += dropped_parts.generated(data, read, codec.decode)
             beside = {"typed": _annotator_of(fn, read),
                       "defaults": model_defaults.note({}, read),
-                      "dropped": parts_written(run, name, parts,
-                                               RESULT_BYTES_MAX - size)}
+                      "dropped": parts_written(run, "the value of step " + name,
+                                               parts, RESULT_BYTES_MAX - size)}
         if type(read) in (dict, list) and stand_ins.has_attributes(value):
             beside["attributes"] = True
         return text, beside, _completed(name, read, beside)

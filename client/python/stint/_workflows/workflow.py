@@ -34,7 +34,7 @@ from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
 from .step_names import Place, StepNames
 from .step_retries import NONE, rules_of
-from .step_values import warn_of_zone
+from .step_values import warn_of_dropped
 from .step_work import check_handlers, inside, try_of
 from .wait_signals import StoredWaits, signal_of
 from .waits import STOP_THEM, Waiting
@@ -88,9 +88,8 @@ class Workflow:
         self._lock = threading.Lock()
         # No earlier run has stored a step, so there is nothing to replay.
         self._is_fresh = run._has_workflows and self.journal.is_loaded
-        # The value of a step that has to be stored before any other.
-        self._defaults = (argument_defaults.value_of(run, run._arguments)
-                          if run._arguments and self._is_fresh else None)
+        # The first workers with workflows refuse a part without a call.
+        self._may_lack_defaults = bool(run._arguments and run._has_step_clock)
         self.names = StepNames(run)
         # Each StepFailed of this run, with the exception as it was raised.
         self.raised: list[tuple[StepFailed, Exception]] = []
@@ -201,12 +200,13 @@ class Workflow:
                     self._working.add(name)
                 else:
                     self._overlaps.begin(kind, name)
-                if self._defaults:
-                    await argument_defaults.store(journal, manner,
-                                                  self._defaults)
-                    self._defaults = None
                 if not self._is_fresh:
                     await self._prepare(manner, kind, name)
+                if self._may_lack_defaults:
+                    if self._defaults is not None:
+                        part, text = self._defaults
+                        await journal.ask(manner, "part", part, "", text)
+                    self._may_lack_defaults = False
                 if self._races is not None and not (self._has_ended
                                                     or name in journal.steps):
                     await self._races.store(manner)
@@ -270,6 +270,10 @@ class Workflow:
         if manner.is_async:
             self._branches.note_pause(Paused(pause.name))
         raise pause.exception()
+
+    @cached_property
+    def _defaults(self) -> tuple[str, str] | None:
+        return argument_defaults.new_part(self.run, self.journal)
 
     def _starts_over(self) -> bool:
         return self._pause is not None and "start_over" in self._pause.ending
@@ -526,11 +530,13 @@ class Workflow:
         """Returns those of start_over as they travel."""
         if "scheduled_time" in self.run.task:
             raise RuntimeError("start_over: a schedule cannot start over")
-        text = _json.dumps(dict(zip(("args", "vars"), handlers[
-            self.run.function].signature.encode(args, vars))))
+        signature = handlers[self.run.function].signature
+        data = signature.encode(args, vars)
+        text = _json.dumps(dict(zip(("args", "vars"), data)))
         if len(text.encode("utf-8")) > ARGS_BYTES_MAX:
             raise ValueError("start_over: the arguments are too big for a task")
-        warn_of_zone(self.run, (args, vars), "start_over")
+        warn_of_dropped(self.run, (args, vars), signature.decode(*data),
+                        "the arguments of start_over")
         given: dict[str, Any] = json.loads(text)
         return given
 
