@@ -132,3 +132,20 @@ scenario('a transform may add an object that refers to itself', async () => {
         .delay({sku: 'a'}));
     assert.deepEqual(done, [done[0], done[0]]);
 });
+
+scenario('an id is stored before the first step, and a coarse time with it', async () => {
+    let second = 0;
+    const Timed = schemaOf((at = second) => at);
+    for (const [name, schema] of [['keyed', Key], ['timed', Timed]]) {
+        done.length = 0;
+        const job = await task(name, {schema, retry_failed: 1}, async (run, given) => {
+            note([given, run.task.workflow?.steps ?? 0]);
+            await run.step('a', () => schema === Key && run.attempt === 1 ? assert.fail() : 1);
+            second++;
+            if (schema === Timed && done.length === 1)
+                throw new Error('between the steps');
+        }).delay();
+        await job.result();
+        assert.deepEqual(done[1], [done[0][0], schema === Key ? 2 : 1]);
+    }
+});

@@ -54,12 +54,18 @@ function hasRoom(value) {
     }
 }
 
+/** Tells whether a reading of `given` has these members where the JSON has none.
+ * @param {(json: any) => Promise<unknown>} read @param {unknown} given @param {unknown} json
+ * @param {unknown} defaults */
+function isReadAgain(read, given, json, defaults) {
+    return read(given).then((value) => isDeepStrictEqual(filledIn(json, value), defaults), () => false);
+}
+
 /** Returns the defaults if they find room, and if the schema reads them as the same again.
  * @param {(json: any) => Promise<unknown>} read @param {unknown} json @param {unknown} defaults
  * @param {unknown} [stored] what has to find room */
 async function storable(read, json, defaults, stored = defaults) {
-    const isSame = (given) => read(given).then(
-        (value) => isDeepStrictEqual(filledIn(json, value), defaults), () => false);
+    const isSame = (given) => isReadAgain(read, given, json, defaults);
     if (defaults === undefined || (hasRoom(stored) && await isSame(withDefaults(json, defaults))))
         return defaults;
     if (!await isSame(json))
@@ -68,4 +74,4 @@ async function storable(read, json, defaults, stored = defaults) {
     return undefined;
 }
 
-module.exports = {filledIn, storable, withDefaults};
+module.exports = {filledIn, isReadAgain, storable, withDefaults};

@@ -95,8 +95,6 @@ class Workflow {
     #loading;
     /** @type {import('./argument_defaults.js').Arguments | undefined} if the task has schemas */
     args;
-    /** @type {Promise<void> | undefined} of their defaults */
-    #storing;
     #hasNotedCatch = false;
     #hasNotedPass = false;
     #hasNotedOldState = false;
@@ -344,7 +342,7 @@ class Workflow {
     /** Each promise costs much, so a run that has nothing to replay only does the work.
      * @param {string} kind @param {string} name @param {Work} work @param {any[]} timers */
     #do(kind, name, work, timers) {
-        return this.replay === undefined && this.args === undefined && kind === 'step'
+        return this.replay === undefined && kind === 'step' && this.args?.isReady(kind) !== false
             ? work(name, timers) : this.#doChecked(kind, name, work, timers);
     }
 
@@ -356,8 +354,8 @@ class Workflow {
     async #doChecked(kind, name, work, timers) {
         if (this.replay !== undefined)
             await this.load();
-        if (this.args !== undefined)
-            await (this.#storing ??= inside.run({flow: this, name}, () => this.args.store(this.journal)));
+        if (this.args?.isReady(kind) === false)
+            await inside.run({flow: this, name}, () => this.args.prepare(this.journal, kind));
         this.journal.check();
         const stored = this.journal.steps.get(name);
         if (stored !== undefined && stored.kind !== kind)
@@ -576,9 +574,11 @@ class Workflow {
             within.hasEnded = true;
             const ms = Math.floor(performance.now() - startMs);
             const outlasted = longestFired(timers);
+            const defaults = cause ? undefined : this.args?.take();
+            const more = outlasted || defaults
+                ? {...beside, outlasted: outlasted || undefined, arguments: defaults} : beside;
             step = cause ? await this.#fail(name, String(ms), cause.cause, rules, outlasted)
-                : (await this.journal.complete(
-                    name, ms, text, outlasted ? {...beside, outlasted} : beside)).step;
+                         : (await this.journal.complete(name, ms, text, more)).step;
             if (step === undefined || (step.status === 'COMPLETED' && !('result' in step)))
                 return decoded(schema, name, jsonRead(text ?? 'null'), beside);
         }
