@@ -184,3 +184,31 @@ scenario('a sleep takes the time of a library by its JSON', async () => {
     await resultOf((run) => run.sleep('s', {toJSON: () => '2000-01-02T01:00:00.000+01:00'}));
     assert.deepEqual(t.now, new Date('2000-01-02'));
 });
+
+scenario('an error within a value comes back as its copy, with the JSON that it had', async () => {
+    class Declined extends Error {
+        code = 'E1';
+        inner = new RangeError('inner');
+    }
+    const echo = task('echo', (run, one) => one);
+    const job = await queue(async (run) => {
+        const {error} = await run.step('a', () => ({data: NaN, error: new Declined('no funds')}));
+        const all = await run.step('b', () => Promise.allSettled([1, Promise.reject(new Error('x'))]));
+        const whole = await run.step('c', () => new TypeError('y'));
+        note([error instanceof Declined, error.message, error.code, error.inner.message,
+              all[1].reason.message, whole.message]);
+        return run.call('d', echo, all);
+    });
+    const settled = [{status: 'fulfilled', value: 1}, {status: 'rejected', reason: {}}];
+    assert.deepEqual(await job.result(), settled);
+    assert.deepEqual(done, Array(2).fill([true, 'no funds', 'E1', 'inner', 'x', 'y']));
+    assert.deepEqual((await t.client.taskSteps(job.id))[1].result, settled);
+    assert.equal(await outputOf(job), '');
+});
+
+scenario('errors whose copies have no room warn, and the step completes', async () => {
+    const job = await queue(async (run) => (await run.step('a', () =>
+        Array.from({length: 300}, () => ({error: new Error('x'.repeat(1000))})))).length);
+    assert.equal(await job.result(), 300);
+    assert.match(await outputOf(job), /step a could not be kept: it holds an object Error/);
+});

@@ -2,6 +2,7 @@
 // Writes the value of a step as JSON, and reads it back. The first run gets what was read back,
 // too, so that it cannot differ from a replay.
 'use strict';
+const {RESULT_BYTES_MAX} = require('../base/generated.js');
 const {isCircular, jsonWrite, lossOf} = require('../base/json.js');
 const {headersBuilt, headersOf} = require('../base/stored_error.js');
 const {warnOnce} = require('../base/warn.js');
@@ -10,13 +11,15 @@ const {filledIn, storable, withDefaults} = require('../functions/schema_defaults
 const {valueRead, valueWrite} = require('../functions/typed_values.js');
 const {markFinal, resultText} = require('../runs/outcome.js');
 const {Trouble} = require('./journal.js');
+const {withErrors, withoutErrors} = require('./returned_errors.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
 
 /** The members beside a step's result. They tell how to read that, so no data of a user can pass
  * for a tag. `tagged`: it has tags. `lost`: why it does not hold the value. `refused`: nor may a
- * task return it. `defaults`: see schema_defaults.js.
- * @typedef {{tagged?: true, lost?: string, refused?: true, defaults?: unknown}} Beside */
+ * task return it. `defaults`: see schema_defaults.js. `errors`: see returned_errors.js.
+ * @typedef {{tagged?: true, lost?: string, refused?: true, defaults?: unknown,
+ *     errors?: import('./returned_errors.js').Placed[]}} Beside */
 
 const TAG = '$stint';
 // By its type, how to write and to read what Stint's JSON lacks: NaN, a NUL or half a pair of
@@ -89,6 +92,9 @@ function eachMember(whole, change) {
 function decoded(schema, name, json, beside) {
     if (beside?.lost !== undefined)
         return lostValue(name, beside.lost, beside.refused ? undefined : json);
+    if (beside?.errors !== undefined)
+        return withErrors(beside.tagged ? withoutTags(json) : json, beside.errors,
+                          (field) => warnOnce(`an error that a step returns lacks the field ${field}`));
     if (beside?.tagged)
         return withoutTags(json);
     if (schema === undefined)
@@ -234,6 +240,17 @@ function responseNote(run, json) {
     responseBytes.set(run, (responseBytes.get(run) ?? 0) + Buffer.byteLength(jsonWrite(json)));
 }
 
+/** Does what plainText does, if the value holds errors and their copies have room.
+ * @param {import('../worker/run.js').Run} run @param {string} name @param {unknown} value
+ * @param {string} text its JSON @returns {[string, Beside] | undefined} */
+function errorsText(run, name, value, text) {
+    const errors = [], rest = withoutErrors(value, errors);
+    if (errors.length === 0 || Buffer.byteLength(text + jsonWrite(errors)) > RESULT_BYTES_MAX)
+        return undefined;
+    const [own, beside] = plainText(run, name, rest);
+    return [own, beside?.lost === undefined ? {...beside, errors} : beside];
+}
+
 /** Returns the JSON that is stored for a step without a schema, and the members beside it.
  * @param {import('../worker/run.js').Run} run @param {string} name @param {unknown} value
  * @returns {[string, Beside?]} */
@@ -244,6 +261,9 @@ function plainText(run, name, value) {
     try {
         let loss;
         const [text, beside] = taggedText(value, (found) => { loss = found; });
+        const withCopies = text !== 'null' && changedIn(value) && errorsText(run, name, value, text);
+        if (withCopies)
+            return withCopies;
         const isLost = loss !== undefined && HOLLOW.test(text);
         const fields = isLost && responseFields(value, !(responseBytes.get(run) > BODIES_BYTES_MAX));
         const kept = fields && Object.keys(fields).join(', ');
