@@ -151,6 +151,14 @@ class Generated(Case):
             self.assertIsInstance(first, Order)
             self.assertEqual(first, replayed)
 
+    def test_the_result_of_a_child_is_read_once(self):
+        @task
+        def times() -> list[datetime]:
+            return (datetime(2000, 1, day) for day in (1, 2))
+
+        job = self.queue(lambda run: len(run.call("times", times)))
+        self.assertEqual(job.get(), 2)
+
     def test_a_zone_that_a_task_cannot_carry_warns(self):
         job = daily.delay()
         job.get()

@@ -20,7 +20,7 @@ from .._runs.run import Run
 from .._workflows import argument_defaults
 from .._workflows.journal import AWAITING, BLOCKING, Manner, Trouble, finish
 from .._workflows.step_names import note_return
-from .._workflows.step_values import CHECKS_AGAIN, result_of_child
+from .._workflows.step_values import CHECKS_AGAIN, frame_of_child
 from .._workflows.workflow import Workflow
 from .cancel import Gate, Way, in_this_task
 from .event_loop import Loop
@@ -59,7 +59,7 @@ def _returned(value: Any, run: Run, handler: Handler) -> Frame:
     if "workflow" in run.task:
         note_return(run)
     if "caller" in run.task and not handler.collects:
-        value = result_of_child(run, handler.signature.result, value)
+        return frame_of_child(run, handler.signature.result, value)
     return outcome.returned(value, run, handler)
 
 

@@ -304,18 +304,17 @@ def warn_of_dropped(run: Run, value: Any, read: Any, whole: str) -> None:
         return
 
 
-def result_of_child(run: Run, codec: Codec, value: Any) -> Any:
-    """Returns what a child is to return. Each replay of its workflow reads that
-    again, so it gets what the annotation would generate each time."""
-    if codec.is_plain or value is None:
-        return value
-    with contextlib.suppress(Unfit):  # The end of the run says why.
-        data = codec.encode_result(value)
-        read = codec.decode(data)
-        warn_of_dropped(run, value, read, "the result of a child")
-        if next(dropped_parts.generated(data, read, codec.decode), None):
-            return codec.encode(read)
-    return value
+def frame_of_child(run: Run, codec: Codec, value: Any) -> outcome.Frame:
+    """Returns the frame with a child's result. Each replay of its workflow
+    reads that again, so it gets what the annotation would generate."""
+    frame = outcome.done(value, codec)
+    if not codec.is_plain and (data := frame.get("result")) is not None:
+        with contextlib.suppress(Unfit):  # The workflow is told why.
+            read = codec.decode(data)
+            warn_of_dropped(run, value, read, "the result of a child")
+            if next(dropped_parts.generated(data, read, codec.decode), None):
+                return outcome.done(codec.encode(read), codec)
+    return frame
 
 
 def stored_form(run: Run, fn: Callable[..., Any], name: str,
