@@ -145,9 +145,28 @@ static size_t usage_read(const char *path, char *text, size_t cap)
     return n;
 }
 
+/* Does the worker have a pidfd of this child, by which it hears of its end? */
+static int usage_is_watched(long pid)
+{
+    char path[300], info[512], line[32];
+    int is_watched = 0;
+    DIR *d = opendir("/proc/self/fdinfo");
+    const struct dirent *entry;
+    snprintf(line, sizeof(line), "\nPid:\t%ld\n", pid);
+    while (!is_watched && d != NULL && (entry = readdir(d)) != NULL) {
+        snprintf(path, sizeof(path), "/proc/self/fdinfo/%s", entry->d_name);
+        usage_read(path, info, sizeof(info));
+        is_watched = strstr(info, line) != NULL;
+    }
+    if (d != NULL)
+        closedir(d);
+    return is_watched;
+}
+
 /* Children of the main thread, which is the one that forks; and how many of
- * them are dead and not waited for. Every child is dead for a moment before the
- * loop reaps it, so one counts only if the last look found it dead, too. */
+ * them are dead and not waited for. This runs within the worker's loop, which
+ * reaps a watched child in its next turn. So such a child counts only if the
+ * last look found it dead, too. */
 static void usage_children(int64_t *n, int64_t *zombies)
 {
     char text[8192], path[64], stat[512];
@@ -165,8 +184,10 @@ static void usage_children(int64_t *n, int64_t *zombies)
         const char *state = strrchr(stat, ')');
         if (state == NULL || strncmp(state, ") Z", 3) != 0)
             continue;
+        int is_left = !usage_is_watched(pid);
         for (size_t i = 0; i < tape.n_dead; i++)
-            *zombies += tape.dead[i] == pid;
+            is_left |= tape.dead[i] == pid;
+        *zombies += is_left;
         if (n_dead < DEAD_MAX)
             dead[n_dead++] = pid;
     }
