@@ -149,3 +149,18 @@ scenario('an id is stored before the first step, and a coarse time with it', asy
         assert.deepEqual(done[1], [done[0][0], schema === Key ? 2 : 1]);
     }
 });
+
+scenario('startOver ends although a transform adds an object that refers to itself', async () => {
+    const circle = {};
+    circle.left = circle.right = circle;
+    const pages = task('pages', {schema: schemaOf((given) => ({...given, circle}))},
+                       (run, {n}) => n || run.startOver({n: 1}));
+    assert.equal(await (await pages.delay({n: 0})).result(), 1);
+});
+
+scenario('the result of a child does not gain a constant default', async () => {
+    const counts = task('counts', {result: schemaOf((given) => ({n: 1, ...given}))}, () => ({}));
+    const job = await queue((run) => run.call('c', counts));
+    assert.deepEqual(await job.result(), {n: 1});
+    assert.deepEqual((await t.client.taskSteps(job.id))[0].result, {});
+});

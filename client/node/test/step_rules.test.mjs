@@ -338,11 +338,15 @@ scenario('startOver refuses only a schema that changes its own output', async ()
     assert.equal(await (await rounds('counts', (text) => text.length, 'abc')).result(), 3);
 });
 
-scenario('a task that a step calls without the run fails, and names direct', async () => {
+scenario('a task that a step calls without the run names direct', async () => {
     const mail = task('mail', (run, to) => `sent to ${to}`);
-    for (const fn of [() => mail('a@b'), () => mail({to: 'a@b'}), mail])
-        assert.match((await failureOf(await queue((run) => run.step('m', fn)))).error,
-                     /mail takes the run as its first argument. Write mail.direct/);
+    const advice = /mail takes the run as its first argument. Write mail.direct/;
+    assert.match((await failureOf(await queue((run) => run.step('m', () => mail('a@b'))))).error, advice);
+    for (const fn of [() => mail({log() {}}), mail]) { // Such a program may be right.
+        const job = await queue((run) => run.step('m', fn));
+        assert.equal(await job.result(), 'sent to undefined');
+        assert.match(await outputOf(job), advice);
+    }
     assert.deepEqual(
         await resultOf((run) => [mail(run), mail({...run}), mail(null), mail({}, 'a')]),
         ['sent to undefined', 'sent to undefined', 'sent to undefined', 'sent to a']);

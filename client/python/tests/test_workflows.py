@@ -455,6 +455,10 @@ class PlainCalls(unittest.TestCase):
         body.side_effect = lambda run: run.call("c", double, 2)
         self.assertEqual(asyncio.run(aflow()), 4)
 
+    def test_a_mock_that_cannot_be_kept_gets_advice_that_fits(self):
+        body.side_effect = lambda run: run.step("a", mock.MagicMock()).id
+        self.assertRaisesRegex(TypeError, "Let the mock", flow)
+
     def test_a_wait_says_why_it_cannot(self):
         with self.assertRaisesRegex(RuntimeError, "cooling-off cannot sleep"):
             fulfil(Order(1, Decimal(1), []))

@@ -74,4 +74,4 @@ async function storable(read, json, defaults, stored = defaults) {
     return undefined;
 }
 
-module.exports = {filledIn, isReadAgain, storable, withDefaults};
+module.exports = {filledIn, isData, isReadAgain, storable, withDefaults};

@@ -107,6 +107,19 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
         ...direct && {direct}};
 }
 
+/** Is told that a task calls another with too few arguments, and so may have left out the run.
+ * An object only warns, because a program may pass one of its own as the run.
+ * @param {string} name @param {any} run */
+function runCheck(name, run) {
+    if (run === undefined || run === null || run.runId !== undefined)
+        return;
+    const text = `${name} takes the run as its first argument. Write ${name}.direct(…) to call ` +
+        'it here, or use run.call';
+    if (typeof run !== 'object')
+        throw markFinal(new TypeError(text));
+    currentRun().log(`stint: warning: ${text}.\n`);
+}
+
 /** Returns the handler with delay() and the others. It is a copy, since a
  * handler may serve several names.
  * @param {Definition} definition
@@ -114,11 +127,8 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
 function callableMake(definition, clientGet) {
     /** @this {unknown} */
     function callable(...args) {
-        // A test may pass anything as the run, so only a task is told that it has forgotten it.
-        if (args.length < definition.handler.length && currentRun() !== undefined &&
-            (args[0] ?? null) !== null && args[0].runId === undefined)
-            throw markFinal(new TypeError(`${definition.name} takes the run as its first ` +
-                `argument. Write ${definition.name}.direct(…) to call it here, or use run.call`));
+        if (args.length < definition.handler.length && currentRun() !== undefined)
+            runCheck(definition.name, args[0]);
         return definition.handler.apply(this, args);
     }
     Object.defineProperty(callable, 'name', {value: definition.name});

@@ -6,11 +6,12 @@ const {isDeepStrictEqual} = require('node:util');
 const {ARGS_BYTES_MAX} = require('../base/generated.js');
 const {jsonWrite} = require('../base/json.js');
 const {registry} = require('../functions/registry.js');
+const {isData} = require('../functions/schema_defaults.js');
 const {argsRead, argsWrite, travelled} = require('../functions/typed_values.js');
 const {changeWarn} = require('./step_values.js');
 
-/** A handler passes on what its schemas have made, which is taken if its JSON is read as the
- * same. A schema that changes its own output would change an argument once more in each round.
+/** Returns the JSON of the arguments. They may be what the schemas take, or what these make of
+ * that JSON. It refuses a schema that would change an argument once more in each round.
  * @param {import('../functions/typed_values.js').Schema[]} schemas @param {unknown[]} args */
 async function checkedArgs(schemas, args) {
     const read = await argsRead(schemas, travelled(args)).catch(() => undefined);
@@ -18,7 +19,10 @@ async function checkedArgs(schemas, args) {
         : await argsWrite(schemas, args).catch((err) => {
             throw new TypeError(`startOver: ${err.message}. Pass what the schema takes, as to delay()`);
         });
-    const once = travelled(await argsRead(schemas, json));
+    const next = await argsRead(schemas, json);
+    if (!isData(next)) // It may refer to itself.
+        return json;
+    const once = travelled(next);
     const twice = await argsRead(schemas, once).then(travelled, () => once);
     if (!isDeepStrictEqual(once, twice))
         throw new TypeError('startOver: the schema would transform the arguments again in each ' +

@@ -7,7 +7,7 @@ const {isCircular, jsonWrite, lossOf} = require('../base/json.js');
 const {headersBuilt, headersOf} = require('../base/stored_error.js');
 const {warnOnce} = require('../base/warn.js');
 const {Job} = require('../client/job.js');
-const {filledIn, storable, withDefaults} = require('../functions/schema_defaults.js');
+const {filledIn, isReadAgain, storable, withDefaults} = require('../functions/schema_defaults.js');
 const {valueRead, valueWrite} = require('../functions/typed_values.js');
 const {markFinal, resultText} = require('../runs/outcome.js');
 const {Trouble} = require('./journal.js');
@@ -114,10 +114,14 @@ async function defaultsOf(schema, json) {
     return storable(read, json, defaults, [json, defaults]);
 }
 
-/** Returns the JSON of a child's result with those defaults.
+/** Returns the JSON of a child's result, with those defaults if a second reading has others.
+ * Otherwise it stays as it is, because its workflow may have a stricter schema.
  * @param {Schema} schema @param {unknown} json */
 async function childResult(schema, json) {
-    return withDefaults(json, await defaultsOf(schema, json));
+    const defaults = await defaultsOf(schema, json);
+    return defaults === undefined ||
+        await isReadAgain((one) => valueRead(schema, 'it', one), json, json, defaults)
+        ? json : withDefaults(json, defaults);
 }
 
 /** Returns a value as it is to be stored.
