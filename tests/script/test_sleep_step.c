@@ -31,6 +31,21 @@ TEST(test_a_lost_run_does_not_cut_the_sleep_short)
     DUE_IN(400);
 }
 
+TEST(test_a_requeue_follows_a_clock_that_has_gone_back)
+{
+    flow_start("");
+    STEP_OK("sleep_step", "nap", "+500", "");
+    PAUSES();
+    EXPECT("STOPPED", "stop_task", "a");
+    rules_now -= 9000;
+    EXPECT("OK", "requeue_task", "a", "0");
+    DUE_IN(500);
+    rules_now += 500;
+    TAKES("a");
+    STEP_IS("0 sleep COMPLETED 1 -9000 -8500 -8500 nap", "sleep_step", "nap",
+            "+500", "");
+}
+
 TEST(test_times_in_the_past_and_malformed_ones)
 {
     flow_start("");

@@ -197,6 +197,9 @@ static void wait_move(const struct sim_call_view *c, struct sim_task *t,
         step->until_ms = now_ms;
     if (strcmp(c->verb, "rewind") == 0 && step->until_ms != 0)
         step->until_ms -= t->before.next_ms - t->rec.next_ms;
+    if (strcmp(c->verb, "requeue_task") == 0 && step->until_ms != 0 &&
+        t->before.stop_ms > now_ms)
+        step->until_ms -= t->before.stop_ms - now_ms;
 }
 
 void flow_waits_changed(struct sim *s, const struct sim_call_view *c,

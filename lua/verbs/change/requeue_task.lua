@@ -179,6 +179,10 @@ local function reopen(w, id, r, mark, reset, now)
     local planned = r.planned or (r.has_cronline or r.repeats) and num(r.next)
     local has_completed = r.status == 'COMPLETED'
     local starts_over = resets_runs or has_completed and not find(reset, '^=')
+    if r.awaits and r.stop > now then -- The clock has gone back, and rewind skips ended tasks.
+        workflows.rewind(w, id, r, r.stop - now)
+        r.next = math.max(r.next - (r.stop - now), 0)
+    end
     series.reopen(w, id, r)
     r.requeue_mark, r.doomed_until = mark, nil
     if r.batch then
