@@ -22,9 +22,9 @@ TEST(test_a_part_can_be_overwritten_while_its_call_is_open)
 TEST(test_the_defaults_of_the_arguments_need_no_call_and_stay)
 {
     flow_start("");
-    STEP_OK("store_part", "arguments#defaults0", "", "first");
-    STEP_IS("0 part COMPLETED 1 +0 +0 0 arguments#defaults0 first",
-            "store_part", "arguments#defaults0", "", "second");
+    STEP_OK("store_part", "values#defaults0", "", "first");
+    STEP_IS("0 part COMPLETED 1 +0 +0 0 values#defaults0 first", "store_part",
+            "values#defaults0", "", "second");
     STEP_REFUSED("-INVALID a part needs", "store_part", "c#defaults0", "", "");
 }
 

@@ -164,3 +164,46 @@ scenario('the result of a child does not gain a constant default', async () => {
     assert.deepEqual(await job.result(), {n: 1});
     assert.deepEqual((await t.client.taskSteps(job.id))[0].result, {});
 });
+
+scenario('a default that a deployment adds to a step or a child stays from then on', async () => {
+    let read = (given) => given;
+    const result = schemaOf((given) => read(given)), sku = () => ({sku: 'a'});
+    const child = task('skus', {result}, sku);
+    const job = await queue(async (run) => {
+        note([await run.step('s', sku, {result}), ...await run.map('m', child, [1, 2])]);
+        await run.waitFor('go');
+        await run.sleep('end', 1);
+    });
+    await t.run();
+    read = line;
+    await finish(job);
+    assert.equal(done.length, 3);
+    assert.deepEqual(done[1], done[2]);
+    assert.equal(new Set(done[1].map(({id}) => id)).size, 3);
+    assert.equal(await outputOf(job), '');
+});
+
+scenario('a replay gets the coarse default of a child, also beyond the room of a part', async () => {
+    let second = 0;
+    const result = schemaOf(({at = String(second).repeat(100000)}) => ({at}));
+    const child = task('stamps', {result}, () => ({}));
+    const job = await queue(async (run) => {
+        note((await run.map('m', child, [1, 2, 3])).map(({at}) => at[0]).join(''));
+        await run.waitFor('go');
+    });
+    await t.run();
+    second++;
+    await finish(job);
+    assert.deepEqual(done, ['000', '000']);
+});
+
+scenario('a member that a deployment renames warns', async () => {
+    let read = (given) => given;
+    const job = await queue(async (run) => {
+        await run.step('s', () => ({all: [{vat: 7}]}), {result: schemaOf((given) => read(given))});
+        await run.waitFor('go');
+    });
+    await t.run();
+    read = ({all}) => ({all: all.map(({tax = 19}) => ({tax}))});
+    assert.match(await outputOf(await finish(job)), /schema of step s ignores a stored member/);
+});

@@ -3,6 +3,7 @@
 client/node/test/generated_defaults.test.mjs has the same cases."""
 import asyncio
 import dataclasses
+import enum
 import unittest
 from datetime import datetime
 from unittest import mock
@@ -64,6 +65,14 @@ def stamps(own: Stamp):
     note((own, run.step("stamp", stamp)))
     run.sleep("s", 0.001)
     run.wait_for("go")
+
+
+def returning(kind, value, name):
+    def give(_=None):
+        return value()
+
+    give.__annotations__["return"] = kind
+    return task(name=name)(give)
 
 
 @task
@@ -150,6 +159,72 @@ class Generated(Case):
             first, replayed = done
             self.assertIsInstance(first, Order)
             self.assertEqual(first, replayed)
+
+    def test_a_field_that_a_deployment_adds_to_a_value_stays_from_then_on(self):
+        def pays(run):
+            note([run.step("typed", give), run.step("untyped", Line, "a"),
+                  *run.map("children", give, {"x", "y"})])
+            run.wait_for("go")
+            run.sleep("s", 1)
+
+        old = dataclasses.make_dataclass("Line", [("sku", str)])
+        old.__module__ = __name__
+        with mock.patch(__name__ + ".Line", old):
+            give = returning(old, lambda: old("a"), "old")
+            job = self.queue(pays)
+            self.t.run()
+        give = returning(Line, None, "new")
+        self.finish(job)
+        _, deployed, replayed = done
+        self.assertEqual(deployed, replayed)
+        self.assertEqual(len({line.id for line in deployed}), 4)
+        self.assertEqual(self.output(job), "")
+
+    def test_those_of_children_may_need_several_parts(self):
+        field = dataclasses.field(default_factory=lambda: uuid4().hex * 3000)
+        long = dataclasses.make_dataclass("Long", [("id", str, field)])
+        give = returning(long, dict, "long")
+        self.finish(self.queue(lambda run: note(
+            run.map("all", give, [1, 2, 3])) and run.wait_for("go")))
+        self.assertEqual(len(done), 2)
+        self.assertTrue(done[0] == done[1])
+
+    def test_a_renumbered_enum_keeps_its_member(self):
+        old, new = (enum.Enum("State", names, module=__name__)
+                    for names in ("PAID LOST", "NEW PAID LOST"))
+        with mock.patch(__name__ + ".State", old, create=True):
+            give = returning(list[old], lambda: [old.LOST], "lost")
+            job = self.queue(lambda run: note(run.step("s", give))
+                             and run.wait_for("go"))
+            self.t.run()
+        with mock.patch(__name__ + ".State", new, create=True):
+            give = returning(list[new], None, "found")
+            self.finish(job)
+        self.assertEqual(done, [[old.LOST], [new.LOST]])
+
+    def test_a_renamed_field_warns(self):
+        old, new = (dataclasses.make_dataclass("Line", [(name, int, 19)])
+                    for name in ("vat", "tax"))
+        old.__module__ = new.__module__ = __name__
+        typed = [returning(list[kind], lambda: [old(7)], "vat%d" % id(kind))
+                 for kind in (old, new)]
+        for steps in typed, [lambda: old(7)] * 2:
+            with mock.patch(__name__ + ".Line", old):
+                job = self.queue(lambda run, steps=steps: run.step(
+                    "s", steps[Line is new]) and run.wait_for("go"))
+                self.t.run()
+            with mock.patch(__name__ + ".Line", new):
+                self.finish(job)
+            self.assertIn("Line has changed: it ignores a stored member",
+                          self.output(job))
+
+    def test_a_replay_with_the_same_annotation_reads_a_value_once(self):
+        give = returning(Stamp, Stamp, "stamp")
+        job = self.queue(lambda run: run.step("s", give) and run.wait_for("go"))
+        self.t.run()
+        with mock.patch.object(Stamp, "__post_init__") as read:
+            self.finish(job)
+        self.assertEqual(read.call_count, 1)
 
     def test_the_result_of_a_child_is_read_once(self):
         @task

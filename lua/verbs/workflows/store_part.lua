@@ -1,5 +1,5 @@
 -- store_part: stores some of the ids or results of a workflow's call. One step has no room for
--- those of thousands of tasks. A part can also hold the defaults of the workflow's arguments.
+-- those of thousands of tasks. A part can also hold the defaults of the workflow's values.
 --
 -- begin generated: call
 -- FLAGS: allow-oom
@@ -31,7 +31,7 @@ local verb = {name = 'store_part', kind = 'part', read = step_verbs.no_detail}
 
 function verb.apply(c)
     local call = journal.find(c.w.base, c.id, c.r, string.match(c.name, '^(.*)#'))
-    if string.find(c.name, '^arguments#defaults%d+$') then
+    if string.find(c.name, '^values#defaults%d+$') then
         if not c.step then
             step_verbs.step_of(c, 'part', c.now).attempts = 1
             step_verbs.finish(c, 'COMPLETED', c.value)

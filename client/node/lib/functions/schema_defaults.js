@@ -30,9 +30,15 @@ function isData(v, depth = DEPTH_MAX) {
 function filledIn(json, value) {
     if (json === undefined || json === null)
         return isData(value) ? travelled(value) ?? undefined : undefined;
-    const found = (isObject(json) && isObject(value) ? Object.keys(value) : [])
-        .map((key) => [key, filledIn(json[key], value[key])]).filter(([, one]) => one !== undefined);
-    return found.length > 0 ? Object.fromEntries(found) : undefined;
+    if (!isObject(json) || !isObject(value))
+        return undefined;
+    let found;
+    for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
+        const one = filledIn(json[key], value[key]);
+        if (one !== undefined && key !== '__proto__')
+            (found ??= {})[key] = one;
+    }
+    return found;
 }
 
 /** Returns a copy of the JSON that has the defaults. What the JSON has itself stays.
@@ -43,6 +49,14 @@ function withDefaults(json, defaults) {
     const filled = (key) => withDefaults(json[key], defaults[key]);
     return Array.isArray(json) ? json.map((_, i) => filled(i))
         : {...json, ...Object.fromEntries(Object.keys(defaults).map((key) => [key, filled(key)]))};
+}
+
+/** Tells whether an object within the value has got a default, and lacks a member of its JSON.
+ * @param {any} json @param {any} value @param {any} defaults @returns {boolean} */
+function isRenamed(json, value, defaults) {
+    return isObject(json) && Object.keys(defaults).some((key) => json[key] === undefined
+        ? Object.keys(json).some((stored) => !(stored in value))
+        : isRenamed(json[key], value[key], defaults[key]));
 }
 
 /** @param {unknown} value */
@@ -74,4 +88,4 @@ async function storable(read, json, defaults, stored = defaults) {
     return undefined;
 }
 
-module.exports = {filledIn, isData, isReadAgain, storable, withDefaults};
+module.exports = {filledIn, isData, isReadAgain, isRenamed, storable, withDefaults};

@@ -13,7 +13,7 @@ const {hooksAround} = require('../runs/hooks.js');
 const {failureFrame, isFinal, markFinal, resultText} = require('../runs/outcome.js');
 const {isTracing, traceRun} = require('../runs/tracing.js');
 const {handlerNote} = require('../workflows/branches.js');
-const {CHECKS_AGAIN, changeWarn, childResult} = require('../workflows/step_values.js');
+const {CHECKS_AGAIN, changeWarn} = require('../workflows/step_values.js');
 const {Run} = require('./run.js');
 
 /** @typedef {import('../tasks/settings.js').Definition} Definition */
@@ -56,8 +56,7 @@ function doneFrame(run, value) {
  * @returns {string | Promise<string>} */
 function resultFrame({result}, run, value) {
     return result === undefined ? doneFrame(run, value)
-        : valueWrite(result, 'the result', value).then(async (json) => doneFrame(
-            run, run.task.caller ? await childResult(result, json) : json), mismatchThrow);
+        : valueWrite(result, 'the result', value).then((json) => doneFrame(run, json), mismatchThrow);
 }
 
 /** Returns the text of the frame "failed", without its run.
@@ -120,8 +119,8 @@ async function answerEach(definition, all) {
 function answerOne({handler, schemas}, run) {
     handlerNote(run);
     if (schemas)
-        return Run.argsRead(run, schemas).then(
-            (args) => handler(run, ...(run.args = args)),
+        return Run.withArgs(
+            run, schemas, (args) => handler(run, ...(run.args = args)),
             (err) => mismatchThrow(err, run.task.workflow?.steps > 0 ? `. ${CHECKS_AGAIN}` : ''));
     try {
         return Promise.resolve(handler(run, ...run.args));

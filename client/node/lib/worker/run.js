@@ -4,13 +4,14 @@
 const {Cancelled} = require('../base/errors.js');
 const {textClean} = require('../base/json.js');
 const {stateFrame} = require('../control/state_and_signals.js');
+const {argsRead} = require('../functions/typed_values.js');
 const {DELAY_NOTE} = require('../runs/current.js');
 const {markFinal, markUnrun} = require('../runs/outcome.js');
-const {Arguments} = require('../workflows/argument_defaults.js');
 const {endNote, restartNote, workflowNote} = require('../workflows/branches.js');
 const {Journal, Trouble} = require('../workflows/journal.js');
 const {Replay} = require('../workflows/replay.js');
 const {Steps} = require('../workflows/steps.js');
+const {Defaults} = require('../workflows/stored_defaults.js');
 const {Workflow} = require('../workflows/workflow.js');
 
 const PROGRESS_MS = 100; // people do not read faster
@@ -58,8 +59,8 @@ class Run {
     #clientGet;
     /** @type {Steps | undefined} from its first step on */
     #steps;
-    /** @type {Arguments | undefined} if its task has schemas */
-    #typed;
+    /** @type {Defaults | undefined} if its task has schemas */
+    #defaults;
     #resolve; // and #reject take the outcome of its handler
     #reject;
     /** @type {import('./output.js').Tap | undefined} while what it prints is diverted */
@@ -254,7 +255,7 @@ class Run {
             this.runId, (text, mayWait) => this.#isOver || this.#send(text, mayWait));
         const flow = new Workflow(this, journal, (outcome) => this.#end(outcome));
         flow.replay = this.#replay;
-        flow.args = this.#typed;
+        flow.defaults = this.#defaults;
         flow.isSaving = () => this.#saves.length > 0;
         journal.mustLeave = this.#mustLeave;
         journal.clockOffsetMs = this.#clockOffsetMs ?? 0;
@@ -309,16 +310,20 @@ class Run {
         return run.#steps !== undefined;
     }
 
-    /** For this package: returns the arguments as the schemas read them. Throws Mismatch.
-     * @param {Run} run @param {import('../functions/typed_values.js').Schema[]} schemas */
-    static argsRead(run, schemas) {
-        const args = run.#typed = new Arguments(schemas, run.task.args ?? []);
+    /** For this package: calls a function with the arguments as the schemas read them. Each promise
+     * costs much, so a first run makes only one more.
+     * @param {Run} run @param {import('../functions/typed_values.js').Schema[]} schemas
+     * @param {(args: unknown[]) => unknown} call @param {(err: unknown) => never} refuse */
+    static withArgs(run, schemas, call, refuse) {
+        const defaults = run.#defaults = new Defaults(run);
+        const given = run.task.args ?? [], read = (one) => argsRead(schemas, one);
+        const json = given.length < schemas.length ? schemas.map((_, i) => given[i]) : given;
         if (run.#replay === undefined)
-            return args.read();
+            return read(json).then((args) => call(defaults.note('', read, json, args)), refuse);
         const {flow} = run.#stepsGet();
-        return flow.load().then(() => args.read(flow.journal), (err) => {
+        return flow.load().then(() => defaults.read(flow.journal, '', read, json), (err) => {
             throw err instanceof Trouble ? err.error : err;
-        });
+        }).then(call, refuse);
     }
 
     /** For this package: refuses the steps of hooks, at which a run could not pause.

@@ -79,11 +79,11 @@ function missWarn(name, field) {
 }
 
 /** Returns what the step returns, or throws ChildFailed.
- * @param {string} name @param {Callee} callee @param {Outcome[]} outcomes
- * @param {boolean} isMap */
-async function returned(name, callee, outcomes, isMap) {
-    const results = await Promise.all(outcomes.map((one) =>
-        Array.isArray(one) ? decoded(callee.result, name, one[0]) : null));
+ * @param {import('./workflow.js').Workflow} flow @param {string} name @param {Callee} callee
+ * @param {Outcome[]} outcomes @param {boolean} isMap */
+async function returned(flow, name, callee, outcomes, isMap) {
+    const results = await Promise.all(outcomes.map((one, i) => Array.isArray(one)
+        ? decoded(flow, callee.result, name, one[0], undefined, `${name}##${i}`) : null));
     const failures = outcomes.flatMap((one, index) => Array.isArray(one) ? [] : [{index, ...one}]);
     if (failures.length === 0)
         return isMap ? results : results[0];
@@ -151,7 +151,7 @@ class Children {
         if (outcomes.length !== this.#calls.length)
             warn(this.#run, `step ${this.#name} was stored with ${outcomes.length} items, and ` +
                 `now has ${this.#calls.length}. It returns what is stored.`);
-        return returned(this.#name, this.#callee, outcomes, this.#isMap);
+        return returned(this.#flow, this.#name, this.#callee, outcomes, this.#isMap);
     }
 
     /** @param {any} err */

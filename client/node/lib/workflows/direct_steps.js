@@ -72,7 +72,7 @@ class DirectSteps extends Steps {
                                           error, errorClass));
             }
         }
-        return returned(name, callee, outcomes, isMap);
+        return returned(this.flow, name, callee, outcomes, isMap);
     }
 }
 

@@ -7,11 +7,12 @@ const {isCircular, jsonWrite, lossOf} = require('../base/json.js');
 const {headersBuilt, headersOf} = require('../base/stored_error.js');
 const {warnOnce} = require('../base/warn.js');
 const {Job} = require('../client/job.js');
-const {filledIn, isReadAgain, storable, withDefaults} = require('../functions/schema_defaults.js');
+const {filledIn, storable} = require('../functions/schema_defaults.js');
 const {valueRead, valueWrite} = require('../functions/typed_values.js');
 const {markFinal, resultText} = require('../runs/outcome.js');
 const {Trouble} = require('./journal.js');
 const {withErrors, withoutErrors} = require('./returned_errors.js');
+const {Defaults} = require('./stored_defaults.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
 
@@ -28,7 +29,7 @@ const TAG = '$stint';
 const SCALARS = {number: [String, Number], string: [JSON.stringify, JSON.parse],
                  bigint: [String, BigInt]};
 const CHECKS_AGAIN = 'Each replay checks it again, so a schema must not depend on the time, and a ' +
-    'new field needs a constant default. Change the schema, and requeue';
+    'new field needs a default. Change the schema, and requeue';
 const HOLLOW = /^(?:null|[[\]{},]+)$/; // JSON without any content
 const OF_RESPONSE = ['ok', 'status', 'statusCode', 'statusText', 'data', 'body', 'headers'];
 const SPARE_BYTES = 1024; // for the tag around those
@@ -87,9 +88,10 @@ function eachMember(whole, change) {
 }
 
 /** Returns a stored value as the handler gets it.
- * @param {Schema | undefined} schema @param {string} name @param {any} json
- * @param {Beside} [beside] */
-function decoded(schema, name, json, beside) {
+ * @param {import('./workflow.js').Workflow} flow @param {Schema | undefined} schema
+ * @param {string} name @param {any} json @param {Beside} [beside]
+ * @param {string} [owner] tells the children of a step apart */
+function decoded(flow, schema, name, json, beside, owner = name) {
     if (beside?.lost !== undefined)
         return lostValue(name, beside.lost, beside.refused ? undefined : json);
     if (beside?.errors !== undefined)
@@ -100,28 +102,10 @@ function decoded(schema, name, json, beside) {
     if (schema === undefined)
         return json;
     const read = (one) => valueRead(schema, `the stored value of step ${name}`, one);
-    // A deployment may have removed a member that had a default.
-    return (beside?.defaults === undefined ? read(json)
-        : read(withDefaults(json, beside.defaults)).catch(() => read(json))).catch((err) => {
+    flow.defaults ??= new Defaults(flow.run);
+    return flow.defaults.read(flow.journal, owner, read, json, beside?.defaults).catch((err) => {
         throw new Trouble(markFinal(new TypeError(`${err.message}. ${CHECKS_AGAIN}`)));
     });
-}
-
-/** Returns the defaults that a schema fills into a result, if they can be stored with it.
- * @param {Schema} schema @param {unknown} json */
-async function defaultsOf(schema, json) {
-    const read = (one) => valueRead(schema, 'it', one), defaults = filledIn(json, await read(json));
-    return storable(read, json, defaults, [json, defaults]);
-}
-
-/** Returns the JSON of a child's result, with those defaults if a second reading has others.
- * Otherwise it stays as it is, because its workflow may have a stricter schema.
- * @param {Schema} schema @param {unknown} json */
-async function childResult(schema, json) {
-    const defaults = await defaultsOf(schema, json);
-    return defaults === undefined ||
-        await isReadAgain((one) => valueRead(schema, 'it', one), json, json, defaults)
-        ? json : withDefaults(json, defaults);
 }
 
 /** Returns a value as it is to be stored.
@@ -138,7 +122,8 @@ function encoded(schema, value) {
  * @param {unknown} value @returns {Promise<[string, Beside?]>} */
 async function typedText(run, schema, name, value) {
     const json = await encoded(schema, value), text = storedText(json, lossWarner(run, name));
-    const defaults = await defaultsOf(schema, json);
+    const read = (one) => valueRead(schema, 'it', one), found = filledIn(json, await read(json));
+    const defaults = await storable(read, json, found, [json, found]);
     return [text, defaults === undefined ? undefined : {defaults}];
 }
 
@@ -291,5 +276,5 @@ function plainText(run, name, value) {
     }
 }
 
-module.exports = {CHECKS_AGAIN, changeWarn, childResult, decoded, encoded, plainText, responseNote,
-                  storedText, typedText};
+module.exports = {CHECKS_AGAIN, changeWarn, decoded, encoded, plainText, responseNote, storedText,
+                  typedText};

@@ -93,8 +93,8 @@ class Workflow {
     #hasBlocked = false;
     /** @type {Promise<void> | undefined} */
     #loading;
-    /** @type {import('./argument_defaults.js').Arguments | undefined} if the task has schemas */
-    args;
+    /** @type {import('./stored_defaults.js').Defaults | undefined} once a schema has read a value */
+    defaults;
     #hasNotedCatch = false;
     #hasNotedPass = false;
     #hasNotedOldState = false;
@@ -342,7 +342,7 @@ class Workflow {
     /** Each promise costs much, so a run that has nothing to replay only does the work.
      * @param {string} kind @param {string} name @param {Work} work @param {any[]} timers */
     #do(kind, name, work, timers) {
-        return this.replay === undefined && kind === 'step' && this.args?.isReady(kind) !== false
+        return this.replay === undefined && kind === 'step' && this.defaults?.isReady(kind) !== false
             ? work(name, timers) : this.#doChecked(kind, name, work, timers);
     }
 
@@ -354,10 +354,10 @@ class Workflow {
     async #doChecked(kind, name, work, timers) {
         if (this.replay !== undefined)
             await this.load();
-        if (this.args?.isReady(kind) === false)
-            await inside.run({flow: this, name}, () => this.args.prepare(this.journal, kind));
-        this.journal.check();
         const stored = this.journal.steps.get(name);
+        if (this.defaults?.isReady(kind) === false && !['COMPLETED', 'FAILED'].includes(stored?.status))
+            await inside.run({flow: this, name}, () => this.defaults.store(this.journal, kind));
+        this.journal.check();
         if (stored !== undefined && stored.kind !== kind)
             throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
                 METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
@@ -574,18 +574,18 @@ class Workflow {
             within.hasEnded = true;
             const ms = Math.floor(performance.now() - startMs);
             const outlasted = longestFired(timers);
-            const defaults = cause ? undefined : this.args?.take();
-            const more = outlasted || defaults
-                ? {...beside, outlasted: outlasted || undefined, arguments: defaults} : beside;
+            const filled = cause ? undefined : this.defaults?.take();
+            const more = outlasted || filled
+                ? {...beside, outlasted: outlasted || undefined, filled} : beside;
             step = cause ? await this.#fail(name, String(ms), cause.cause, rules, outlasted)
                          : (await this.journal.complete(name, ms, text, more)).step;
             if (step === undefined || (step.status === 'COMPLETED' && !('result' in step)))
-                return decoded(schema, name, jsonRead(text ?? 'null'), beside);
+                return decoded(this, schema, name, jsonRead(text ?? 'null'), beside);
         }
         if (step.status !== 'FAILED') {
             if (step.lost !== undefined)
                 responseNote(this.run, step.result);
-            return decoded(schema, name, step.result ?? null, step);
+            return decoded(this, schema, name, step.result ?? null, step);
         }
         const failure = failureOf(this.run, name, step);
         if (MINIFIED.test(step.cause?.classes?.[0] ?? ''))

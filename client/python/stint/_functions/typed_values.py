@@ -45,6 +45,7 @@ _UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))
 _LISTS = (list, tuple, abc.Sequence, abc.MutableSequence, abc.Collection,
           abc.Iterable, *_UNIONS)
 _DICTS = (dict, abc.Mapping, abc.MutableMapping)
+_LEAVES = frozenset((str, int, float, bool, type(None)))
 _MANY = (list, set, frozenset)
 _CONFIG = {"ser_json_bytes": "base64", "val_json_bytes": "base64"}
 
@@ -107,16 +108,22 @@ def _has_choice(kind: Any) -> bool:
 
 def _members(v: Any) -> Any:
     """Returns what a model or a dataclass consists of, or else the value."""
+    if type(v) is list or type(v) is dict:
+        return v
+    if hasattr(v, "__pydantic_fields_set__"):
+        members = {key: one for key, one in vars(v).items() if key[:1] != "_"}
+        members.update(getattr(v, "__pydantic_extra__", None) or ())
+        return members
     if dataclasses.is_dataclass(v):
         return {f.name: getattr(v, f.name) for f in dataclasses.fields(v)}
-    if hasattr(v, "__pydantic_fields_set__"):
-        return dict(v)
     if isinstance(v, datetime.datetime):  # == fails in an hour that comes twice
         return v.isoformat()
     return list(v) if isinstance(v, tuple) else v
 
 
 def _is_same(a: Any, b: Any) -> bool:
+    if type(a) in _LEAVES and type(b) in _LEAVES:
+        return bool(a == b)
     x, y = _members(a), _members(b)
     if isinstance(x, dict) != isinstance(a, dict) and type(a) is not type(b):
         return False
@@ -132,9 +139,10 @@ def _is_same(a: Any, b: Any) -> bool:
 def _may_be_left_out(model: Any, name: Any, even_if_set: bool) -> bool:
     """Is the field unset, and would the reader fill in the same value? A
     Literal of one value may be what tells the members of a union apart."""
-    field = type(model).model_fields.get(name)
-    is_kept = name in model.model_fields_set and not even_if_set
-    if field is None or is_kept or (
+    if name in model.__pydantic_fields_set__ and not even_if_set:
+        return False
+    field = type(model).__pydantic_fields__.get(name)
+    if field is None or (
             typing.get_origin(field.annotation) is typing.Literal
             and len(typing.get_args(field.annotation)) == 1):
         return False
@@ -146,6 +154,8 @@ def _may_be_left_out(model: Any, name: Any, even_if_set: bool) -> bool:
 def _unset(v: Any, even_if_set: bool = False) -> dict[Any, Any]:
     """Returns the fields that need not travel, as pydantic's `exclude`. So a
     model arrives with the same fields set."""
+    if type(v) in _LEAVES:
+        return {}
     if getattr(v, "__pydantic_root_model__", False):
         return _unset(v.root, even_if_set)
     is_model, x = hasattr(v, "__pydantic_fields_set__"), _members(v)

@@ -17,7 +17,7 @@ from .._functions.signature import Arguments, WrongCall
 from .._runs import hooks, outcome, run as _run, tracing
 from .._runs.outcome import Frame
 from .._runs.run import Run
-from .._workflows import argument_defaults
+from .._workflows.generated_values import arguments_generate
 from .._workflows.journal import AWAITING, BLOCKING, Manner, Trouble, finish
 from .._workflows.step_names import note_return
 from .._workflows.step_values import CHECKS_AGAIN, frame_of_child
@@ -47,12 +47,12 @@ def _is_replay(run: Run) -> bool:
 
 
 async def _with_defaults(run: Run, manner: Manner) -> Any:
-    journal = run._steps._flow.journal
+    flow = run._steps._flow
     try:
-        await journal.load(manner)
+        await flow.journal.load(manner)
     except Trouble as why:
         raise why.error from None
-    return argument_defaults.restored(run, journal)
+    return flow.generated.arguments()
 
 
 def _returned(value: Any, run: Run, handler: Handler) -> Frame:
@@ -71,7 +71,7 @@ async def _call_async(gate: Gate, handler: Handler) -> Frame:
             run._is_in_function = True
             try:
                 args, vars = _arguments(run, handler)
-                if run._arguments and _is_replay(run):
+                if _is_replay(run) and arguments_generate(run):
                     args, vars = await _with_defaults(run, AWAITING)
                 value = await handler.fn(*args, **vars)
                 while inspect.iscoroutine(value):  # of a decorator
@@ -179,7 +179,7 @@ def _call(gate: Gate, handler: Handler, loop: Loop) -> Frame:
         try:
             run._is_in_function = True
             args, vars = _arguments(run, handler)
-            if run._arguments and _is_replay(run):
+            if _is_replay(run) and arguments_generate(run):
                 args, vars = finish(_with_defaults(run, BLOCKING))
             value = handler.fn(*args, **vars)
             # The test for a class costs each fork of --preload several pages.

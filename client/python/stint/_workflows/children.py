@@ -37,10 +37,11 @@ from .._queueing.parents import deliver
 from .._queueing.record import unique_key
 from .._runs import outcome
 from . import model_defaults
+from .annotation_form import form_of
 from .journal import Manner, Step, Trouble, Waits
 from .racing_waits import warn
 from .step_inputs import digest_of
-from .step_values import decoded
+from .step_values import decoded, generated
 from .workflow import Workflow, step_key
 
 FULL_S = 1.0
@@ -239,17 +240,18 @@ def _text(value: Any) -> str:
     return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
 
 
-def returned(name: str, callee: Callee, outcomes: list[Outcome],
-             is_map: bool, defaults: model_defaults.Defaults | None = None
-             ) -> Any:
-    """Returns what the step returns, or raises ChildFailed."""
-    beside = {"defaults": defaults}
-    results = [decoded(callee.signature.result, name, one[0], beside)
-               if isinstance(one, list) else None for one in outcomes]
+def returned(flow: Workflow, name: str, callee: Callee,
+             stored: list[tuple[int, Outcome]], step: Step) -> Any:
+    """Returns what the step returns, or raises ChildFailed. `stored` has each
+    outcome with the index of its child."""
+    outcomes = [one for _, one in stored]
+    results = [decoded(flow, callee.signature.result, name, one[0], step,
+                       "##%d" % i) if isinstance(one, list) else None
+               for i, one in stored]
     failed = {i: one for i, one in enumerate(outcomes) if isinstance(one, dict)}
     if failed:
         raise ChildFailed(name, failed, results)
-    return results if is_map else results[0]
+    return results if step.get("map") else results[0]
 
 
 class Children:
@@ -259,7 +261,7 @@ class Children:
                  callee: Callee, calls: list[Call], is_map: bool,
                  is_set: bool) -> None:
         self._run, self._journal, self._manner = flow.run, flow.journal, manner
-        self._waits = flow.waits
+        self._flow, self._waits = flow, flow.waits
         self._stops = [0]  # of the children that this run has looked at
         self._with_client: Callable[..., Awaitable[Any]] = partial(
             manner.with_client, flow.run)
@@ -325,11 +327,11 @@ class Children:
             warn(self._run, "step %s was stored with other items, or in "
                  "another order. It returns what is stored. If the items come "
                  "from a set, sort them." % self._name)
+        stored = list(enumerate(outcomes))
         if len(outcomes) == len(self._calls):
-            by_place = dict(zip(self._places, outcomes))
-            outcomes = [by_place[i] for i in range(len(outcomes))]
-        return returned(self._name, self._callee, outcomes, self._is_map,
-                        step.get("defaults"))
+            stored.sort(key=lambda one: self._places[one[0]])
+        return returned(self._flow, self._name, self._callee, stored,
+                        {**step, "map": self._is_map})
 
     async def _give_up(self, why: Error) -> NoReturn:
         """A Redis that is away or full must not cost an attempt."""
@@ -518,11 +520,16 @@ class Children:
             "error_class": failed[0]["error_class"], "parts": n_parts + 1})
 
     def _note_defaults(self, result: Any) -> None:
-        codec = self._callee.signature.result
+        """Without the form, a run looks for what the annotation generates."""
+        codec, kind = self._callee.signature.result, self._kind
         if not codec.is_plain:
             with contextlib.suppress(_json.Unfit):  # `returned` says why.
-                model_defaults.note(self._kind.setdefault("defaults", {}),
-                                    codec.decode(result))
+                value = codec.decode(result)
+                if "defaults" not in kind:
+                    kind.update(defaults={}, form=form_of(codec).digest)
+                model_defaults.note(kind["defaults"], value)
+                if generated(codec, result, value):
+                    kind.pop("form", None)
 
     async def _page_store(self, k: int, outcomes: list[Outcome]) -> None:
         name, value = self._part_name("results", k), {"outcomes": outcomes}
@@ -537,4 +544,4 @@ class Children:
             self._manner, op, self._name,
             detail + self._waits.order_of(self._name),
             _text({**value, **self._kind}))
-        return {**value, **step}
+        return {**value, **self._kind, **step}

@@ -95,4 +95,5 @@ class PlainSteps(Steps):
                 frame = outcome.failed(e)
                 outcomes.append(failure(id_make(), callee.group, "FAILED",
                                         frame["error"], frame["error_class"]))
-        return returned(name, callee, outcomes, is_map)
+        return returned(self._flow, name, callee, list(enumerate(outcomes)),
+                        {"map": is_map})

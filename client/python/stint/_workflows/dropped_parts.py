@@ -1,18 +1,19 @@
 # SPDX-License-Identifier: MIT
 """Keeps what an annotation drops of a step's value: the zone of a time, the
-private attributes of a model, and what it has generated. These are stored
-beside the step's result, so whoever reads the steps gets the plain JSON of the
-annotation."""
+name of a numbered enum, the private attributes of a model, and what it has
+generated. These are stored beside the step's result, so whoever reads the steps
+gets the plain JSON of the annotation."""
 from __future__ import annotations
 
 import dataclasses
 from collections.abc import Callable, Iterator
 from datetime import datetime
+from enum import Enum
 from typing import Any
 from uuid import UUID
 
-from .._functions.typed_values import _is_same, _members
-from .instances import private_changes
+from .._functions.typed_values import _LEAVES, _is_same, _members
+from .instances import is_kept, private_changes
 
 # The keys, indexes and field names that lead to a part, as texts.
 Place = list[str]
@@ -28,6 +29,15 @@ def _items(value: Any) -> dict[str, tuple[Any, Any]]:
         else enumerate(members) if isinstance(members, list) else ())}
 
 
+def _nested(value: Any) -> dict[str, Any]:
+    """Returns the members that are no scalars of JSON, likewise."""
+    members = _members(value)
+    return {str(key): one for key, one in (
+        members.items() if isinstance(members, dict)
+        else enumerate(members) if isinstance(members, list) else ())
+        if type(one) not in _LEAVES}
+
+
 def _has_zone(value: Any) -> bool:
     return isinstance(value, datetime) and getattr(
         value.tzinfo, "key", "UTC") != "UTC"
@@ -37,6 +47,7 @@ def words_for(place: Place, part: Any) -> str:
     if place and place[-1].startswith("_"):
         return "the private attribute " + place[-1]
     return ("the time zone %s" % part.tzinfo if _has_zone(part)
+            else "the name of %r" % part if isinstance(part, Enum)
             else "the default of " + place[-1])
 
 
@@ -47,21 +58,41 @@ def found(value: Any, read: Any) -> Iterator[Part]:
         if _has_zone(value) and _is_same(value, read):
             yield [], value
         return
+    if value is read and isinstance(value, Enum) and type(value.value) is int:
+        yield [], value  # A deployment may renumber its members.
     for name, one in private_changes(value, read).items():
         yield [name], one
-    others = _items(read)
-    for name, (_, one) in _items(value).items():
-        if name in others and type(one) not in (str, int, float):
-            for place, part in found(one, others[name][1]):
+    if nested := _nested(value):
+        others = _nested(read)
+        for name in nested.keys() & others.keys():
+            for place, part in found(nested[name], others[name]):
                 yield [name, *place], part
 
 
-def _made_anew(data: Any, value: Any) -> list[str]:
+def instances_in(data: Any, value: Any) -> Iterator[tuple[Any, Any]]:
+    """Yields each model and each dataclass within a value, with its data."""
+    if is_kept(type(value)) and type(data) is dict:
+        yield value, data
+    given = _nested(data)
+    for name, one in _nested(value).items():
+        yield from instances_in(given.get(name), one)
+
+
+def has_renamed(instance: Any, data: dict[str, Any]) -> bool:
+    """Tells whether it has ignored a member of its data, and has given a field
+    its default."""
+    members = _items(instance).keys()
+    read = members & {*data, *getattr(instance, "model_fields_set", ())}
+    return len(read) < min(len(data), len(members))
+
+
+def made_anew(data: Any, value: Any) -> list[str]:
     """Returns the fields of a model or a dataclass that a factory has filled
     when the value was read from the data."""
     if hasattr(value, "__pydantic_fields_set__"):
-        return [name for name, field in type(value).model_fields.items()
-                if field.default_factory and name not in value.model_fields_set]
+        return [name for name, field in type(value).__pydantic_fields__.items()
+                if field.default_factory and name not in value.model_fields_set
+                and not (type(data) is dict and name in data)]
     return [field.name for field in dataclasses.fields(value)
             if callable(field.default_factory) and field.name not in data
             ] if dataclasses.is_dataclass(value) and type(data) is dict else []
@@ -69,7 +100,9 @@ def _made_anew(data: Any, value: Any) -> list[str]:
 
 def _generated(data: Any, first: Any, second: Any,
                value: Any) -> Iterator[Part]:
-    made = _made_anew(data, first)
+    for name in private_changes(first, second):
+        yield [name], getattr(value, name, None)
+    made = made_anew(data, first)
     given, seconds, own = _items(data), _items(second), _items(value)
     for name, (_, one) in _items(first).items():
         if name not in own or name not in seconds:

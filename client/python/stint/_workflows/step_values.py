@@ -8,6 +8,7 @@ can pass for a tag:
 tagged      The result has tags for the types that JSON lacks.
 lost        Why the value could not be stored. The result is null.
 typed       The path of the function whose annotation has written the result.
+form        The digest of that annotation: see annotation_form.py.
 defaults    See model_defaults.py.
 dropped     See dropped_parts.py.
 attributes  The keys of its dicts are also attributes."""
@@ -21,7 +22,7 @@ from collections import Counter, defaultdict, namedtuple
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from enum import Enum
 from functools import lru_cache, partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .._base import json as _json, stored_error
 from .._base.generated import JSON_DEPTH_MAX, RESULT_BYTES_MAX
@@ -29,18 +30,22 @@ from .._base.json import Unfit
 from .._base.stored_error import TAG
 from .._client.job import Job
 from .._connection import testing_switch
-from .._functions.signature import result_codec
+from .._functions.signature import _are_json, result_codec
 from .._functions.typed_values import Codec, WouldChange
 from .._runs import outcome
 from .._runs.run import Run
 from . import dropped_parts, instances, model_defaults, stand_ins
+from .annotation_form import form_of
+from .dropped_parts import Part
 from .journal import Trouble
 from .racing_waits import warn
 
+if TYPE_CHECKING:
+    from .workflow import Workflow
+
 CHECKS_AGAIN = (
     "Each replay checks it again, so a validator must not depend on the time, "
-    "and a new field needs a constant default. Change the annotation, and "
-    "requeue")
+    "and a new field needs a default. Change the annotation, and requeue")
 # Within an instance these are kept, too, because its methods rely on them.
 _COLLECTIONS = {kind.__name__: kind for kind in (tuple, set, frozenset)}
 # These read what JSON lacks for some values of its own types: NaN, a NUL or
@@ -218,10 +223,12 @@ def _member(name: str, path: str, member: str | None, value: Any) -> Any:
             else stand_ins.unknown(name, path, {}))
 
 
-def _instance(name: str, path: str, given: list[str],
+def _instance(name: str, built: list[Any], path: str, given: list[str],
               fields: dict[str, Any]) -> Any:
-    """Without its class, only the fields of an instance can be read."""
+    """Without its class, only the fields of an instance can be read. `built`
+    gets the instance with its fields."""
     made = instances.built(path, given, fields)
+    built.append((made, fields))
     return stand_ins.unknown(name, path, fields) if made is None else made
 
 
@@ -239,42 +246,72 @@ def _mock(key: int) -> Any:
     return testing_switch.active and testing_switch.active._mocks[key]
 
 
-def _untagged(name: str, data: Any) -> Any:
+def _untagged(name: str, data: Any, built: list[Any]) -> Any:
     return stored_error.untagged(data, {
-        **_COLLECTIONS, **_ODD, "instance": partial(_instance, name),
+        **_COLLECTIONS, **_ODD, "instance": partial(_instance, name, built),
         "enum": partial(_member, name), "mock": _mock,
         "fields": partial(stand_ins.with_fields, name), "row": _row})
 
 
-def _read(codec: Codec, name: str, data: Any, beside: Mapping[str, Any]) -> Any:
+def _read(codec: Codec, name: str, data: Any, beside: Mapping[str, Any],
+          built: list[Any]) -> Any:
     if "lost" in beside:
         return stand_ins.lost(name, beside["lost"])
-    return _untagged(name, data) if "tagged" in beside else codec.decode(data)
+    return (_untagged(name, data, built) if "tagged" in beside
+            else codec.decode(data))
 
 
-def parts_read(name: str, beside: Mapping[str, Any]) -> list[Any]:
-    return list(_untagged(name, beside.get("dropped", [])))
+def parts_read(name: str, written: list[Any]) -> list[Part]:
+    return list(_untagged(name, written, []))
 
 
 def _completed(name: str, value: Any, beside: Mapping[str, Any]) -> Any:
-    if beside.get("dropped"):
-        value = dropped_parts.restored(value, parts_read(name, beside))
+    if parts := beside.get("dropped"):
+        value = dropped_parts.restored(value, parts_read(name, parts))
     return stand_ins.with_attributes(value) if "attributes" in beside else value
 
 
-def decoded(codec: Codec, name: str, data: Any,
-            beside: Mapping[str, Any]) -> Any:
+def decoded(flow: Workflow, codec: Codec, name: str, data: Any,
+            beside: Mapping[str, Any], owner: str = "") -> Any:
+    """Returns a stored value. `owner` tells the children of a step apart."""
+    built: list[Any] = []
     try:
-        value = _read(codec, name, data, beside)
+        value = _read(codec, name, data, beside, built)
     except Unfit as why:
         raise Trouble(TypeError("the stored value of step %s %s. %s"
                                 % (name, why, CHECKS_AGAIN))) from None
-    if beside.get("defaults"):
-        model_defaults.restore(beside["defaults"], value)
-    return _completed(name, value, beside)
+    if built:
+        _check_fields(flow, built)
+        if added := [([str(i), field], getattr(one, field))
+                     for i, (one, fields) in enumerate(built)
+                     for field in dropped_parts.made_anew(fields, one)]:
+            flow.generated.kept(name, [one for one, _ in built], added)
+    if (codec.is_plain or "tagged" in beside or "lost" in beside
+            or beside.get("form") == form_of(codec).digest):
+        return _completed(name, value, beside)
+    model_defaults.restore(beside.get("defaults", {}), value)
+    if "form" in beside:
+        _check_fields(flow, dropped_parts.instances_in(data, value))
+    value = _completed(name, value, beside)
+    parts = generated(codec, data, value)
+    return flow.generated.kept(name + owner, value, parts) if parts else value
 
 
-def parts_written(run: Run, whole: str, parts: Iterable[dropped_parts.Part],
+def _check_fields(flow: Workflow, built: Iterable[tuple[Any, Any]]) -> None:
+    for one, data in built:
+        if dropped_parts.has_renamed(one, data):
+            flow.names.warn_once(
+                "the class %s has changed: it ignores a stored member, and "
+                "gives a field its default. Do not rename a field while "
+                "workflows are under way." % type(one).__name__)
+
+
+def generated(codec: Codec, data: Any, value: Any) -> list[Part]:
+    return list(dropped_parts.generated(data, value, codec.decode)
+                if form_of(codec).generates else ())
+
+
+def parts_written(run: Run, whole: str, parts: Iterable[Part],
                   room: int) -> list[Any]:
     """Returns the place and the JSON of each part, as far as these fit into
     `room` bytes. It warns of the others."""
@@ -299,21 +336,18 @@ def parts_written(run: Run, whole: str, parts: Iterable[dropped_parts.Part],
 def warn_of_dropped(run: Run, value: Any, read: Any, whole: str) -> None:
     """The arguments and the result of a task have nothing beside their JSON."""
     for place, part in dropped_parts.found(value, read):
-        warn(run, "%s in %s is not kept. Pass it as a field of its own."
-             % (dropped_parts.words_for(place, part), whole))
-        return
+        if not isinstance(part, Enum):  # Its number does arrive.
+            warn(run, "%s in %s is not kept. Pass it as a field of its own."
+                 % (dropped_parts.words_for(place, part), whole))
+            return
 
 
 def frame_of_child(run: Run, codec: Codec, value: Any) -> outcome.Frame:
-    """Returns the frame with a child's result. Each replay of its workflow
-    reads that again, so it gets what the annotation would generate."""
     frame = outcome.done(value, codec)
-    if not codec.is_plain and (data := frame.get("result")) is not None:
+    if not codec.is_plain and (data := frame.get("result")) is not value:
         with contextlib.suppress(Unfit):  # The workflow is told why.
-            read = codec.decode(data)
-            warn_of_dropped(run, value, read, "the result of a child")
-            if next(dropped_parts.generated(data, read, codec.decode), None):
-                return outcome.done(codec.encode(read), codec)
+            warn_of_dropped(run, value, codec.decode(data),
+                            "the result of a child")
     return frame
 
 
@@ -335,12 +369,13 @@ def stored_form(run: Run, fn: Callable[..., Any], name: str,
             run.log("stint: step %s has returned %s, or annotate the result."
                     % (name, change))
         data = _json.loads(text)
-        read = _read(codec, name, data, beside)
+        read = _read(codec, name, data, beside, [])
         if not (codec.is_plain or beside):
             parts = list(dropped_parts.found(value, read))
-            if not instances.is_kept(type(value)):  # Its data has them all.
-                parts += dropped_parts.generated(data, read, codec.decode)
+            if _are_json(value):  # Otherwise the annotation has written them.
+                parts += generated(codec, data, read)
             beside = {"typed": _annotator_of(fn, read),
+                      "form": form_of(codec).digest,
                       "defaults": model_defaults.note({}, read),
                       "dropped": parts_written(run, "the value of step " + name,
                                                parts, RESULT_BYTES_MAX - size)}

@@ -162,8 +162,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         flow.names.note_other_arguments(name)
     if "changed" in step:
         _note_change(flow, name, step["changed"])
-    return decoded(_codec_for(flow, fn, name, step), name, step.get("result"),
-                   step)
+    return decoded(flow, _codec_for(flow, fn, name, step), name,
+                   step.get("result"), step)
 
 
 def check_handlers(names: StepNames, failure: StepFailed,

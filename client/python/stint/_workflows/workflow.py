@@ -25,8 +25,9 @@ from .._base.generated import ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX
 from .._functions.registry import handlers
 from .._runs import hooks, outcome
 from .._runs.run import Again, Run
-from . import argument_defaults, failed_gathers, lost_races
+from . import failed_gathers, lost_races
 from .branches import POLL_S, Branches
+from .generated_values import GeneratedValues, arguments_generate
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
                       Trouble, Waits, deliver, finish)
 from .pause import Pause, Paused
@@ -88,8 +89,9 @@ class Workflow:
         self._lock = threading.Lock()
         # No earlier run has stored a step, so there is nothing to replay.
         self._is_fresh = run._has_workflows and self.journal.is_loaded
-        # The first workers with workflows refuse a part without a call.
-        self._may_lack_defaults = bool(run._arguments and run._has_step_clock)
+        self._generated: GeneratedValues | None = None
+        if self._is_fresh and arguments_generate(run):
+            self.generated.arguments()
         self.names = StepNames(run)
         # Each StepFailed of this run, with the exception as it was raised.
         self.raised: list[tuple[StepFailed, Exception]] = []
@@ -202,11 +204,9 @@ class Workflow:
                     self._overlaps.begin(kind, name)
                 if not self._is_fresh:
                     await self._prepare(manner, kind, name)
-                if self._may_lack_defaults:
-                    if self._defaults is not None:
-                        part, text = self._defaults
-                        await journal.ask(manner, "part", part, "", text)
-                    self._may_lack_defaults = False
+                if self._generated is not None and journal.steps.get(
+                        name, {}).get("status") not in ("COMPLETED", "FAILED"):
+                    await self._generated.store(manner)
                 if self._races is not None and not (self._has_ended
                                                     or name in journal.steps):
                     await self._races.store(manner)
@@ -271,9 +271,12 @@ class Workflow:
             self._branches.note_pause(Paused(pause.name))
         raise pause.exception()
 
-    @cached_property
-    def _defaults(self) -> tuple[str, str] | None:
-        return argument_defaults.new_part(self.run, self.journal)
+    @property
+    def generated(self) -> GeneratedValues:
+        with self._lock:
+            self._generated = self._generated or GeneratedValues(
+                self.run, self.journal)
+            return self._generated
 
     def _starts_over(self) -> bool:
         return self._pause is not None and "start_over" in self._pause.ending
