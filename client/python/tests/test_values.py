@@ -280,6 +280,22 @@ class Values(unittest.TestCase):
         self.assertEqual(first, replayed)
         self.assertEqual([given for _, given in first], [{"name"}, {"email"}])
 
+    def test_a_replay_gets_a_generated_private_attribute(self):
+        class Cart(pydantic.BaseModel):
+            _key: UUID = pydantic.PrivateAttr(default_factory=uuid4)
+            _lock: object = pydantic.PrivateAttr(default_factory=object)
+
+        def carts(cart):
+            got.append(cart._key)
+            stint.current_run().sleep("s", 1)
+
+        carts.__annotations__["cart"] = Cart
+        job = task(carts).delay({})
+        job.get()
+        self.assertEqual(got, [got[0]] * 2)
+        self.assertNotIn("warning",
+                         str(self.t.client.task_status(job.id, runs=True)))
+
     def test_start_over_warns_of_a_private_attribute(self):
         @task
         def pages(value: Open, is_first=True):

@@ -100,8 +100,9 @@ def made_anew(data: Any, value: Any) -> list[str]:
 
 def _generated(data: Any, first: Any, second: Any,
                value: Any) -> Iterator[Part]:
-    for name in private_changes(first, second):
-        yield [name], getattr(value, name, None)
+    for name, one in private_changes(first, second).items():
+        if isinstance(one, _COMPARED):
+            yield [name], getattr(value, name, one)
     made = made_anew(data, first)
     given, seconds, own = _items(data), _items(second), _items(value)
     for name, (_, one) in _items(first).items():
