@@ -172,7 +172,7 @@ static void on_join(struct ask *a)
 {
     flow_waits_note(a->t, a->step, a->now_ms);
     if (a->c->argc <= 5) /* Without children, it asks for a run at once. */
-        a->t->steps.journal.waits.due_ms = a->now_ms;
+        a->t->steps.journal.waits.due_ms = 1; /* whatever the clock does */
     for (int i = 0; i < FLOW_CHUNK && 5 + i < a->c->argc; i++) {
         const char *ref = a->c->argv[5 + i], *id = strchr(ref, '/') + 1;
         struct sim_task *child = sim_task_find(a->s, id);

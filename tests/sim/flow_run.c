@@ -446,12 +446,24 @@ static void value_check(struct flow *f, const char *name, const json_t *step)
                  name, f->r->task->id, text_of(step, "status"), value_of(step));
 }
 
+/* Stores what a schema has filled into a value. Returns -1 if the run is to end. */
+static int defaults_draw(struct flow *f)
+{
+    static const char name[] = "values#defaults0";
+    if (json_object_get(f->steps, name) != NULL ||
+        !dice_chance(&f->c->dice, 80))
+        return 0;
+    return step_send(f, STEP_OP_PART, name, "", 1, NULL) != NULL ? 0 : -1;
+}
+
 static enum next line_do(struct flow *f, const struct line *l)
 {
     json_t *step = json_object_get(f->steps, l->name);
     int is_delayed = has_status(step, "RETRYING") &&
                      json_integer_value(json_object_get(step, "until")) != 0;
     f->has_left = 0;
+    if (!has_ended(step) && defaults_draw(f) < 0)
+        return NEXT_RETRY;
     if (is_delayed)
         step = step_send(f, STEP_OP_SLEEP, l->name, "retry", 0, NULL);
     else if (!has_ended(step))

@@ -64,8 +64,10 @@ static void report_note(struct sim *s, struct sim_task *t,
                  worker, t->id);
     t->reported = r;
     const struct worker *w = &r->life->worker;
+    /* A worker that was asked just now sets that time in its next tick. */
+    int64_t asked_ms = w->stop.mono_ms != 0 ? w->stop.mono_ms : s->now_ms - 1;
     if (r->outcome == RUN_FAILED && r->signal != 0 && w->stop.n_asked > 0 &&
-        r->end_ms > w->stop.mono_ms && !t->rec.stopping)
+        r->end_ms > asked_ms && !t->rec.stopping)
         sim_fail(s, "%s leaves, and reports %s, which a signal ended", worker,
                  t->id);
     if (t->judged != outcomes[r->outcome])
