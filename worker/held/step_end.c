@@ -159,10 +159,10 @@ static void step_fail(struct worker *w, struct held *h,
             ? json_sprintf("it or a step beside it has crashed: %s", r->error)
             : json_string(r->error);
     call_add(w, h, &ask,
-             json_pack("{s:o, s:s*, s:o*}", "error",
+             json_pack("{s:o, s:s*, s:n, s:o*}", "error",
                        text != NULL ? text : json_string("it has crashed"),
                        "error_class", is_timeout ? NULL : r->error_class,
-                       "timeout", is_timeout ? json_true() : NULL));
+                       "cause", "timeout", is_timeout ? json_true() : NULL));
 }
 
 /* Returns 1 if the function had seen a failure when the step began. */

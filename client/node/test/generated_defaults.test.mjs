@@ -3,11 +3,11 @@
 // client/python/tests/test_generated_defaults.py has the same cases.
 import assert from 'node:assert/strict';
 import {randomUUID} from 'node:crypto';
-import {once} from 'node:events';
 
 import {task} from '../index.js';
 import {withDefaults} from '../lib/functions/schema_defaults.js';
-import {done, failureOf, note, outputOf, queue, resultOf, scenario, t} from './scenario.mjs';
+import {ARGUMENTS, Defaults} from '../lib/workflows/stored_defaults.js';
+import {done, failureOf, note, outputOf, queue, scenario, t} from './scenario.mjs';
 
 const schemaOf = (read) => ({'~standard': {validate: (given) => {
     try {
@@ -64,11 +64,56 @@ scenario('a deployment may add a default, and remove one from a strict schema', 
     assert.deepEqual(done.slice(1), [line(done[1]), done[1], {sku: 'a'}]);
 });
 
-scenario('a value that a schema makes anew despite its input warns', async () => {
-    const warned = once(process, 'warning');
-    const Anew = schemaOf((given) => ({...given, id: randomUUID()}));
-    await resultOf((run) => run.step('a', () => ({}), {result: Anew}));
-    assert.match((await warned)[0].message, /gives another value each time/);
+scenario('a replay gets what a transform makes anew despite its input', async () => {
+    const Anew = schemaOf(({n, cents = 5}) => Object.freeze({
+        n: n + cents, cents: cents * 100, id: randomUUID(), at: new Date(++nReadings), all: [[nReadings]]}));
+    const child = task('anew', {result: Anew}, () => ({n: 1}));
+    const job = await task('transforms', {schema: Anew}, async (run, own) => {
+        note([own, await run.step('a', () => ({n: 1}), {result: Anew}), await run.call('c', child)]);
+        await run.waitFor('go');
+    }).delay({n: 1});
+    await finish(job);
+    assert.deepEqual(done[0], done[1]);
+    assert.deepEqual(done[1].map(({n, cents}) => [n, cents]), Array(3).fill([6, 500]));
+    assert.equal(await outputOf(job), '');
+});
+
+scenario('a schema may reorder, trim and replace what it is given', async () => {
+    const Sorted = schemaOf((all) => all.map(({id, name, ...more}) => (
+        {...more, name: name.trim(), id: id === 'bad' ? randomUUID() : id})).reverse());
+    const given = [{id: 'bad', name: ' a'}, {id: 'own', name: 'b', tag: 'x'}];
+    const child = task('sorted', {result: Sorted}, () => given);
+    const job = await finish(await task('sorts', {schema: Sorted}, async (run, own) => {
+        note([own, await run.step('a', () => given, {result: Sorted}), await run.call('c', child)]);
+        await run.waitFor('go');
+    }).delay(given));
+    assert.deepEqual(done[0], done[1]);
+    for (const [first, second] of done[1])
+        assert.deepEqual([first, second], [given[1], {name: 'a', id: second.id}]);
+    assert.equal(await outputOf(job), '');
+});
+
+scenario('a replay gets more defaults than a step has room for', async () => {
+    const Lines = schemaOf((lines) => lines.map(line)), lines = Array(8000).fill({sku: 'a'});
+    await finish(await task('imports', {schema: Lines}, async (run, own) => {
+        note(JSON.stringify([own, await run.step('a', () => lines, {result: Lines})]));
+        await run.waitFor('go');
+    }).delay(lines));
+    assert.ok(done.length === 2 && done[0] === done[1]);
+});
+
+scenario('after an edit, a transform derives anew, and a default stays', async () => {
+    const read = async ([{n, id = randomUUID()}]) => [{id, twice: 2 * n}], steps = new Map();
+    const journal = {steps, restartClock() {},
+                     ask: async (op, name, detail, value) => steps.set(name, {name, ...JSON.parse(value)})};
+    const runWith = async (n) => {
+        const defaults = new Defaults({function: 'edited', task: {args: [{n}]}});
+        const [value] = await defaults.read(journal, ARGUMENTS, read, [{n}]);
+        await defaults.store(journal, 'sleep');
+        return value;
+    };
+    const {id} = await runWith(1);
+    assert.deepEqual([await runWith(2), await runWith(2)], [{id, twice: 4}, {id, twice: 4}]);
 });
 
 scenario('startOver takes what the schema has made of a text', async () => {

@@ -212,3 +212,15 @@ scenario('errors whose copies have no room warn, and the step completes', async 
     assert.equal(await job.result(), 300);
     assert.match(await outputOf(job), /step a could not be kept: it holds an object Error/);
 });
+
+scenario('delay as a step hides no default, and the key is a member of the argument', async () => {
+    const greet = task('greet', (run, to = 'everyone') => note(to));
+    const keyed = task('keyed', (run, {key}) => note(key.length));
+    await resultOf(async (run) => {
+        await run.step('greet', greet.delay);
+        await run.step('keyed', keyed.delay);
+        note(await run.step('spread', (given) => Object.keys({...given})));
+    });
+    await t.run();
+    assert.deepEqual(done, [['key'], 'everyone', 32]);
+});

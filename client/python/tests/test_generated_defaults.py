@@ -189,6 +189,20 @@ class Generated(Case):
         self.assertEqual(len(done), 2)
         self.assertTrue(done[0] == done[1])
 
+    def test_a_value_may_have_more_of_them_than_a_step_has_room_for(self):
+        lines = [{"sku": "a"}] * 6000
+        give = returning(list[Line], lambda: lines, "lines")
+
+        @task
+        def imports(own: list[Line]):
+            note((own, current_run().step("s", give)))
+            current_run().wait_for("go")
+
+        job = imports.delay(lines)
+        self.finish(job)
+        self.assertTrue(len(done) == 2 and done[0] == done[1])
+        self.assertEqual(self.output(job), "")
+
     def test_a_renumbered_enum_keeps_its_member(self):
         old, new = (enum.Enum("State", names, module=__name__)
                     for names in ("PAID LOST", "NEW PAID LOST"))

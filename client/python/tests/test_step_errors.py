@@ -250,7 +250,7 @@ class Causes(Case):
             except StepFailed as e:
                 return e.cause.code
 
-        self.assertIn("lacks the field code, because a task keeps only",
+        self.assertIn("lacks the field code, because only the class and",
                       self.failure(self.queue(calls)).error)
 
     def test_a_failure_that_is_not_caught_tells_how_to_catch_it(self):

@@ -69,6 +69,10 @@ class Login(pydantic.BaseModel):
     password: pydantic.SecretStr
 
 
+class Account(Login):
+    id: int
+
+
 class Patch(pydantic.BaseModel):
     kind: Literal["patch"] = "patch"
     name: str | None = None
@@ -181,6 +185,15 @@ class Values(unittest.TestCase):
         for value in private, Login(password="p"):  # noqa: B007
             replays.delay().get()
             self.assertRaisesRegex(TypeError, "was not stored", bool, got[-1])
+
+    def test_a_model_with_a_secret_keeps_its_other_fields(self):
+        def create() -> Account:
+            return Account(id=7, password="hush")
+
+        job = task(name="accounts")(
+            lambda: stint.current_run().step("a", create).id).delay()
+        self.assertEqual(job.get(), 7)
+        self.assertNotIn("hush", str(self.t.client.task_steps(job.id)))
 
     def test_a_replay_gets_the_defaults_that_a_stored_model_has_had(self):
         def deployed(vat):
@@ -438,7 +451,7 @@ class Values(unittest.TestCase):
             get.__annotations__ = {"return": type(value)}
             return get
 
-        values = [Patch(), Line(Decimal(1), b"a")]
+        values = [{}, {"a"}, Patch(), Line(Decimal(1), b"a")]
         task(name="closures")(lambda: got.extend(
             stint.current_run().step("a", returning(value))
             for value in values)).delay().get()

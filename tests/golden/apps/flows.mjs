@@ -50,7 +50,8 @@ async function middle(run, id, kind) {
         } catch (err) {
             if (!(err instanceof StepFailed))
                 throw err;
-            return [err.error.includes('not yet'), await run.waitFor('approval')];
+            const isKnown = err.error.includes('not yet') && err.cause?.message === 'not yet';
+            return [isKnown, await run.waitFor('approval')];
         }
     }
     return ['signal', 'early', 'sealed'].includes(kind) ? run.waitFor('approval') : null;

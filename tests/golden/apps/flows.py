@@ -54,7 +54,9 @@ def middle(id: str, kind: str) -> object:
         try:
             run.step("flaky", flaky, id)
         except stint.StepFailed as failure:
-            return ["not yet" in failure.error, run.wait_for("approval")]
+            is_known = ("not yet" in failure.error
+                        and isinstance(failure.__cause__, ValueError))
+            return [is_known, run.wait_for("approval")]
     return (
         run.wait_for("approval")
         if kind in ("signal", "early", "sealed")

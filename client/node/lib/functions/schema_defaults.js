@@ -1,44 +1,86 @@
 // SPDX-License-Identifier: MIT
-// Finds what a schema fills in when it reads JSON. A workflow stores that, because each replay
-// reads its values by their schemas again, and a default may be an id or the time.
+// Finds what a schema fills in when it reads JSON, and puts that into a later reading. A workflow
+// stores it, because each replay reads its values by their schemas again, and a default may be an
+// id or the time. Defaults are a tree whose keys are those of the schema's output.
 'use strict';
-const {isDeepStrictEqual, types} = require('node:util');
+const {types} = require('node:util');
 
 const {RESULT_BYTES_MAX} = require('../base/generated.js');
 const {jsonWrite} = require('../base/json.js');
-const {warnOnce} = require('../base/warn.js');
-const {travelled} = require('./typed_values.js');
+const {revived, travelled} = require('./typed_values.js');
 
 const DEPTH_MAX = 8; // of a default
 
 /** @param {unknown} v */
 const isObject = (v) => v !== null && typeof v === 'object';
 
-/** Tells whether it is no object of a class, such as a row that a transform has loaded. Jest has
- * classes Object of its own, so only the depth of the prototypes tells.
+/** Jest has classes Object of its own, so only the depth of the prototypes tells.
+ * @param {object} v */
+const isPlain = (v) => Object.getPrototypeOf(Object.getPrototypeOf(v) ?? Object.prototype) === null;
+
+/** Tells whether it is no object of a class, such as a row that a transform has loaded.
  * @param {any} v @returns {boolean} */
 function isData(v, depth = DEPTH_MAX) {
     if (!isObject(v) || types.isDate(v) || types.isUint8Array(v))
         return typeof v !== 'function';
-    const kind = Object.getPrototypeOf(v);
-    return depth > 0 && (Array.isArray(v) || kind === null || Object.getPrototypeOf(kind) === null) &&
+    return depth > 0 && (Array.isArray(v) || isPlain(v)) &&
         Object.values(v).every((one) => isData(one, depth - 1));
 }
 
-/** Returns a tree with the JSON of those members of a value that its own JSON lacks, or undefined.
- * @param {any} json @param {any} value that a schema has read from it @returns {any} */
-function filledIn(json, value) {
-    if (json === undefined || json === null)
-        return isData(value) ? travelled(value) ?? undefined : undefined;
-    if (!isObject(json) || !isObject(value))
+/** @param {unknown} value @returns {unknown} undefined if it is null, or has no JSON */
+function jsonOf(value) {
+    const json = travelled(value) ?? undefined;
+    try {
+        return json !== undefined && jsonWrite(json) ? json : undefined;
+    } catch { // such as NaN
         return undefined;
+    }
+}
+
+/** Returns a tree with the JSON of those members of a value that its own JSON lacks, and of the
+ * scalars that differ from it. It leaves out the stored ones, and is undefined without any.
+ * @param {any} json @param {any} value that a schema has read from it @param {any} [stored]
+ * @returns {any} */
+function filledIn(json, value, stored) {
+    const known = json ?? stored;
+    if (known === undefined || known === null)
+        return isData(value) ? jsonOf(value) : undefined;
+    if (!isObject(known))
+        return stored !== undefined || value === json || (isObject(value) && !types.isDate(value)) ||
+            travelled(value) === json ? undefined : jsonOf(value);
     let found;
-    for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
-        const one = filledIn(json[key], value[key]);
+    for (const key of Array.isArray(value) ? value.keys() : isObject(value) ? Object.keys(value) : []) {
+        const one = filledIn(json?.[key], value[key], stored?.[key]);
         if (one !== undefined && key !== '__proto__')
             (found ??= {})[key] = one;
     }
     return found;
+}
+
+/** Tells whether such a tree has a scalar that the JSON has, too.
+ * @param {any} json @param {any} found @returns {boolean} */
+function hasChange(json, found) {
+    return isObject(json) ? Object.keys(found).some((key) => hasChange(json[key], found[key]))
+        : json !== undefined && json !== null;
+}
+
+/** Returns such a tree without the scalars that a second reading has changed alike, as `trim`
+ * does.
+ * @param {any} json @param {any} found @param {any} second @returns {any} */
+function withoutSteady(json, found, second) {
+    if (!isObject(json))
+        return hasChange(json, found) && travelled(second) === found ? undefined : found;
+    const members = Object.keys(found)
+        .map((key) => [key, withoutSteady(json[key], found[key], second?.[key])])
+        .filter(([, one]) => one !== undefined);
+    return members.length > 0 ? Object.fromEntries(members) : undefined;
+}
+
+/** Returns what has to be stored of such a tree, or undefined.
+ * @param {(json: any) => Promise<unknown>} read @param {unknown} json @param {unknown} found */
+async function toStore(read, json, found) {
+    return found === undefined || !hasChange(json, found) ? found
+        : withoutSteady(json, found, await read(json).catch(() => undefined));
 }
 
 /** Returns a copy of the JSON that has the defaults. What the JSON has itself stays.
@@ -59,33 +101,38 @@ function isRenamed(json, value, defaults) {
         : isRenamed(json[key], value[key], defaults[key]));
 }
 
-/** @param {unknown} value */
-function hasRoom(value) {
-    try {
-        return Buffer.byteLength(jsonWrite(value)) <= RESULT_BYTES_MAX;
-    } catch { // It is no JSON.
-        return false;
+/** Returns a value with the stored defaults in place of those that its schema has made now. One
+ * that a deployment has removed, or has given another type, does not come back.
+ * @param {any} value @param {any} defaults @returns {any} */
+function withStored(value, defaults) {
+    if (!isObject(value) || !isObject(defaults)) {
+        const own = travelled(value);
+        return own === defaults || own === null || typeof own !== typeof defaults ? value
+            : typeof value === typeof own ? defaults : revived(defaults);
     }
+    if (Array.isArray(value) && Array.isArray(defaults) && value.length !== defaults.length)
+        return travelled(defaults);
+    const changes = Object.keys(defaults).filter((key) => key in value)
+        .map((key) => [key, withStored(value[key], defaults[key])])
+        .filter(([key, one]) => !Object.is(one, value[key]));
+    if (changes.length === 0)
+        return value;
+    // Plain data may be frozen, or a constant of the program.
+    const changed = Array.isArray(value) ? [...value] : isPlain(value) ? {...value} : value;
+    changes.forEach(([key, one]) => Reflect.set(changed, key, one));
+    return changed;
 }
 
-/** Tells whether a reading of `given` has these members where the JSON has none.
- * @param {(json: any) => Promise<unknown>} read @param {unknown} given @param {unknown} json
- * @param {unknown} defaults */
-function isReadAgain(read, given, json, defaults) {
-    return read(given).then((value) => isDeepStrictEqual(filledIn(json, value), defaults), () => false);
+/** Returns the JSON of the defaults, in pieces that have the size of a result unless a single
+ * default is larger. withDefaults joins them.
+ * @param {any} defaults @returns {string[]} */
+function piecesOf(defaults) {
+    const text = jsonWrite(defaults);
+    if (Buffer.byteLength(text) <= RESULT_BYTES_MAX || !isObject(defaults) || Array.isArray(defaults))
+        return [text];
+    const members = Object.entries(defaults), half = members.length >> 1;
+    return half === 0 ? piecesOf(members[0][1]).map((one) => `{${jsonWrite(members[0][0])}:${one}}`)
+        : [members.slice(0, half), members.slice(half)].flatMap((some) => piecesOf(Object.fromEntries(some)));
 }
 
-/** Returns the defaults if they find room, and if the schema reads them as the same again.
- * @param {(json: any) => Promise<unknown>} read @param {unknown} json @param {unknown} defaults
- * @param {unknown} [stored] what has to find room */
-async function storable(read, json, defaults, stored = defaults) {
-    const isSame = (given) => isReadAgain(read, given, json, defaults);
-    if (defaults === undefined || (hasRoom(stored) && await isSame(withDefaults(json, defaults))))
-        return defaults;
-    if (!await isSame(json))
-        warnOnce('a schema of a workflow gives another value each time, which cannot be stored, ' +
-                 'so each replay gets its own. Make that value within a step');
-    return undefined;
-}
-
-module.exports = {filledIn, isData, isReadAgain, isRenamed, storable, withDefaults};
+module.exports = {filledIn, isData, isRenamed, piecesOf, toStore, withDefaults, withStored};

@@ -11,7 +11,7 @@ const {endNote, restartNote, workflowNote} = require('../workflows/branches.js')
 const {Journal, Trouble} = require('../workflows/journal.js');
 const {Replay} = require('../workflows/replay.js');
 const {Steps} = require('../workflows/steps.js');
-const {Defaults} = require('../workflows/stored_defaults.js');
+const {ARGUMENTS, Defaults} = require('../workflows/stored_defaults.js');
 const {Workflow} = require('../workflows/workflow.js');
 
 const PROGRESS_MS = 100; // people do not read faster
@@ -319,9 +319,9 @@ class Run {
         const given = run.task.args ?? [], read = (one) => argsRead(schemas, one);
         const json = given.length < schemas.length ? schemas.map((_, i) => given[i]) : given;
         if (run.#replay === undefined)
-            return read(json).then((args) => call(defaults.note('', read, json, args)), refuse);
+            return read(json).then((args) => call(defaults.note(ARGUMENTS, read, json, args)), refuse);
         const {flow} = run.#stepsGet();
-        return flow.load().then(() => defaults.read(flow.journal, '', read, json), (err) => {
+        return flow.load().then(() => defaults.read(flow.journal, ARGUMENTS, read, json), (err) => {
             throw err instanceof Trouble ? err.error : err;
         }).then(call, refuse);
     }

@@ -7,7 +7,7 @@ const {isCircular, jsonWrite, lossOf} = require('../base/json.js');
 const {headersBuilt, headersOf} = require('../base/stored_error.js');
 const {warnOnce} = require('../base/warn.js');
 const {Job} = require('../client/job.js');
-const {filledIn, storable} = require('../functions/schema_defaults.js');
+const {filledIn, toStore} = require('../functions/schema_defaults.js');
 const {valueRead, valueWrite} = require('../functions/typed_values.js');
 const {markFinal, resultText} = require('../runs/outcome.js');
 const {Trouble} = require('./journal.js');
@@ -122,9 +122,10 @@ function encoded(schema, value) {
  * @param {unknown} value @returns {Promise<[string, Beside?]>} */
 async function typedText(run, schema, name, value) {
     const json = await encoded(schema, value), text = storedText(json, lossWarner(run, name));
-    const read = (one) => valueRead(schema, 'it', one), found = filledIn(json, await read(json));
-    const defaults = await storable(read, json, found, [json, found]);
-    return [text, defaults === undefined ? undefined : {defaults}];
+    const read = (one) => valueRead(schema, 'it', one);
+    const defaults = await toStore(read, json, filledIn(json, await read(json)));
+    return [text, defaults !== undefined && // Otherwise they get parts of their own.
+        Buffer.byteLength(text + jsonWrite(defaults)) <= RESULT_BYTES_MAX ? {defaults} : undefined];
 }
 
 /** Returns why JSON cannot hold a value, as a text behind "it", or undefined. An object that

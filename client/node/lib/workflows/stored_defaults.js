@@ -4,26 +4,28 @@
 // deployment has added.
 //
 // A run stores new ones as parts before it goes on. Each part has the member `filled`, a list of
-// pairs: the owner of a value, and its defaults. The owner is the name of a step, or empty for the
-// arguments. To save that write, defaults of the arguments that were the same in two readings go
-// beside the value of the first step. Others cannot, because that step may use an id, and run twice.
+// pairs: the owner of a value, and its defaults. The owner is the name of a step, or # and a digest
+// of the arguments, which an edit changes.
+//
+// To save that write, defaults of the arguments that were the same in two readings go beside the
+// value of the first step. Others cannot, because that step may use such an id, and may run twice.
 'use strict';
-const {isDeepStrictEqual} = require('node:util');
+const {createHash} = require('node:crypto');
 
 const {RESULT_BYTES_MAX} = require('../base/generated.js');
 const {jsonWrite} = require('../base/json.js');
-const {filledIn, isReadAgain, isRenamed, storable,
-       withDefaults} = require('../functions/schema_defaults.js');
+const {filledIn, isRenamed, piecesOf, toStore, withDefaults,
+       withStored} = require('../functions/schema_defaults.js');
 const {warn} = require('./racing_waits.js');
 
 /** @typedef {import('./journal.js').Journal} Journal */
 /** @typedef {(json: any) => Promise<any>} Read */
-/** @typedef {{owner: string, read: Read, json: unknown, defaults: unknown,
- *     hasRenamed: boolean}} Found */
+/** @typedef {{owner: string, read: Read, json: unknown, defaults: unknown}} Found */
 
 const PART = 'values#defaults';
-/** @type {Map<string, unknown>} for each function, the last defaults of its arguments that have
- * been the same in two readings */
+const ARGUMENTS = ''; // as an owner: those of the run, and among the stored ones all
+/** @type {Map<string, string>} for each function, the JSON of the last defaults of its arguments
+ * that have been the same in two readings */
 const steady = new Map();
 
 class Defaults {
@@ -33,7 +35,7 @@ class Defaults {
     #nParts = 0;
     /** @type {Found[]} those that are not stored */
     #found = [];
-    /** @type {Found | undefined} those that wait for a step that completes */
+    /** @type {unknown} those of the arguments, while they wait for a step that completes */
     #steady;
     /** @type {Promise<void> | undefined} */
     #storing;
@@ -43,44 +45,58 @@ class Defaults {
         this.#run = run;
     }
 
-    /** @param {Journal} journal @param {string} owner */
-    #knownOf(journal, owner) {
-        if (this.#known === undefined) {
-            this.#known = new Map();
-            for (const {name, filled} of journal.steps.values()) {
-                if (name?.startsWith(PART))
-                    this.#nParts = Math.max(this.#nParts, Number(name.slice(PART.length)) + 1);
-                for (const [one, defaults] of filled ?? [])
-                    this.#known.set(one, withDefaults(this.#known.get(one), defaults));
-            }
-        }
-        return this.#known.get(owner);
+    /** @param {string} owner */
+    #nameOf(owner) {
+        return owner !== ARGUMENTS ? owner : `#${createHash('sha256')
+            .update(jsonWrite(this.#run.task.args ?? [])).digest('hex').slice(0, 8)}`;
     }
 
-    /** Returns what a schema reads from the JSON with its stored defaults.
+    /** @param {Journal} journal */
+    #load(journal) {
+        const known = new Map();
+        for (const {name, filled} of journal.steps.values()) {
+            if (name?.startsWith(PART))
+                this.#nParts = Math.max(this.#nParts, Number(name.slice(PART.length)) + 1);
+            for (const [owner, defaults] of filled ?? [])
+                for (const key of owner[0] === '#' ? [owner, ARGUMENTS] : [owner])
+                    known.set(key, withDefaults(known.get(key), defaults));
+        }
+        return known;
+    }
+
+    /** Returns what a schema reads from the JSON, with its stored defaults. These go into its
+     * output, because a transform may move members. The schema gets them as its input only if it
+     * requires them now, or if an edit has changed the arguments, and so what it derives from them.
      * @param {Journal} journal that the run has loaded
      * @param {string} owner @param {Read} read @param {unknown} json
      * @param {unknown} [own] the defaults beside a step's result */
-    read(journal, owner, read, json, own) {
-        const given = withDefaults(withDefaults(json, own), this.#knownOf(journal, owner));
-        const note = (value) => this.note(owner, read, given, value);
-        // A deployment may have removed a member.
-        return read(given).then(note, given === json ? undefined : () => read(json).then(note));
+    async read(journal, owner, read, json, own) {
+        const known = this.#known ??= this.#load(journal), earlier = known.get(owner);
+        if (own === undefined && earlier === undefined)
+            return this.note(owner, read, json, await read(json));
+        const stored = withDefaults(own, known.get(this.#nameOf(owner)));
+        const value = stored === undefined
+            ? await read(withDefaults(json, earlier)).catch(() => read(json))
+            : withStored(await read(json).catch(() => read(withDefaults(json, stored))), stored);
+        return this.note(owner, read, json, value, stored);
     }
 
     /** Finds the new defaults in a value, before the handler can change it. Returns the value.
-     * @template T @param {string} owner @param {Read} read @param {unknown} json @param {T} value */
-    note(owner, read, json, value) {
-        const defaults = filledIn(json, value);
+     * @template T @param {string} owner @param {Read} read @param {unknown} json @param {T} value
+     * @param {unknown} [stored] its defaults */
+    note(owner, read, json, value, stored) {
+        const defaults = filledIn(json, value, stored);
         if (defaults === undefined)
             return value;
         // The first reading of arguments or of a child's result may ignore members anyway.
-        const hasRenamed = owner !== '' && !owner.includes('##') && isRenamed(json, value, defaults);
-        const found = {owner, read, json, defaults, hasRenamed};
-        if (owner === '' && isDeepStrictEqual(defaults, steady.get(this.#run.function)))
-            this.#steady = found;
+        if (this.#run.task.workflow?.steps > 0 && owner !== ARGUMENTS && !owner.includes('##') &&
+            isRenamed(json, value, defaults))
+            warn(this.#run, `the schema of step ${owner} ignores a stored member, and gives a new ` +
+                'one its default. Do not rename a member while workflows are under way.');
+        if (owner === ARGUMENTS && JSON.stringify(defaults) === steady.get(this.#run.function))
+            this.#steady = defaults;
         else
-            this.#found.push(found);
+            this.#found.push({owner, read, json, defaults});
         return value;
     }
 
@@ -93,9 +109,9 @@ class Defaults {
 
     // Returns the member `filled` for the value of a step that completes, or undefined.
     take() {
-        const found = this.#steady;
+        const defaults = this.#steady;
         this.#steady = undefined;
-        return found && [[found.owner, found.defaults]];
+        return defaults && [[this.#nameOf(ARGUMENTS), defaults]];
     }
 
     /** Call it before a step begins.
@@ -107,23 +123,27 @@ class Defaults {
             }));
     }
 
+    /** Tells whether these defaults can wait for a step.
+     * @param {Found} found */
+    async #isSteady({owner, read, json, defaults}) {
+        if (owner !== ARGUMENTS || piecesOf(defaults).length > 1)
+            return false;
+        const again = await read(json).then((value) => filledIn(json, value), () => undefined);
+        return JSON.stringify(again) === JSON.stringify(defaults);
+    }
+
     /** @param {Journal} journal @param {string} kind */
     async #write(journal, kind) {
         const pairs = [];
         for (const found of this.#found.splice(0)) {
-            const {owner, read, json, defaults} = found;
-            if (await storable(read, json, defaults) === undefined)
-                continue;
-            if (found.hasRenamed)
-                warn(this.#run, `the schema of step ${owner} ignores a stored member, and gives a ` +
-                    'new one its default. Do not rename a member while workflows are under way.');
-            if (owner === '' && await isReadAgain(read, json, json, defaults)) {
-                steady.set(this.#run.function, defaults);
-                this.#steady = found;
-            } else
-                pairs.push([owner, defaults]);
+            const defaults = await toStore(found.read, found.json, found.defaults);
+            if (defaults !== undefined && await this.#isSteady(found))
+                steady.set(this.#run.function, JSON.stringify(this.#steady = defaults));
+            else if (defaults !== undefined)
+                pairs.push([this.#nameOf(found.owner), defaults]);
         }
-        const texts = [...pairs, ...kind !== 'step' && this.take() || []].map((one) => jsonWrite(one));
+        const texts = [...pairs, ...kind !== 'step' && this.take() || []].flatMap(
+            ([owner, defaults]) => piecesOf(defaults).map((one) => `[${jsonWrite(owner)},${one}]`));
         while (texts.length > 0 && journal.restartClock !== undefined) { // The first workers refuse it.
             let size = 0;
             const n = texts.findIndex((one) => (size += Buffer.byteLength(one) + 1) > RESULT_BYTES_MAX);
@@ -133,4 +153,4 @@ class Defaults {
     }
 }
 
-module.exports = {Defaults};
+module.exports = {ARGUMENTS, Defaults};

@@ -10,7 +10,7 @@ const {StepFailed, StintError} = require('../base/errors.js');
 const {STEP_NAME_BYTES_MAX} = require('../base/generated.js');
 const {HALVES, jsonRead, jsonWrite} = require('../base/json.js');
 const {setTimeout} = require('../base/real_timers.js');
-const {causeBuilt, causeStored, firstMiss} = require('../base/stored_error.js');
+const {causeBuilt, causeOfTask, causeStored, firstMiss} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
 const {LOOK_MS, inside, isOneDue, longestFired, outcomeNote,
@@ -69,23 +69,9 @@ function failureOf(run, name, {error, error_class: errorClass, timeout, cause}) 
         field}, which is not stored. To use it, catch the error inside the step.`));
     return new StepFailed(name, error, errorClass, {
         status: timeout ? 'TIMEOUT' : 'FAILED', errorClasses: cause?.classes,
-        ...cause && {cause: causeBuilt(cause, onMiss)}});
-}
-
-// The function of a step gets this. Few functions ask for the key.
-class StepArgument {
-    #task;
-    #name;
-
-    /** @param {Record<string, any>} task @param {string} name */
-    constructor(task, name) {
-        this.#task = task;
-        this.#name = name;
-    }
-
-    get key() {
-        return stepKey(this.#task, this.#name);
-    }
+        ...cause && {cause: causeBuilt(cause, onMiss)},
+        // The first release with workflows has stored only the class and the text of an error.
+        ...cause === undefined && errorClass && {cause: causeOfTask(errorClass, error, onMiss)}});
 }
 
 class Workflow {
@@ -561,7 +547,8 @@ class Workflow {
             let text, beside;
             try {
                 /** @type {any} */
-                let value = inside.run(within, fn, new StepArgument(run.task, name));
+                let value = inside.run(within, fn, {
+                    get key() { return stepKey(run.task, name); }});
                 if (this.journal.open.size > 1 && performance.now() - startMs >= BLOCKED_MS)
                     this.#blockNote(name);
                 if (typeof value?.then === 'function')

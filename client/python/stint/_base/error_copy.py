@@ -97,9 +97,9 @@ class Headers(Mapping[str, Any]):
 
 def _refuse_of_task(_: object, name: str) -> NoReturn:
     raise AttributeError(
-        "the cause lacks the field %s, because a task keeps only the class and "
-        "the message of its error. Catch the error inside the child, and "
-        "return what the workflow needs" % name)
+        "the cause lacks the field %s, because only the class and the message "
+        "of this error are stored. Catch the error inside the child or the "
+        "step, and return what the workflow needs" % name)
 
 
 class Fields(SimpleNamespace):

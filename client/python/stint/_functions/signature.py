@@ -229,9 +229,6 @@ _result_codecs: dict[int, tuple[object, object, Codec]] = {}
 def result_codec(fn: Callable[..., Any]) -> Codec:
     """Returns the codec for what a step's function returns. A lambda is made
     anew in each run, but its code stays."""
-    kept = _result_codecs.get(id(getattr(fn, "__code__", None)))
-    if kept is not None and kept[2].is_plain and not hasattr(fn, "__wrapped__"):
-        return kept[2]
     while isinstance(fn, functools.partial):
         fn = fn.func
     if isinstance(fn, (type, types.BuiltinFunctionType)):

@@ -4,7 +4,7 @@ the time, unless a step has stored that beside its result. This concerns the
 arguments, the results of children, and fields that a deployment has added.
 
 A run stores new values as parts before it goes on. Each part has the member
-`generated`, a list of pairs: the owner of a value, and its parts with places.
+`generated`, a list of pairs: the owner of a value, and a part with its place.
 The owner is the name of a step, or empty for the arguments."""
 from __future__ import annotations
 
@@ -44,8 +44,8 @@ class GeneratedValues:
         for name, step in list(journal.steps.items()):
             if name.startswith(_PART):
                 self._n_parts = max(self._n_parts, int(name[len(_PART):]) + 1)
-                for owner, parts in step.get("generated", ()):
-                    self._known.setdefault(owner, []).extend(parts)
+                for owner, part in step.get("generated", ()):
+                    self._known.setdefault(owner, []).append(part)
 
     def kept(self, owner: str, value: Any, generated: Iterable[Part]) -> Any:
         """Returns the value with what an earlier run has generated in the same
@@ -55,10 +55,10 @@ class GeneratedValues:
                  if new.pop(tuple(one[0]), None)]
         parts = parts_written(
             self._run, "the value of step " + owner if owner
-            else "the arguments", new.values(), RESULT_BYTES_MAX)
+            else "the arguments", new.values())
         if parts and self._run._has_step_clock:  # The first workers refuse it.
             with self._lock:
-                self._new.append(_json.dumps([owner, parts]))
+                self._new += (_json.dumps([owner, one]) for one in parts)
         return dropped_parts.restored(value, known)
 
     def arguments(self) -> Any:

@@ -17,6 +17,7 @@ from __future__ import annotations
 import contextlib
 import inspect
 import json
+import math
 import typing
 from collections import Counter, defaultdict, namedtuple
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -148,7 +149,9 @@ class _Tagger:
             tag = {TAG: ["row", list(one._fields),
                          write(list(one), room, True)]}
         elif parts := instances.parts_of(one):
-            tag = {TAG: ["instance", *parts[:2], write(parts[2], room, True)]}
+            fields = write(parts[2], room, True)
+            tag = ({TAG: ["instance", *parts[:2], fields]} if _are_json(fields)
+                   else self._stand_in(one, room))
         elif tag is None and not isinstance(one, (str, int, float)):
             tag = self._stand_in(one, room)
         self.has_tag |= tag is not None
@@ -312,7 +315,7 @@ def generated(codec: Codec, data: Any, value: Any) -> list[Part]:
 
 
 def parts_written(run: Run, whole: str, parts: Iterable[Part],
-                  room: int) -> list[Any]:
+                  room: float = math.inf) -> list[Any]:
     """Returns the place and the JSON of each part, as far as these fit into
     `room` bytes. It warns of the others."""
     written, lost = [], []
@@ -328,9 +331,28 @@ def parts_written(run: Run, whole: str, parts: Iterable[Part],
                 continue
         lost.append(dropped_parts.words_for(place, part))
     if lost:
-        run.log("stint: warning: %s in %s is not stored, and the workflow gets "
-                "the value without it." % (lost[0], whole))
+        run.log("stint: warning: %s in %s is not stored, so each run gets what "
+                "the annotation makes of the rest." % (lost[0], whole))
     return written
+
+
+def _beside_typed(flow: Workflow, fn: Callable[..., Any], name: str, value: Any,
+                  data: Any, read: Any, room: int) -> dict[str, Any]:
+    """Returns the members beside a result that an annotation has written."""
+    codec, whole = codec_of(fn), "the value of step " + name
+    dropped = parts_written(flow.run, whole, dropped_parts.found(value, read),
+                            room)
+    beside = {"typed": _annotator_of(fn, read), "form": form_of(codec).digest,
+              "defaults": model_defaults.note({}, read), "dropped": dropped}
+    # Unless it is JSON already, the annotation has written what it generates.
+    if _are_json(value) and (parts := generated(codec, data, read)):
+        written = parts_written(flow.run, whole, parts)
+        if _size(_json.dumps(written)) <= room:
+            dropped += written
+        else:
+            del beside["form"]
+            flow.generated.kept(name, read, parts)
+    return beside
 
 
 def warn_of_dropped(run: Run, value: Any, read: Any, whole: str) -> None:
@@ -351,11 +373,11 @@ def frame_of_child(run: Run, codec: Codec, value: Any) -> outcome.Frame:
     return frame
 
 
-def stored_form(run: Run, fn: Callable[..., Any], name: str,
+def stored_form(flow: Workflow, fn: Callable[..., Any], name: str,
                 value: Any) -> tuple[str, dict[str, Any], Any]:
     """Returns the JSON of a step's value, what is to be stored beside that, and
     the value as a replay gets it."""
-    loss, codec = None, codec_of(fn)
+    run, loss, codec = flow.run, None, codec_of(fn)
     try:
         text, beside = _text(codec, value)
         if type(value) is int and codec.is_plain and not beside:
@@ -371,14 +393,8 @@ def stored_form(run: Run, fn: Callable[..., Any], name: str,
         data = _json.loads(text)
         read = _read(codec, name, data, beside, [])
         if not (codec.is_plain or beside):
-            parts = list(dropped_parts.found(value, read))
-            if _are_json(value):  # Otherwise the annotation has written them.
-                parts += generated(codec, data, read)
-            beside = {"typed": _annotator_of(fn, read),
-                      "form": form_of(codec).digest,
-                      "defaults": model_defaults.note({}, read),
-                      "dropped": parts_written(run, "the value of step " + name,
-                                               parts, RESULT_BYTES_MAX - size)}
+            beside = _beside_typed(flow, fn, name, value, data, read,
+                                   RESULT_BYTES_MAX - size)
         if type(read) in (dict, list) and stand_ins.has_attributes(value):
             beside["attributes"] = True
         return text, beside, _completed(name, read, beside)

@@ -120,7 +120,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             returned = await _call(flow, manner, name, rules, fn, args, vars)
             text, value = "null", None
             if returned is not None:
-                text, beside, value = stored_form(flow.run, fn, name, returned)
+                text, beside, value = stored_form(flow, fn, name, returned)
                 found.update(beside)
         except Exception as e:
             cause = e
@@ -149,9 +149,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             if step["status"] == "COMPLETED" and "result" not in step:
                 return value
     if step["status"] == "FAILED":
-        failure = StepFailed(name, step["error"], step.get("error_class"),
-                             "TIMEOUT" if step.get("timeout") else "FAILED",
-                             step.get("cause"))
+        failure = _failure_of(name, step)
         if _KNOWING.isdisjoint(caller.co_names) and (
                 "the result " not in failure.error):
             check_handlers(flow.names, failure, [caller])
@@ -164,6 +162,15 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         _note_change(flow, name, step["changed"])
     return decoded(flow, _codec_for(flow, fn, name, step), name,
                    step.get("result"), step)
+
+
+def _failure_of(name: str, step: Step) -> StepFailed:
+    """The first release with workflows has stored only the class and the text
+    of an error."""
+    error, kind = step["error"], step.get("error_class")
+    return StepFailed(
+        name, error, kind, "TIMEOUT" if step.get("timeout") else "FAILED",
+        step.get("cause", stored_error.of_task(kind, error) if kind else None))
 
 
 def check_handlers(names: StepNames, failure: StepFailed,
