@@ -19,7 +19,8 @@ from unittest import mock
 import stint
 from stint import StepFailed, current_run, task
 from stint._base import stored_error
-from workflow_case import Case, done, note
+from stint._workflows.journal import AWAITING
+from workflow_case import Case, body, done, note
 
 
 class Declined(ValueError):
@@ -242,6 +243,52 @@ class Causes(Case):
         for as_step in False, True:
             self.assertEqual(self.queue(partial(calls, as_step)).get(),
                              [True, "expired at unittest"])
+
+    def test_the_cause_keeps_tuples_sets_and_keys_that_are_no_texts(self):
+        fields = {"pair": (1, 2), "skus": {"a"}, "by": {1: [(2,)]}}
+
+        def refuse():
+            error = ValueError()
+            vars(error).update(fields)
+            raise error
+
+        def handles(run):
+            for name, fn in ("a", refuse), ("b", iter(()).__next__):
+                try:
+                    run.step(name, fn)
+                except StepFailed as e:
+                    note((type(e.cause), vars(e.cause)))
+            run.sleep("s", 1)
+
+        self.queue(handles).get()
+        self.assertEqual(done, [(ValueError, fields), (StopIteration, {})] * 2)
+
+    def test_a_failure_of_the_first_release_still_cancels_its_rival(self):
+        async def first_release(run):
+            await run.step("start", int)
+            await run._flow.journal.ask(
+                AWAITING, "fail", "pay", "0 never",
+                '{"error":"OSError: no","error_class":"builtins.OSError"}')
+            await run.step("undo", note, "undo")
+            await run.sleep("s", 1)
+
+        async def books(run):
+            await run.step("start", int)
+            both = [asyncio.ensure_future(run.step(name, note, name))
+                    for name in ("hotel", "pay")]
+            try:
+                await asyncio.gather(*both)
+            except StepFailed as e:
+                both[0].cancel()
+                await run.step("undo", note, "undo")
+                await run.sleep("s", 1)
+                await run.sleep("again", 1)
+                return [isinstance(e.cause, OSError), str(e.cause)]
+
+        job = self.queue(first_release)
+        self.t.run()
+        body.side_effect = books
+        self.assertEqual((job.get(), done), ([True, "no"], ["undo"]))
 
     def test_the_cause_of_a_child_says_why_it_lacks_a_field(self):
         def calls(run):

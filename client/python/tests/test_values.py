@@ -186,6 +186,17 @@ class Values(unittest.TestCase):
             replays.delay().get()
             self.assertRaisesRegex(TypeError, "was not stored", bool, got[-1])
 
+    def test_a_mock_need_not_fit_the_annotation_of_its_step(self):
+        def charge() -> Offer:
+            raise NotImplementedError
+
+        patched = mock.create_autospec(charge)
+        patched.__annotations__ = charge.__annotations__
+        patched.return_value.price = 7
+        job = task(name="autospec")(
+            lambda: stint.current_run().step("a", patched).price).delay()
+        self.assertEqual(job.get(), 7)
+
     def test_a_model_with_a_secret_keeps_its_other_fields(self):
         def create() -> Account:
             return Account(id=7, password="hush")

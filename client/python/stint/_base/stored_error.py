@@ -26,6 +26,9 @@ _END_CHARS = 1000  # what stays of each end of a text that has no room
 _ITEMS_MAX = 100  # of a list of objects
 UNSTORED = "<%s is not stored>"
 TAG = "$stint"  # the only key of an object that stands for another type
+COLLECTIONS = tuple, set, frozenset  # Their tags hold lists.
+_READERS: dict[str, Callable[[Any], Any]] = {
+    "pairs": dict, **{kind.__name__: kind for kind in COLLECTIONS}}
 # Exceptions of Python itself keep these outside their __dict__.
 _SLOTS = {"OSError": ("errno", "strerror", "filename"),
           "BaseExceptionGroup": ("exceptions",)}
@@ -127,13 +130,18 @@ def plain(value: Any, depth: int = _DEPTH_MAX, is_answer: bool = False) -> Any:
         return enum_tag(value, plain(value.value, depth - 1))
     if tag := tag_of(value):
         return tag
-    if isinstance(value, (list, tuple)):
-        return [plain(one, depth - 1, is_answer) for one in value]
+    if isinstance(value, (list, *COLLECTIONS)):
+        items = [plain(one, depth - 1, is_answer) for one in value]
+        return next(({TAG: [kind.__name__, items]} for kind in COLLECTIONS
+                     if isinstance(value, kind)), items)
     if isinstance(value, dict) and TAG not in value:
-        return {key: UNSTORED % (key,)  # A handler may dump the dict.
-                if not is_answer and is_secret(key)
-                else plain(one, depth - 1, is_answer or _is_answer(key))
-                for key, one in value.items()}
+        members = {key: UNSTORED % (key,)  # A handler may dump the dict.
+                   if not is_answer and is_secret(key)
+                   else plain(one, depth - 1, is_answer or _is_answer(key))
+                   for key, one in value.items()}
+        return members if all(isinstance(key, str) for key in value) else {
+            TAG: ["pairs", [[plain(key, depth - 1), one]
+                            for key, one in members.items()]]}
     if value is None or isinstance(value, (str, int, float)):
         return value
     if type(value).__module__ == "django.utils.functional" and (
@@ -324,5 +332,7 @@ def untagged(data: Any,
         return more[tag](*data[TAG][1:-1], value)
     if tag == "enum":
         return member_of(data[TAG][1], data[TAG][2], value)
+    if tag in _READERS:
+        return _READERS[tag](value)
     return next((read(value) for kind, (_, read) in _types().items()
                  if kind.__name__ == tag), value)

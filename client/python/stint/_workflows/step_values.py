@@ -28,7 +28,7 @@ from typing import TYPE_CHECKING, Any
 from .._base import json as _json, stored_error
 from .._base.generated import JSON_DEPTH_MAX, RESULT_BYTES_MAX
 from .._base.json import Unfit
-from .._base.stored_error import TAG
+from .._base.stored_error import COLLECTIONS, TAG
 from .._client.job import Job
 from .._connection import testing_switch
 from .._functions.signature import _are_json, result_codec
@@ -47,20 +47,21 @@ if TYPE_CHECKING:
 CHECKS_AGAIN = (
     "Each replay checks it again, so a validator must not depend on the time, "
     "and a new field needs a default. Change the annotation, and requeue")
-# Within an instance these are kept, too, because its methods rely on them.
-_COLLECTIONS = {kind.__name__: kind for kind in (tuple, set, frozenset)}
-# These read what JSON lacks for some values of its own types: NaN, a NUL or
-# half a surrogate pair in a text, a huge integer, and a key that is no text.
-_ODD: dict[str, Callable[[Any], Any]] = {
-    "scalar": json.loads, "pairs": dict}
 
 
 def _is_odd(scalar: Any) -> bool:
+    """Tells whether JSON lacks this value of one of its own types: NaN, a huge
+    integer, or a text with a NUL or with half a surrogate pair."""
     try:
         _json.check(scalar)
         return False
     except Unfit:
         return True
+
+
+def _is_mock(value: Any) -> bool:
+    return bool(testing_switch.active) and (
+        type(value).__module__ == "unittest.mock")
 
 
 def _names_job(kind: Any) -> bool:
@@ -114,7 +115,7 @@ class _Tagger:
 
     def _write(self, one: Any, room: int, is_field: bool) -> Any:
         write = self._write
-        if testing_switch.active and type(one).__module__ == "unittest.mock":
+        if testing_switch.active and _is_mock(one):
             self.has_tag = True
             return {TAG: ["mock", testing_switch.active._keep(one)]}
         if isinstance(one, Job):
@@ -123,7 +124,7 @@ class _Tagger:
             one = one.item()
         if room == 0:
             raise Unfit("must not be nested deeper than %d" % JSON_DEPTH_MAX)
-        if is_field and type(one) in _COLLECTIONS.values():
+        if is_field and type(one) in COLLECTIONS:  # Methods rely on their type.
             return {TAG: [type(one).__name__, write(list(one), room, True)]}
         if isinstance(one, (list, tuple)):
             return [write(item, room - 1, is_field) for item in one]
@@ -207,7 +208,8 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
         if inspect.isgenerator(value) or inspect.isasyncgen(value):
             raise Unfit("is a generator, whose code runs only when somebody "
                         "reads it: read it within the step") from None
-        if codec._adapter is not None and not isinstance(why, WouldChange):
+        if codec._adapter is not None and not (
+                isinstance(why, WouldChange) or _is_mock(value)):
             raise
         try:
             tagger = _Tagger()
@@ -251,7 +253,7 @@ def _mock(key: int) -> Any:
 
 def _untagged(name: str, data: Any, built: list[Any]) -> Any:
     return stored_error.untagged(data, {
-        **_COLLECTIONS, **_ODD, "instance": partial(_instance, name, built),
+        "scalar": json.loads, "instance": partial(_instance, name, built),
         "enum": partial(_member, name), "mock": _mock,
         "fields": partial(stand_ins.with_fields, name), "row": _row})
 

@@ -124,6 +124,9 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                 found.update(beside)
         except Exception as e:
             cause = e
+            if type(e) is RuntimeError and isinstance(  # A coroutine hides it.
+                    e.__cause__, StopIteration) and "coroutine" in str(e):
+                cause = e.__cause__
         ms = int((time.monotonic() - start) * 1000)
         if is_shared and not turns and ms >= _BLOCKED_MS:
             flow.names.warn_once(
@@ -164,13 +167,19 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                    step.get("result"), step)
 
 
+def is_of_first_release(step: Step) -> bool:
+    """Tells whether the first release with workflows has stored this failure of
+    a run.step. It gave a failure to the function at once, and stored only its
+    class and its text."""
+    return (step.get("kind") == "step" and step["status"] == "FAILED"
+            and "cause" not in step and bool(step.get("error_class")))
+
+
 def _failure_of(name: str, step: Step) -> StepFailed:
-    """The first release with workflows has stored only the class and the text
-    of an error."""
-    error, kind = step["error"], step.get("error_class")
-    return StepFailed(
-        name, error, kind, "TIMEOUT" if step.get("timeout") else "FAILED",
-        step.get("cause", stored_error.of_task(kind, error) if kind else None))
+    return StepFailed(name, step["error"], step.get("error_class"),
+                      "TIMEOUT" if step.get("timeout") else "FAILED",
+                      stored_error.of_task(step["error_class"], step["error"])
+                      if is_of_first_release(step) else step.get("cause"))
 
 
 def check_handlers(names: StepNames, failure: StepFailed,

@@ -36,7 +36,7 @@ from .replay import SETTLE_TURNS, Replay, Turns
 from .step_names import Place, StepNames
 from .step_retries import NONE, rules_of
 from .step_values import warn_of_dropped
-from .step_work import check_handlers, inside, try_of
+from .step_work import check_handlers, inside, is_of_first_release, try_of
 from .wait_signals import StoredWaits, signal_of
 from .waits import STOP_THEM, Waiting
 
@@ -226,7 +226,9 @@ class Workflow:
             except StepFailed:
                 self._overlaps.forget(name)
                 self._overlaps.report()
-                await self._hold(manner, name)
+                # Its handler may have cancelled and undone a step beside it.
+                if not is_of_first_release(journal.steps.get(name, {})):
+                    await self._hold(manner, name)
                 if self._pause is None and not self.retrying:
                     self._note_outcome(name)
                     if manner.is_async:
