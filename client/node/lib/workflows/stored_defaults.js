@@ -10,8 +10,6 @@
 // To save that write, defaults of the arguments that were the same in two readings go beside the
 // value of the first step. Others cannot, because that step may use such an id, and may run twice.
 'use strict';
-const {createHash} = require('node:crypto');
-
 const {RESULT_BYTES_MAX} = require('../base/generated.js');
 const {jsonWrite} = require('../base/json.js');
 const {filledIn, isRenamed, piecesOf, toStore, withDefaults,
@@ -27,6 +25,15 @@ const ARGUMENTS = ''; // as an owner: those of the run, and among the stored one
 /** @type {Map<string, string>} for each function, the JSON of the last defaults of its arguments
  * that have been the same in two readings */
 const steady = new Map();
+
+/** Returns its FNV-1a. A hash of node:crypto would slow down a short workflow.
+ * @param {string} text */
+function digestOf(text) {
+    let digest = 0x811c9dc5;
+    for (let i = 0; i < text.length; i++)
+        digest = Math.imul(digest ^ text.charCodeAt(i), 0x01000193);
+    return digest >>> 0;
+}
 
 class Defaults {
     #run;
@@ -47,8 +54,7 @@ class Defaults {
 
     /** @param {string} owner */
     #nameOf(owner) {
-        return owner !== ARGUMENTS ? owner : `#${createHash('sha256')
-            .update(jsonWrite(this.#run.task.args ?? [])).digest('hex').slice(0, 8)}`;
+        return owner === ARGUMENTS ? `#${digestOf(jsonWrite(this.#run.task.args ?? []))}` : owner;
     }
 
     /** @param {Journal} journal */

@@ -74,6 +74,24 @@ function failureOf(run, name, {error, error_class: errorClass, timeout, cause}) 
         ...cause === undefined && errorClass && {cause: causeOfTask(errorClass, error, onMiss)}});
 }
 
+// The function of a step gets this. Few functions ask for the key, but a spread must copy it.
+class StepArgument {
+    static #key = {...Object.getOwnPropertyDescriptor(this.prototype, 'key'), enumerable: true};
+    #task;
+    #name;
+
+    /** @param {Record<string, any>} task @param {string} name */
+    constructor(task, name) {
+        this.#task = task;
+        this.#name = name;
+        Object.defineProperty(this, 'key', StepArgument.#key);
+    }
+
+    get key() {
+        return stepKey(this.#task, this.#name);
+    }
+}
+
 class Workflow {
     #nBusy = 0; // steps under way
     #hasBlocked = false;
@@ -547,8 +565,7 @@ class Workflow {
             let text, beside;
             try {
                 /** @type {any} */
-                let value = inside.run(within, fn, {
-                    get key() { return stepKey(run.task, name); }});
+                let value = inside.run(within, fn, new StepArgument(run.task, name));
                 if (this.journal.open.size > 1 && performance.now() - startMs >= BLOCKED_MS)
                     this.#blockNote(name);
                 if (typeof value?.then === 'function')
