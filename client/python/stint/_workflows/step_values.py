@@ -5,7 +5,7 @@ what was read back, too, so that it cannot differ from a replay.
 Members beside the step's `result` tell how to read that, so no data of a user
 can pass for a tag:
 
-tagged      The result has tags for the types that JSON lacks.
+tagged      The result has tags: see tagged_values.py.
 lost        Why the value could not be stored. The result is null.
 typed       The path of the function whose annotation has written the result.
 form        The digest of that annotation: see annotation_form.py.
@@ -16,30 +16,28 @@ from __future__ import annotations
 
 import contextlib
 import inspect
-import json
 import math
 import typing
-from collections import Counter, defaultdict, namedtuple
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
-from functools import lru_cache, partial
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from .._base import json as _json, stored_error
-from .._base.generated import JSON_DEPTH_MAX, RESULT_BYTES_MAX
+from .._base.generated import RESULT_BYTES_MAX
 from .._base.json import Unfit
-from .._base.stored_error import COLLECTIONS, TAG
 from .._client.job import Job
-from .._connection import testing_switch
 from .._functions.signature import _are_json, result_codec
 from .._functions.typed_values import Codec, WouldChange
 from .._runs import outcome
 from .._runs.run import Run
-from . import dropped_parts, instances, model_defaults, stand_ins
+from . import dropped_parts, model_defaults, stand_ins
 from .annotation_form import form_of
 from .dropped_parts import Part
 from .journal import Trouble
 from .racing_waits import warn
+from .tagged_values import Tagger, is_mock, untagged
 
 if TYPE_CHECKING:
     from .workflow import Workflow
@@ -47,21 +45,6 @@ if TYPE_CHECKING:
 CHECKS_AGAIN = (
     "Each replay checks it again, so a validator must not depend on the time, "
     "and a new field needs a default. Change the annotation, and requeue")
-
-
-def _is_odd(scalar: Any) -> bool:
-    """Tells whether JSON lacks this value of one of its own types: NaN, a huge
-    integer, or a text with a NUL or with half a surrogate pair."""
-    try:
-        _json.check(scalar)
-        return False
-    except Unfit:
-        return True
-
-
-def _is_mock(value: Any) -> bool:
-    return bool(testing_switch.active) and (
-        type(value).__module__ == "unittest.mock")
 
 
 def _names_job(kind: Any) -> bool:
@@ -101,81 +84,6 @@ def codec_at(path: str) -> Codec:
                 Codec())
 
 
-class _Tagger:
-    """Writes a value with the id of each Job in its place, and with a tag for
-    each datetime, Decimal, dataclass and the like."""
-
-    def __init__(self) -> None:
-        self.has_tag = False
-        self._is_within = False  # a stand-in, whose fields get none themselves
-        self.has_stand_in = False
-
-    def data_of(self, value: Any, is_field: bool) -> Any:
-        return self._write(value, JSON_DEPTH_MAX, is_field)
-
-    def _write(self, one: Any, room: int, is_field: bool) -> Any:
-        write = self._write
-        if testing_switch.active and _is_mock(one):
-            self.has_tag = True
-            return {TAG: ["mock", testing_switch.active._keep(one)]}
-        if isinstance(one, Job):
-            return one.id
-        if type(one).__module__ == "numpy" and getattr(one, "ndim", 1) == 0:
-            one = one.item()
-        if room == 0:
-            raise Unfit("must not be nested deeper than %d" % JSON_DEPTH_MAX)
-        if is_field and type(one) in COLLECTIONS:  # Methods rely on their type.
-            return {TAG: [type(one).__name__, write(list(one), room, True)]}
-        if isinstance(one, (list, tuple)):
-            return [write(item, room - 1, is_field) for item in one]
-        if type(one).__name__ == "RowMapping" and isinstance(one, Mapping):
-            one = dict(one)  # It is SQLAlchemy's, as is the Row below.
-        tag = stored_error.tag_of(one)
-        if isinstance(one, dict):
-            if all(isinstance(key, str) and key != TAG and not _is_odd(key)
-                   for key in one):
-                return {key: write(item, room - 1, is_field)
-                        for key, item in one.items()}
-            tag = {TAG: ["pairs", [
-                [write(key, room - 1, True), write(item, room - 1, is_field)]
-                for key, item in one.items()]]}
-        elif isinstance(one, (str, int, float)) and _is_odd(one):
-            tag = {TAG: ["scalar", json.dumps(one)]}
-        elif isinstance(one, Enum) and (
-                is_field or not isinstance(one, (str, int, float))):
-            tag = stored_error.enum_tag(one, write(one.value, room - 1, False))
-            if stored_error.untagged(tag) is not one:  # a local class
-                tag = None
-        elif isinstance(one, Sequence) and hasattr(one, "_fields"):
-            tag = {TAG: ["row", list(one._fields),
-                         write(list(one), room, True)]}
-        elif parts := instances.parts_of(one):
-            fields = write(parts[2], room, True)
-            tag = ({TAG: ["instance", *parts[:2], fields]} if _are_json(fields)
-                   else self._stand_in(one, room))
-        elif tag is None and not isinstance(one, (str, int, float)):
-            tag = self._stand_in(one, room)
-        self.has_tag |= tag is not None
-        return one if tag is None else tag
-
-    def _stand_in(self, one: Any, room: int) -> dict[str, Any] | None:
-        if self._is_within:
-            return None
-        fields = {}
-        self._is_within = not stored_error.is_record(one)
-        for name, field in stand_ins.fields_of(one).items():
-            data = self._write(field, room - 1, True)
-            with contextlib.suppress(Unfit):
-                _json.check({name: data})
-                fields[name] = data
-        self._is_within = False
-        if not (fields or stored_error.is_record(one)):
-            return None
-        self.has_stand_in = True
-        return {TAG: ["fields", stored_error.path_of(one.__class__),
-                      {**fields, **stand_ins.answers_of(one)}]}
-
-
 def _size(text: str) -> int:
     return len(text.encode("utf-8"))
 
@@ -209,10 +117,10 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
             raise Unfit("is a generator, whose code runs only when somebody "
                         "reads it: read it within the step") from None
         if codec._adapter is not None and not (
-                isinstance(why, WouldChange) or _is_mock(value)):
+                isinstance(why, WouldChange) or is_mock(value)):
             raise
         try:
-            tagger = _Tagger()
+            tagger = Tagger()
             text = _json.dumps(tagger.data_of(value, False))
             if _size(text) <= RESULT_BYTES_MAX or not tagger.has_stand_in:
                 return text, {"tagged": True} if tagger.has_tag else {}
@@ -222,52 +130,16 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
     return "null", {"lost": loss}
 
 
-def _member(name: str, path: str, member: str | None, value: Any) -> Any:
-    return (stored_error.member_of(path, member, value)
-            if stored_error.class_of(path, Enum) is not None
-            else stand_ins.unknown(name, path, {}))
-
-
-def _instance(name: str, built: list[Any], path: str, given: list[str],
-              fields: dict[str, Any]) -> Any:
-    """Without its class, only the fields of an instance can be read. `built`
-    gets the instance with its fields."""
-    made = instances.built(path, given, fields)
-    built.append((made, fields))
-    return stand_ins.unknown(name, path, fields) if made is None else made
-
-
-@lru_cache(maxsize=256)
-def _row_class(*names: str) -> Any:
-    return namedtuple("Row", names, rename=True)
-
-
-def _row(names: list[str], values: list[Any]) -> Any:
-    return _row_class(*names)(*values)
-
-
-def _mock(key: int) -> Any:
-    """A test has one process, so its workflows can get the very mock."""
-    return testing_switch.active and testing_switch.active._mocks[key]
-
-
-def _untagged(name: str, data: Any, built: list[Any]) -> Any:
-    return stored_error.untagged(data, {
-        "scalar": json.loads, "instance": partial(_instance, name, built),
-        "enum": partial(_member, name), "mock": _mock,
-        "fields": partial(stand_ins.with_fields, name), "row": _row})
-
-
 def _read(codec: Codec, name: str, data: Any, beside: Mapping[str, Any],
           built: list[Any]) -> Any:
     if "lost" in beside:
         return stand_ins.lost(name, beside["lost"])
-    return (_untagged(name, data, built) if "tagged" in beside
+    return (untagged(name, data, built) if "tagged" in beside
             else codec.decode(data))
 
 
 def parts_read(name: str, written: list[Any]) -> list[Part]:
-    return list(_untagged(name, written, []))
+    return list(untagged(name, written, []))
 
 
 def _completed(name: str, value: Any, beside: Mapping[str, Any]) -> Any:
@@ -324,7 +196,7 @@ def parts_written(run: Run, whole: str, parts: Iterable[Part],
     for place, part in parts:
         is_private = bool(place) and place[-1].startswith("_")
         with contextlib.suppress(Unfit):
-            tagger = _Tagger()
+            tagger = Tagger()
             one = [place, tagger.data_of(part, True)]
             room -= _size(_json.dumps([one]))
             if room >= 0 and not tagger.has_stand_in and not (

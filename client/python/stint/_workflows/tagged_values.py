@@ -1,0 +1,147 @@
+# SPDX-License-Identifier: MIT
+"""Writes a value that no annotation describes as JSON, with a tag for each part
+that JSON lacks, and reads it back."""
+from __future__ import annotations
+
+import contextlib
+import json
+from collections import namedtuple
+from collections.abc import Mapping, Sequence
+from enum import Enum
+from functools import lru_cache, partial
+from typing import Any
+
+from .._base import json as _json, stored_error
+from .._base.generated import JSON_DEPTH_MAX
+from .._base.json import Unfit
+from .._base.stored_error import COLLECTIONS, TAG
+from .._client.job import Job
+from .._connection import testing_switch
+from .._functions.signature import _are_json
+from . import instances, stand_ins
+
+
+def _is_odd(scalar: Any) -> bool:
+    """Tells whether JSON lacks this value of one of its own types: NaN, a huge
+    integer, or a text with a NUL or with half a surrogate pair."""
+    try:
+        _json.check(scalar)
+        return False
+    except Unfit:
+        return True
+
+
+def is_mock(value: Any) -> bool:
+    return bool(testing_switch.active) and (
+        type(value).__module__ == "unittest.mock")
+
+
+class Tagger:
+    """Writes a value with the id of each Job in its place, and with a tag for
+    each datetime, Decimal, dataclass and the like."""
+
+    def __init__(self) -> None:
+        self.has_tag = False
+        self._is_within = False  # a stand-in, whose fields get none themselves
+        self.has_stand_in = False
+
+    def data_of(self, value: Any, is_field: bool) -> Any:
+        return self._write(value, JSON_DEPTH_MAX, is_field)
+
+    def _write(self, one: Any, room: int, is_field: bool) -> Any:
+        write = self._write
+        if testing_switch.active and is_mock(one):
+            self.has_tag = True
+            return {TAG: ["mock", testing_switch.active._keep(one)]}
+        if isinstance(one, Job):
+            return one.id
+        if type(one).__module__ == "numpy" and getattr(one, "ndim", 1) == 0:
+            one = one.item()
+        if room == 0:
+            raise Unfit("must not be nested deeper than %d" % JSON_DEPTH_MAX)
+        if is_field and type(one) in COLLECTIONS:  # Methods rely on their type.
+            return {TAG: [type(one).__name__, write(list(one), room, True)]}
+        if isinstance(one, (list, tuple)):
+            return [write(item, room - 1, is_field) for item in one]
+        if type(one).__name__ == "RowMapping" and isinstance(one, Mapping):
+            one = dict(one)  # It is SQLAlchemy's, as is the Row below.
+        tag = stored_error.tag_of(one)
+        if isinstance(one, dict):
+            if all(isinstance(key, str) and key != TAG and not _is_odd(key)
+                   for key in one):
+                return {key: write(item, room - 1, is_field)
+                        for key, item in one.items()}
+            tag = {TAG: ["pairs", [
+                [write(key, room - 1, True), write(item, room - 1, is_field)]
+                for key, item in one.items()]]}
+        elif isinstance(one, (str, int, float)) and _is_odd(one):
+            tag = {TAG: ["scalar", json.dumps(one)]}
+        elif isinstance(one, Enum) and (
+                is_field or not isinstance(one, (str, int, float))):
+            tag = stored_error.enum_tag(one, write(one.value, room - 1, False))
+            if stored_error.untagged(tag) is not one:  # a local class
+                tag = None
+        elif isinstance(one, Sequence) and hasattr(one, "_fields"):
+            tag = {TAG: ["row", list(one._fields),
+                         write(list(one), room, True)]}
+        elif parts := instances.parts_of(one):
+            fields = write(parts[2], room, True)
+            tag = ({TAG: ["instance", *parts[:2], fields]} if _are_json(fields)
+                   else self._stand_in(one, room))
+        elif tag is None and not isinstance(one, (str, int, float)):
+            tag = self._stand_in(one, room)
+        self.has_tag |= tag is not None
+        return one if tag is None else tag
+
+    def _stand_in(self, one: Any, room: int) -> dict[str, Any] | None:
+        if self._is_within:
+            return None
+        fields = {}
+        self._is_within = not stored_error.is_record(one)
+        for name, field in stand_ins.fields_of(one).items():
+            data = self._write(field, room - 1, True)
+            with contextlib.suppress(Unfit):
+                _json.check({name: data})
+                fields[name] = data
+        self._is_within = False
+        if not (fields or stored_error.is_record(one)):
+            return None
+        self.has_stand_in = True
+        return {TAG: ["fields", stored_error.path_of(one.__class__),
+                      {**fields, **stand_ins.answers_of(one)}]}
+
+
+def _member(name: str, path: str, member: str | None, value: Any) -> Any:
+    return (stored_error.member_of(path, member, value)
+            if stored_error.class_of(path, Enum) is not None
+            else stand_ins.unknown(name, path, {}))
+
+
+def _instance(name: str, built: list[Any], path: str, given: list[str],
+              fields: dict[str, Any]) -> Any:
+    """Without its class, only the fields of an instance can be read. `built`
+    gets the instance with its fields."""
+    made = instances.built(path, given, fields)
+    built.append((made, fields))
+    return stand_ins.unknown(name, path, fields) if made is None else made
+
+
+@lru_cache(maxsize=256)
+def _row_class(*names: str) -> Any:
+    return namedtuple("Row", names, rename=True)
+
+
+def _row(names: list[str], values: list[Any]) -> Any:
+    return _row_class(*names)(*values)
+
+
+def _mock(key: int) -> Any:
+    """A test has one process, so its workflows can get the very mock."""
+    return testing_switch.active and testing_switch.active._mocks[key]
+
+
+def untagged(name: str, data: Any, built: list[Any]) -> Any:
+    return stored_error.untagged(data, {
+        "scalar": json.loads, "instance": partial(_instance, name, built),
+        "enum": partial(_member, name), "mock": _mock,
+        "fields": partial(stand_ins.with_fields, name), "row": _row})
