@@ -21,7 +21,8 @@ const {warn} = require('./racing_waits.js');
 /** @typedef {{owner: string, read: Read, json: unknown, defaults: unknown}} Found */
 
 const PART = 'values#defaults';
-const ARGUMENTS = ''; // as an owner: those of the run, and among the stored ones all
+// The owner for the run's arguments. Under it, #known also joins the defaults of all their edits.
+const ARGUMENTS = '';
 /** @type {Map<string, string>} for each function, the JSON of the last defaults of its arguments
  * that have been the same in two readings */
 const steady = new Map();
@@ -71,8 +72,8 @@ class Defaults {
     }
 
     /** Returns what a schema reads from the JSON, with its stored defaults. These go into its
-     * output, because a transform may move members. The schema gets them as its input only if it
-     * requires them now, or if an edit has changed the arguments, and so what it derives from them.
+     * output, because a transform may move members. The schema gets them as its input in two cases:
+     * if it requires them now, and after an edit, when it has to derive its output anew.
      * @param {Journal} journal that the run has loaded
      * @param {string} owner @param {Read} read @param {unknown} json
      * @param {unknown} [own] the defaults beside a step's result */

@@ -13,7 +13,7 @@ from .._functions.typed_values import Codec
 # These differ between processes, or say nothing about reading.
 _SKIPPED = "ref", "schema_ref", "metadata", "serialization"
 _HOOKS = "default_factory", "post_init", "custom_init"
-_HARMLESS = False, list, dict, set  # as one of those
+_HARMLESS = False, list, dict, set  # Such a hook generates nothing.
 _CODE = "()"  # stands for whatever runs when a value is read
 
 

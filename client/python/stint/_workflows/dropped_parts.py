@@ -30,7 +30,7 @@ def _items(value: Any) -> dict[str, tuple[Any, Any]]:
 
 
 def _nested(value: Any) -> dict[str, Any]:
-    """Returns the members that are no scalars of JSON, likewise."""
+    """Returns each member that is no scalar of JSON, by the text of its key."""
     members = _members(value)
     return {str(key): one for key, one in (
         members.items() if isinstance(members, dict)
