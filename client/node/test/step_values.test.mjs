@@ -213,14 +213,12 @@ scenario('errors whose copies have no room warn, and the step completes', async 
     assert.match(await outputOf(job), /step a could not be kept: it holds an object Error/);
 });
 
-scenario('delay as a step hides no default, and the key is a member of the argument', async () => {
-    const greet = task('greet', (run, to = 'everyone') => note(to));
-    const keyed = task('keyed', (run, {key}) => note(key.length));
+scenario('the key is a member of the argument of a step, also for delay', async () => {
+    const keyed = task('keyed', (run, {key} = {}) => note(key.length));
     await resultOf(async (run) => {
-        await run.step('greet', greet.delay);
         await run.step('keyed', keyed.delay);
         note(await run.step('spread', (given) => Object.keys({...given})));
     });
     await t.run();
-    assert.deepEqual(done, [['key'], 'everyone', 32]);
+    assert.deepEqual(done, [['key'], 32]);
 });

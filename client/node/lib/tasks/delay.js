@@ -5,7 +5,7 @@ const {setImmediate} = require('node:timers/promises');
 
 const {Refused} = require('../base/errors.js');
 const {FIELDS, SYNONYMS} = require('../base/generated.js');
-const {CALLEE, NEEDS_NOTHING, GROUPS, QUEUE_AWAITED, UNIQUE_ARGS, snakeName} = require('../base/option_names.js');
+const {CALLEE, GROUPS, QUEUE_AWAITED, UNIQUE_ARGS, snakeName} = require('../base/option_names.js');
 const {warnOnce} = require('../base/warn.js');
 const {Job, YOUNG_MS} = require('../client/job.js');
 const {argsRead, argsShorten, argsWrite, Mismatch} = require('../functions/typed_values.js');
@@ -70,7 +70,7 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
         const args = schemas ? await checked(given) : argsTrim(given);
         return [args, isShortened ? await withKey(args) : options];
     };
-    const methods = {
+    return {
         [CALLEE]: {options, result, direct, async task(given) {
             const [args, keyed] = await prepared(given);
             return {...keyed, function: name, args};
@@ -105,8 +105,6 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
             return clientGet().schedule(id, name, {...options, cronline, args});
         },
         ...direct && {direct}};
-    methods.delay[NEEDS_NOTHING] = handler.length < 2;
-    return methods;
 }
 
 /** Is told that a task calls another with too few arguments, and so may have left out the run.

@@ -5,7 +5,7 @@
 const {isGeneratorFunction} = require('node:util').types;
 
 const {MAP_CHILDREN_MAX, STEP_NAME_BYTES_MAX, TEN_YEARS_S} = require('../base/generated.js');
-const {NEEDS_NOTHING, inSnakeCase, namesCheck} = require('../base/option_names.js');
+const {inSnakeCase, namesCheck} = require('../base/option_names.js');
 const {TIME_MS_MAX, dateRead} = require('../base/time.js');
 const {warnOfMilliseconds, warnOnce} = require('../base/warn.js');
 const {defaultClient} = require('../client/default_client.js');
@@ -96,10 +96,8 @@ class Steps {
                 schemaCheck(`step ${name}: result`, options.result);
             const rules = options === undefined ? NO_RULES : rulesRead(name, options);
             this.flow.names.functionNote(name, fn);
-            // The argument of a step would hide the default of the task's first parameter.
-            const work = fn[NEEDS_NOTHING] ? () => fn(undefined) : fn;
             return this.flow.begin('step', name, (counted, timers) =>
-                this.flow.step(counted, work, options?.result, rules, timers));
+                this.flow.step(counted, fn, options?.result, rules, timers));
         });
     }
 
