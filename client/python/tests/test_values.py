@@ -546,6 +546,15 @@ class Values(unittest.TestCase):
                 stint.Refused, "a PosixPath that would arrive as a str: conv",
                 echo_of(kind).delay, Path("a"))
 
+    def test_a_value_that_would_change_is_told_where(self):
+        for kind, value, words in (
+                (list[Login], [Account(id=1, password="")],
+                 "value.0 would change its class from Account to Login"),
+                (dict[str, Login], {"a": Login(password="x")},
+                 "value.a.password would arrive as another value")):
+            self.assertRaisesRegex(stint.Refused, words, echo_of(kind).delay,
+                                   value)
+
     def test_text_is_not_taken_for_bytes(self):
         for kind, value in ((bytes, "abcd"), (list[bytes], [b"a", "abcd"]),
                             (set[bytes], ["abcd"]),

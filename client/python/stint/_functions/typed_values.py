@@ -203,15 +203,31 @@ class WouldChange(Unfit):
     """The value fits its annotation, but another would arrive, or none."""
 
 
+def _difference(a: Any, b: Any, place: str) -> str:
+    """Says where a value differs from the one that would arrive, and how."""
+    x, y = _members(a), _members(b)
+    if type(a) is not type(b):
+        return "%s would change its class from %s to %s" % (
+            place, type(a).__name__, type(b).__name__)
+    if isinstance(x, list) and isinstance(y, list):
+        x, y = dict(enumerate(x)), dict(enumerate(y))
+    if isinstance(x, dict) and isinstance(y, dict):
+        for key in x:
+            if key not in y:
+                return "%s.%s would be missing" % (place, key)
+            if not _is_same(x[key], y[key]):
+                return _difference(x[key], y[key], "%s.%s" % (place, key))
+    return "%s would arrive as another value" % place
+
+
 def _not_brought_back(value: Any, read: Any) -> Unfit:
     for was, arrives in _changes(value, read):
         return WouldChange("holds a %s that would arrive as a %s: convert it "
                            "yourself, or annotate only one of the two"
                            % (was.__name__, arrives.__name__))
     return WouldChange("holds a value that its annotation would not bring back:"
-                       " this %s would arrive as another class or with other "
-                       "fields. Change the class or the annotation, or use "
-                       "plain data" % type(value).__name__)
+                       " %s. Change the class or the annotation, or use plain "
+                       "data" % _difference(value, read, "value"))
 
 
 def _pydantic() -> Any:
