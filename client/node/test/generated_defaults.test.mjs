@@ -78,6 +78,37 @@ scenario('a replay gets what a transform makes anew despite its input', async ()
     assert.equal(await outputOf(job), '');
 });
 
+scenario('a replay gets what a transform builds into another shape', async () => {
+    class Line {
+        id = randomUUID();
+        at = new Date(++nReadings);
+        toJSON() {
+            return this.id;
+        }
+    }
+    const shapes = [(given) => ({...given, own: {lines: [new Line()]}}), () => randomUUID(),
+                    ({sku}) => ({sku: line({sku})}), ({sku}) => ({sku: new Line()})];
+    for (const [i, schema] of shapes.map(schemaOf).entries()) {
+        done.length = 0;
+        const sku = () => ({sku: 'a'}), child = task(`shape-${i}`, {result: schema}, sku);
+        const job = await finish(await task(`shapes-${i}`, {schema}, async (run, own) => {
+            note([own, await run.step('a', sku, {result: schema}), await run.call('c', child)]);
+            await run.waitFor('go');
+        }).delay(sku()));
+        assert.deepEqual(done, [done[0], done[0]]);
+        assert.equal(await outputOf(job), '');
+    }
+});
+
+scenario('a transform that gives the same in each reading stores nothing', async () => {
+    const Split = schemaOf(({tags, one}) => ({tags: tags.split(','), one: one.sku}));
+    await finish(await task('splits', {schema: Split}, async (run, own) => {
+        note([own, run.task.workflow?.steps ?? 0]);
+        await run.waitFor('go');
+    }).delay({tags: 'a,b', one: {sku: 'c'}}));
+    assert.deepEqual(done[1], [{tags: ['a', 'b'], one: 'c'}, 1]);
+});
+
 scenario('a schema may reorder, trim and replace what it is given', async () => {
     const Sorted = schemaOf((all) => all.map(({id, name, ...more}) => (
         {...more, name: name.trim(), id: id === 'bad' ? randomUUID() : id})).reverse());

@@ -3,7 +3,7 @@
 // stores it, because each replay reads its values by their schemas again, and a default may be an
 // id or the time. Defaults are a tree whose keys are those of the schema's output.
 'use strict';
-const {types} = require('node:util');
+const {isDeepStrictEqual, types} = require('node:util');
 
 const {RESULT_BYTES_MAX} = require('../base/generated.js');
 const {jsonWrite} = require('../base/json.js');
@@ -18,18 +18,27 @@ const isObject = (v) => v !== null && typeof v === 'object';
  * @param {object} v */
 const isPlain = (v) => Object.getPrototypeOf(Object.getPrototypeOf(v) ?? Object.prototype) === null;
 
-/** Tells whether it is no object of a class, such as a row that a transform has loaded.
+/** Tells whether it has no members of its own in JSON.
+ * @param {unknown} v */
+const isScalar = (v) => !isObject(v) || types.isDate(v) || types.isUint8Array(v);
+
+/** Tells whether it holds no function, and does not refer to itself, as a connection does.
  * @param {any} v @returns {boolean} */
 function isData(v, depth = DEPTH_MAX) {
-    if (!isObject(v) || types.isDate(v) || types.isUint8Array(v))
-        return typeof v !== 'function';
-    return depth > 0 && (Array.isArray(v) || isPlain(v)) &&
-        Object.values(v).every((one) => isData(one, depth - 1));
+    return isScalar(v) ? typeof v !== 'function'
+        : depth > 0 && Object.values(v).every((one) => isData(one, depth - 1));
+}
+
+/** Returns the data with the fields of each instance, which its toJSON may hide.
+ * @param {any} data @returns {unknown} */
+function fieldsOf(data) {
+    return isScalar(data) ? data : Array.isArray(data) ? data.map(fieldsOf)
+        : Object.fromEntries(Object.entries(data).map(([key, one]) => [key, fieldsOf(one)]));
 }
 
 /** @param {unknown} value @returns {unknown} undefined if it is null, or has no JSON */
 function jsonOf(value) {
-    const json = travelled(value) ?? undefined;
+    const json = isData(value) ? travelled(fieldsOf(value)) ?? undefined : undefined;
     try {
         return json !== undefined && jsonWrite(json) ? json : undefined;
     } catch { // such as NaN
@@ -37,19 +46,18 @@ function jsonOf(value) {
     }
 }
 
-/** Returns a tree with the JSON of those members of a value that its own JSON lacks, and of the
- * scalars that differ from it. It leaves out the stored ones, and is undefined without any.
+/** Returns a tree with the JSON of those members of a value that its own JSON lacks, or has in
+ * another form. It leaves out the stored ones, and is undefined without any.
  * @param {any} json @param {any} value that a schema has read from it @param {any} [stored]
  * @returns {any} */
 function filledIn(json, value, stored) {
     const known = json ?? stored;
-    if (known === undefined || known === null)
-        return isData(value) ? jsonOf(value) : undefined;
-    if (!isObject(known))
-        return stored !== undefined || value === json || (isObject(value) && !types.isDate(value)) ||
-            travelled(value) === json ? undefined : jsonOf(value);
+    if (!isObject(known) || isScalar(value)) {
+        const own = value === json || (stored ?? null) !== null ? undefined : jsonOf(value);
+        return own === json ? undefined : own;
+    }
     let found;
-    for (const key of Array.isArray(value) ? value.keys() : isObject(value) ? Object.keys(value) : []) {
+    for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
         const one = filledIn(json?.[key], value[key], stored?.[key]);
         if (one !== undefined && key !== '__proto__')
             (found ??= {})[key] = one;
@@ -57,19 +65,20 @@ function filledIn(json, value, stored) {
     return found;
 }
 
-/** Tells whether such a tree has a scalar that the JSON has, too.
+/** Tells whether such a tree has a member that the JSON has, too.
  * @param {any} json @param {any} found @returns {boolean} */
 function hasChange(json, found) {
-    return isObject(json) ? Object.keys(found).some((key) => hasChange(json[key], found[key]))
+    return isObject(json) && isObject(found)
+        ? Object.keys(found).some((key) => hasChange(json[key], found[key]))
         : json !== undefined && json !== null;
 }
 
-/** Returns such a tree without the scalars that a second reading has changed alike, as `trim`
+/** Returns such a tree without the members that a second reading has changed alike, as `trim`
  * does.
  * @param {any} json @param {any} found @param {any} second @returns {any} */
 function withoutSteady(json, found, second) {
-    if (!isObject(json))
-        return hasChange(json, found) && travelled(second) === found ? undefined : found;
+    if (!isObject(json) || !isObject(found))
+        return hasChange(json, found) && isDeepStrictEqual(jsonOf(second), found) ? undefined : found;
     const members = Object.keys(found)
         .map((key) => [key, withoutSteady(json[key], found[key], second?.[key])])
         .filter(([, one]) => one !== undefined);
@@ -96,7 +105,7 @@ function withDefaults(json, defaults) {
 /** Tells whether an object within the value has got a default, and lacks a member of its JSON.
  * @param {any} json @param {any} value @param {any} defaults @returns {boolean} */
 function isRenamed(json, value, defaults) {
-    return isObject(json) && Object.keys(defaults).some((key) => json[key] === undefined
+    return isObject(json) && isObject(defaults) && Object.keys(defaults).some((key) => json[key] === undefined
         ? Object.keys(json).some((stored) => !(stored in value))
         : isRenamed(json[key], value[key], defaults[key]));
 }
