@@ -215,10 +215,11 @@ scenario('errors whose copies have no room warn, and the step completes', async 
 
 scenario('the key is a member of the argument of a step, also for delay', async () => {
     const keyed = task('keyed', (run, {key} = {}) => note(key.length));
-    await resultOf(async (run) => {
+    const job = await queue(async (run) => {
         await run.step('keyed', keyed.delay);
         note(await run.step('spread', (given) => Object.keys({...given})));
     });
     await t.run();
     assert.deepEqual(done, [['key'], 32]);
+    assert.match(await outputOf(job), /step keyed passes its {key} to keyed as the first argument/);
 });

@@ -12,6 +12,7 @@ const AWAIT_YOUNG = Symbol('await a young task');
 // A method of Client for workflows, and what they need of a function that task() returned.
 const GROUPS = Symbol('the groups of a client');
 const CALLEE = Symbol('a function as a child');
+const QUEUES = Symbol('the name of the function that a delay() queues');
 
 /** @param {{group?: string, group_name?: string}} options */
 function groupOf({group, group_name: other}) {
@@ -90,5 +91,5 @@ function idText(v) {
     return typeof v === 'bigint' || Number.isSafeInteger(v) ? String(v) : v;
 }
 
-module.exports = {AWAIT_YOUNG, CALLEE, GROUPS, QUEUE_AWAITED, UNIQUE_ARGS, groupOf, idText,
+module.exports = {AWAIT_YOUNG, CALLEE, GROUPS, QUEUE_AWAITED, QUEUES, UNIQUE_ARGS, groupOf, idText,
                   inSnakeCase, namesCheck, snakeName, unknownName};

@@ -5,7 +5,8 @@ const {setImmediate} = require('node:timers/promises');
 
 const {Refused} = require('../base/errors.js');
 const {FIELDS, SYNONYMS} = require('../base/generated.js');
-const {CALLEE, GROUPS, QUEUE_AWAITED, UNIQUE_ARGS, snakeName} = require('../base/option_names.js');
+const {CALLEE, GROUPS, QUEUE_AWAITED, QUEUES, UNIQUE_ARGS,
+       snakeName} = require('../base/option_names.js');
 const {warnOnce} = require('../base/warn.js');
 const {Job, YOUNG_MS} = require('../client/job.js');
 const {argsRead, argsShorten, argsWrite, Mismatch} = require('../functions/typed_values.js');
@@ -70,7 +71,7 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
         const args = schemas ? await checked(given) : argsTrim(given);
         return [args, isShortened ? await withKey(args) : options];
     };
-    return {
+    const methods = {
         [CALLEE]: {options, result, direct, async task(given) {
             const [args, keyed] = await prepared(given);
             return {...keyed, function: name, args};
@@ -105,6 +106,8 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
             return clientGet().schedule(id, name, {...options, cronline, args});
         },
         ...direct && {direct}};
+    methods.delay[QUEUES] = name;
+    return methods;
 }
 
 /** Is told that a task calls another with too few arguments, and so may have left out the run.

@@ -5,13 +5,14 @@
 const {isGeneratorFunction} = require('node:util').types;
 
 const {MAP_CHILDREN_MAX, STEP_NAME_BYTES_MAX, TEN_YEARS_S} = require('../base/generated.js');
-const {inSnakeCase, namesCheck} = require('../base/option_names.js');
+const {QUEUES, inSnakeCase, namesCheck} = require('../base/option_names.js');
 const {TIME_MS_MAX, dateRead} = require('../base/time.js');
 const {warnOfMilliseconds, warnOnce} = require('../base/warn.js');
 const {defaultClient} = require('../client/default_client.js');
 const {schemaCheck} = require('../functions/typed_values.js');
 const {markFinal} = require('../runs/outcome.js');
 const {calleeRead, Children} = require('./children.js');
+const {warn} = require('./racing_waits.js');
 const {NO_RULES, RULE_OPTIONS, rulesRead, secondsOf} = require('./step_retries.js');
 
 /** Returns +MS. A span that is over already counts as none.
@@ -89,6 +90,9 @@ class Steps {
             if (options !== undefined && typeof options !== 'object')
                 throw new TypeError(`pass the options as an object. To give step ${name} an ` +
                                     'argument, write run.step(name, () => fn(argument))');
+            if (QUEUES in fn)
+                warn(this.flow.run, `step ${name} passes its {key} to ${fn[QUEUES]} as the first ` +
+                    'argument. Choose the arguments yourself, as in run.step(name, () => task.delay()).');
             options = inSnakeCase(options);
             if (options !== undefined)
                 namesCheck(options, ['result', ...RULE_OPTIONS]);
