@@ -5,7 +5,8 @@
 --
 -- The hash :step:ID has these fields:
 --   state    the saved state
---   save     "FENCE TOKEN NUMBER": which run saved the state last, and the number of that save
+--   save     "FENCE TOKEN NUMBER": which run saved the state last, and the number of that save.
+--            It is steps.RETIRED if the state is only to be looked at, and no run gets it
 --   1, 2...  the data of each signal, under its number
 --   keys     digests of the keys that senders gave the last signals, to recognize a repeated one
 -- features/signals.lua adds fields for the signals that have a name.
@@ -39,6 +40,7 @@ local steps = {}
 steps.DORMANT_MS = 5 * 365 * DAY
 
 steps.TIME, steps.SIGNAL = '1', '2' -- the values of r.awaits
+steps.RETIRED = 'retired'
 steps.SIGNALS_MAX = 100             -- how many unheard signals a task can have
 
 local MS_DIGITS = 12 -- the longest wait that a worker may report
@@ -90,10 +92,16 @@ function steps.forget_state(w, id, r)
 end
 
 -- Makes the next run begin at the first step, without a state or a journal. A QUEUED task must
--- have left its set, because this ends its wait for the tasks that it has called.
+-- have left its set, because this ends its wait for the tasks that it has called. With
+-- r.is_starting_over, people still see the state until a run saves another.
 function steps.restart(w, id, r)
     r.awaits, r.continued_since = nil, nil
-    steps.forget_state(w, id, r)
+    if r.is_starting_over and r.has_state then
+        steps.forget_signal(w, id, r)
+        put(w, 'HSET', steps.key(w.base, id), 'save', steps.RETIRED)
+    else
+        steps.forget_state(w, id, r)
+    end
     if r.step_count or r.life then
         journal.drop(w, id, r)
     end
@@ -198,6 +206,7 @@ function steps.continue(w, id, r, result, report, now, turn)
     local is_replaced = r.renew_at or r.has_outdated_state
     if state ~= '' and not is_replaced and not result.ending then
         put(w, 'HSET', steps.key(w.base, id), 'state', state)
+        put(w, 'HSET', steps.key(w.base, id), 'save', '')
         r.has_state, r.seal = '1', r.seal or payloads.seal_of(state)
     end
     r.start_time, r.stop = r.start_time or num(r.next), now

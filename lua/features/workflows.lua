@@ -17,6 +17,7 @@
 --   listens      the workflow has called tasks, but it stands at a sleep or a wait for a signal. So
 --                it does not depend on those tasks, and the end of any of them wakes it
 --   has_paused   only during the report of a pause. It is not stored
+--   is_starting_over  the same for the report of a run that starts over
 --   wait_until   during a run, and while it listens: the earliest time at which one of those waits
 --                ends
 --   retry_at     the earliest time at which a step is to be tried again. The task is then due,
@@ -116,8 +117,9 @@ function workflows.go_on(w, id, r, _, now)
 end
 
 -- Lets the workflow begin again without steps, and with `json` as its payload. Its unread signals
--- stay. The worker has made that payload from the one with which the run began. So if the task has
--- been changed since, the workflow first replays with the change.
+-- stay, and people still see its state and its progress. The worker has made that payload from the
+-- one with which the run began. So if the task has been changed since, the workflow first replays
+-- with the change.
 local function start_over(w, id, r, result, now, json)
     if string.sub(json, 1, 1) ~= '{' then
         error({err = 'INVALID report: a workflow that starts over needs a payload'})
@@ -125,6 +127,7 @@ local function start_over(w, id, r, result, now, json)
     if r.restart_at then
         return workflows.go_on(w, id, r, result, now)
     end
+    r.is_starting_over = true
     steps.restart(w, id, r)
     local fn = payloads.function_of(redis.call('HGET', w.base .. keys.TASK, id))
     declared.store_task(w, id, r, string.format('%s %s', fn, json))

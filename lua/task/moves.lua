@@ -77,7 +77,8 @@ end
 -- The last progress of a workflow stays between its runs, because a replay does not report it again.
 -- With r.run_waits, the progress is only the worker's note on that wait, unless one was kept.
 local function keep_or_forget_output(w, id, r)
-    if r.step_count and (r.keeps_progress or not r.run_waits and may_have_progress(w, id)) then
+    if (r.step_count or r.is_starting_over)
+        and (r.keeps_progress or not r.run_waits and may_have_progress(w, id)) then
         r.has_live_output, r.keeps_progress, r.run_waits, r.open_step = nil, '1', nil, nil
     else
         moves.forget_output(w, id, r)

@@ -935,7 +935,7 @@ TEST(test_a_run_that_leaves_goes_on_at_once_and_keeps_its_failures)
     FIELD_IS("failed", "1");
 }
 
-TEST(test_starting_over_keeps_only_the_unread_signals)
+TEST(test_starting_over_keeps_the_unread_signals_and_only_shows_the_state)
 {
     flow_start("");
     DONE("x");
@@ -944,13 +944,19 @@ TEST(test_starting_over_keeps_only_the_unread_signals)
     flow_queue("main", "b", flow_call("c"));
     CONTINUES("over", "12:{\"args\":[2]}");
     JOURNAL_IS("");
-    FIELD_IS("saved", "");
+    FIELD_IS("saved", "1");
     FIELD_IS("gen", "1");
     STATUS_IS("b", "STOPPED");
     assert_non_null(strstr(ASK("task_status", "1", "a"), "f {\"args\":[2]}"));
     TAKES("a");
     STEP_IS("0 signal COMPLETED 1 +0 +0 0 go {\"signal\":1}", "await_signal",
             "go", "", "");
+    assert_non_null(strstr(ASK("task_status", "runs 0", "a"), "{\"state\":1}"));
+    assert_null(strstr(ASK("load_state", "a", rules_ticket("a")), "state"));
+    CONTINUES("", "11:{\"state\":2}");
+    TAKES("a");
+    assert_non_null(
+        strstr(ASK("load_state", "a", rules_ticket("a")), "{\"state\":2}"));
 }
 
 TEST(test_a_requeue_from_the_first_step_drops_the_state_of_a_completed_one)

@@ -184,3 +184,15 @@ scenario('a save keeps the order of the branches', async () => {
     });
     assert.deepEqual(done, [all, all]);
 });
+
+scenario('starting over sets nothing back, and hands no state on', async () => {
+    await resultOf(async (run, i = 1) => {
+        const {progress, state} = await t.client.taskStatus(run.id, {output: true});
+        note([progress?.percent ?? null, state ?? null, run.state]);
+        await run.sleep('s', 10);
+        run.progress(i);
+        await run.save(i);
+        return i === 2 || run.startOver(i + 1);
+    });
+    assert.deepEqual(done, [[null, null, null], [null, null, null], [1, 1, null], [1, 1, null]]);
+});

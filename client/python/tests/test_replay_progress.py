@@ -30,6 +30,19 @@ class Deployments(Case):
         job.get()
         self.assertEqual((seen, seen[-1]), (sorted(seen), [4, 4]))
 
+    def test_starting_over_sets_nothing_back(self):
+        seen = []
+
+        def count(run, i):
+            seen.append([*self.shown(run), run.state])
+            run.sleep("s", 10)
+            run.progress(i)
+            run.save(i)
+            return i == 2 or run.start_over(i + 1)
+
+        self.queue(count, 1).get()
+        self.assertEqual(seen, [[None] * 3] * 2 + [[1, 1, None]] * 2)
+
     def test_an_added_step_sets_nothing_back(self):
         self.check_added(lambda run: run.step("added", int))
 

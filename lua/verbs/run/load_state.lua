@@ -25,10 +25,12 @@ return function(KEYS, ARGV)
     if not r then
         return {num(now_us), 'STALE'}
     end
-    local found = redis.pcall('HMGET', steps.key(base, id), 'state', r.signals_heard or '0')
+    local found = redis.pcall('HMGET', steps.key(base, id), 'state', r.signals_heard or '0',
+                              'save')
     local state, signal = found[1], found[2]
     if r.has_state and not state or r.woken and not signal then
         return {num(now_us), 'LOST'}
     end
-    return {num(now_us), 'OK', r.has_state and state or '', r.woken and signal or ''}
+    local is_given = r.has_state and found[3] ~= steps.RETIRED
+    return {num(now_us), 'OK', is_given and state or '', r.woken and signal or ''}
 end
