@@ -103,7 +103,7 @@ class Values(Case):
 
             def __init__(self, content):
                 self.status_code, self._content = 201, content
-                self.url = "SECRET"
+                self.url, self.links = "SECRET", {"next": {"url": "/8"}}
                 self.headers = {"Location": "/7", "Set-Cookie": "SECRET"}
 
         def get(content) -> Response:
@@ -112,7 +112,7 @@ class Values(Case):
         def reads(content, run):
             response = run.step("get", get, content)
             note([response.raise_for_status().status_code, response.ok,
-                  response.headers["location"]])
+                  response.headers["location"], response.links["next"]["url"]])
             run.sleep("s", 1)
             return response.json()
 
@@ -122,7 +122,7 @@ class Values(Case):
         for content in b"x" * 262000, b"\0" * 100000, None:
             self.assertIn("can only read status_code", self.failure(
                 self.queue(partial(reads, content))).error)
-        self.assertEqual(done, [[201, True, "/7"]] * 8)
+        self.assertEqual(done, [[201, True, "/7", "/8"]] * 8)
 
     def test_any_other_object_keeps_its_public_data(self):
         user = SimpleNamespace(id=7, since=date(2020, 1, 2), password="SECRET",
@@ -319,11 +319,27 @@ class Values(Case):
     def test_any_use_of_a_lost_value_fails_the_task(self):
         for use in (bool, str, list, hash, lambda v: v.id, lambda v: v["id"],
                     lambda v: v == 1, lambda v: isinstance(v, set), format):
-            job = self.queue(lambda run, use=use: note(use(run.step("a", set))),
-                             retry_failed=3)
+            job = self.queue(
+                lambda run, use=use: note(use(run.step("a", object))),
+                retry_failed=3)
             e = self.failure(job)
-            self.assertIn("step a was not stored: it holds a set", e.error)
+            self.assertIn("step a was not stored: it holds a object", e.error)
             self.assertEqual((e.task["times_failed"], done), (1, []))
+
+    def test_a_set_is_sorted_and_so_are_those_that_are_made_of_it(self):
+        letters = "abcdefghijklmnop"
+
+        def loops(run):
+            found = run.step("a", lambda: {"all": set(letters), "n": [{8, 1}],
+                                           "fixed": frozenset(letters)})
+            every = found["all"]
+            note(["".join(one) for one in (
+                every, found["fixed"], every - {"z"}, {"a"} | every,
+                (every.pop() for _ in letters))] + [list(found["n"][0])])
+            run.sleep("s", 1)
+
+        self.queue(loops).get()
+        self.assertEqual(done, [[letters] * 5 + [list({8, 1})]] * 2)
 
     def test_a_step_keeps_numbers_texts_and_keys_that_json_lacks(self):
         def keeps(run):

@@ -186,6 +186,28 @@ class Values(unittest.TestCase):
             replays.delay().get()
             self.assertRaisesRegex(TypeError, "was not stored", bool, got[-1])
 
+    def test_an_annotated_set_of_a_step_or_a_child_is_sorted(self):
+        letters = "abcdefghijklmnop"
+
+        @task(name="groups")
+        def groups() -> dict[str, list[frozenset[str]]]:
+            return {"all": [frozenset(letters)]}
+
+        @task(name="members")
+        def members() -> set[str]:
+            return set(letters)
+
+        @task(name="loops")
+        def loops() -> set[str]:
+            run = stint.current_run()
+            for get in run.step, run.call:
+                got.append("".join(get("a", groups)["all"][0]))
+                got.append("".join(last := get("b", members)))
+            return last
+
+        self.assertEqual(loops.delay().get(), set(letters))
+        self.assertEqual(set(got), {letters})
+
     def test_a_mock_need_not_fit_the_annotation_of_its_step(self):
         def charge() -> Offer:
             raise NotImplementedError

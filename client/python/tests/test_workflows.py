@@ -317,7 +317,7 @@ class Steps(Case):
                 (lambda run: run.step("a#", int), "name of a step"),
                 (lambda run: run.step("ü" * 51, int), "name of a step"),
                 (lambda run: run.step("a", 1), "needs a function"),
-                (lambda run: run.step("a", set), "holds a set"),
+                (lambda run: run.step("a", object), "holds a object"),
                 (lambda run: run.step("a", str.zfill, "", 2**18), "262144"),
                 (lambda run: run.step("a", asyncio.sleep, 0), "an async def"),
                 (lambda run: run.step("a", run.sleep, "b", 1), "inside step a"),

@@ -20,6 +20,7 @@ _CODE = "()"  # stands for whatever runs when a value is read
 class Form(NamedTuple):
     digest: int  # of its fields, their types and their defaults. It is never 0.
     generates: bool  # Reading runs a factory or a validator.
+    has_set: bool
 
 
 def _words(schema: Any, seen: set[int]) -> Iterator[str]:
@@ -41,4 +42,5 @@ def _words(schema: Any, seen: set[int]) -> Iterator[str]:
 @lru_cache(maxsize=1000)
 def form_of(codec: Codec) -> Form:
     words = list(_words(getattr(codec._adapter, "core_schema", None), set()))
-    return Form(zlib.crc32(ascii(words).encode()) or 1, _CODE in words)
+    return Form(zlib.crc32(ascii(words).encode()) or 1, _CODE in words,
+                "'set'" in words or "'frozenset'" in words)

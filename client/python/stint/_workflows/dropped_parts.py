@@ -29,7 +29,7 @@ def _items(value: Any) -> dict[str, tuple[Any, Any]]:
         else enumerate(members) if isinstance(members, list) else ())}
 
 
-def _nested(value: Any) -> dict[str, Any]:
+def nested(value: Any) -> dict[str, Any]:
     """Returns each member that is no scalar of JSON, by the text of its key."""
     members = _members(value)
     return {str(key): one for key, one in (
@@ -62,10 +62,10 @@ def found(value: Any, read: Any) -> Iterator[Part]:
         yield [], value  # A deployment may renumber its members.
     for name, one in private_changes(value, read).items():
         yield [name], one
-    if nested := _nested(value):
-        others = _nested(read)
-        for name in nested.keys() & others.keys():
-            for place, part in found(nested[name], others[name]):
+    if members := nested(value):
+        others = nested(read)
+        for name in members.keys() & others.keys():
+            for place, part in found(members[name], others[name]):
                 yield [name, *place], part
 
 
@@ -73,8 +73,8 @@ def instances_in(data: Any, value: Any) -> Iterator[tuple[Any, Any]]:
     """Yields each model and each dataclass within a value, with its data."""
     if is_kept(type(value)) and type(data) is dict:
         yield value, data
-    given = _nested(data)
-    for name, one in _nested(value).items():
+    given = nested(data)
+    for name, one in nested(value).items():
         yield from instances_in(given.get(name), one)
 
 
@@ -135,7 +135,8 @@ def restored(value: Any, parts: list[Part]) -> Any:
     below: dict[str, list[Part]] = {}
     for place, part in parts:
         if not place:
-            return part if isinstance(value, type(part)) else value
+            return part if isinstance(value, type(part)) or (
+                type(value) in (set, frozenset) and value == part) else value
         below.setdefault(place[0], []).append((place[1:], part))
     for name in below.keys() & getattr(value, "__private_attributes__", {}):
         setattr(value, name, below[name][0][1])

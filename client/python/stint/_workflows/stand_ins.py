@@ -19,7 +19,7 @@ from .._runs import outcome
 # A step may return a client or a user by accident.
 _SECRET = ("(?i)(password|secret|api_?key|credentials?|auth|authorization|dsn|"
            "cookies?|headers)$")
-_OF_RESPONSE = ("status_code", "ok", "is_success", "is_error")
+_OF_RESPONSE = ("status_code", "ok", "is_success", "is_error", "links")
 _BODY_BYTES_MAX = RESULT_BYTES_MAX - 16384  # The rest is for its headers.
 _TEXT_CHARS_MAX = 4096
 # The fields for what bool and str have said, and for the path of the class.

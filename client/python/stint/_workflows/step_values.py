@@ -32,7 +32,7 @@ from .._functions.signature import _are_json, result_codec
 from .._functions.typed_values import Codec, WouldChange
 from .._runs import outcome
 from .._runs.run import Run
-from . import dropped_parts, model_defaults, stand_ins
+from . import dropped_parts, model_defaults, sorted_sets, stand_ins
 from .annotation_form import form_of
 from .dropped_parts import Part
 from .journal import Trouble
@@ -134,8 +134,12 @@ def _read(codec: Codec, name: str, data: Any, beside: Mapping[str, Any],
           built: list[Any]) -> Any:
     if "lost" in beside:
         return stand_ins.lost(name, beside["lost"])
-    return (untagged(name, data, built) if "tagged" in beside
-            else codec.decode(data))
+    if "tagged" in beside:
+        return untagged(name, data, built)
+    value = codec.decode(data)
+    if codec.is_plain or not form_of(codec).has_set:
+        return value
+    return dropped_parts.restored(value, list(sorted_sets.found(value)))
 
 
 def parts_read(name: str, written: list[Any]) -> list[Part]:

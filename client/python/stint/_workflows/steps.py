@@ -3,15 +3,12 @@
 run.call and run.map, and hands each step to the run's Workflow."""
 from __future__ import annotations
 
-import dataclasses
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 from functools import partial
-from numbers import Number
 from types import FrameType
 from typing import Any
-from uuid import UUID
 
 from .._base.generated import MAP_CHILDREN_MAX, STEP_NAME_BYTES_MAX, TEN_YEARS_S
 from .._base.time import date_read, time_read
@@ -20,6 +17,7 @@ from .._runs import outcome
 from .._runs.run import Run
 from .children import Call, Callee, Children
 from .journal import Line, Manner
+from .sorted_sets import needs_sorting
 from .step_work import do_step
 from .workflow import Workflow
 
@@ -66,17 +64,6 @@ def _check_listed(names: Sequence[str]) -> None:
         raise outcome.final(ValueError(
             "the signals of a wait may have %d bytes together. Use fewer names,"
             " and tell the signals apart by their data" % STEP_NAME_BYTES_MAX))
-
-
-def _has_fixed_hash(item: object) -> bool:
-    """A set of such items has the same order in each process. Workers of
-    earlier releases rely on that order, so a map must not sort it."""
-    if dataclasses.is_dataclass(item) and type(item).__eq__ != object.__eq__:
-        item = tuple(getattr(item, field.name)
-                     for field in dataclasses.fields(item) if field.compare)
-    if isinstance(item, tuple):
-        return all(map(_has_fixed_hash, item))
-    return isinstance(item, (Number, UUID))
 
 
 class Steps:
@@ -149,10 +136,8 @@ class Steps:
         return self._children(name, task, [(args, vars)], False)
 
     def map(self, name: str, task: Any, items: Iterable[Any]) -> Any:
-        is_set = (isinstance(items, (set, frozenset))
-                  and not all(map(_has_fixed_hash, items)))
         return self._children(name, task, [((item,), {}) for item in items],
-                              True, is_set)
+                              True, needs_sorting(items))
 
 
 def steps_of(line: Line, run: Run, is_async: bool | None) -> Steps:

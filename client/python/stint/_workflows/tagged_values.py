@@ -19,6 +19,7 @@ from .._client.job import Job
 from .._connection import testing_switch
 from .._functions.signature import _are_json
 from . import instances, stand_ins
+from .sorted_sets import in_order
 
 
 def _is_odd(scalar: Any) -> bool:
@@ -59,8 +60,11 @@ class Tagger:
             one = one.item()
         if room == 0:
             raise Unfit("must not be nested deeper than %d" % JSON_DEPTH_MAX)
-        if is_field and type(one) in COLLECTIONS:  # Methods rely on their type.
-            return {TAG: [type(one).__name__, write(list(one), room, True)]}
+        # The methods of an instance may rely on its tuples.
+        if isinstance(one, (set, frozenset)) or is_field and type(one) is tuple:
+            self.has_tag = True
+            kind = next(kind for kind in COLLECTIONS if isinstance(one, kind))
+            return {TAG: [kind.__name__, write(list(one), room, True)]}
         if isinstance(one, (list, tuple)):
             return [write(item, room - 1, is_field) for item in one]
         if type(one).__name__ == "RowMapping" and isinstance(one, Mapping):
@@ -144,4 +148,6 @@ def untagged(name: str, data: Any, built: list[Any]) -> Any:
     return stored_error.untagged(data, {
         "scalar": json.loads, "instance": partial(_instance, name, built),
         "enum": partial(_member, name), "mock": _mock,
+        "set": lambda items: in_order(set(items)),
+        "frozenset": lambda items: in_order(frozenset(items)),
         "fields": partial(stand_ins.with_fields, name), "row": _row})
