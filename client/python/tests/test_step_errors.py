@@ -166,9 +166,10 @@ class Causes(Case):
             text = property(lambda _: '{"code": 7}')
 
         error = OSError("declined")
-        error.response = Response()
-        self.assertEqual([cause.response.json() for cause in self.causes(
-            mock.Mock(side_effect=error))], [{"code": 7}] * 2)
+        for response in Response(), mock.Mock(json=lambda: {"code": 7}):
+            error.response = response
+            self.assertEqual([cause.response.json() for cause in self.causes(
+                mock.Mock(side_effect=error))], [{"code": 7}] * 2)
 
     def test_the_cause_keeps_exceptions_and_objects_in_its_fields(self):
         class Response:

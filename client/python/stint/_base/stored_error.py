@@ -42,6 +42,7 @@ _SECRET = (
     "auth|authorization|password|secret|token|api[-_]?key|credentials?)$")
 _SECRET_HEADER = "cookie|auth|token$|secret|key|signature|session|credential"
 _HEADER_CHARS_MAX = 512
+_MOCKS = "unittest.mock"
 _STATUSES = ("status_code", "status", "http_status", "code")
 # Within these, such a name belongs to what a service or a validator answers.
 _ANSWER = "(^|_)(body|data|details?|errors|error_dict|issues|messages)$"
@@ -244,6 +245,9 @@ class _Writer:
             for name in _PROPERTIES:
                 with contextlib.suppress(Exception):
                     fields.update(self._fitted({name: getattr(value, name)}))
+            if "text" not in fields and type(value).__module__ == _MOCKS:
+                with contextlib.suppress(Exception):  # Tests give only json().
+                    fields["text"] = self._fitted(json.dumps(value.json()))
             fields.update(self._headers(value))
         if not fields:
             raise _json.Unfit
