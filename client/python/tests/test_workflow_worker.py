@@ -79,6 +79,13 @@ class Workflows(WithServer):
         self.assertIn("step go has taken a signal, and was cancelled", str(
             self.client.task_status(job.id, output=True, runs=True)["runs"]))
 
+    def test_a_step_that_times_out_in_the_queue_for_a_thread_warns(self):
+        self.worker()
+        job = self.job("lacks_a_thread", timeout=1)
+        self.assertEqual(self.result(job), "TIMEOUT")
+        self.assertIn("of its timeout waiting for a thread", str(
+            self.client.task_status(job.id, output=True, runs=True)["runs"]))
+
     def test_signals_that_come_during_a_run_keep_their_order(self):
         self.worker()
         for _ in range(40):

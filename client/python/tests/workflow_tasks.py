@@ -48,6 +48,17 @@ async def undoes_a_thread(path):
 
 
 @task
+async def lacks_a_thread():
+    loop = asyncio.get_running_loop()
+    loop.set_default_executor(ThreadPoolExecutor(1))
+    loop.run_in_executor(None, time.sleep, 2)
+    try:
+        await current_run().step("a", asyncio.to_thread, int)
+    except stint.StepFailed as e:
+        return e.status
+
+
+@task
 async def cart():
     run, items = current_run(), []
 

@@ -79,7 +79,8 @@ static void stall_log(const struct place *p)
              log_text("text", "an event loop has stood still for 0.5 s while "
                               "runs shared it. Give a function that blocks "
                               "{concurrent: false} in Node.js, or make it a "
-                              "plain def in Python"));
+                              "plain def in Python. In an async workflow, pass "
+                              "the step to asyncio.to_thread"));
 }
 
 void stall_look(struct place *p, int64_t now_ms)

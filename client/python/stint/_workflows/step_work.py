@@ -53,12 +53,36 @@ def try_of(flow: Workflow, name: str, rules: Rules) -> tuple[int, bool]:
     return n_failed + 1, 0 <= retries <= n_failed
 
 
+async def _in_thread(flow: Workflow, fn: Callable[..., Any], /, *args: Any,
+                     **vars: Any) -> Any:
+    """Does what asyncio.to_thread does. A timeout would not show that the step
+    has waited for its thread."""
+    times = [time.monotonic()]
+
+    def work() -> Any:
+        times.append(time.monotonic())
+        return fn(*args, **vars)
+
+    try:
+        return await asyncio.to_thread(work)
+    except asyncio.CancelledError:
+        waited = [*times, time.monotonic()][1] - times[0]
+        if waited * 1000 >= _BLOCKED_MS:
+            flow.names.warn_once(
+                "a step is cancelled, and has spent %.1f s of its timeout "
+                "waiting for a thread. All runs of a process share the few "
+                "threads of asyncio.to_thread. Lower --concurrency, or give "
+                "the event loop a larger default executor." % waited)
+        raise
+
+
 async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
                 fn: Callable[..., Any], args: Sequence[Any],
                 vars: Mapping[str, Any]) -> Any:
     token = inside.set((flow, name, rules, fn))
     try:
-        value = fn(*args, **vars)
+        value = (_in_thread(flow, *args, **vars) if fn is asyncio.to_thread
+                 else fn(*args, **vars))
         while value is not None and issubclass(type(value), Awaitable):
             if not manner.is_async:
                 getattr(value, "close", lambda: None)()
