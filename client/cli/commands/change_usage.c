@@ -34,7 +34,7 @@ const char cmd_requeue_task_usage[] =
     "       stint requeue-task --matching [options]\n"
     "\n"
     "  --dependents      Also requeue the tasks that failed because of it.\n"
-    "  --reset           Also reset times_run, and drop the state and the steps.\n"
+    "  --reset           Also reset times_run, and drop state, steps and signals.\n"
     "  --from-step NAME  Make one workflow repeat this step and all later ones.\n"
     "  --group-name G    The group of the tasks. Default: any.\n"
     MATCHING_USAGE
