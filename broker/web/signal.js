@@ -1,14 +1,24 @@
 /* SPDX-License-Identifier: MIT */
 /* Sends a signal to a task. */
 import {h, fresh, toast} from './dom.js';
-import {parse} from './api.js';
+import {get, parse, seg} from './api.js';
 import {act} from './actions.js';
 import {confirm} from './dialog.js';
 import {short} from './format.js';
 import {field} from './parts.js';
 
-/* Asks for its name and data first. True if it was sent. */
-export async function signalOne(task, name = '') {
+/* Returns the signals that end a step. Its name need not be theirs, so only `why` knows
+ * them, and only for the step at which the workflow stands. */
+async function signalsOf(task, step) {
+    const {reason} = await get(`/tasks/${seg(task.id)}/why`, {group_name: task.group_name});
+    const [, rest] = reason.split(`At step ${step.name}, it waits for the signal `);
+    return rest?.split(/; without it|\.(?: |$)/)[0].split('|') ?? [];
+}
+
+/* Asks for its name and data first. `step` is the wait that it is for, if any. True if it
+ * was sent. */
+export async function signalOne(task, step) {
+    const names = step ? await signalsOf(task, step) : [];
     const id = fresh('data');
     const read = () => parse(input.value.trim() || 'true');
     const input = h('textarea', {id, spellcheck: 'false', on: {input: () => {
@@ -19,7 +29,10 @@ export async function signalOne(task, name = '') {
             input.setCustomValidity(`This is no JSON: ${e.message}`);
         }
     }}});
-    const named = h('input', {value: name, autocomplete: 'off', spellcheck: 'false'});
+    const named = names.length > 1
+        ? h('select', {required: true}, ['', ...names].map((value) => h('option', {value}, value)))
+        : h('input', {value: names[0] ?? '', required: Boolean(step), autocomplete: 'off',
+            spellcheck: 'false'});
     const more = [field('Name, if a workflow waits for one', named),
         h('div', {class: 'field'}, h('label', {for: id}, 'Data as JSON, if any'), input)];
     if (!await confirm('Signal this task?', 'Its next step gets the data.', 'Signal',

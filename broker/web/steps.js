@@ -122,7 +122,7 @@ export class Steps {
         if (step.hasEnded)
             return make('Retry from here', 'admin', () => retryFrom(this.task, step));
         return step.kind === 'signal' && step.status === 'WAITING'
-            && make('Send signal', 'queue', () => signalOne(this.task, step.name.split('#')[0]));
+            && make('Send signal', 'queue', () => signalOne(this.task, step));
     }
 
     draw(anew = false) {

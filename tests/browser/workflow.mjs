@@ -24,6 +24,7 @@ export async function workflow() {
     await row('approval').getByText('WAITING').waitFor();
     contains('a step shows its value', '{"paid":7,"password":"(hidden)"}',
         await row('charge').innerText());
+    await page.getByText('it waits for the signal approval').waitFor();
     await press(row('approval'), 'Send signal (approval)');
     equal('the dialog has the name', 'approval', await page.getByLabel('Name, if').inputValue());
     await page.getByLabel('Data as JSON').fill('"by hand"');
@@ -47,5 +48,16 @@ export async function workflow() {
     equal('it ran again from that step', ['charge', 'ship', 'ship#2', 'ship', 'ship#2'],
         readFileSync(join(dir, 'did'), 'utf8').split('\n')
             .filter((line) => line.startsWith('order-1 ')).map((line) => line.split(' ')[1]));
+
+    await api('POST', '/tasks', {function: 'decide', id: 'decide-1'});
+    const other = await open('#/tasks/main/decide-1');
+    await other.getByText('it waits for the signal no|yes').waitFor();
+    await press(other.locator('.steps'), 'Send signal (decision)');
+    const choice = other.getByLabel('Name, if');
+    equal('a wait offers its signals, and not its own name', ['', 'no', 'yes'],
+        await choice.waitFor().then(() => choice.locator('option').allTextContents()));
+    await choice.selectOption('yes');
+    await press(other.locator('dialog'), 'Signal');
+    await reaches('decide-1', 'COMPLETED');
     await stop(worker, 'SIGTERM');
 }

@@ -187,6 +187,10 @@ class Run:
 # ---- The functions ----
 
 
+def decide(run):
+    return run.wait_for("decision", " any=no|yes#")
+
+
 def order(run, *items):
     payment = run.step("charge", {"paid": 7, "password": "secret-of-the-step"})
     run.sleep("cooling-off", 1)
@@ -293,6 +297,7 @@ write(
     functions=[
         f.__name__
         for f in (
+            decide,
             order,
             label,
             patient,

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* stint signal: wakes a task that waits for a signal. */
+#include <string.h>
+
 #include "cli.h"
 
 const char cmd_signal_usage[] =
@@ -39,8 +41,8 @@ static int signal_send(const struct common *common, const char *group,
     if (what < 0)
         return error_print(&err);
     if (*awaited)
-        message("%s keeps this signal, but waits for one with --name %s", id,
-                awaited);
+        message("%s keeps this signal, but waits for one with --name %s%s", id,
+                awaited, strchr(awaited, '|') ? " (one of these names)" : "");
     if (common->json)
         json_print(signal_json(id, what, awaited));
     else
