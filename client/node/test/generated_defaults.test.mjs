@@ -100,6 +100,17 @@ scenario('a replay gets what a transform builds into another shape', async () =>
     }
 });
 
+scenario('a replay gets the time that a transform has made of a span', async () => {
+    let now = 0;
+    const Due = schemaOf(({a, b, c}) => ({a: new Date(now + a), b: now + b + 1, c: [now + c]}));
+    const job = await task('spans', {schema: Due}, (run, due) => note(due) && run.waitFor('go'))
+        .delay({a: 1, b: 2, c: 3});
+    await t.run();
+    now++;
+    await finish(job);
+    assert.deepEqual(done, [done[0], done[0]]);
+});
+
 scenario('a transform that gives the same in each reading stores nothing', async () => {
     const Split = schemaOf(({tags, one}) => ({tags: tags.split(','), one: one.sku}));
     await finish(await task('splits', {schema: Split}, async (run, own) => {
@@ -154,6 +165,28 @@ scenario('startOver takes what the schema has made of a text', async () => {
     assert.equal(await (await bills.delay('2001-01-01')).result(), true);
     assert.match((await failureOf(await bills.delay('2003-01-01'))).error,
                  /startOver: argument 1: no text. Pass what the schema takes/);
+});
+
+scenario('startOver keeps what it is given back, whatever the schema has made of it', async () => {
+    const Plan = schemaOf(({euros, tags, n = 0, name = '', id = randomUUID()}) => ({
+        euros: euros * 100, tags: new Set(tags.split(',')), n, twice: 2 * n, name: name.trim(), id}));
+    await (await task('plans', {schema: Plan}, (run, plan) => note(plan).n === 2 ||
+        run.startOver({...plan, n: plan.n + 1, name: ' a '})).delay({euros: 5, tags: 'x,y'})).result();
+    assert.deepEqual(done, ['', 'a', 'a'].map((name, n) => (
+        {euros: 500, tags: new Set('xy'), n, twice: 2 * n, name, id: done[0].id})));
+});
+
+scenario('startOver names a change that the next round would not get', async () => {
+    for (const [i, [read, change, words]] of [
+        [({a}) => ({a}), {n: 1}, /ignores argument 1.n,/],
+        [({a, the_n: n = 0}) => ({a, n}), {n: 1}, /ignores argument 1.n,/],
+        [({a}) => ({a: a * 100}), {a: 2}, /again in each round, at argument 1.a\./],
+        [(given) => given, {at: new Date(0)}, /argument 1.at would arrive as its JSON/]].entries()) {
+        done.length = 0;
+        const job = await task(`changes-${i}`, {schema: schemaOf(read)}, (run, given) =>
+            done.push(given) > 1 || run.startOver({...given, ...change})).delay({a: 1});
+        assert.match((await failureOf(job)).error, words);
+    }
 });
 
 scenario('an edit wins, and a reset generates anew', async () => {

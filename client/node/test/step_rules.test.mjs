@@ -329,13 +329,13 @@ scenario('startOver refuses only a schema that changes its own output', async ()
         let n = 0;
         const schema = {'~standard': {validate: (value) => typeof value === typeof first
             ? {value: change(value)} : {issues: [{message: 'another type'}]}}};
-        return task(name, {schema}, (run, given) => n++ < 2 ? run.startOver(first) : given)
+        return task(name, {schema}, (run, given) => n++ < 2 ? run.startOver(first + first) : given)
             .delay(first);
     };
     assert.match((await failureOf(await rounds('cents', (n) => n * 100, 5))).error,
                  /would transform the arguments again/);
-    assert.equal(await (await rounds('trims', (text) => text.trim(), ' a ')).result(), 'a');
-    assert.equal(await (await rounds('counts', (text) => text.length, 'abc')).result(), 3);
+    assert.equal(await (await rounds('trims', (text) => text.trim(), ' a ')).result(), 'a  a');
+    assert.equal(await (await rounds('counts', (text) => text.length, 'abc')).result(), 6);
 });
 
 scenario('a task that a step calls without the run names direct', async () => {

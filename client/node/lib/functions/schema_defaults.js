@@ -73,12 +73,20 @@ function hasChange(json, found) {
         : json !== undefined && json !== null;
 }
 
+/** Tells whether the JSON holds what may be a time.
+ * @param {any} json @returns {boolean} */
+function mayHaveTime(json) {
+    return isObject(json) ? Object.values(json).some(mayHaveTime)
+        : typeof json === 'number' || types.isDate(revived(json));
+}
+
 /** Returns such a tree without the members that a second reading has changed alike, as `trim`
- * does.
+ * does. Times stay, because two readings may see the same clock.
  * @param {any} json @param {any} found @param {any} second @returns {any} */
 function withoutSteady(json, found, second) {
     if (!isObject(json) || !isObject(found))
-        return hasChange(json, found) && isDeepStrictEqual(jsonOf(second), found) ? undefined : found;
+        return hasChange(json, found) && !mayHaveTime(found) &&
+            isDeepStrictEqual(jsonOf(second), found) ? undefined : found;
     const members = Object.keys(found)
         .map((key) => [key, withoutSteady(json[key], found[key], second?.[key])])
         .filter(([, one]) => one !== undefined);
@@ -144,4 +152,5 @@ function piecesOf(defaults) {
         : [members.slice(0, half), members.slice(half)].flatMap((some) => piecesOf(Object.fromEntries(some)));
 }
 
-module.exports = {filledIn, isData, isRenamed, piecesOf, toStore, withDefaults, withStored};
+module.exports = {filledIn, isData, isRenamed, isScalar, piecesOf, toStore, withDefaults,
+                  withStored};

@@ -193,5 +193,5 @@ async function argsShorten(schemas, args) {
     return short;
 }
 
-module.exports = {Mismatch, argsRead, argsShorten, argsWrite, revived, schemaCheck, travelled,
-                  valueRead, valueWrite};
+module.exports = {Mismatch, argsRead, argsShorten, argsWrite, lostAt, revived, schemaCheck,
+                  travelled, valueRead, valueWrite};

@@ -6,28 +6,101 @@ const {isDeepStrictEqual} = require('node:util');
 const {ARGS_BYTES_MAX} = require('../base/generated.js');
 const {jsonWrite} = require('../base/json.js');
 const {registry} = require('../functions/registry.js');
-const {isData} = require('../functions/schema_defaults.js');
-const {argsRead, argsWrite, travelled} = require('../functions/typed_values.js');
+const {isData, isScalar} = require('../functions/schema_defaults.js');
+const {argsRead, argsWrite, lostAt, travelled} = require('../functions/typed_values.js');
 const {changeWarn} = require('./step_values.js');
 
-/** Returns the JSON of the arguments. They may be what the schemas take, or what these make of
- * that JSON. It refuses a schema that would change an argument once more in each round.
- * @param {import('../functions/typed_values.js').Schema[]} schemas @param {unknown[]} args */
-async function checkedArgs(schemas, args) {
-    const read = await argsRead(schemas, travelled(args)).catch(() => undefined);
-    const json = isDeepStrictEqual(read?.slice(0, args.length), args) ? travelled(args)
-        : await argsWrite(schemas, args).catch((err) => {
-            throw new TypeError(`startOver: ${err.message}. Pass what the schema takes, as to delay()`);
-        });
-    const next = await argsRead(schemas, json);
-    if (!isData(next)) // It may refer to itself.
+const CHECKS_MAX = 20; // changed members that the schemas do not give back as they are
+
+/** @param {any} value @param {string[]} keys */
+const memberAt = (value, keys) => keys.reduce((one, key) => one?.[key], value);
+
+/** @param {string[]} keys */
+const placeOf = (keys) => [Number(keys[0]) + 1, ...keys.slice(1)].join('.');
+
+/** As null, a last argument that is undefined would hide its default.
+ * @param {unknown[]} args */
+const trimmed = (args) => args.slice(0, args.map((one) => one !== undefined).lastIndexOf(true) + 1);
+
+/** @param {unknown} v */
+const isRecord = (v) => !isScalar(v) && !Array.isArray(v);
+
+/** Tells whether `got` has all that `given` has. It may have defaults too.
+ * @param {any} got @param {any} given @returns {boolean} */
+function hasAll(got, given) {
+    if (isScalar(given) || isScalar(got))
+        return given === undefined || isDeepStrictEqual(given, got ?? null);
+    return (!Array.isArray(given) || given.length === got.length) &&
+        Object.keys(given).every((key) => hasAll(got[key], given[key]));
+}
+
+/** Returns the JSON of a value that the handler has made from `was`, which the schema has read from
+ * `json`. What it has not changed stays as `json` has it. `changed` gets the keys of the rest.
+ * @param {any} given @param {any} was @param {any} json @param {string[]} keys
+ * @param {string[][]} changed @returns {unknown} */
+function merged(given, was, json, keys, changed) {
+    if (isDeepStrictEqual(given, was) || isDeepStrictEqual(given, json))
         return json;
-    const once = travelled(next);
-    const twice = await argsRead(schemas, once).then(travelled, () => once);
-    if (!isDeepStrictEqual(once, twice))
+    if (![given, was, json].every(isRecord) || Object.keys(given).length === 0) {
+        changed.push(keys);
+        return travelled(given);
+    }
+    return travelled(Object.fromEntries([
+        ...Object.entries(json).filter(([key]) => !(key in was)), // as under another name
+        ...Object.keys(given).map((key) =>
+            [key, merged(given[key], was[key], json[key], [...keys, key], changed)])]));
+}
+
+/** Throws unless the schemas read a changed member in a way that another round can repeat, as they
+ * do when they trim a text. The readings have this order so that the clock cannot pass for that.
+ * @param {(json: unknown[]) => Promise<any>} read @param {unknown[]} json
+ * @param {string[]} keys */
+async function memberCheck(read, json, keys) {
+    const readWith = async (member) => {
+        const copy = travelled(json);
+        memberAt(copy, keys.slice(0, -1))[keys.at(-1)] = member;
+        const all = await read(travelled(copy));
+        return all && [travelled(memberAt(all, keys))];
+    };
+    const once = await readWith(memberAt(json, keys)), without = await readWith(undefined);
+    const twice = await readWith(once?.[0]);
+    const place = placeOf(keys);
+    if (isDeepStrictEqual(once, without))
+        throw new TypeError(`startOver: the schema ignores argument ${place}, so the next round ` +
+                            'would not get it. Let the schema take it under that name');
+    if (twice !== undefined && !isDeepStrictEqual(once, twice))
         throw new TypeError('startOver: the schema would transform the arguments again in each ' +
-                            'round. Move its transform into the handler');
+                            `round, at argument ${place}. Move its transform into the handler`);
+}
+
+/** Returns the JSON of the arguments. They may be what the schemas have made, or what they take.
+ * @param {import('../functions/typed_values.js').Schema[]} schemas @param {any[]} args
+ * @param {unknown[]} queued the JSON of this round's arguments */
+async function checkedArgs(schemas, args, queued) {
+    const read = (json) => argsRead(schemas, json).catch(() => undefined);
+    const plain = travelled(args), got = await read(plain);
+    if (got && hasAll(got.slice(0, args.length), args))
+        return plain;
+    // A schema that refuses its own output has been given its input.
+    if (got && isData(got) && !await read(travelled(got)))
+        return argsWrite(schemas, args).catch(refuse);
+    const was = await read(queued), changed = [];
+    const json = travelled(trimmed(
+        args.map((one, i) => merged(one, was?.[i], queued[i], [String(i)], changed))));
+    const next = await argsRead(schemas, json).catch(refuse);
+    for (const keys of changed.filter((one) => !hasAll(memberAt(next, one), memberAt(args, one)))
+        .slice(0, CHECKS_MAX)) {
+        await memberCheck(read, json, keys);
+        const given = memberAt(args, keys), arrives = memberAt(next, keys);
+        if (lostAt(given, given, arrives) !== undefined && hasAll(arrives, travelled(given)))
+            refuse(new Error(`argument ${placeOf(keys)} would arrive as its JSON`));
+    }
     return json;
+}
+
+/** @param {Error} err @returns {never} */
+function refuse(err) {
+    throw new TypeError(`startOver: ${err.message}. Pass what the schema takes, as to delay()`);
 }
 
 /** Returns the frame with which a run starts over. Its named arguments stay.
@@ -36,13 +109,12 @@ async function startOverFrame(run, given) {
     if (run.scheduledTime !== null)
         throw new Error('startOver: a schedule cannot start over');
     const {schemas} = registry.tasks.get(run.function) ?? {};
-    const args = [...given];
-    while (args.length > 0 && args.at(-1) === undefined) // as null, it would hide a default
-        args.pop();
-    const text = jsonWrite({args: schemas ? await checkedArgs(schemas, args) : args,
+    const args = trimmed(given);
+    const text = jsonWrite({args: schemas ? await checkedArgs(schemas, args, run.task.args ?? []) : args,
                             vars: run.task.vars ?? {}});
     if (Buffer.byteLength(text) > ARGS_BYTES_MAX)
-        throw new RangeError('startOver: the arguments are too big for a task');
+        throw new RangeError(`startOver: the arguments are too big for a task: ${
+            Buffer.byteLength(text)} bytes, more than ${ARGS_BYTES_MAX}`);
     if (!schemas)
         changeWarn(run, args, `${run.function} has started over with`, 'schema');
     return `{"type":"again","workflow":true,"start_over":${text}}`;
