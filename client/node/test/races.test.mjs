@@ -5,7 +5,7 @@ import {once} from 'node:events';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {task} from '../index.js';
-import {done, note, outputOf, queue, resultOf, scenario, t} from './scenario.mjs';
+import {done, double, note, outputOf, queue, resultOf, scenario, t} from './scenario.mjs';
 
 const race = (run) => Promise.race([run.waitFor('go'), run.sleep('t', 1)]);
 
@@ -298,4 +298,9 @@ scenario('a timer beside a wait warns, and Stint does not fire it', async () => 
     await t.client.signalTask(job.id, 7, {name: 'x'});
     assert.equal(await job.result().finally(() => timers.forEach(clearTimeout)), 7);
     assert.match(await outputOf(job), /x waits beside a timer.* Give run.waitFor a timeout/);
+});
+
+scenario('a child that wins against a reminder leaves no warning', async () => {
+    const job = await queue((run) => Promise.race([run.call('c', double, 2), run.sleep('late', 60)]));
+    assert.deepEqual([await job.result(), await outputOf(job)], [4, '']);
 });

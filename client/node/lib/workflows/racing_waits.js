@@ -159,8 +159,8 @@ class Overlaps {
                 `step ${name} has taken a signal after ${winner} had ended. If the workflow does ` +
                 'not await it again, that signal is lost. Instead of a race, give run.waitFor a ' +
                 'timeout, or use run.waitAny.');
-        for (const [other, {isSignal}] of kind === 'call' ? [] : this.#level) {
-            if (!isSignal || givenOf(other) !== givenOf(name))
+        for (const [other, {isSignal}] of kind === 'call' && !this.isRacing ? [] : this.#level) {
+            if (!isSignal || (kind !== 'call' && givenOf(other) !== givenOf(name)))
                 this.#outrun(other, `step ${name}`);
         }
     }
