@@ -24,6 +24,7 @@ from django.utils.functional import lazy
 
 import stint
 from stint import task
+from stint._workflows import step_values
 
 if TYPE_CHECKING:
     from nowhere import Unknown
@@ -207,6 +208,13 @@ class Values(unittest.TestCase):
 
         self.assertEqual(loops.delay().get(), set(letters))
         self.assertEqual(set(got), {letters})
+
+    def test_a_set_that_an_earlier_release_has_stored_keeps_its_order(self):
+        codec = step_values.Codec(set[str])
+        beside = {"form": step_values.form_of(codec).digest}
+        self.assertEqual([
+            type(step_values.decoded(None, codec, "a", ["b"], one)) is set
+            for one in (beside, {**beside, "sets": True})], [True, False])
 
     def test_a_mock_need_not_fit_the_annotation_of_its_step(self):
         def charge() -> Offer:

@@ -527,6 +527,8 @@ class Children:
                 value = codec.decode(result)
                 if "defaults" not in kind:
                     kind.update(defaults={}, form=form_of(codec).digest)
+                if form_of(codec).has_set:
+                    kind["sets"] = True
                 model_defaults.note(kind["defaults"], value)
                 if generated(codec, result, value):
                     kind.pop("form", None)

@@ -11,6 +11,8 @@ typed       The path of the function whose annotation has written the result.
 form        The digest of that annotation: see annotation_form.py.
 defaults    See model_defaults.py.
 dropped     See dropped_parts.py.
+sets        Its annotation has sets, which are sorted: see sorted_sets.py. A
+            workflow that stored a step without this may rely on another order.
 attributes  The keys of its dicts are also attributes."""
 from __future__ import annotations
 
@@ -134,12 +136,8 @@ def _read(codec: Codec, name: str, data: Any, beside: Mapping[str, Any],
           built: list[Any]) -> Any:
     if "lost" in beside:
         return stand_ins.lost(name, beside["lost"])
-    if "tagged" in beside:
-        return untagged(name, data, built)
-    value = codec.decode(data)
-    if codec.is_plain or not form_of(codec).has_set:
-        return value
-    return dropped_parts.restored(value, list(sorted_sets.found(value)))
+    return (untagged(name, data, built) if "tagged" in beside
+            else codec.decode(data))
 
 
 def parts_read(name: str, written: list[Any]) -> list[Part]:
@@ -149,6 +147,8 @@ def parts_read(name: str, written: list[Any]) -> list[Part]:
 def _completed(name: str, value: Any, beside: Mapping[str, Any]) -> Any:
     if parts := beside.get("dropped"):
         value = dropped_parts.restored(value, parts_read(name, parts))
+    if beside.get("sets"):
+        value = dropped_parts.restored(value, list(sorted_sets.found(value)))
     return stand_ins.with_attributes(value) if "attributes" in beside else value
 
 
@@ -221,7 +221,8 @@ def _beside_typed(flow: Workflow, fn: Callable[..., Any], name: str, value: Any,
     dropped = parts_written(flow.run, whole, dropped_parts.found(value, read),
                             room)
     beside = {"typed": _annotator_of(fn, read), "form": form_of(codec).digest,
-              "defaults": model_defaults.note({}, read), "dropped": dropped}
+              "defaults": model_defaults.note({}, read), "dropped": dropped,
+              "sets": form_of(codec).has_set}
     # Unless it is JSON already, the annotation has written what it generates.
     if _are_json(value) and (parts := generated(codec, data, read)):
         written = parts_written(flow.run, whole, parts)
