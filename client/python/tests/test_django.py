@@ -197,6 +197,11 @@ class Transactions(unittest.TestCase):
         self.assertEqual(self.output(False), "")
 
 
+class Steps(unittest.TestCase):
+    def test_a_queryset_comes_back_as_a_list(self):
+        self.assertEqual(jobs.lists.delay().get(WAIT_S), [[1, 2], [1, 2]])
+
+
 class InTheTransactionOfATest(TestCase):
     def test_only_the_workflows_own_transaction_counts(self):
         (is_open,) = stint._runs.hooks.transaction_checks

@@ -4,7 +4,7 @@ client/node/test/step_values.test.mjs has the same cases."""
 import enum
 import io
 import logging
-from collections import Counter, defaultdict, namedtuple
+from collections import Counter, defaultdict, deque, namedtuple
 from dataclasses import dataclass, field, make_dataclass
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
@@ -325,6 +325,14 @@ class Values(Case):
             e = self.failure(job)
             self.assertIn("step a was not stored: it holds a object", e.error)
             self.assertEqual((e.task["times_failed"], done), (1, []))
+
+    def test_a_lazy_collection_comes_back_as_a_list(self):
+        for value in {0: 1, 1: 2}.keys(), range(2), deque([0, 1]):
+            job = self.queue(lambda run, value=value: repr(
+                run.step("a", lambda: {"all": value})))
+            self.assertEqual(job.get(), "{'all': [0, 1]}")
+        self.assertIn("bytes of JSON, more than", self.failure(self.queue(
+            lambda run: run.step("a", range, 10**12))).error)
 
     def test_a_set_is_sorted_and_so_are_those_that_are_made_of_it(self):
         letters = "abcdefghijklmnop"

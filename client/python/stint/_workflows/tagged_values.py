@@ -5,14 +5,15 @@ from __future__ import annotations
 
 import contextlib
 import json
-from collections import namedtuple
-from collections.abc import Mapping, Sequence
+from collections import deque, namedtuple
+from collections.abc import ItemsView, KeysView, Mapping, Sequence, ValuesView
 from enum import Enum
 from functools import lru_cache, partial
+from itertools import islice
 from typing import Any
 
 from .._base import json as _json, stored_error
-from .._base.generated import JSON_DEPTH_MAX
+from .._base.generated import JSON_DEPTH_MAX, RESULT_BYTES_MAX
 from .._base.json import Unfit
 from .._base.stored_error import COLLECTIONS, TAG
 from .._client.job import Job
@@ -35,6 +36,16 @@ def _is_odd(scalar: Any) -> bool:
 def is_mock(value: Any) -> bool:
     return bool(testing_switch.active) and (
         type(value).__module__ == "unittest.mock")
+
+
+def _listed(value: Any) -> Any:
+    """Returns the items of a lazy collection, or else the value. Those that it
+    leaves out would find no room in a step."""
+    if isinstance(value, (range, deque, KeysView, ValuesView, ItemsView)):
+        return list(islice(value, RESULT_BYTES_MAX // 2))
+    if hasattr(type(value), "_fetch_all"):  # a QuerySet of Django
+        return list(value[:RESULT_BYTES_MAX // 2])
+    return value
 
 
 class Tagger:
@@ -65,6 +76,8 @@ class Tagger:
             self.has_tag = True
             kind = next(kind for kind in COLLECTIONS if isinstance(one, kind))
             return {TAG: [kind.__name__, write(list(one), room, True)]}
+        if not is_field:  # The field of a row may be a relation.
+            one = _listed(one)
         if isinstance(one, (list, tuple)):
             return [write(item, room - 1, is_field) for item in one]
         if type(one).__name__ == "RowMapping" and isinstance(one, Mapping):

@@ -9,7 +9,7 @@ import time
 
 import redis
 from django.conf import settings
-from django.db import transaction
+from django.db import connection, models, transaction
 
 import stint
 
@@ -93,3 +93,22 @@ def transacts(is_around_steps):
         with transaction.atomic():
             run.step("write", lambda: None)
             run.sleep("pause", 0.01)
+
+
+class Number(models.Model):
+    id = models.IntegerField(primary_key=True)
+
+
+@stint.task
+def lists():
+    def create():
+        with connection.schema_editor() as editor:
+            editor.create_model(Number)
+        Number.objects.bulk_create([Number(id=1), Number(id=2)])
+
+    run = stint.current_run()
+    run.step("create", create)
+    ids = run.step("ids", Number.objects.values_list, "id", flat=True)
+    rows = run.step("rows", Number.objects.all)
+    run.sleep("pause", 0.01)
+    return [sorted(ids), sorted(row.pk for row in rows)]
