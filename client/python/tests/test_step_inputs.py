@@ -6,6 +6,7 @@ import unittest
 from dataclasses import dataclass, field
 from functools import cached_property
 
+from stint import current_run, task
 from workflow_case import Case
 
 
@@ -186,6 +187,21 @@ class Changes(Case):
         job = self.queue(both)
         job.get()
         self.assertEqual(self.output(job), "")
+
+    def test_a_change_of_a_default_argument_warns(self):
+        shared = Agent()
+
+        @task(name="thinks")
+        def thinks(is_changed, agent=shared):
+            current_run().step("a", int)
+            if is_changed:
+                agent.think()
+
+        for is_changed in False, True:
+            job = thinks.delay(is_changed)
+            job.get()
+            self.assertEqual("is a default argument" in self.output(job),
+                             is_changed)
 
 
 if __name__ == "__main__":

@@ -136,6 +136,16 @@ def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
     return found
 
 
+def defaults_of(fn: Any) -> list[Input]:
+    """Returns the data among the defaults of a workflow's function."""
+    fn = getattr(fn, "__wrapped__", fn)
+    return [("the %s that is a default argument" % type(one).__name__, one,
+             _snapshot(one))
+            for one in (*(getattr(fn, "__defaults__", None) or ()),
+                        *(getattr(fn, "__kwdefaults__", None) or {}).values())
+            if type(one) in (dict, list, set) or is_kept(type(one))]
+
+
 def _shared(one: Input) -> Any:
     """Returns the input itself, or what its variable held before the step."""
     _, value, (_, parts) = one

@@ -33,6 +33,7 @@ from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
 from .pause import Pause, Paused
 from .racing_waits import Overlaps, warn
 from .replay import SETTLE_TURNS, Replay, Turns
+from .step_inputs import change_of, defaults_of
 from .step_names import Place, StepNames
 from .step_retries import NONE, rules_of
 from .step_values import warn_of_dropped
@@ -93,6 +94,8 @@ class Workflow:
         if self._is_fresh and arguments_generate(run):
             self.generated.arguments()
         self.names = StepNames(run)
+        handler = handlers.get(run.function)
+        self._defaults = defaults_of(handler.fn) if handler else []
         # Each StepFailed of this run, with the exception as it was raised.
         self.raised: list[tuple[StepFailed, Exception]] = []
         self._is_loading = False
@@ -538,8 +541,9 @@ class Workflow:
         signature = handlers[self.run.function].signature
         data = signature.encode(args, vars)
         text = _json.dumps(dict(zip(("args", "vars"), data)))
-        if len(text.encode("utf-8")) > ARGS_BYTES_MAX:
-            raise ValueError("start_over: the arguments are too big for a task")
+        if (size := len(text.encode("utf-8"))) > ARGS_BYTES_MAX:
+            raise ValueError("start_over: the arguments are too big for a task:"
+                             " %d bytes, more than %d" % (size, ARGS_BYTES_MAX))
         warn_of_dropped(self.run, (args, vars), signature.decode(*data),
                         "the arguments of start_over")
         given: dict[str, Any] = json.loads(text)
@@ -633,6 +637,10 @@ class Workflow:
         await self._until(manner, self.is_idle)
         if self.retrying:
             raised = await self._await_retries(manner, raised)
+        if self._defaults and (changed := change_of(self._defaults, None)):
+            warn(self.run, "the function has changed %s. Python shares that "
+                 "object between all calls, so a replay and other tasks begin "
+                 "with the change. Let the default be None." % changed[0])
         self._overlaps.report()
         if self._starts_over():
             self._overlaps.note_start_over()
