@@ -7,18 +7,18 @@ import {confirm} from './dialog.js';
 import {short} from './format.js';
 import {field} from './parts.js';
 
-/* Returns the signals that end a step. Its name need not be theirs, so only `why` knows
- * them, and only for the step at which the workflow stands. */
+/* Returns the signals for which a workflow waits, unless it stands at another step than
+ * `step`. The name of a wait need not be that of its signals, so only `why` knows them. */
 async function signalsOf(task, step) {
     const {reason} = await get(`/tasks/${seg(task.id)}/why`, {group_name: task.group_name});
-    const [, rest] = reason.split(`At step ${step.name}, it waits for the signal `);
-    return rest?.split(/; without it|\.(?: |$)/)[0].split('|') ?? [];
+    const found = /At step (.+?), it waits for the signal (.+?)(?:; without it|\. |\.$)/.exec(reason);
+    return found && (!step || step.name === found[1]) ? found[2].split('|') : [];
 }
 
 /* Asks for its name and data first. `step` is the wait that it is for, if any. True if it
  * was sent. */
 export async function signalOne(task, step) {
-    const names = step ? await signalsOf(task, step) : [];
+    const names = await signalsOf(task, step);
     const id = fresh('data');
     const read = () => parse(input.value.trim() || 'true');
     const input = h('textarea', {id, spellcheck: 'false', on: {input: () => {

@@ -52,7 +52,7 @@ export async function workflow() {
     await api('POST', '/tasks', {function: 'decide', id: 'decide-1'});
     const other = await open('#/tasks/main/decide-1');
     await other.getByText('it waits for the signal no|yes').waitFor();
-    await press(other.locator('.steps'), 'Send signal (decision)');
+    await press(other, 'Signal…');
     const choice = other.getByLabel('Name, if');
     equal('a wait offers its signals, and not its own name', ['', 'no', 'yes'],
         await choice.waitFor().then(() => choice.locator('option').allTextContents()));
