@@ -176,10 +176,24 @@ scenario('startOver keeps what it is given back, whatever the schema has made of
         {euros: 500, tags: new Set('xy'), n, twice: 2 * n, name, id: done[0].id})));
 });
 
+scenario('startOver keeps a member that a rollback hides, and not one that is left out', async () => {
+    for (const [name, read, kept] of [
+        ['hides', ({n, none}) => ({n, none: none ?? ''}), {credit: 5}],
+        ['strips', ({n}) => ({n}), {credit: 5}],
+        ['renames', ({n, credit}) => ({n, balance: credit}), {}]]) {
+        const job = await task(name, {schema: schemaOf(read)}, (run, {n}) => n || run.startOver(
+            name === 'hides' ? {n: 1, none: null} : {n: 1})).delay({n: 0, credit: 5});
+        await job.result();
+        assert.deepEqual((await job.status()).args,
+                         [{n: 1, ...kept, ...name === 'hides' && {none: null}}]);
+    }
+});
+
 scenario('startOver names a change that the next round would not get', async () => {
     for (const [i, [read, change, words]] of [
         [({a}) => ({a}), {n: 1}, /ignores argument 1.n,/],
         [({a, the_n: n = 0}) => ({a, n}), {n: 1}, /ignores argument 1.n,/],
+        [({a, c}) => ({b: a, c: (c ?? 1) * 100}), {b: undefined}, /ignores argument 1.b,/],
         [({a}) => ({a: a * 100}), {a: 2}, /again in each round, at argument 1.a\./],
         [(given) => given, {at: new Date(0)}, /argument 1.at would arrive as its JSON/]].entries()) {
         done.length = 0;

@@ -39,16 +39,23 @@ function hasAll(got, given) {
  * @param {any} given @param {any} was @param {any} json @param {string[]} keys
  * @param {string[][]} changed @returns {unknown} */
 function merged(given, was, json, keys, changed) {
-    if (isDeepStrictEqual(given, was) || isDeepStrictEqual(given, json))
+    if (isDeepStrictEqual(given, was))
         return json;
     if (![given, was, json].every(isRecord) || Object.keys(given).length === 0) {
         changed.push(keys);
         return travelled(given);
     }
-    return travelled(Object.fromEntries([
-        ...Object.entries(json).filter(([key]) => !(key in was)), // as under another name
-        ...Object.keys(given).map((key) =>
-            [key, merged(given[key], was[key], json[key], [...keys, key], changed)])]));
+    return Object.fromEntries(Object.keys({...was, ...given}).map((key) =>
+        [key, merged(given[key], was[key], json[key], [...keys, key], changed)]));
+}
+
+/** Returns new JSON with those members of the old that the handler has not got in `was`. The schema
+ * may rename them, or a rollback may have taken them out of it.
+ * @param {any} json @param {any} was @param {any} old @returns {unknown} */
+function withUnseen(json, was, old) {
+    return ![json, was, old].every(isRecord) ? json : Object.fromEntries([
+        ...Object.entries(old).filter(([key]) => !(key in was)),
+        ...Object.keys(json).map((key) => [key, withUnseen(json[key], was[key], old[key])])]);
 }
 
 /** Throws unless the schemas read a changed member in a way that another round can repeat, as they
@@ -78,18 +85,25 @@ async function memberCheck(read, json, keys) {
  * @param {unknown[]} queued the JSON of this round's arguments */
 async function checkedArgs(schemas, args, queued) {
     const read = (json) => argsRead(schemas, json).catch(() => undefined);
-    const plain = travelled(args), got = await read(plain);
+    const plain = travelled(args), got = await read(plain), was = await read(queued);
+    const completed = (all) =>
+        travelled(trimmed(all.map((one, i) => withUnseen(one, was?.[i], queued[i]))));
     if (got && hasAll(got.slice(0, args.length), args))
-        return plain;
+        return isDeepStrictEqual(await read(completed(plain)), got) ? completed(plain) : plain;
     // A schema that refuses its own output has been given its input.
     if (got && isData(got) && !await read(travelled(got)))
         return argsWrite(schemas, args).catch(refuse);
-    const was = await read(queued), changed = [];
-    const json = travelled(trimmed(
-        args.map((one, i) => merged(one, was?.[i], queued[i], [String(i)], changed))));
-    const next = await argsRead(schemas, json).catch(refuse);
-    for (const keys of changed.filter((one) => !hasAll(memberAt(next, one), memberAt(args, one)))
-        .slice(0, CHECKS_MAX)) {
+    const changed = [];
+    const seen = args.map((one, i) => merged(one, was?.[i], queued[i], [`${i}`], changed));
+    const json = completed(seen), next = await argsRead(schemas, json).catch(refuse);
+    const bare = await read(travelled(trimmed(seen)));
+    // What the handler has taken out may come back from a member that it has not seen.
+    const isBack = (keys) => (memberAt(next, keys) ?? null) !== null &&
+        isDeepStrictEqual(memberAt(next, keys), memberAt(was, keys)) &&
+        !isDeepStrictEqual(memberAt(next, keys), memberAt(bare, keys));
+    const isOther = (keys) => (memberAt(args, keys) ?? null) === null ? isBack(keys)
+        : !hasAll(memberAt(next, keys), memberAt(args, keys));
+    for (const keys of changed.filter(isOther).slice(0, CHECKS_MAX)) {
         await memberCheck(read, json, keys);
         const given = memberAt(args, keys), arrives = memberAt(next, keys);
         if (lostAt(given, given, arrives) !== undefined && hasAll(arrives, travelled(given)))
