@@ -16,11 +16,14 @@ from unittest import mock
 from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
 
+import httpx
 import numpy
 import pydantic
+import requests
 import sqlmodel
 from django.core.exceptions import ValidationError
 from django.utils.functional import lazy
+from django.utils.translation import lazy_number
 
 import stint
 from stint import task
@@ -215,6 +218,19 @@ class Values(unittest.TestCase):
         self.assertEqual([
             type(step_values.decoded(None, codec, "a", ["b"], one)) is set
             for one in (beside, {**beside, "sets": True})], [True, False])
+
+    def test_a_stored_response_raises_for_its_status(self):
+        @task(name="checks")
+        def checks():
+            try:
+                stint.current_run().step("a", lambda: given).raise_for_status()
+            except (requests.HTTPError, httpx.HTTPStatusError) as e:
+                return [e.response.status_code, e.response.json()]
+
+        other = requests.Response()
+        other.status_code, other._content = 402, b"[7]"
+        for given in httpx.Response(402, json=[7]), other:  # noqa: B007
+            self.assertEqual(checks.delay().get(), [402, [7]])
 
     def test_a_mock_need_not_fit_the_annotation_of_its_step(self):
         def charge() -> Offer:
@@ -434,8 +450,10 @@ class Values(unittest.TestCase):
 
     def test_the_copy_of_an_error_of_django_has_its_messages(self):
         def cleans():
-            raise ValidationError({"password": ValidationError(
-                lazy(str, str)("at least %(n)d"), params={"n": 8})})
+            raise ValidationError({"password": [
+                ValidationError(text, params={"n": 8}) for text in (
+                    lazy(str, str)("at least %(n)d"),
+                    lazy_number(lambda number: "%(n)d %% or more", str, "n"))]})
 
         @task
         def signs_up():
@@ -444,7 +462,8 @@ class Values(unittest.TestCase):
             except stint.StepFailed as e:
                 return e.cause.message_dict
 
-        self.assertEqual(signs_up.delay().get(), {"password": ["at least 8"]})
+        self.assertEqual(signs_up.delay().get(),
+                         {"password": ["at least 8", "8 % or more"]})
 
     def test_the_copy_of_a_validation_error_has_its_errors(self):
         @task

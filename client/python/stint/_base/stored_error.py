@@ -123,6 +123,12 @@ def _is_answer(name: object) -> bool:
     return bool(re.search(_ANSWER, str(name)))
 
 
+def _is_lazy_text(value: Any) -> bool:
+    """Tells whether it is a text that Django has yet to translate."""
+    return (type(value).__module__ == "django.utils.functional"
+            and type(value).__name__ == "__proxy__")
+
+
 def plain(value: Any, depth: int = _DEPTH_MAX, is_answer: bool = False) -> Any:
     """Returns plain data as JSON can keep it. Raises Unfit."""
     if depth == 0:
@@ -145,8 +151,7 @@ def plain(value: Any, depth: int = _DEPTH_MAX, is_answer: bool = False) -> Any:
                             for key, one in members.items()]]}
     if value is None or isinstance(value, (str, int, float)):
         return value
-    if type(value).__module__ == "django.utils.functional" and (
-            type(value).__name__ == "__proxy__"):  # a text to be translated
+    if _is_lazy_text(value):
         return str(value)
     if is_record(value):
         return {TAG: ["object", plain(value._data, depth, is_answer)]}
@@ -169,6 +174,10 @@ def _attributes(owner: object) -> dict[str, Any]:
     found.update(getattr(owner, "__dict__", {}))
     if is_record(owner):
         found.update(found.pop("_data"))
+    if _is_lazy_text(found.get("message")) and found.get("params"):
+        with contextlib.suppress(Exception):  # A plural needs its number.
+            found["message"] = str(found["message"]) or (
+                found["message"] % found["params"]).replace("%", "%%")
     return {name: value for name, value in found.items()
             if isinstance(name, str) and name.isidentifier()
             and not name.startswith(("__", "_stint_"))}

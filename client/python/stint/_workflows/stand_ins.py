@@ -13,13 +13,17 @@ from typing import Any, NoReturn
 from .._base.error_copy import Headers, printed
 from .._base.generated import RESULT_BYTES_MAX
 from .._base.json import StandIn
-from .._base.stored_error import class_of, headers_of, is_record
+from .._base.stored_error import UNSTORED, class_of, headers_of, is_record
 from .._runs import outcome
 
 # A step may return a client or a user by accident.
 _SECRET = ("(?i)(password|secret|api_?key|credentials?|auth|authorization|dsn|"
            "cookies?|headers)$")
-_OF_RESPONSE = ("status_code", "ok", "is_success", "is_error", "links")
+_OF_RESPONSE = ("status_code", "ok", "is_success", "is_error", "links",
+                "reason", "reason_phrase")
+# What raise_for_status of requests and of httpx reads besides.
+_UNSTORED = {"url": UNSTORED % "url", "_request": UNSTORED % "request",
+             "has_redirect_location": False}
 _BODY_BYTES_MAX = RESULT_BYTES_MAX - 16384  # The rest is for its headers.
 _TEXT_CHARS_MAX = 4096
 # The fields for what bool and str have said, and for the path of the class.
@@ -121,19 +125,21 @@ def lost(name: str, why: str, fields: dict[str, Any] | None = None) -> Lost:
         fields or {})
 
 
-def _with_methods(response: dict[str, Any]) -> dict[str, Any]:
+def _with_methods(path: str, response: dict[str, Any]) -> dict[str, Any]:
     more: dict[str, Any] = {"headers": Headers(response["headers"])}
     if "text" in response:
         more["json"] = partial(json.loads, response["text"])
+    same = SimpleNamespace(**{**_UNSTORED, **response, **more})
     if 200 <= response["status_code"] < 300:
-        same = SimpleNamespace(**{**response, **more})
         more["raise_for_status"] = lambda: same  # That of httpx is chained.
+    elif own := getattr(class_of(path, object), "raise_for_status", None):
+        more["raise_for_status"] = partial(own, same)
     return {**response, **more}
 
 
 def with_fields(name: str, path: str, fields: dict[str, Any]) -> Lost:
     if type(fields.get("status_code")) is int and "headers" in fields:
-        fields = _with_methods(fields)
+        fields = _with_methods(path, fields)
     names = [one for one in fields if one[:1] != "_"]
     return lost(name, "holds a %s, of which the workflow can only read %.200s"
                 % (path.rpartition(".")[2], ", ".join(names)),
