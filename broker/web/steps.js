@@ -125,6 +125,13 @@ export class Steps {
             && make('Send signal', 'queue', () => signalOne(this.task, step));
     }
 
+    /* Asks first if the workflow waits for a signal, because it would go on without one. */
+    async mayEndWait() {
+        return !this.steps.some((step) => step.kind === 'signal' && step.status === 'WAITING')
+            || confirm('Go on without the signal?', 'The wait ends as if it had timed out. To '
+                + 'approve something, send its signal instead.', 'Run now', {danger: true});
+    }
+
     draw(anew = false) {
         const rows = rowsOf(this.steps, ENDED.includes(this.task.status));
         /* New steps come last, so they move no row that the reader points at. */

@@ -251,6 +251,7 @@ class View {
     buttons(task) {
         return [...fitting(task).map((name) => button(ACTIONS[name].label, 'admin',
             async () => {
+                if (name === 'run-now' && !await this.steps.mayEndWait()) return;
                 if (!await actOnOne(name, task)) return;
                 if (name === 'delete') location.hash = lastList;
                 else await this.look();

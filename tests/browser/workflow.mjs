@@ -52,6 +52,10 @@ export async function workflow() {
     await api('POST', '/tasks', {function: 'decide', id: 'decide-1'});
     const other = await open('#/tasks/main/decide-1');
     await other.getByText('it waits for the signal no|yes').waitFor();
+    await row('decision').getByText('WAITING').waitFor();
+    await press(other, 'Run now');
+    await other.getByText('The wait ends as if it had timed out').waitFor();
+    await other.keyboard.press('Escape');
     await press(other, 'Signal…');
     const choice = other.getByLabel('Name, if');
     equal('a wait offers its signals, and not its own name', ['', 'no', 'yes'],
