@@ -189,6 +189,19 @@ scenario('startOver keeps a member that a rollback hides, and not one that is le
     }
 });
 
+scenario('startOver keeps such members in the unchanged items of a list, and warns of others', async () => {
+    const Cart = schemaOf(({n, items}) => ({n, items: items.map(({sku}) => ({sku}))}));
+    const items = [{sku: 'a', qty: 1}, {sku: 'b', qty: 2}, {sku: 'b', qty: 3}];
+    for (const [i, [change, kept]] of [[(all) => all, items], [(all) => all.slice(1), items.slice(1)],
+                                       [([a]) => [{sku: 'c'}, a], [{sku: 'c'}, items[0]]]].entries()) {
+        const job = await task(`carts-${i}`, {schema: Cart}, (run, cart) => cart.n ||
+            run.startOver({n: 1, items: change(cart.items)})).delay({n: 0, items});
+        await job.result();
+        assert.deepEqual((await job.status()).args, [{n: 1, items: kept}]);
+        assert.equal(/that the schema does not know/.test(await outputOf(job)), i === 2);
+    }
+});
+
 scenario('startOver names a change that the next round would not get', async () => {
     for (const [i, [read, change, words]] of [
         [({a}) => ({a}), {n: 1}, /ignores argument 1.n,/],

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Writes the arguments with which a workflow starts over.
 'use strict';
-const {isDeepStrictEqual} = require('node:util');
+const {inspect, isDeepStrictEqual} = require('node:util');
 
 const {ARGS_BYTES_MAX} = require('../base/generated.js');
 const {jsonWrite} = require('../base/json.js');
 const {registry} = require('../functions/registry.js');
 const {isData, isScalar} = require('../functions/schema_defaults.js');
 const {argsRead, argsWrite, lostAt, travelled} = require('../functions/typed_values.js');
+const {warn} = require('./racing_waits.js');
 const {changeWarn} = require('./step_values.js');
 
 const CHECKS_MAX = 20; // changed members that the schemas do not give back as they are
@@ -51,11 +52,33 @@ function merged(given, was, json, keys, changed) {
 
 /** Returns new JSON with those members of the old that the handler has not got in `was`. The schema
  * may rename them, or a rollback may have taken them out of it.
- * @param {any} json @param {any} was @param {any} old @returns {unknown} */
-function withUnseen(json, was, old) {
+ * @param {any} json @param {any} was @param {any} old @param {() => void} onLoss @returns {unknown} */
+function withUnseen(json, was, old, onLoss) {
+    if ([json, was, old].every(Array.isArray) && json !== old)
+        return itemsWithUnseen(json, was, old, onLoss);
     return ![json, was, old].every(isRecord) ? json : Object.fromEntries([
         ...Object.entries(old).filter(([key]) => !(key in was)),
-        ...Object.keys(json).map((key) => [key, withUnseen(json[key], was[key], old[key])])]);
+        ...Object.keys(json).map((key) => [key, withUnseen(json[key], was[key], old[key], onLoss)])]);
+}
+
+/** Does the same for a list. Its items may have moved, so it knows only those that are unchanged.
+ * @param {unknown[]} json @param {unknown[]} was @param {unknown[]} old @param {() => void} onLoss */
+function itemsWithUnseen(json, was, old, onLoss) {
+    const keyOf = (item) => inspect(item, {depth: null, maxArrayLength: null, maxStringLength: null,
+                                           sorted: true});
+    /** @type {Map<string, unknown[]>} the old items, by what the handler has seen of them */
+    const known = new Map();
+    let nFuller = 0;
+    for (let i = was.length - 1; i >= 0; i--) {
+        const seen = isData(was[i]) ? travelled(was[i]) : undefined;
+        const full = withUnseen(seen, was[i], old[i], onLoss), key = keyOf(seen);
+        nFuller += Number(!isDeepStrictEqual(full, seen));
+        if (!known.has(key))
+            known.set(key, []);
+        if (hasAll(full, old[i])) // Otherwise the schema has changed or moved it.
+            known.get(key).push(full);
+    }
+    return nFuller === 0 ? json : json.map((item) => known.get(keyOf(item))?.pop() ?? (onLoss(), item));
 }
 
 /** Throws unless the schemas read a changed member in a way that another round can repeat, as they
@@ -82,14 +105,17 @@ async function memberCheck(read, json, keys) {
 
 /** Returns the JSON of the arguments. They may be what the schemas have made, or what they take.
  * @param {import('../functions/typed_values.js').Schema[]} schemas @param {any[]} args
- * @param {unknown[]} queued the JSON of this round's arguments */
-async function checkedArgs(schemas, args, queued) {
+ * @param {unknown[]} queued the JSON of this round's arguments
+ * @param {() => void} onLoss is told that an item may have lost a member of that */
+async function checkedArgs(schemas, args, queued, onLoss) {
     const read = (json) => argsRead(schemas, json).catch(() => undefined);
     const plain = travelled(args), got = await read(plain), was = await read(queued);
     const completed = (all) =>
-        travelled(trimmed(all.map((one, i) => withUnseen(one, was?.[i], queued[i]))));
-    if (got && hasAll(got.slice(0, args.length), args))
-        return isDeepStrictEqual(await read(completed(plain)), got) ? completed(plain) : plain;
+        travelled(trimmed(all.map((one, i) => withUnseen(one, was?.[i], queued[i], onLoss))));
+    if (got && hasAll(got.slice(0, args.length), args)) {
+        const full = completed(plain);
+        return isDeepStrictEqual(await read(full), got) ? full : plain;
+    }
     // A schema that refuses its own output has been given its input.
     if (got && isData(got) && !await read(travelled(got)))
         return argsWrite(schemas, args).catch(refuse);
@@ -124,8 +150,13 @@ async function startOverFrame(run, given) {
         throw new Error('startOver: a schedule cannot start over');
     const {schemas} = registry.tasks.get(run.function) ?? {};
     const args = trimmed(given);
-    const text = jsonWrite({args: schemas ? await checkedArgs(schemas, args, run.task.args ?? []) : args,
-                            vars: run.task.vars ?? {}});
+    let mayLose = false;
+    const json = schemas ? await checkedArgs(schemas, args, run.task.args ?? [], () => { mayLose = true; })
+        : args;
+    const text = jsonWrite({args: json, vars: run.task.vars ?? {}});
+    if (mayLose)
+        warn(run, 'startOver: the items of a list have members that the schema does not know, as ' +
+            'after a rollback. An item that the function has changed loses them.');
     if (Buffer.byteLength(text) > ARGS_BYTES_MAX)
         throw new RangeError(`startOver: the arguments are too big for a task: ${
             Buffer.byteLength(text)} bytes, more than ${ARGS_BYTES_MAX}`);
