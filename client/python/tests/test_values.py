@@ -232,6 +232,16 @@ class Values(unittest.TestCase):
         for given in httpx.Response(402, json=[7]), other:  # noqa: B007
             self.assertEqual(checks.delay().get(), [402, [7]])
 
+    def test_a_stored_response_has_its_bytes(self):
+        @task(name="downloads")
+        def downloads(hexed):
+            return stint.current_run().step(
+                "a", httpx.Response, 200, content=bytes.fromhex(hexed)
+            ).content.hex()
+
+        for body in "Müller".encode(), b"\x89PNG\0\xff":
+            self.assertEqual(downloads.delay(body.hex()).get(), body.hex())
+
     def test_a_mock_need_not_fit_the_annotation_of_its_step(self):
         def charge() -> Offer:
             raise NotImplementedError

@@ -28,6 +28,7 @@ _BODY_BYTES_MAX = RESULT_BYTES_MAX - 16384  # The rest is for its headers.
 _TEXT_CHARS_MAX = 4096
 # The fields for what bool and str have said, and for the path of the class.
 _TRUTH, _TEXT, _CLASS = "_is_true", "_str", "_path"
+_IS_UTF8 = "_is_utf8"  # The text of a response gives its bytes.
 
 
 def _of_response(response: Any) -> dict[str, Any]:
@@ -40,7 +41,11 @@ def _of_response(response: Any) -> dict[str, Any]:
     body = own.get("_content")  # Reading a stream could take any time.
     if type(body) is bytes and len(body) <= _BODY_BYTES_MAX and len(
             json.dumps(json.dumps(response.text))) <= _BODY_BYTES_MAX:
-        fields["text"] = response.text
+        fields["text"] = text = response.text
+        fields[_IS_UTF8] = text.encode("utf-8", "replace") == body
+        if not fields[_IS_UTF8] and 2 * len(body) + len(
+                json.dumps(json.dumps(text))) <= _BODY_BYTES_MAX:
+            fields["content"] = body
     return fields
 
 
@@ -129,6 +134,8 @@ def _with_methods(path: str, response: dict[str, Any]) -> dict[str, Any]:
     more: dict[str, Any] = {"headers": Headers(response["headers"])}
     if "text" in response:
         more["json"] = partial(json.loads, response["text"])
+    if response.get(_IS_UTF8):
+        more["content"] = response["text"].encode()
     same = SimpleNamespace(**{**_UNSTORED, **response, **more})
     if 200 <= response["status_code"] < 300:
         more["raise_for_status"] = lambda: same  # That of httpx is chained.
