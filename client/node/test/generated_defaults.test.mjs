@@ -202,6 +202,17 @@ scenario('startOver keeps such members in the unchanged items of a list, and war
     }
 });
 
+scenario('startOver warns if a changed object keeps such members', async () => {
+    const Picked = schemaOf(({n, main: {sku}}) => ({n, main: {sku}}));
+    for (const sku of ['a', 'b']) {
+        const job = await task(`picks-${sku}`, {schema: Picked}, (run, {n}) => n ||
+            run.startOver({n: 1, main: {sku}})).delay({n: 0, main: {sku: 'a', qty: 5}});
+        await job.result();
+        assert.deepEqual((await job.status()).args, [{n: 1, main: {sku, qty: 5}}]);
+        assert.equal(/that the schema does not know/.test(await outputOf(job)), sku === 'b');
+    }
+});
+
 scenario('startOver names a change that the next round would not get', async () => {
     for (const [i, [read, change, words]] of [
         [({a}) => ({a}), {n: 1}, /ignores argument 1.n,/],

@@ -51,19 +51,25 @@ function merged(given, was, json, keys, changed) {
 }
 
 /** Returns new JSON with those members of the old that the handler has not got in `was`. The schema
- * may rename them, or a rollback may have taken them out of it.
- * @param {any} json @param {any} was @param {any} old @param {() => void} onLoss @returns {unknown} */
-function withUnseen(json, was, old, onLoss) {
-    if ([json, was, old].every(Array.isArray) && json !== old)
-        return itemsWithUnseen(json, was, old, onLoss);
-    return ![json, was, old].every(isRecord) ? json : Object.fromEntries([
-        ...Object.entries(old).filter(([key]) => !(key in was)),
-        ...Object.keys(json).map((key) => [key, withUnseen(json[key], was[key], old[key], onLoss)])]);
+ * may rename them, or a rollback may have taken them out of it. A changed object within an argument
+ * may be meant as another one, so `onDoubt` is told of it.
+ * @param {any} json @param {any} was @param {any} old @param {() => void} onDoubt
+ * @returns {unknown} */
+function withUnseen(json, was, old, onDoubt, isWithin = false) {
+    if (json !== old && [json, was, old].every(Array.isArray))
+        return itemsWithUnseen(json, was, old, onDoubt);
+    if (json === old || ![json, was, old].every(isRecord))
+        return json;
+    const unseen = Object.entries(old).filter(([key]) => !(key in was));
+    if (isWithin && unseen.length > 0 && isData(was) && !isDeepStrictEqual(json, travelled(was)))
+        onDoubt();
+    return Object.fromEntries([...unseen, ...Object.keys(json).map(
+        (key) => [key, withUnseen(json[key], was[key], old[key], onDoubt, true)])]);
 }
 
 /** Does the same for a list. Its items may have moved, so it knows only those that are unchanged.
- * @param {unknown[]} json @param {unknown[]} was @param {unknown[]} old @param {() => void} onLoss */
-function itemsWithUnseen(json, was, old, onLoss) {
+ * @param {unknown[]} json @param {unknown[]} was @param {unknown[]} old @param {() => void} onDoubt */
+function itemsWithUnseen(json, was, old, onDoubt) {
     const keyOf = (item) => inspect(item, {depth: null, maxArrayLength: null, maxStringLength: null,
                                            sorted: true});
     /** @type {Map<string, unknown[]>} the old items, by what the handler has seen of them */
@@ -71,14 +77,14 @@ function itemsWithUnseen(json, was, old, onLoss) {
     let nFuller = 0;
     for (let i = was.length - 1; i >= 0; i--) {
         const seen = isData(was[i]) ? travelled(was[i]) : undefined;
-        const full = withUnseen(seen, was[i], old[i], onLoss), key = keyOf(seen);
+        const full = withUnseen(seen, was[i], old[i], onDoubt), key = keyOf(seen);
         nFuller += Number(!isDeepStrictEqual(full, seen));
         if (!known.has(key))
             known.set(key, []);
         if (hasAll(full, old[i])) // Otherwise the schema has changed or moved it.
             known.get(key).push(full);
     }
-    return nFuller === 0 ? json : json.map((item) => known.get(keyOf(item))?.pop() ?? (onLoss(), item));
+    return nFuller === 0 ? json : json.map((item) => known.get(keyOf(item))?.pop() ?? (onDoubt(), item));
 }
 
 /** Throws unless the schemas read a changed member in a way that another round can repeat, as they
@@ -106,12 +112,12 @@ async function memberCheck(read, json, keys) {
 /** Returns the JSON of the arguments. They may be what the schemas have made, or what they take.
  * @param {import('../functions/typed_values.js').Schema[]} schemas @param {any[]} args
  * @param {unknown[]} queued the JSON of this round's arguments
- * @param {() => void} onLoss is told that an item may have lost a member of that */
-async function checkedArgs(schemas, args, queued, onLoss) {
+ * @param {() => void} onDoubt see withUnseen */
+async function checkedArgs(schemas, args, queued, onDoubt) {
     const read = (json) => argsRead(schemas, json).catch(() => undefined);
     const plain = travelled(args), got = await read(plain), was = await read(queued);
     const completed = (all) =>
-        travelled(trimmed(all.map((one, i) => withUnseen(one, was?.[i], queued[i], onLoss))));
+        travelled(trimmed(all.map((one, i) => withUnseen(one, was?.[i], queued[i], onDoubt))));
     if (got && hasAll(got.slice(0, args.length), args)) {
         const full = completed(plain);
         return isDeepStrictEqual(await read(full), got) ? full : plain;
@@ -150,13 +156,14 @@ async function startOverFrame(run, given) {
         throw new Error('startOver: a schedule cannot start over');
     const {schemas} = registry.tasks.get(run.function) ?? {};
     const args = trimmed(given);
-    let mayLose = false;
-    const json = schemas ? await checkedArgs(schemas, args, run.task.args ?? [], () => { mayLose = true; })
+    let hasDoubt = false;
+    const json = schemas ? await checkedArgs(schemas, args, run.task.args ?? [], () => { hasDoubt = true; })
         : args;
     const text = jsonWrite({args: json, vars: run.task.vars ?? {}});
-    if (mayLose)
-        warn(run, 'startOver: the items of a list have members that the schema does not know, as ' +
-            'after a rollback. An item that the function has changed loses them.');
+    if (hasDoubt)
+        warn(run, 'startOver: the function has changed data with members that the schema does ' +
+            'not know, as after a rollback. A changed object keeps them, and a changed item of a ' +
+            'list loses them.');
     if (Buffer.byteLength(text) > ARGS_BYTES_MAX)
         throw new RangeError(`startOver: the arguments are too big for a task: ${
             Buffer.byteLength(text)} bytes, more than ${ARGS_BYTES_MAX}`);
