@@ -149,6 +149,12 @@ async function valueWrite(schema, what, value) {
     return json;
 }
 
+// As null, a last argument that is undefined would hide its parameter's default.
+function argsTrim(args) {
+    return args.at(-1) !== undefined ? args
+        : args.slice(0, args.findLastIndex((arg) => arg !== undefined) + 1);
+}
+
 /** @param {typeof valueRead} convert @param {Schema[]} schemas @param {unknown[]} args */
 async function argsConvert(convert, schemas, args) {
     if (args.length > schemas.length)
@@ -193,5 +199,5 @@ async function argsShorten(schemas, args) {
     return short;
 }
 
-module.exports = {Mismatch, argsRead, argsShorten, argsWrite, lostAt, revived, schemaCheck,
-                  travelled, valueRead, valueWrite};
+module.exports = {Mismatch, argsRead, argsShorten, argsTrim, argsWrite, lostAt, revived,
+                  schemaCheck, travelled, valueRead, valueWrite};

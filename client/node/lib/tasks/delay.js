@@ -9,19 +9,14 @@ const {CALLEE, GROUPS, QUEUE_AWAITED, QUEUES, UNIQUE_ARGS,
        snakeName} = require('../base/option_names.js');
 const {warnOnce} = require('../base/warn.js');
 const {Job, YOUNG_MS} = require('../client/job.js');
-const {argsRead, argsShorten, argsWrite, Mismatch} = require('../functions/typed_values.js');
+const {argsRead, argsShorten, argsTrim, argsWrite,
+       Mismatch} = require('../functions/typed_values.js');
 const {DELAY_NOTE, currentRun} = require('../runs/current.js');
 const {markFinal} = require('../runs/outcome.js');
 const {directRun} = require('./direct_call.js');
 const {optionsJoin} = require('./settings.js');
 
 /** @typedef {import('./settings.js').Definition} Definition */
-
-// As null, a last argument that is undefined would hide its parameter's default.
-function argsTrim(args) {
-    return args.at(-1) !== undefined ? args
-        : args.slice(0, args.findLastIndex((arg) => arg !== undefined) + 1);
-}
 
 /** BullMQ takes options behind the data. Here they would be one more argument.
  * @param {string} name @param {any} last an argument for which the handler has no parameter */

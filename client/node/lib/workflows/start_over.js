@@ -7,7 +7,7 @@ const {ARGS_BYTES_MAX} = require('../base/generated.js');
 const {jsonWrite} = require('../base/json.js');
 const {registry} = require('../functions/registry.js');
 const {isData, isScalar} = require('../functions/schema_defaults.js');
-const {argsRead, argsWrite, lostAt, travelled} = require('../functions/typed_values.js');
+const {argsRead, argsTrim, argsWrite, lostAt, travelled} = require('../functions/typed_values.js');
 const {warn} = require('./racing_waits.js');
 const {changeWarn} = require('./step_values.js');
 
@@ -18,10 +18,6 @@ const memberAt = (value, keys) => keys.reduce((one, key) => one?.[key], value);
 
 /** @param {string[]} keys */
 const placeOf = (keys) => [Number(keys[0]) + 1, ...keys.slice(1)].join('.');
-
-/** As null, a last argument that is undefined would hide its default.
- * @param {unknown[]} args */
-const trimmed = (args) => args.slice(0, args.map((one) => one !== undefined).lastIndexOf(true) + 1);
 
 /** @param {unknown} v */
 const isRecord = (v) => !isScalar(v) && !Array.isArray(v);
@@ -117,7 +113,7 @@ async function checkedArgs(schemas, args, queued, onDoubt) {
     const read = (json) => argsRead(schemas, json).catch(() => undefined);
     const plain = travelled(args), got = await read(plain), was = await read(queued);
     const completed = (all) =>
-        travelled(trimmed(all.map((one, i) => withUnseen(one, was?.[i], queued[i], onDoubt))));
+        travelled(argsTrim(all.map((one, i) => withUnseen(one, was?.[i], queued[i], onDoubt))));
     if (got && hasAll(got.slice(0, args.length), args)) {
         const full = completed(plain);
         return isDeepStrictEqual(await read(full), got) ? full : plain;
@@ -128,7 +124,7 @@ async function checkedArgs(schemas, args, queued, onDoubt) {
     const changed = [];
     const seen = args.map((one, i) => merged(one, was?.[i], queued[i], [`${i}`], changed));
     const json = completed(seen), next = await argsRead(schemas, json).catch(refuse);
-    const bare = await read(travelled(trimmed(seen)));
+    const bare = await read(travelled(argsTrim(seen)));
     // What the handler has taken out may come back from a member that it has not seen.
     const isBack = (keys) => (memberAt(next, keys) ?? null) !== null &&
         isDeepStrictEqual(memberAt(next, keys), memberAt(was, keys)) &&
@@ -155,7 +151,7 @@ async function startOverFrame(run, given) {
     if (run.scheduledTime !== null)
         throw new Error('startOver: a schedule cannot start over');
     const {schemas} = registry.tasks.get(run.function) ?? {};
-    const args = trimmed(given);
+    const args = argsTrim(given);
     let hasDoubt = false;
     const json = schemas ? await checkedArgs(schemas, args, run.task.args ?? [], () => { hasDoubt = true; })
         : args;

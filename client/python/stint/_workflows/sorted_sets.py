@@ -56,8 +56,8 @@ def _sorted_kind(base: Any, **more: Any) -> Any:
         **{name: maker(name) for name in _MAKERS}})
 
 
-SortedSet = _sorted_kind(set, pop=_pop)
-_KINDS: dict[type, Any] = {set: SortedSet, frozenset: _sorted_kind(frozenset)}
+_KINDS: dict[type, Any] = {set: _sorted_kind(set, pop=_pop),
+                           frozenset: _sorted_kind(frozenset)}
 
 
 def in_order(value: Any) -> Any:

@@ -16,7 +16,6 @@ from typing import Any
 from uuid import UUID
 
 from .instances import is_kept
-from .sorted_sets import SortedSet
 
 _SEEN_MAX = 200  # members of one input
 _SCALARS = frozenset((str, int, float, bool, type(None)))
@@ -73,7 +72,9 @@ def _members(value: Any) -> tuple[int, Iterator[Any]]:
             return 1, iter([value.cell_contents])
     elif issubclass(kind, dict):
         return dict.__len__(value), iter(dict.values(value))
-    elif kind in (list, tuple, set, SortedSet):
+    elif issubclass(kind, set):
+        return set.__len__(value), set.__iter__(value)
+    elif kind in (list, tuple):
         return len(value), iter(value)
     elif is_kept(kind) and kind.__dictoffset__:
         return _members(vars(value))
