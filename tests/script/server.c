@@ -27,6 +27,8 @@ static _Noreturn void must_failed(int line, const char *what)
     abort();
 }
 
+/* With appendfsync no, Redis writes before each reply, so a kill loses nothing.
+ * With everysec it puts the write off while a slow disk is syncing. */
 static void server_exec(const struct server *s)
 {
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -38,7 +40,7 @@ static void server_exec(const struct server *s)
     signal(SIGPIPE, SIG_DFL);
     execlp("redis-server", "redis-server", "--port", "0", "--unixsocket",
            "redis.sock", "--unixsocketperm", "700", "--appendonly", "yes",
-           "--appendfsync", "everysec", "--save", "", "--daemonize", "no",
+           "--appendfsync", "no", "--save", "", "--daemonize", "no",
            "--enable-debug-command", "yes", "--logfile", "redis.log",
            (char *)NULL);
     _exit(127);

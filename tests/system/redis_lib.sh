@@ -11,9 +11,11 @@ R() {
 redis_answers() {
     [ "$(R PING 2>/dev/null)" = PONG ]
 }
-# redis_up [arguments of redis-server]: on the data there is
+# redis_up [arguments of redis-server]: on the data there is. A kill loses
+# nothing. With everysec it would, while a slow disk is syncing.
 redis_up() {
-    launch_redis "$tmp/r/s" --dir "${dir:-$tmp/r}" --appendonly yes "$@"
+    launch_redis "$tmp/r/s" --dir "${dir:-$tmp/r}" --appendonly yes \
+        --appendfsync no "$@"
 }
 redis_wait() {
     until_true 20 "Redis answers" redis_answers

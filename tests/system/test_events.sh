@@ -6,7 +6,7 @@
 cat >"$tmp/worker.json" <<'END'
 {"groups": ["main"], "tasks": {"yes": {"exec": ["true"]}}}
 END
-start_redis "$tmp/s" --appendonly yes
+start_redis "$tmp/s" --appendonly yes --appendfsync no
 export STINT_URL=unix://$tmp/s
 exits "a task" 0 "$STINT" queue-task yes --id before
 exits "no events" 0 "$STINT" events

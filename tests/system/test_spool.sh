@@ -9,7 +9,7 @@
 
 export STINT_URL=unix://$tmp/redis.sock STINT_SPOOL=$tmp/spool
 redis() {
-    start_redis "$tmp/redis.sock" --appendonly yes
+    start_redis "$tmp/redis.sock" --appendonly yes --appendfsync no
 }
 no_redis() {
     kill_hard "$redis"

@@ -20,7 +20,7 @@ MANY = 120  # more than the pool of redis-py 8 has connections
 
 class Tools(unittest.TestCase):
     def serve(self):
-        self.server = Server("--appendonly", "yes")
+        self.server = Server("--appendonly", "yes", "--appendfsync", "no")
         return self.server.url
 
     def setUp(self):
