@@ -312,7 +312,7 @@ scenario('steps under way end before startOver, even if nobody awaits it', async
 scenario('what cannot start over', async () => {
     for (const [text, fn, options] of [
         [/inside step/, (run) => run.step('a', () => run.startOver())],
-        [/too big/, (run) => run.startOver('x'.repeat(2 ** 20))],
+        [/too big for a task: 1048599 bytes/, (run) => run.startOver('x'.repeat(2 ** 20))],
         [/a schedule/, (run) => run.startOver(), {repeats: 2}]])
         assert.match((await failureOf(await queue(fn, options))).error, text);
     await assert.rejects(flow.direct(), /direct call/);

@@ -384,7 +384,8 @@ class StartingOver(Case):
         for text, fn in [
                 ("inside step", lambda run: run.step("a", run.start_over)),
                 ("set", lambda run: run.start_over({1})),
-                ("too big", lambda run: run.start_over("x" * 2**20))]:
+                ("too big for a task: 1048599 bytes",
+                 lambda run: run.start_over("x" * 2**20))]:
             self.assertIn(text, self.failure(self.queue(fn)).error)
         self.assertIn("a schedule", self.failure(self.queue(
             lambda run: run.start_over(), repeats=2)).error)
