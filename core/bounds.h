@@ -54,6 +54,9 @@
 #define OUTPUT_BYTES_MAX    (64 * 1024)   /* output: of more, the middle is left
                                              out */
 #define ERROR_BYTES_MAX     1000          /* error text */
+#define CAUSE_BYTES_MAX     (64 * 1024)   /* the copy of a child's error: of a
+                                             larger one, the class and the
+                                             message stay */
 #define PROGRESS_BYTES_MAX  200           /* text of its progress */
 #define PARENTS_BYTES_MAX   (16 * 1024 * 1024) /* results of all its parents:
                                              to write them holds a worker up for

@@ -1292,7 +1292,7 @@ export class StepFailed extends StintError {
 
 /** A task of run.call() or run.map() has not completed. A map throws it when all its tasks
  * have ended. `id`, `status`, `error`, `errorClass` and `cause` are those of the first task that
- * has failed. Its `cause` has only the class, the name and the message. */
+ * has failed. */
 export class ChildFailed extends StepFailed {
     constructor(step: string, failures: ChildFailed['failures'], results: unknown[]);
     /** The id of the task. */

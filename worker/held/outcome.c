@@ -212,6 +212,9 @@ static char *payload_write(const struct held *h, const struct run_result *r)
     if (r->output_len > 0)
         json_object_set_new(o, "output",
                             json_stringn(r->output, r->output_len));
+    /* It comes before the error, which scripts look for from the end. */
+    if (r->outcome == RUN_FAILED && r->cause != NULL)
+        json_object_set_new(o, "cause", json_string(r->cause));
     if (r->error != NULL)
         json_object_set_new(o, "error", payload_error(h, r));
     if (r->outcome == RUN_FAILED && r->error_class != NULL)

@@ -86,6 +86,7 @@ void collection_free(struct collection *c)
         free(m->result);
         free(m->error);
         free(m->error_class);
+        free(m->cause);
     }
     json_decref(c->run.task);
     pthread_mutex_destroy(&c->lock);
@@ -145,6 +146,7 @@ static int member_settle(struct member *m, enum member_state state,
         m->end.error = m->error = text_copy(end->error, ERROR_BYTES_MAX);
         m->end.error_class = m->error_class =
             text_copy(end->error_class, ERROR_BYTES_MAX);
+        m->end.cause = m->cause = text_copy(end->cause, CAUSE_BYTES_MAX);
     }
     pthread_mutex_unlock(&m->collection->lock);
     return was_open;

@@ -27,8 +27,8 @@ struct member {
     /* Under the lock: */
     enum member_state state;
     struct run_result end; /* unless it is open; texts in the next three */
-    char *result, *error, *error_class; /* owned, or NULL */
-    struct capture log;                 /* its own output */
+    char *result, *error, *error_class, *cause; /* owned, or NULL */
+    struct capture log;                         /* its own output */
 };
 
 struct collection {

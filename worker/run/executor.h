@@ -69,6 +69,7 @@ struct run_result {
     size_t output_len;
     const char *error;       /* why it did not complete */
     const char *error_class; /* the class of its exception */
+    const char *cause;       /* a copy of that, for its workflow */
     enum retry_advice retry;
     /* The timeout of a step has failed it, so the task ends as TIMEOUT. */
     int is_step_timeout;

@@ -78,6 +78,9 @@ struct run_result result_of_failed(const struct json_t *frame,
     const json_t *class = json_object_get(frame, "error_class");
     if (json_string_length(class) <= ERROR_BYTES_MAX)
         result.error_class = json_string_value(class);
+    const json_t *cause = json_object_get(frame, "cause");
+    if (json_string_length(cause) <= CAUSE_BYTES_MAX)
+        result.cause = json_string_value(cause);
     retry_read(json_object_get(frame, "retry"), &result);
     result.is_step_timeout = json_is_true(json_object_get(frame, "timeout"));
     result.is_unrun = json_is_true(json_object_get(frame, "unrun"));

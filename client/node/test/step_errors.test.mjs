@@ -173,16 +173,27 @@ scenario('the cause keeps what handlers branch on, and nothing has credentials',
 scenario('the failure of a child has a cause', async () => {
     const pay = task('pay', () => { throw new Declined('no: funds'); });
     const order = task('order', (run) => run.step('pay', pay.direct));
-    for (const child of [pay, order])
-        assert.deepEqual(await resultOf((run) => run.call('c', child).catch(({cause}) =>
-            [cause instanceof NoRetry, cause instanceof Declined, cause.message])),
-        [false, true, 'no: funds']);
+    const seen = ({cause}) => [cause instanceof NoRetry, cause instanceof PaymentError,
+                               cause instanceof Declined, cause.message, cause.card.last];
+    for (const child of [pay, order]) {
+        await resultOf(async (run) => {
+            await run.call('c', child).catch((err) => note(seen(err)));
+            await run.sleep('s', 1);
+        });
+        await task(`calls-${done.length}`, (run) => run.call('c', child)).direct()
+            .catch((err) => note(seen(err)));
+    }
+    assert.deepEqual(done, Array(6).fill([false, true, true, 'no: funds', [4, 2]]));
+    const pays = task('pays', (run, code) => code && Promise.reject(Object.assign(new NoRetry('no'), {code})));
+    assert.deepEqual(await resultOf((run) => run.map('m', pays, [0, 1, 2]).catch(
+        ({cause, failures}) => [cause.code, Object.keys(failures[1])])),
+    [1, ['index', 'id', 'group', 'status', 'error', 'error_class']]);
     const unread = await queue((run) => run.call('c', pay));
     await failureOf(unread);
     assert.doesNotMatch(await outputOf(unread), /lacks/);
-    const job = await queue((run) => run.call('c', pay).catch(({cause}) => cause.code));
+    const job = await queue((run) => run.call('c', pay).catch(({cause}) => cause.request.send));
     await job.result();
-    assert.match(await outputOf(job), /the cause of step c lacks the field code/);
+    assert.match(await outputOf(job), /the cause of step c lacks the field request.send/);
 });
 
 scenario('the copy of an error is an instance of a function that a module exports', async () => {

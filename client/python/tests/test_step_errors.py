@@ -291,15 +291,50 @@ class Causes(Case):
         body.side_effect = books
         self.assertEqual((job.get(), done), ([True, "no"], ["undo"]))
 
-    def test_the_cause_of_a_child_says_why_it_lacks_a_field(self):
+    def test_the_cause_of_a_child_has_its_fields(self):
+        def code_of(run, as_step):
+            try:
+                run.call("c", declines, as_step)
+            except StepFailed as e:
+                return pickle.loads(pickle.dumps(e)).cause.code
+
+        def twice(run):
+            note([code_of(run, False), code_of(run, True)])
+            run.sleep("s", 1)
+
+        self.queue(twice).get()
+        self.assertEqual(done, [["expired"] * 2] * 2)
+        self.assertEqual(task(name="plain")(
+            lambda: code_of(current_run(), False))(), "expired")
+
+    def test_the_cause_of_a_map_is_that_of_its_first_failure(self):
+        @task
+        def charges(code):
+            if code:
+                raise Declined(code, unittest)
+
+        def maps(run, items):
+            try:
+                run.map("m", charges, items)
+            except StepFailed as e:
+                last = e.failures[max(e.failures)]
+                return e.cause.code, e.error, sorted(last)
+
+        for items, first in (["", "b", "a"], "b"), ({"", *"dcba"}, "a"):
+            self.assertEqual(self.queue(partial(maps, items=items)).get(), [
+                first, "Declined: %s at unittest" % first,
+                ["error", "error_class", "group", "id", "status"]])
+
+    def test_a_child_without_a_copy_says_why_its_cause_lacks_a_field(self):
         def calls(run):
             try:
                 run.call("c", declines, False)
             except StepFailed as e:
                 return e.cause.code
 
-        self.assertIn("lacks the field code, because only the class and",
-                      self.failure(self.queue(calls)).error)
+        with mock.patch("stint._runs.outcome.cause_of", return_value=None):
+            self.assertIn("lacks the field code, because only the class and",
+                          self.failure(self.queue(calls)).error)
 
     def test_a_failure_that_is_not_caught_tells_how_to_catch_it(self):
         def misses(run):

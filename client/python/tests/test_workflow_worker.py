@@ -384,6 +384,26 @@ class Workflows(WithServer):
                 "FAILED", "RangeError: no", "RangeError"])):
             job = self.job("calls", {"function": name, "group": "node"}, 3)
             self.assertEqual(self.result(job), wanted)
+        job = self.job("reads_cause", {"function": "refuses", "group": "node"})
+        self.assertEqual(self.result(job), ["Exception", None])
+
+    def test_the_worker_keeps_the_copy_of_a_childs_error(self):
+        self.worker()
+        for child, text, name in [
+                ("opens", "no", "a.txt"), ("opens_many", "no", "a.txt"),
+                ("opens", "\U0001F600" * 4000, None)]:  # beyond 64 KiB
+            self.assertEqual(self.result(self.job("reads_cause", child, text)),
+                             ["FileNotFoundError", name])
+
+    def test_a_signal_with_another_name_is_told_the_awaited_ones(self):
+        self.worker()
+        job = self.job("adds", 0)
+        self.until_paused(job)
+        said = subprocess.run(
+            [PROGRAM, "signal", job.id, "--name", "ad", "--url",
+             self.server.url], capture_output=True, text=True, check=True)
+        self.assertIn("--name add|end (one of these names)", said.stderr)
+        self.client.stop_task(job.id)
 
 
 class OldWorker(unittest.TestCase):

@@ -312,6 +312,24 @@ def calls(child, *args):
 
 
 @task
+def opens(text):
+    raise OSError(2, text, "a.txt")
+
+
+@task(collect={"tasks": 2})
+def opens_many(runs):
+    return [OSError(2, *run.args, "a.txt") for run in runs]
+
+
+@task
+def reads_cause(child, *args):
+    try:
+        current_run().call("c", child, *args)
+    except stint.ChildFailed as e:
+        return [type(e.cause).__name__, getattr(e.cause, "filename", None)]
+
+
+@task
 def fails_first(path):
     return 1 / (note(path, "try") - 1)
 

@@ -206,7 +206,7 @@ function causeStored(thrown) {
     }
 }
 
-/** Returns what a task has failed with. A task keeps only the name of the error's class, and
+/** Returns what a task has failed with, if it has kept only the name of the error's class.
  * `error` may have the names of steps and of the error before the message.
  * @param {string} errorClass @param {string} error */
 function storedOfTask(errorClass, error) {
@@ -259,7 +259,7 @@ function valueOf(data, onMiss) {
     return fieldsDefine({}, data, onMiss);
 }
 
-/** @type {WeakMap<object, string[]>} the names of the classes of each copy's original */
+/** @type {WeakMap<object, any>} the Cause from which each copy was built */
 const originals = new WeakMap();
 
 /** Tells whether an error with these classes is an instance of the class of `prototype`. A
@@ -277,7 +277,7 @@ function hasClass(names, prototype) {
  * @this {Function} @param {any} v */
 function hasInstance(v) {
     const isInstance = Function.prototype[Symbol.hasInstance].call(this, v);
-    const names = isInstance ? undefined : originals.get(v);
+    const names = isInstance ? undefined : originals.get(v)?.classes;
     if (names === undefined || !hasClass(names, this.prototype))
         return isInstance;
     Reflect.setPrototypeOf(v, this.prototype);
@@ -325,7 +325,7 @@ function causeBuilt(stored, onMiss) {
         Reflect.setPrototypeOf(err, prototypeFind(classes) ?? Object.getPrototypeOf(err));
     if (classes.some((one) => /^\$?ZodError$/.test(one))) // zod 4 answers `instanceof` by this.
         Object.defineProperty(err, '_zod', own({traits: new Set([...classes, '$ZodError'])}));
-    originals.set(err, classes);
+    originals.set(err, stored);
     if (!Object.hasOwn(Error, Symbol.hasInstance))
         Reflect.defineProperty(Error, Symbol.hasInstance, own(hasInstance));
     return err;
@@ -336,8 +336,15 @@ function causeBuilt(stored, onMiss) {
 function causeOfTask(errorClass, error, onMiss) {
     const stored = storedOfTask(errorClass, error);
     const err = watched(causeBuilt(stored, onMiss), onMiss);
-    originals.set(err, stored.classes);
+    originals.set(err, {classes: stored.classes});
     return err;
+}
+
+/** Returns the Cause of an error, which may be a copy. One of causeOfTask has none.
+ * @param {any} thrown @returns {Cause | undefined} */
+function storedOf(thrown) {
+    const stored = originals.get(thrown);
+    return stored === undefined ? causeStored(thrown) : stored.fields && stored;
 }
 
 /** Returns an OnMiss that passes on only its first field.
@@ -352,4 +359,4 @@ function firstMiss(onMiss) {
 }
 
 module.exports = {CAUSES_MAX, SECRET, causeBuilt, causeOfTask, causeStored, cut, firstMiss,
-                  headersBuilt, headersOf, isError};
+                  headersBuilt, headersOf, isError, storedOf};

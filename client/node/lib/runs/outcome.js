@@ -7,7 +7,7 @@ const {ChildFailed, StepFailed} = require('../base/errors.js');
 const {OWN_FOLDER} = require('../base/files.js');
 const {ERROR_BYTES_MAX, OUTPUT_BYTES_MAX, RESULT_BYTES_MAX} = require('../base/generated.js');
 const {isCircular, jsonWrite} = require('../base/json.js');
-const {CAUSES_MAX, cut, isError, SECRET} = require('../base/stored_error.js');
+const {CAUSES_MAX, cut, isError, SECRET, storedOf} = require('../base/stored_error.js');
 
 const ADVICE = Symbol.for('stint.retry'); // see base/errors.js
 
@@ -120,6 +120,13 @@ function failureFrame(thrown, isLastTry = false) {
     return frame;
 }
 
+/** Returns the copy of a child's error that its workflow gets, or undefined.
+ * @param {unknown} thrown */
+function childCause(thrown) {
+    const cause = thrown instanceof StepFailed ? thrown.cause : thrown;
+    return cause === undefined ? undefined : storedOf(cause);
+}
+
 // ---- Results ----------------------------------------------------------------
 // Writes what a handler or a step has returned.
 
@@ -150,4 +157,5 @@ function resultText(value, warn) {
     return text;
 }
 
-module.exports = {failureFrame, isFinal, markFinal, markUnrun, resultText, traceback};
+module.exports = {childCause, failureFrame, isFinal, markFinal, markUnrun, resultText,
+                  traceback};

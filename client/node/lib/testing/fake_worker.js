@@ -183,7 +183,7 @@ class Held {
             frame = {type: 'failed', error: 'again: after must be a number of seconds'};
         const {type, result, error, retry, after, signal, state, start_over: given} = frame;
         this.#call('END', this.#name, STATUSES[type],
-                   this.#encode({result, error, output: this.#output || null,
+                   this.#encode({result, cause: frame.cause, error, output: this.#output || null,
                                  ...frame.error_class && {error_class: frame.error_class}}),
                    error ?? '', retry ?? after ?? '',
                    given ? 'over' : frame.workflow ? 'flow' : signal ? 'signal' : '',

@@ -10,7 +10,7 @@ const {isError} = require('../base/stored_error.js');
 const {registry} = require('../functions/registry.js');
 const {argsRead, Mismatch, travelled, valueWrite} = require('../functions/typed_values.js');
 const {hooksAround} = require('../runs/hooks.js');
-const {failureFrame, isFinal, markFinal, resultText} = require('../runs/outcome.js');
+const {childCause, failureFrame, isFinal, markFinal, resultText} = require('../runs/outcome.js');
 const {isTracing, traceRun} = require('../runs/tracing.js');
 const {handlerNote} = require('../workflows/branches.js');
 const {CHECKS_AGAIN, changeWarn} = require('../workflows/step_values.js');
@@ -66,6 +66,8 @@ function failedFrame(run, thrown) {
     if (frame.retry === undefined && !(run.signal.reason instanceof Cancelled) &&
         isFinal(thrown, registry.tasks.get(run.function)?.retryOn))
         frame.retry = 'never';
+    if (run.task.caller !== undefined)
+        frame.cause = JSON.stringify({node: childCause(thrown)});
     return JSON.stringify(frame);
 }
 

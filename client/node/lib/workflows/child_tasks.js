@@ -5,7 +5,7 @@ const {Refused, StintError} = require('../base/errors.js');
 const {ERROR_BYTES_MAX} = require('../base/generated.js');
 const {groupOf} = require('../base/option_names.js');
 const {cut} = require('../base/stored_error.js');
-const {hasEnded, isThere, outcomeRead, reasonOf, stateRead} = require('../control/status.js');
+const {hasEnded, isThere, objectRead, outcomeRead, reasonOf, stateRead} = require('../control/status.js');
 const {sealReady} = require('../queueing/encryption.js');
 const {deliver, parentPlace} = require('../queueing/parents.js');
 const {markUnrun} = require('../runs/outcome.js');
@@ -117,8 +117,18 @@ function outcomeOf(ref, [record, task, , payload]) {
     if (locked)
         throw new Trouble(markUnrun(new StintError('NOAUTH', `the outcome of ${id} is ${locked}`)));
     return st.status === 'COMPLETED' ? [result]
-        : failureMake(id, group, st.status, error || reasonOf(st, '', null, 0),
-                      evidence?.error_class);
+        : {...failureMake(id, group, st.status, error || reasonOf(st, '', null, 0),
+                          evidence?.error_class), payload};
+}
+
+/** Returns the copy of its error that a child in Node.js has left, or undefined.
+ * @param {string} payload of the child's outcome */
+function causeRead(payload = '') {
+    try {
+        return JSON.parse(objectRead(payload).cause).node;
+    } catch { // It has left none, or a text of its own.
+        return undefined;
+    }
 }
 
 /** @param {Groups} groups @param {string[]} refs at most CHUNK_TASKS_MAX */
@@ -135,5 +145,5 @@ async function outcomesRead(groups, refs) {
     return refs.map((ref, i) => outcomeOf(ref, replies.get(placed[i])));
 }
 
-module.exports = {REOPENED, failureMake, outcomesRead, refsPlaced, statusesAfterStops, statusesRead,
-                  tasksFind, tasksQueue};
+module.exports = {REOPENED, causeRead, failureMake, outcomesRead, refsPlaced, statusesAfterStops,
+                  statusesRead, tasksFind, tasksQueue};

@@ -18,7 +18,7 @@ const {CHUNK_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} = require('../base/ge
 const {idJoin} = require('../base/ids.js');
 const {jsonWrite} = require('../base/json.js');
 const {CALLEE, groupOf, GROUPS, idText, inSnakeCase} = require('../base/option_names.js');
-const {causeOfTask, cut, firstMiss} = require('../base/stored_error.js');
+const {causeBuilt, causeOfTask, cut, firstMiss} = require('../base/stored_error.js');
 const {warnOnce} = require('../base/warn.js');
 const {RETRIED} = require('../connection/scripts.js');
 const {requeueAll} = require('../control/requeue.js');
@@ -28,8 +28,8 @@ const {valuesRead} = require('../queueing/options.js');
 const {taskMake} = require('../queueing/record.js');
 const {current} = require('../runs/current.js');
 const {markFinal} = require('../runs/outcome.js');
-const {failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfterStops, statusesRead, tasksFind,
-       tasksQueue} = require('./child_tasks.js');
+const {causeRead, failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfterStops, statusesRead,
+       tasksFind, tasksQueue} = require('./child_tasks.js');
 const {Trouble, WAITS} = require('./journal.js');
 const {warn} = require('./racing_waits.js');
 const {decoded} = require('./step_values.js');
@@ -69,9 +69,8 @@ function calleeRead(given) {
 /** @param {string} name of the step @param {string} field */
 function missWarn(name, field) {
     const run = current.storage.getStore(); // A direct call has none.
-    const text = `the cause of step ${name} lacks the field ${field}, because a task keeps only ` +
-        'the class and the message of its error. Catch the error inside the child, and return ' +
-        'what the workflow needs.';
+    const text = `the cause of step ${name} lacks the field ${field}, which is not stored. ` +
+        'Catch the error inside the child, and return what the workflow needs.';
     if (run === undefined)
         warnOnce(text);
     else
@@ -80,17 +79,19 @@ function missWarn(name, field) {
 
 /** Returns what the step returns, or throws ChildFailed.
  * @param {import('./workflow.js').Workflow} flow @param {string} name @param {Callee} callee
- * @param {Outcome[]} outcomes @param {boolean} isMap */
-async function returned(flow, name, callee, outcomes, isMap) {
+ * @param {Outcome[]} outcomes @param {boolean} isMap
+ * @param {any} [cause] the stored error of the first child that has failed */
+async function returned(flow, name, callee, outcomes, isMap, cause) {
     const results = await Promise.all(outcomes.map((one, i) => Array.isArray(one)
         ? decoded(flow, callee.result, name, one[0], undefined, `${name}##${i}`) : null));
     const failures = outcomes.flatMap((one, index) => Array.isArray(one) ? [] : [{index, ...one}]);
     if (failures.length === 0)
         return isMap ? results : results[0];
     const [{status, error, error_class: errorClass}] = failures;
-    throw new ChildFailed(name, failures, results, status === 'FAILED' && errorClass
-        ? {cause: causeOfTask(errorClass, error, firstMiss((field) => missWarn(name, field)))}
-        : undefined);
+    const onMiss = firstMiss((field) => missWarn(name, field));
+    throw new ChildFailed(name, failures, results, status !== 'FAILED' ? undefined
+        : cause ? {cause: causeBuilt(cause, onMiss), errorClasses: cause.classes}
+        : errorClass && {cause: causeOfTask(errorClass, error, onMiss)});
 }
 
 /** Writes each value by itself, since it may have the greatest depth.
@@ -151,7 +152,7 @@ class Children {
         if (outcomes.length !== this.#calls.length)
             warn(this.#run, `step ${this.#name} was stored with ${outcomes.length} items, and ` +
                 `now has ${this.#calls.length}. It returns what is stored.`);
-        return returned(this.#flow, this.#name, this.#callee, outcomes, this.#isMap);
+        return returned(this.#flow, this.#name, this.#callee, outcomes, this.#isMap, step.cause);
     }
 
     /** @param {any} err */
@@ -340,9 +341,14 @@ class Children {
      * @param {import('../connection/routing.js').Groups} groups @param {string[][]} chunks */
     async #collect(groups, chunks) {
         const failures = [];
-        let page = [], size = 0, parts = 0;
+        let page = [], size = 0, parts = 0, cause;
         for (const [k, chunk] of chunks.entries())
             for (const one of await this.#outcomes(groups, chunk, k)) {
+                if (!Array.isArray(one)) {
+                    if (failures.push(one) === 1)
+                        cause = causeRead(one.payload);
+                    delete one.payload;
+                }
                 const bytes = Buffer.byteLength(outcomeWrite(one)) + 1;
                 if (page.length > 0 && size + bytes > RESULT_BYTES_MAX) {
                     await this.#pageStore(parts++, page);
@@ -350,8 +356,6 @@ class Children {
                 }
                 page.push(one);
                 size += bytes;
-                if (!Array.isArray(one))
-                    failures.push(one);
             }
         if (failures.length === 0 && parts === 0) {
             const results = page.map(([one]) => one), text = results.map((one) => jsonWrite(one)).join(',');
@@ -360,7 +364,7 @@ class Children {
         }
         await this.#pageStore(parts++, page);
         return failures.length > 0
-            ? this.#fail(ChildFailed.summary(failures, this.#count), failures[0].error_class, parts)
+            ? this.#fail(ChildFailed.summary(failures, this.#count), failures[0].error_class, parts, cause)
             : {parts, ...await this.#store('complete', '0', `{"parts":${parts}}`)};
     }
 
@@ -374,9 +378,9 @@ class Children {
 
     /** The value keeps key and count, since a requeue opens the step again.
      * @param {string} error @param {string | null} errorClass @param {number} parts
-     * @returns {Promise<Step>} */
-    async #fail(error, errorClass, parts) {
-        const value = {error: cut(error, ERROR_BYTES_MAX), error_class: errorClass, parts,
+     * @param {unknown} [cause] @returns {Promise<Step>} */
+    async #fail(error, errorClass, parts, cause) {
+        const value = {error: cut(error, ERROR_BYTES_MAX), error_class: errorClass, cause, parts,
                        key: this.#key, count: this.#count};
         return {...value, ...await this.#store('fail', '0 never', JSON.stringify(value))};
     }

@@ -4,7 +4,7 @@
 'use strict';
 const {idMake} = require('../base/ids.js');
 const {jsonRead} = require('../base/json.js');
-const {failureFrame} = require('../runs/outcome.js');
+const {childCause, failureFrame} = require('../runs/outcome.js');
 const {failureMake} = require('./child_tasks.js');
 const {returned} = require('./children.js');
 const {Journal, Trouble} = require('./journal.js');
@@ -61,18 +61,19 @@ class DirectSteps extends Steps {
     async childrenDo(name, callee, calls, isMap) {
         if (callee.direct === undefined)
             throw workerNeeded(name, 'call that function');
-        const outcomes = [];
+        const outcomes = [], thrown = [];
         for (const args of calls) {
             try {
                 outcomes.push([jsonRead(storedText(
                     await encoded(callee.result, await callee.direct(...args)), () => {}))]);
             } catch (err) {
                 const {error, error_class: errorClass} = failureFrame(err);
+                thrown.push(err);
                 outcomes.push(failureMake(idMake(), callee.options.group ?? 'main', 'FAILED',
                                           error, errorClass));
             }
         }
-        return returned(this.flow, name, callee, outcomes, isMap);
+        return returned(this.flow, name, callee, outcomes, isMap, childCause(thrown[0]));
     }
 }
 

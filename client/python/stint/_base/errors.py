@@ -130,18 +130,19 @@ class StepFailed(Error):
 class ChildFailed(StepFailed):
     """A task of `run.call` or `run.map` has not completed. A map raises it when
     all its tasks have ended. `id`, `status`, `error`, `error_class` and `cause`
-    are those of the first task that has failed. Its `cause` has only the class
-    and the text."""
+    are those of the first task that has failed."""
 
     def __init__(self, step: str, failures: dict[int, dict[str, Any]],
-                 results: list[Any]) -> None:
+                 results: list[Any],
+                 stored: dict[str, Any] | None = None) -> None:
         first = next(iter(failures.values()))
         super().__init__(step, self._summary(list(failures.values()),
                                              len(results)),
                          first["error_class"])
         self.error = first["error"]
         if first["status"] == "FAILED" and self.error_class:
-            self._stored = stored_error.of_task(self.error_class, self.error)
+            self._stored = stored or stored_error.of_task(self.error_class,
+                                                          self.error)
         #: The id of the task.
         self.id: str = first["id"]
         #: FAILED, TIMEOUT, STOPPED, EXPIRED, GONE if it has been deleted, or
@@ -159,7 +160,8 @@ class ChildFailed(StepFailed):
             len(failures), n, text)
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return ChildFailed, (self.step, self.failures, self.results)
+        return ChildFailed, (self.step, self.failures, self.results,
+                             self._stored)
 
 
 def error(code: str, text: str) -> Error:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import builtins
 import contextlib
+import json
 import os
 import signal
 import sys
@@ -13,6 +14,7 @@ from types import TracebackType
 from typing import Any
 
 from .._base import json as _json
+from .._base import stored_error
 from .._base.errors import ChildFailed, StepFailed
 from .._base.files import PACKAGE
 from .._base.generated import ERROR_BYTES_MAX, JSON_DEPTH_MAX, RESULT_BYTES_MAX
@@ -79,10 +81,31 @@ def _leaves(e: BaseException) -> list[BaseException]:
     return [e]
 
 
+def _unwrapped(e: BaseException) -> BaseException:
+    """The group of a TaskGroup would hide the failure of a step."""
+    leaves = _leaves(e)
+    return leaves[0] if all(isinstance(v, StepFailed) for v in leaves) else e
+
+
+def cause_of(e: BaseException) -> dict[str, Any] | None:
+    """Returns the copy of a child's error that its workflow gets."""
+    e = _unwrapped(e)
+    if isinstance(e, StepFailed):
+        return e._stored
+    return stored_error.stored(e) if isinstance(e, Exception) else None
+
+
+def _run_failed(e: BaseException, run: Run, handler: Handler,
+                is_last_try: bool = False) -> Frame:
+    out = failed(e, handler.retry_on, is_last_try)
+    if "caller" in run.task and (cause := cause_of(e)):
+        out["cause"] = json.dumps({"python": cause}, separators=(",", ":"))
+    return out
+
+
 def failed(e: BaseException, retry_on: Errors | None = None,
            is_last_try: bool = False) -> Frame:
-    if all(isinstance(one, StepFailed) for one in _leaves(e)):
-        e = _leaves(e)[0]  # the group of a TaskGroup would hide it
+    e = _unwrapped(e)
     path = "%s.%s" % (type(e).__module__, type(e).__qualname__)
     out: Frame = {"type": "failed",
                   "error": clean(_error_of(e), ERROR_BYTES_MAX),
@@ -140,7 +163,7 @@ def raised(e: BaseException, run: Run, handler: Handler) -> Frame:
             out, error_class="builtins.SystemExit")
     if isinstance(e, KeyboardInterrupt):
         return dict(failed(e), signal=int(signal.SIGINT))
-    return failed(e, handler.retry_on, run._is_last and run._flow is None)
+    return _run_failed(e, run, handler, run._is_last and run._flow is None)
 
 
 def final(e: Exception) -> Exception:
@@ -200,7 +223,7 @@ def answered(value: Any, run: Run, handler: Handler) -> Frame:
         except (TypeError, ValueError) as e:
             value = e
     run._error = run._error or value
-    return failed(value, handler.retry_on)
+    return _run_failed(value, run, handler)
 
 
 def returned(value: Any, run: Run, handler: Handler) -> Frame:

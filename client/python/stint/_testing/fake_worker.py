@@ -212,10 +212,12 @@ class Held:
         elif "start_over" in frame:
             state = self._payload_with(frame["start_over"])
         evidence = {key: frame[key] for key in frame.keys() & {"error_class"}}
+        cause = {"cause": frame["cause"]} if "cause" in frame else {}
         self._server.call(
             "END", self._name, _STATUSES[frame["type"]],
-            self._encode(result=frame.get("result"), error=frame.get("error"),
-                         output=self._output or None, **evidence),
+            self._encode(result=frame.get("result"), **cause,
+                         error=frame.get("error"), output=self._output or None,
+                         **evidence),
             frame.get("error", ""), frame.get("retry", frame.get("after", "")),
             "over" if "start_over" in frame else "flow" if frame.get("workflow")
             else "signal" if frame.get("signal") else "", state)

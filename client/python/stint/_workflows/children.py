@@ -211,9 +211,19 @@ def _outcome_read(ref: str, record: str, task: str, payload: str) -> Outcome:
             is_final=False)
     if st.status == "COMPLETED":
         return [last["result"]]
-    return failure(id, group, st.status,
-                   last["error"] or _status._reason(st, "", None, 0),
-                   (last["evidence"] or {}).get("error_class"))
+    return dict(failure(id, group, st.status,
+                        last["error"] or _status._reason(st, "", None, 0),
+                        (last["evidence"] or {}).get("error_class")),
+                payload=payload)
+
+
+def _cause_read(payload: str) -> dict[str, Any]:
+    """Returns the member `cause`, if a child in Python has left one."""
+    try:
+        text = _status._object(payload)["cause"]
+        return {"cause": json.loads(text)["python"]}
+    except (LookupError, TypeError, ValueError):
+        return {}
 
 
 def _outcomes_read(client: Client, refs: list[str]) -> list[Outcome]:
@@ -244,13 +254,15 @@ def returned(flow: Workflow, name: str, callee: Callee,
              stored: list[tuple[int, Outcome]], step: Step) -> Any:
     """Returns what the step returns, or raises ChildFailed. `stored` has each
     outcome with the index of its child."""
-    outcomes = [one for _, one in stored]
     results = [decoded(flow, callee.signature.result, name, one[0], step,
                        "##%d" % i) if isinstance(one, list) else None
                for i, one in stored]
-    failed = {i: one for i, one in enumerate(outcomes) if isinstance(one, dict)}
+    # The first stored failure comes first, whatever order a set has here.
+    failed = {i: stored[i][1]
+              for i in sorted(range(len(stored)), key=lambda i: stored[i][0])
+              if isinstance(stored[i][1], dict)}
     if failed:
-        raise ChildFailed(name, failed, results)
+        raise ChildFailed(name, failed, results, step.get("cause"))
     return results if step.get("map") else results[0]
 
 
@@ -493,20 +505,23 @@ class Children:
         """Stores the outcomes, and ends the step."""
         page: list[Outcome] = []
         failed: list[Outcome] = []
+        cause: dict[str, Any] = {}
         size = n_parts = 0
         for first in range(0, len(refs), CHUNK_TASKS_MAX):
             for one in await self._outcomes(
                     refs[first:first + CHUNK_TASKS_MAX], first):
+                if isinstance(one, dict):
+                    payload = one.pop("payload", "")
+                    cause = cause if failed else _cause_read(payload)
+                    failed.append(one)
+                else:
+                    self._note_defaults(one[0])
                 n_bytes = len(_text(one).encode("utf-8")) + 1
                 if page and size + n_bytes > RESULT_BYTES_MAX:
                     await self._page_store(n_parts, page)
                     page, size, n_parts = [], 0, n_parts + 1
                 page.append(one)
                 size += n_bytes
-                if isinstance(one, dict):
-                    failed.append(one)
-                else:
-                    self._note_defaults(one[0])
         if not failed and not n_parts:
             results = [one[0] for one in page]
             return await self._end("complete", {
@@ -517,7 +532,8 @@ class Children:
         return await self._end("fail", {
             "error": outcome.clean(ChildFailed._summary(failed, len(refs)),
                                    ERROR_BYTES_MAX),
-            "error_class": failed[0]["error_class"], "parts": n_parts + 1})
+            "error_class": failed[0]["error_class"], "parts": n_parts + 1,
+            **cause})
 
     def _note_defaults(self, result: Any) -> None:
         """Without the form, a run looks for what the annotation generates."""

@@ -82,6 +82,7 @@ class PlainSteps(Steps):
         if handler is None or handler.collects:
             raise _needs_worker(name, "call " + callee.name)
         signature, outcomes = callee.signature, []
+        step: Step = {"map": is_map}
         for call in [signature.encode(*one) for one in calls]:
             try:
                 args, vars = signature.decode(*json.loads(json.dumps(call)))
@@ -93,7 +94,8 @@ class PlainSteps(Steps):
                 outcomes.append([json.loads(json.dumps(frame.get("result")))])
             except Exception as e:
                 frame = outcome.failed(e)
+                step.setdefault("cause", outcome.cause_of(e))
                 outcomes.append(failure(id_make(), callee.group, "FAILED",
                                         frame["error"], frame["error_class"]))
         return returned(self._flow, name, callee, list(enumerate(outcomes)),
-                        {"map": is_map})
+                        step)
