@@ -202,6 +202,28 @@ scenario('startOver keeps such members in the unchanged items of a list, and war
     }
 });
 
+scenario('startOver keeps such members beside a generated default', async () => {
+    for (const [name, read, kept] of [
+        ['hides-too', ({n, id = randomUUID()}) => ({n, id}), {credit: 5}],
+        ['renames-too', ({n, credit, id = randomUUID()}) => ({n, id, balance: credit}), {}]]) {
+        const job = await task(name, {schema: schemaOf(read)}, (run, {n}) => n || run.startOver({n: 1}))
+            .delay({n: 0, credit: 5});
+        await job.result();
+        assert.deepEqual((await job.status()).args, [{n: 1, ...kept}]);
+    }
+});
+
+scenario('startOver refuses more changes than it can check', async () => {
+    const Names = schemaOf((all) => Object.fromEntries(Object.entries(all).map(
+        ([key, name]) => [key, name.trim()])));
+    const names = (length, name) => ({...Array(length).fill(name)});
+    const trims = task('trims', {schema: Names}, (run, all) => all[0] === 'b' ||
+        run.startOver(names(Object.keys(all).length, ' b ')));
+    assert.equal(await (await trims.delay(names(20, 'a'))).result(), true);
+    assert.match((await failureOf(await trims.delay(names(21, 'a')))).error,
+                 /alters more than 20 of the changed members, such as argument 1.0\./);
+});
+
 scenario('startOver warns if a changed object keeps such members', async () => {
     const Picked = schemaOf(({n, main: {sku}}) => ({n, main: {sku}}));
     for (const sku of ['a', 'b']) {

@@ -31,6 +31,16 @@ function hasAll(got, given) {
         Object.keys(given).every((key) => hasAll(got[key], given[key]));
 }
 
+/** Tells whether a reading equals the one before it, except where the one after it differs from
+ * that, too. There the schema generates a value, such as an id or the time.
+ * @param {any} before @param {any} one @param {any} after @returns {boolean} */
+function isAlike(before, one, after) {
+    if (isDeepStrictEqual(before, one) || isDeepStrictEqual(before, after))
+        return isDeepStrictEqual(before, one);
+    return [before, one, after].some(isScalar) ? one !== undefined
+        : Object.keys({...before, ...one}).every((key) => isAlike(before[key], one[key], after[key]));
+}
+
 /** Returns the JSON of a value that the handler has made from `was`, which the schema has read from
  * `json`. What it has not changed stays as `json` has it. `changed` gets the keys of the rest.
  * @param {any} given @param {any} was @param {any} json @param {string[]} keys
@@ -116,7 +126,7 @@ async function checkedArgs(schemas, args, queued, onDoubt) {
         travelled(argsTrim(all.map((one, i) => withUnseen(one, was?.[i], queued[i], onDoubt))));
     if (got && hasAll(got.slice(0, args.length), args)) {
         const full = completed(plain);
-        return isDeepStrictEqual(await read(full), got) ? full : plain;
+        return isAlike(got, await read(full), await read(plain)) ? full : plain;
     }
     // A schema that refuses its own output has been given its input.
     if (got && isData(got) && !await read(travelled(got)))
@@ -131,7 +141,11 @@ async function checkedArgs(schemas, args, queued, onDoubt) {
         !isDeepStrictEqual(memberAt(next, keys), memberAt(bare, keys));
     const isOther = (keys) => (memberAt(args, keys) ?? null) === null ? isBack(keys)
         : !hasAll(memberAt(next, keys), memberAt(args, keys));
-    for (const keys of changed.filter(isOther).slice(0, CHECKS_MAX)) {
+    const others = changed.filter(isOther);
+    if (others.length > CHECKS_MAX)
+        throw new TypeError(`startOver: the schema alters more than ${CHECKS_MAX} of the changed ` +
+            `members, such as argument ${placeOf(others[0])}. Move its transform into the handler`);
+    for (const keys of others) {
         await memberCheck(read, json, keys);
         const given = memberAt(args, keys), arrives = memberAt(next, keys);
         if (lostAt(given, given, arrives) !== undefined && hasAll(arrives, travelled(given)))
