@@ -167,6 +167,26 @@ class Values(unittest.TestCase):
                 self.assertEqual([*status["args"], status["result"]],
                                  [plain] * 2)
 
+    def test_a_state_and_a_signal_have_the_json_of_a_model(self):
+        @task(name="shows")
+        def shows():
+            run = stint.current_run()
+            run.save({"all": [patch, Line(Decimal(1), b"\xff")]})
+            return run.wait_for("order")
+
+        patch, job = Patch(key=ID), shows.delay()
+        signal = self.t.client.signal_task
+        circle = []
+        circle += [circle, circle, patch]
+        for unfit, why in [(Login(password="x"), "Login.*Convert it"),
+                           ([patch, NOW], "datetime"), (circle, "deeper")]:
+            self.assertRaisesRegex(stint.Error, why, signal, job.id, unfit)
+        signal(job.id, Order(orderId=ID, due=date(2026, 1, 2)), name="order")
+        self.assertEqual(job.get(), {"orderId": str(ID), "due": "2026-01-02"})
+        self.assertEqual(job.status()["state"]["all"], [
+            {"kind": "patch", "name": None, "eMail": None, "tags": [],
+             "key": str(ID)}, {"price": "1", "photo": "_w=="}])
+
     def test_a_step_keeps_a_model_without_an_annotation(self):
         @task(name="replays")
         def replays():

@@ -33,6 +33,7 @@ from .._control.state_and_signals import signal_encode
 from .._control.status import steps_read
 from .._control.wait import Watch
 from .._control.why import explain
+from .._functions.typed_values import without_models
 from .._queueing.batch_join import cycle_check
 from .._queueing.durability import durability_check, durability_wait
 from .._queueing.encryption import Keys, keys_load
@@ -803,7 +804,7 @@ class Client:
         return self._change("signal_task", group, id, (),
                             os.urandom(8).hex() if key is None
                             else id_text(key),
-                            signal_encode(id, data),
+                            signal_encode(id, without_models(data)),
                             *(() if name is None else (name,)))
 
     def act(self, action: str, filter: Mapping[str, Any] | None = None, *,

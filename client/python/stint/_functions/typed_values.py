@@ -18,10 +18,11 @@ import sys
 import types
 import typing
 from collections.abc import Callable, Iterator
-from functools import cached_property
+from functools import cached_property, lru_cache
 from typing import Any
 
 from .._base import json as _json
+from .._base.generated import JSON_DEPTH_MAX
 from .._base.json import Unfit
 
 NEEDS = "needs a package: pip install 'pydantic>=2.10'"
@@ -319,7 +320,7 @@ class Codec:
             raise _misfit(e) from None
         _refuse_text_for_bytes(value, boxed[0])
         try:
-            return self._write(boxed)
+            return self._write(boxed, _unset(boxed) or None)
         except Unfit:
             raise
         except ValueError as e:
@@ -336,8 +337,8 @@ class Codec:
             _refuse_text_for_bytes(data, read)
         return data
 
-    def _write(self, boxed: list[Any]) -> Any:
-        read, unset = boxed[0], _unset(boxed) or None
+    def _write(self, boxed: list[Any], unset: dict[Any, Any] | None) -> Any:
+        read = boxed[0]
         for by_alias in True, False:  # a model may read only one of them
             data = json.loads(self._adapter.dump_json(
                 boxed, by_alias=by_alias, exclude=unset, round_trip=True,
@@ -389,3 +390,40 @@ class Codec:
         if self.is_plain or data is None or self._lacks_package:
             return data
         return self._read(data)
+
+
+_codec_of_class: Callable[[type], Codec] = lru_cache(maxsize=256)(Codec)
+
+
+def _has_fields(value: Any) -> bool:
+    """Tells whether it is a model or a dataclass."""
+    return (hasattr(value, "__pydantic_fields_set__")
+            or dataclasses.is_dataclass(value))
+
+
+def json_of(value: Any, is_wanted: Callable[[Any], bool],
+            room: int = JSON_DEPTH_MAX) -> Any:
+    """Returns the value with each wanted part as its class would write that as
+    an annotation, but with all fields. A part that its JSON would not bring
+    back stays, as a model with a SecretStr does."""
+    if room == 0 and isinstance(value, (list, tuple, dict)):
+        raise Unfit("must not be nested deeper than %d" % JSON_DEPTH_MAX)
+    if isinstance(value, (list, tuple)):
+        return [json_of(one, is_wanted, room - 1) for one in value]
+    if isinstance(value, dict):
+        return {key: json_of(one, is_wanted, room - 1)
+                for key, one in value.items()}
+    if type(value) not in _LEAVES and is_wanted(value):
+        codec = _codec_of_class(type(value))
+        with contextlib.suppress(ValueError):
+            if codec._adapter is not None:
+                return codec._write([value], None)
+    return value
+
+
+def without_models(value: Any) -> Any:
+    """Returns a state or the data of a signal with the JSON of its models and
+    dataclasses. The caller refuses what is still no JSON."""
+    with contextlib.suppress(Unfit):
+        return json_of(value, _has_fields)
+    return value

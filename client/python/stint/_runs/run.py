@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Any, NoReturn, overload
 
 from .._base.errors import Error
 from .._control.state_and_signals import state_copy
+from .._functions.typed_values import without_models
 
 if TYPE_CHECKING:
     from .._client.client import Client
@@ -74,7 +75,7 @@ class Again(BaseException):
                 raise ValueError("after must be a number of seconds >= 0")
             self.frame["after"] = float(after)
         if state is not ...:
-            self.frame["state"] = state_copy(state)
+            self.frame["state"] = state_copy(without_models(state))
 
 
 NO_STEPS = "steps need a newer worker, or a function without collect"
@@ -295,7 +296,7 @@ class Run:
         """Returns None if the state is not to be saved now."""
         if not self._has_steps:
             raise RuntimeError(NO_STEPS)
-        frame = {"type": "save", "state": state_copy(state)}
+        frame = {"type": "save", "state": state_copy(without_models(state))}
         self._is_state_old = state is not self._state
         return frame if self._flow is None or self._flow.may_save() else None
 

@@ -11,6 +11,7 @@ from typing import Any
 
 from .._base.ids import id_make
 from .._control.state_and_signals import state_copy
+from .._functions.typed_values import without_models
 from .._runs import run as _run
 from .._workflows.direct_steps import PlainSteps, PlainWorkflow
 from .delay import Call
@@ -27,7 +28,7 @@ class _PlainRun(_run.Run):
         return PlainSteps(flow, is_async)
 
     def save(self, state: Any) -> bool:
-        state_copy(state)  # raises what a worker's run would
+        state_copy(without_models(state))  # raises what a worker's run would
         return True
 
 
