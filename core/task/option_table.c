@@ -573,6 +573,7 @@ _Static_assert((int64_t)TASK_LIMITS_MAX == 3, "TASK_LIMITS_MAX");
 _Static_assert((int64_t)RESULT_BYTES_MAX == 262144, "RESULT_BYTES_MAX");
 _Static_assert((int64_t)OUTPUT_BYTES_MAX == 65536, "OUTPUT_BYTES_MAX");
 _Static_assert((int64_t)ERROR_BYTES_MAX == 1000, "ERROR_BYTES_MAX");
+_Static_assert((int64_t)CAUSE_BYTES_MAX == 65536, "CAUSE_BYTES_MAX");
 _Static_assert((int64_t)KEYRING_MAX == 8, "KEYRING_MAX");
 _Static_assert((int64_t)SEAL_PLAIN_BYTES == 2048, "SEAL_PLAIN_BYTES");
 _Static_assert((int64_t)SEAL_BYTES_MAX == 4194304, "SEAL_BYTES_MAX");

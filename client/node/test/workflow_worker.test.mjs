@@ -127,6 +127,11 @@ task('cart', async (run) => {
     await run.waitFor('checkout');
     return [...items];
 });
+const denies = task('denies', () => {
+    throw Object.assign(new RangeError('no'), {response: {status: 402}});
+});
+task('readsCause', (run) => run.call('c', denies).catch(
+    ({cause}) => [cause instanceof RangeError, cause.response.status]));
 task('far', (run) => run.call('c', double.options({group: 'far'}), 3));
 task('many', async (run, nSteps, nChildren) => {
     const numbers = (length) => Array.from({length}, (_, i) => i);
@@ -178,6 +183,7 @@ test('workflows through a worker', async (context) => {
         await client.signalTask(id, 1, {name});
         assert.equal((await end(id)).result, status);
     }
+    assert.deepEqual((await end(await client.queueTask('readsCause'))).result, [true, 402]);
     // A step whose program the timeout has ended has timed out, whatever it makes of that.
     for (const throws of [true, false])
         assert.equal((await end(await client.queueTask('blocks', [throws]))).result, 'TIMEOUT');

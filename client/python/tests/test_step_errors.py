@@ -325,6 +325,19 @@ class Causes(Case):
                 first, "Declined: %s at unittest" % first,
                 ["error", "error_class", "group", "id", "status"]])
 
+    def test_a_copy_of_more_than_64_kib_is_dropped_as_by_a_worker(self):
+        @task
+        def opens():
+            raise OSError(2, "\U0001F600" * 4000, "a.txt")
+
+        def calls(run):
+            try:
+                run.call("c", opens)
+            except StepFailed as e:
+                return [type(e.cause).__name__, e.cause.filename]
+
+        self.assertEqual(self.queue(calls).get(), ["FileNotFoundError", None])
+
     def test_a_child_without_a_copy_says_why_its_cause_lacks_a_field(self):
         def calls(run):
             try:

@@ -2,7 +2,7 @@
 // A run in the hands of testing(). It gets the frame that a worker would send,
 // and its frames become commands of testing/lua/worker.lua.
 'use strict';
-const {OUTPUT_BYTES_MAX, TEN_YEARS_S} = require('../base/generated.js');
+const {CAUSE_BYTES_MAX, OUTPUT_BYTES_MAX, TEN_YEARS_S} = require('../base/generated.js');
 const {idTime} = require('../base/ids.js');
 const {jsonRead, jsonWrite} = require('../base/json.js');
 const {timeWrite} = require('../base/time.js');
@@ -182,8 +182,9 @@ class Held {
         else if ('after' in frame && !(typeof frame.after === 'number' && frame.after >= 0))
             frame = {type: 'failed', error: 'again: after must be a number of seconds'};
         const {type, result, error, retry, after, signal, state, start_over: given} = frame;
+        const cause = Buffer.byteLength(frame.cause ?? '') <= CAUSE_BYTES_MAX ? frame.cause : undefined;
         this.#call('END', this.#name, STATUSES[type],
-                   this.#encode({result, cause: frame.cause, error, output: this.#output || null,
+                   this.#encode({result, cause, error, output: this.#output || null,
                                  ...frame.error_class && {error_class: frame.error_class}}),
                    error ?? '', retry ?? after ?? '',
                    given ? 'over' : frame.workflow ? 'flow' : signal ? 'signal' : '',

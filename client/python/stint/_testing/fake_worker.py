@@ -10,7 +10,7 @@ from functools import partial
 from typing import Any
 
 from .._base import json as _json
-from .._base.generated import OUTPUT_BYTES_MAX, TEN_YEARS_S
+from .._base.generated import CAUSE_BYTES_MAX, OUTPUT_BYTES_MAX, TEN_YEARS_S
 from .._base.ids import id_time
 from .._base.time import time_write
 from .._control.status import State, _object
@@ -212,7 +212,8 @@ class Held:
         elif "start_over" in frame:
             state = self._payload_with(frame["start_over"])
         evidence = {key: frame[key] for key in frame.keys() & {"error_class"}}
-        cause = {"cause": frame["cause"]} if "cause" in frame else {}
+        has_cause = 0 < len(frame.get("cause", "")) <= CAUSE_BYTES_MAX
+        cause = {"cause": frame["cause"]} if has_cause else {}
         self._server.call(
             "END", self._name, _STATUSES[frame["type"]],
             self._encode(result=frame.get("result"), **cause,
