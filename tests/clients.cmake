@@ -26,11 +26,11 @@ endfunction()
 set(of_celery test_celery_parts test_celery_tasks test_celery_workers
   test_celery_servers)
 set(of_testing test_annotations test_children test_event_order test_failed_gathers
-  test_generated_defaults test_lost_races test_races test_refactoring
-  test_replay_progress test_replay_warnings test_step_errors test_step_inputs
-  test_step_names test_step_retries test_step_rules test_step_values
-  test_steps_at_once test_testing test_wait_names test_workflow_recipes
-  test_workflows)
+  test_generated_defaults test_lost_races test_mocked_tasks test_races
+  test_refactoring test_replay_progress test_replay_warnings test_step_errors
+  test_step_inputs test_step_names test_step_retries test_step_rules
+  test_step_values test_steps_at_once test_testing test_wait_names
+  test_workflow_recipes test_workflows)
 # system/test_python_apps runs test_values and test_sentry with the built wheel.
 stint_find_tests(names ../client/python/tests/test_*.py
   ${of_celery} ${of_testing} test_celery_move test_django test_gevent test_trace test_values test_sentry)

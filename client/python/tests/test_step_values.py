@@ -68,7 +68,7 @@ class Values(Case):
         for fn, text in [
                 (lambda run: run.step("a", object), "plain data: the"),
                 (lambda run: run.step("a", lambda: circle), "nested deeper"),
-                (lambda run: run.call("a", mock.MagicMock()), "patch what")]:
+                (lambda run: run.call("a", mock.MagicMock()), "in the place")]:
             with self.subTest(text):
                 self.assertIn(text, self.failure(self.queue(fn)).error)
 

@@ -25,7 +25,7 @@ from .._client import default_client
 from .._client.client import Client
 from .._connection import testing_switch
 from .._connection.scripts import Library
-from .._functions.registry import handlers
+from .._functions.registry import Handler, handlers
 from .._queueing.encryption import keys_load
 from .._queueing.options import Wrong, _time
 from .._runs import hooks, outcome, run as _run
@@ -90,11 +90,10 @@ def _with_loop(fn: Callable[[Loop], T]) -> T:
         return thread.submit(context.run, call).result()
 
 
-def _last_frame(held: list[Held], set_up: contextvars.Context,
+def _last_frame(handler: Handler, held: list[Held], set_up: contextvars.Context,
                 loop: Loop) -> dict[str, Any]:
     """Calls a function as a child does."""
     run, before = held[0].run, _run._current
-    handler = handlers[run.function]
     if handler.collects:
         run = copy.copy(run)  # the call
         run.runs = [one.run for one in held]
@@ -130,6 +129,7 @@ class Testing:
         self._set_up: contextvars.Context | None = None  # by the start hooks
         self._warnings: set[tuple[str, str]] = set()
         self._mocks: dict[int, object] = {}  # that steps have returned
+        self._mocked_children: dict[str, Handler] = {}  # by their ids
         self._far_ms = 0  # the latest time that a workflow has named
         self.skip(now)
 
@@ -202,12 +202,12 @@ class Testing:
             atexit.register(_stop_in, self._set_up)
 
     def _do(self, taken: list[list[str]]) -> None:
-        handler = handlers[taken[0][4]]
+        handler = self._mocked_children.get(taken[0][2], handlers[taken[0][4]])
         held = [Held(self._server, one, not handler.collects) for one in taken]
         before = self._held
         self._held = before + held
         try:
-            frame = _with_loop(functools.partial(_last_frame, held,
+            frame = _with_loop(functools.partial(_last_frame, handler, held,
                                                  self._start()))
         finally:
             self._held = before

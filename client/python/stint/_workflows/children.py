@@ -24,6 +24,7 @@ from .._base.errors import ChildFailed, Error, Refused, StepFailed, Unreachable
 from .._base.generated import CHUNK_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX
 from .._base.ids import id_join, id_text
 from .._client.client import Client, _task_options
+from .._connection import testing_switch
 from .._connection.routing import Link
 from .._connection.scripts import Failed
 from .._control import status as _status
@@ -39,6 +40,7 @@ from .._runs import outcome
 from . import model_defaults
 from .annotation_form import form_of
 from .journal import Manner, Step, Trouble, Waits
+from .mocked_tasks import task_replaced_by, with_mock
 from .racing_waits import warn
 from .step_inputs import digest_of
 from .step_values import decoded, generated
@@ -59,6 +61,10 @@ class Callee:
 
     def __init__(self, task: Any) -> None:
         self.handler: Handler | None = None
+        replaced = task_replaced_by(task)
+        #: The handler that calls a mock, if the task is one.
+        self.mocked = replaced and with_mock(replaced, task)
+        task = replaced.public if replaced else task
         if isinstance(task, (str, Mapping)):
             given = {"function": task} if isinstance(task, str) else dict(task)
             self.name: str = given.pop("function", "")
@@ -69,8 +75,8 @@ class Callee:
             if call is None or not isinstance(self.handler, Handler):
                 raise TypeError(
                     "a child is a function under @task, or the name of one. "
-                    "For other functions, such as %.80r, use run.step. In a "
-                    "test, patch what the child calls, and not the child"
+                    "For other functions, such as %.80r, use run.step. A mock "
+                    "must be in the place of a @task, and takes no options()"
                     % (task,))
             self.name, options = call.name, call._options
         self.options = {k: v for k, v in options.items() if v is not None}
@@ -305,6 +311,10 @@ class Children:
 
     async def do(self) -> Any:
         step = self._stored
+        if self._callee.mocked and not testing_switch.active:
+            raise Trouble(TypeError(
+                "the child of step %s is a mock, which a worker cannot run: "
+                "use stint.testing()" % self._name))
         if step and step.get("map", False) != self._is_map:
             raise Trouble(Error(
                 "step %s was stored by run.%s, and is used by run.%s: give it "
@@ -463,6 +473,9 @@ class Children:
             tasks = [dict(task, caller=self._journal.callers[self._name])
                      for task, ref in zip(self._tasks(client._link, k), known)
                      if not ref]
+            if callee.mocked and testing_switch.active:
+                testing_switch.active._mocked_children.update(
+                    (task["id"], callee.mocked) for task in tasks)
             if self._refusal is None:
                 try:
                     return _queue(client, callee.group, tasks,

@@ -78,7 +78,7 @@ class PlainWorkflow(Workflow):
 class PlainSteps(Steps):
     async def _call(self, manner: Manner, name: str, callee: Callee,
                     calls: list[Call], is_map: bool, is_set: bool) -> Any:
-        handler = callee.handler
+        handler = callee.mocked or callee.handler
         if handler is None or handler.collects:
             raise _needs_worker(name, "call " + callee.name)
         signature, outcomes = callee.signature, []

@@ -11,6 +11,7 @@ from .._base.generated import TEN_YEARS_S
 from .._functions.registry import Errors, Handler
 from .._queueing.options import each_read
 from .._runs.run import Retry
+from .mocked_tasks import task_replaced_by
 
 _RETRY_OPTIONS = ("retry_failed", "retry_delay", "retry_backoff",
                   "retry_max_delay")
@@ -40,6 +41,8 @@ def rules_of(fn: Callable[..., Any]) -> Rules:
     call = getattr(getattr(fn, "options", None), "__self__", None)
     handler = getattr(call, "_handler", None)
     if not isinstance(handler, Handler):  # a mock has any attribute
+        handler = task_replaced_by(fn)
+    if handler is None:
         return NONE
     given = {k: v for k, v in handler.defaults.items() if v is not None}
     own = each_read(given, {})  # @task has checked them

@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: MIT
+"""A mock that a test has put in the place of a @task stands for that task. As a
+step or a child, it has the task's options."""
+from __future__ import annotations
+
+import copy
+import inspect
+import sys
+from collections.abc import Callable
+from typing import Any
+
+from .._functions.registry import Handler, handlers
+
+
+def _is_mock(value: object) -> bool:
+    """With autospec, the mock of a function is a function that has a mock."""
+    return type(getattr(value, "mock", value) if inspect.isfunction(value)
+                else value).__module__ == "unittest.mock"
+
+
+def task_replaced_by(mock: object) -> Handler | None:
+    """Looks under the name of each task: first in its own module, and then in
+    the other modules with tasks, which may have imported it."""
+    if not _is_mock(mock):
+        return None
+    tasks = [(one, sys.modules.get(one.fn.__module__))
+             for one in handlers.values()]
+    homes = {home for _, home in tasks}
+    places = tasks + [(one, home) for one, _ in tasks for home in homes]
+    return next((one for one, home in places if home is not None and vars(
+        home).get(getattr(one.fn, "__name__", "")) is mock), None)
+
+
+def with_mock(handler: Handler, mock: Callable[..., Any]) -> Handler:
+    """Returns the handler of a child that calls the mock. A mock without a
+    return_value returns another mock, for which the result is None."""
+
+    def result(value: Any) -> Any:
+        return None if _is_mock(value) else value
+
+    def call(*args: Any, **vars: Any) -> Any:
+        return result(mock(*args, **vars))
+
+    async def call_async(*args: Any, **vars: Any) -> Any:
+        value = mock(*args, **vars)
+        return result(await value if inspect.iscoroutine(value) else value)
+
+    mocked = copy.copy(handler)
+    mocked.signature = handler.signature
+    mocked.fn = mocked.public = call_async if handler.is_async else call
+    return mocked
