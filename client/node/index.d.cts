@@ -63,11 +63,11 @@ export interface Run {
      * schema as `result` to get a Date, for example. If the function throws, times out or
      * crashes, the step is tried again, as retry_failed allows. After the last try it throws
      * StepFailed. `key` is the same for each try of this step, and differs from that of any
-     * other. Pass it to services that deduplicate. */
+     * other. Pass it to services that deduplicate. `signal` is the run's AbortSignal. */
     step<S extends Schema>(name: string,
-        fn: (step: {key: string}) => Input<S> | Promise<Input<S>>,
+        fn: (step: {key: string; signal: AbortSignal}) => Input<S> | Promise<Input<S>>,
         options: Spelled<StepOptions> & {result: S}): Promise<Output<S>>;
-    step<T>(name: string, fn: (step: {key: string}) => T,
+    step<T>(name: string, fn: (step: {key: string; signal: AbortSignal}) => T,
         options?: Spelled<StepOptions>): Promise<Stored<Awaited<T>>>;
     /** Lets the workflow go on after so many seconds, after a span such as `'90s'` or `'2h'`,
      * or at that time. Meanwhile it occupies no worker. */

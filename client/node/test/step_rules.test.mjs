@@ -287,7 +287,7 @@ scenario('signals that were never read are reported', async () => {
 
 scenario('startOver has new arguments and keys, and keeps its signals', async () => {
     const job = await queue(async (run, total) => {
-        await run.step('key', ({key}) => note(key));
+        await run.step('key', ({key, signal}) => note(signal === run.signal && key));
         const amount = await run.waitFor('add');
         return amount ? run.startOver(total + amount) : total;
     }, {timeout: 5, vars: {a: 1}}, 0);

@@ -77,18 +77,23 @@ function failureOf(run, name, {error, error_class: errorClass, timeout, cause}) 
 // The function of a step gets this. Few functions ask for the key, but a spread must copy it.
 class StepArgument {
     static #key = {...Object.getOwnPropertyDescriptor(this.prototype, 'key'), enumerable: true};
-    #task;
+    #run;
     #name;
 
-    /** @param {Record<string, any>} task @param {string} name */
-    constructor(task, name) {
-        this.#task = task;
+    /** @param {{task: Record<string, any>, signal: AbortSignal}} run @param {string} name */
+    constructor(run, name) {
+        this.#run = run;
         this.#name = name;
         Object.defineProperty(this, 'key', StepArgument.#key);
     }
 
     get key() {
-        return stepKey(this.#task, this.#name);
+        return stepKey(this.#run.task, this.#name);
+    }
+
+    // It is not enumerable, so the argument stays plain data.
+    get signal() {
+        return this.#run.signal;
     }
 }
 
@@ -565,7 +570,7 @@ class Workflow {
             let text, beside;
             try {
                 /** @type {any} */
-                let value = inside.run(within, fn, new StepArgument(run.task, name));
+                let value = inside.run(within, fn, new StepArgument(run, name));
                 if (this.journal.open.size > 1 && performance.now() - startMs >= BLOCKED_MS)
                     this.#blockNote(name);
                 if (typeof value?.then === 'function')
