@@ -198,8 +198,8 @@ class Transactions(unittest.TestCase):
 
 
 class Steps(unittest.TestCase):
-    def test_a_queryset_comes_back_as_a_list(self):
-        self.assertEqual(jobs.lists.delay().get(WAIT_S), [[1, 2], [1, 2]])
+    def test_a_queryset_is_a_list_and_a_row_has_its_loaded_relations(self):
+        self.assertEqual(jobs.lists.delay().get(WAIT_S), [[1, 2], [1, 2], 1])
 
 
 class InTheTransactionOfATest(TestCase):

@@ -46,13 +46,14 @@ class Mocks(Case):
         with patched("ship", side_effect=lambda n: 4 // n):
             self.assertEqual(self.queue(maps).get(), [[4, None], True])
 
-    def test_a_child_without_a_return_value_has_the_result_none(self):
+    def test_the_workflow_gets_the_mock_that_a_child_returns(self):
         async def calls(run):
-            return [await run.call("a", ship, 1),
-                    await run.call("b", notify, 2)]
+            await run.call("a", notify, 2)
+            return (await run.call("b", ship, 1)).label
 
-        with patched("ship"), patched("notify") as fake:
-            self.assertEqual(self.queue(calls).get(), [None, None])
+        with patched("ship") as ships, patched("notify") as fake:
+            ships.return_value.label = "A7"
+            self.assertEqual(self.queue(calls).get(), "A7")
         fake.assert_awaited_once_with(2)
 
     def test_only_the_place_that_is_patched_has_the_mock(self):

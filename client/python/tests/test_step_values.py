@@ -127,7 +127,7 @@ class Values(Case):
     def test_any_other_object_keeps_its_public_data(self):
         user = SimpleNamespace(id=7, since=date(2020, 1, 2), password="SECRET",
                                dsn="SECRET", _hash="SECRET")
-        user.team = SimpleNamespace(members=[user])
+        user.team = logging.Logger("SECRET")  # neither a row nor a namespace
 
         def reads(use, run):
             first, = run.step("users", lambda: [user])
@@ -141,6 +141,22 @@ class Values(Case):
             self.assertIn("can only read id, since.", self.failure(job).error)
             self.assertNotIn("SECRET", str(self.client.task_steps(job.id)))
         self.assertEqual(done, [[True, 7, user.since]] * 10)
+
+    def test_a_namespace_keeps_those_within_it_as_far_as_they_fit(self):
+        reply = SimpleNamespace(id=7)
+        reply.choices = [SimpleNamespace(text="hi", reply=reply,
+                                         password="SECRET")]
+        job = self.queue(
+            lambda run: run.step("a", lambda: reply).choices[0].text)
+        self.assertEqual(job.get(), "hi")
+        self.assertNotIn("SECRET", str(self.client.task_steps(job.id)))
+        everyone = [SimpleNamespace(id=7) for _ in range(30)]
+        for one in everyone:
+            one.friends = everyone
+        reply.choices[0].text *= 200000
+        for value in reply, everyone[0]:
+            self.assertEqual(self.queue(lambda run, value=value: run.step(
+                "a", lambda: value).id).get(), 7)
 
     def test_a_stand_in_prints_as_its_value_unless_that_has_credentials(self):
         def logs(run):
@@ -373,7 +389,7 @@ class Values(Case):
 
     def test_a_value_that_is_no_json_names_the_remedy(self):
         with mock.patch("sys.stderr", io.StringIO()) as said:
-            self.failure(self.queue(lambda run: run.step("a", Decimal)))
+            self.failure(self.queue(lambda run: [run.step("a", int), object()]))
         self.assertIn("annotation of the result", said.getvalue())
         job = self.queue(lambda run: run.start_over(Decimal()))
         self.assertIn("annotation of the parameter", self.failure(job).error)

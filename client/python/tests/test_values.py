@@ -20,12 +20,15 @@ import httpx
 import numpy
 import pydantic
 import requests
+import sqlalchemy
 import sqlmodel
 from django.core.exceptions import ValidationError
 from django.utils.functional import lazy
 from django.utils.translation import lazy_number
+from sqlalchemy import orm
 
 import stint
+from related_rows import Hero, PlainTeam, Team
 from stint import task
 from stint._workflows import step_values
 
@@ -67,6 +70,18 @@ class Line:
 class Order(pydantic.BaseModel):
     id: UUID = pydantic.Field(alias="orderId")
     due: date
+
+
+class Plan(pydantic.BaseModel):
+    month: int = 0
+    lines: list[Line] = []
+    due: Order | None = None
+
+    @pydantic.model_validator(mode="before")
+    @classmethod
+    def migrate(cls, data):
+        is_old = isinstance(data, dict) and "round" in data
+        return {**data, "month": data["round"]} if is_old else data
 
 
 class Login(pydantic.BaseModel):
@@ -453,6 +468,111 @@ class Values(unittest.TestCase):
         self.assertEqual(counts.delay().get(),
                          [{"id": 1, "total": 2}, [3, True], 1, [1, 1],
                           {"id": 1, "total": 1}])
+
+    def teams(self):
+        """Returns what makes a session on a team with two heroes."""
+        engine = sqlmodel.create_engine("sqlite://")
+        self.addCleanup(engine.dispose)
+        Team.metadata.create_all(engine)
+        with sqlmodel.Session(engine) as session:
+            session.add(Team(heroes=[Hero(), Hero()]))
+            session.commit()
+        return orm.sessionmaker(engine)
+
+    def replayed(self, fn):
+        """Returns the value of a step in its first run and in a replay."""
+        seen = []
+
+        @task(name="replayed%d" % len(stint._functions.registry.handlers))
+        def replays():
+            seen.append(stint.current_run().step("a", fn))
+            stint.current_run().sleep("s", 1)
+
+        replays.delay().get()
+        self.assertEqual(len(seen), 2)
+        return seen
+
+    def test_a_row_has_the_relations_that_it_has_loaded(self):
+        session = self.teams()()
+        self.addCleanup(session.close)
+        for kind, annotation in (Team, Any), (Team, Team), (PlainTeam, Any):
+            def load(kind=kind):
+                return session.get(kind, 1)
+
+            load.__annotations__ = {"return": annotation}
+            team = load()
+            self.assertEqual([hero.team for hero in team.heroes], [team] * 2)
+            for row in *self.replayed(load), team:
+                self.assertEqual([hero.id for hero in row.heroes], [1, 2])
+            self.assertFalse(session.dirty or session.new)
+            session.commit()  # That expires all but its key.
+            for row in self.replayed(lambda team=team: team):
+                self.assertEqual(row.id, 1)
+
+    def test_a_relation_that_is_not_loaded_does_not_seem_empty(self):
+        sessions = self.teams()
+
+        def renames():
+            with sessions() as session:
+                team = session.get(Team, 1)
+            team.name += "x"
+            return team
+
+        def annotated() -> Team:
+            return renames()
+
+        for fn, name in (renames, "x"), (annotated, "xx"):
+            for row in self.replayed(fn):
+                self.assertRaises(orm.exc.DetachedInstanceError,
+                                  getattr, row, "heroes")
+            with sessions.begin() as session:
+                session.add(row)
+            with sessions() as session:
+                self.assertEqual(session.scalars(
+                    sqlalchemy.select(Team.name)).all(), [name])
+        self.assertEqual(self.replayed(lambda: Team(id=5))[1].heroes, [])
+
+    def test_start_over_keeps_the_members_that_the_annotation_lacks(self):
+        @task
+        def renews(plan: Plan, is_first=True):
+            plan.month += 1
+            for line in plan.lines[1:]:
+                line.price += 1
+            return is_first and stint.current_run().start_over(
+                plan=plan.model_copy(), is_first=False)
+
+        def after(plan):
+            job = stint.Job(self.t.client.queue_task("renews", [plan]))
+            job.get()
+            runs = self.t.client.task_status(job.id, runs=True)["runs"]
+            return job.status()["vars"]["plan"], runs[-1]["output"] or ""
+
+        line = {"price": "1", "photo": "", "size": "L"}
+        plan = {"coupon": "HALF", "lines": [line],
+                "due": {"orderId": str(ID), "due": "2026-01-02", "hour": 9}}
+        self.assertEqual(after(plan), ({**plan, "month": 1}, ""))
+        plan, output = after({"lines": [line, {**line, "price": "5"}]})
+        self.assertEqual(plan["lines"], [line, {"price": "6", "photo": ""}])
+        self.assertIn("drops the member size", output)
+        self.assertEqual(after({"round": 3})[0], {"month": 4})
+
+    def test_the_result_of_a_workflow_needs_no_annotation(self):
+        @task
+        def books():
+            return stint.current_run().step("a", lambda: {
+                "at": NOW, "lines": [Line(Decimal(1), b"\xff")]})
+
+        @task
+        def trusts():
+            return stint.current_run().call("c", books)
+
+        job = books.delay()
+        self.assertEqual(job.get(), {
+            "at": "2026-01-02T03:04:05.000006Z",
+            "lines": [{"price": "1", "photo": "_w=="}]})
+        self.assertIn("gets dicts and texts", job.status()["output"])
+        self.assertRaisesRegex(stint.TaskFailed, "holds a datetime",
+                               trusts.delay().get)
 
     def test_a_validator_that_refuses_in_a_replay_is_named_as_the_cause(self):
         def offer() -> Offer:

@@ -20,7 +20,11 @@ from .._runs.run import Run
 from .._workflows.generated_values import arguments_generate
 from .._workflows.journal import AWAITING, BLOCKING, Manner, Trouble, finish
 from .._workflows.step_names import note_return
-from .._workflows.step_values import CHECKS_AGAIN, frame_of_child
+from .._workflows.step_values import (
+    CHECKS_AGAIN,
+    frame_of_child,
+    frame_of_workflow,
+)
 from .._workflows.workflow import Workflow
 from .cancel import Gate, Way, in_this_task
 from .event_loop import Loop
@@ -60,6 +64,8 @@ def _returned(value: Any, run: Run, handler: Handler) -> Frame:
         note_return(run)
     if "caller" in run.task and not handler.collects:
         return frame_of_child(run, handler.signature.result, value)
+    if run._flow is not None:
+        return frame_of_workflow(run, handler.signature.result, value)
     return outcome.returned(value, run, handler)
 
 

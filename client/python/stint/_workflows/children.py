@@ -81,7 +81,8 @@ class Callee:
             self.name, options = call.name, call._options
         self.options = {k: v for k, v in options.items() if v is not None}
         self.group: str = self.options.get("group_name", "main")
-        self.signature = self.handler.signature if self.handler else _ANYTHING
+        handler = self.mocked or self.handler
+        self.signature = handler.signature if handler else _ANYTHING
         if "id" in self.options:
             raise ValueError("a child gets its id from its workflow: use the "
                              "option unique instead")
@@ -260,7 +261,8 @@ def returned(flow: Workflow, name: str, callee: Callee,
              stored: list[tuple[int, Outcome]], step: Step) -> Any:
     """Returns what the step returns, or raises ChildFailed. `stored` has each
     outcome with the index of its child."""
-    results = [decoded(flow, callee.signature.result, name, one[0], step,
+    beside = {**step, "tagged": True} if callee.mocked else step
+    results = [decoded(flow, callee.signature.result, name, one[0], beside,
                        "##%d" % i) if isinstance(one, list) else None
                for i, one in stored]
     # The first stored failure comes first, whatever order a set has here.

@@ -8,6 +8,7 @@ import dataclasses
 from typing import Any
 
 from .._base.stored_error import class_of, is_secret, path_of
+from .orm_rows import relations_of
 
 
 def _is_model(kind: type) -> bool:
@@ -76,10 +77,15 @@ def parts_of(value: Any) -> tuple[str, list[str], dict[str, Any]] | None:
     try:
         if _is_model(kind):
             parts = path_of(kind), sorted(value.model_fields_set), dict(value)
+            # A row that is built with these would take them from the value.
+            related = {name: parts[2].pop(name)
+                       for name in relations_of(kind) & parts[2].keys()}
             parts[2].update(
                 one for one in private_changes(value, built(*parts)).items()
                 if not is_secret(one[0]))
-            return parts if built(*parts) == value else None
+            is_whole = built(*parts) == value
+            parts[2].update(related)
+            return parts if is_whole else None
         parts = path_of(kind), [], {
             **{field.name: getattr(value, field.name)
                for field in dataclasses.fields(value)},

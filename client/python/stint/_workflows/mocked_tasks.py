@@ -10,6 +10,8 @@ from collections.abc import Callable
 from typing import Any
 
 from .._functions.registry import Handler, handlers
+from .._functions.typed_values import Codec
+from .tagged_values import RELATED_MAX, Tagger
 
 
 def _is_mock(value: object) -> bool:
@@ -32,11 +34,11 @@ def task_replaced_by(mock: object) -> Handler | None:
 
 
 def with_mock(handler: Handler, mock: Callable[..., Any]) -> Handler:
-    """Returns the handler of a child that calls the mock. A mock without a
-    return_value returns another mock, for which the result is None."""
+    """Returns the handler of a child that calls the mock. Its result has tags,
+    as the value of a step has, because that may be another mock."""
 
     def result(value: Any) -> Any:
-        return None if _is_mock(value) else value
+        return Tagger(RELATED_MAX).data_of(value, False)
 
     def call(*args: Any, **vars: Any) -> Any:
         return result(mock(*args, **vars))
@@ -46,6 +48,7 @@ def with_mock(handler: Handler, mock: Callable[..., Any]) -> Handler:
         return result(await value if inspect.iscoroutine(value) else value)
 
     mocked = copy.copy(handler)
-    mocked.signature = handler.signature
+    mocked.signature = copy.copy(handler.signature)
+    mocked.signature.result = Codec()
     mocked.fn = mocked.public = call_async if handler.is_async else call
     return mocked

@@ -15,10 +15,11 @@ from .._base.generated import RESULT_BYTES_MAX
 from .._base.json import StandIn
 from .._base.stored_error import UNSTORED, class_of, headers_of, is_record
 from .._runs import outcome
+from . import orm_rows
 
 # A step may return a client or a user by accident.
 _SECRET = ("(?i)(password|secret|api_?key|credentials?|auth|authorization|dsn|"
-           "cookies?|headers)$")
+           "cookies?|headers)")
 _OF_RESPONSE = ("status_code", "ok", "is_success", "is_error", "links",
                 "reason", "reason_phrase")
 # What raise_for_status of requests and of httpx reads besides.
@@ -50,7 +51,7 @@ def _of_response(response: Any) -> dict[str, Any]:
 
 
 def _is_secret(name: object) -> bool:
-    return bool(re.search(_SECRET, str(name)))
+    return bool(re.search(_SECRET + "$", str(name)))
 
 
 def fields_of(value: Any) -> dict[str, Any]:
@@ -62,10 +63,17 @@ def fields_of(value: Any) -> dict[str, Any]:
         return dict(own["_data"])
     if type(own.get("status_code")) is int and "headers" in own:
         return _of_response(value)
-    if "_state" in own and hasattr(type(value), "pk"):  # a row of Django
-        own = {**own, "pk": value.pk}
+    own = {**orm_rows.hidden_fields(value), **own}
     return {name: one for name, one in own.items() if isinstance(name, str)
             and name[:1] != "_" and not _is_secret(name)}
+
+
+def _shows_secret(value: Any, text: str) -> bool:
+    """That of an inner object is known by its name."""
+    return not is_record(value) and (
+        bool(re.search(_SECRET + "['\"]?[=:]", text))
+        or any(one and _is_secret(name) and str(one) in text
+               for name, one in vars(value).items()))
 
 
 def answers_of(value: Any) -> dict[str, Any]:
@@ -76,9 +84,7 @@ def answers_of(value: Any) -> dict[str, Any]:
         if not hasattr(type(value), "__len__") or is_record(value):
             answers[_TRUTH] = bool(value)
             text = str(value)
-            if len(text) <= _TEXT_CHARS_MAX and not any(
-                    one and _is_secret(name) and str(one) in text
-                    for name, one in vars(value).items()):
+            if len(text) <= _TEXT_CHARS_MAX and not _shows_secret(value, text):
                 answers[_TEXT] = outcome.clean(text, 4 * _TEXT_CHARS_MAX)
     return answers
 

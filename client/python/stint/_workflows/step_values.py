@@ -21,7 +21,7 @@ import inspect
 import math
 import typing
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Set
 from enum import Enum
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -31,15 +31,16 @@ from .._base.generated import RESULT_BYTES_MAX
 from .._base.json import Unfit
 from .._client.job import Job
 from .._functions.signature import _are_json, result_codec
-from .._functions.typed_values import Codec, WouldChange
+from .._functions.typed_values import Codec, WouldChange, json_of
 from .._runs import outcome
 from .._runs.run import Run
 from . import dropped_parts, model_defaults, sorted_sets, stand_ins
 from .annotation_form import form_of
 from .dropped_parts import Part
 from .journal import Trouble
+from .orm_rows import SAVED
 from .racing_waits import warn
-from .tagged_values import Tagger, is_mock, untagged
+from .tagged_values import RELATED_MAX, Tagger, is_mock, untagged
 
 if TYPE_CHECKING:
     from .workflow import Workflow
@@ -114,21 +115,25 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
     try:
         return _json.dumps(value if codec.is_plain
                            else codec.encode_result(value)), {}
-    except Unfit as why:
+    except (Unfit, RecursionError) as why:  # Related rows may form a circle.
         if inspect.isgenerator(value) or inspect.isasyncgen(value):
             raise Unfit("is a generator, whose code runs only when somebody "
                         "reads it: read it within the step") from None
         if codec._adapter is not None and not (
-                isinstance(why, WouldChange) or is_mock(value)):
+                isinstance(why, (WouldChange, RecursionError))
+                or is_mock(value)):
             raise
-        try:
-            tagger = Tagger()
-            text = _json.dumps(tagger.data_of(value, False))
-            if _size(text) <= RESULT_BYTES_MAX or not tagger.has_stand_in:
-                return text, {"tagged": True} if tagger.has_tag else {}
-            loss = "%s, and its data is too large" % why
-        except Unfit as rest:
-            loss = str(rest if codec.is_plain else why)
+        for n_related in RELATED_MAX, 0:
+            try:
+                tagger = Tagger(n_related)
+                text = _json.dumps(tagger.data_of(value, False))
+                if _size(text) <= RESULT_BYTES_MAX or not tagger.has_stand_in:
+                    return text, {"tagged": True} if tagger.has_tag else {}
+                loss = "%s, and its data is too large" % why
+            except Unfit as rest:
+                loss = str(rest if codec.is_plain else why)
+            if tagger.n_related == n_related:  # Without them it is no smaller.
+                break
     return "null", {"lost": loss}
 
 
@@ -237,7 +242,10 @@ def _beside_typed(flow: Workflow, fn: Callable[..., Any], name: str, value: Any,
 def warn_of_dropped(run: Run, value: Any, read: Any, whole: str) -> None:
     """The arguments and the result of a task have nothing beside their JSON."""
     for place, part in dropped_parts.found(value, read):
-        if not isinstance(part, Enum):  # Its number does arrive.
+        # The number of an enum does arrive, and so does a row that lacks no
+        # relation.
+        if (part["unloaded"] if place[-1:] == [SAVED]
+                else not isinstance(part, Enum)):
             warn(run, "%s in %s is not kept. Pass it as a field of its own."
                  % (dropped_parts.words_for(place, part), whole))
             return
@@ -250,6 +258,20 @@ def frame_of_child(run: Run, codec: Codec, value: Any) -> outcome.Frame:
             warn_of_dropped(run, value, codec.decode(data),
                             "the result of a child")
     return frame
+
+
+def frame_of_workflow(run: Run, codec: Codec, value: Any) -> outcome.Frame:
+    """The work is done, and no workflow goes on with this result. So it has the
+    JSON of a value that would need an annotation. That of a set would have an
+    order by chance."""
+    if codec.is_plain and not _are_json(value):
+        with contextlib.suppress(Unfit):  # `done` says why.
+            data = json_of(value, lambda one: not isinstance(one, Set))
+            _json.check(data)
+            value = data
+            warn(run, "the result holds more than JSON, and whoever reads it "
+                 "gets dicts and texts. To keep its types, annotate it.")
+    return outcome.done(value, codec)
 
 
 def stored_form(flow: Workflow, fn: Callable[..., Any], name: str,

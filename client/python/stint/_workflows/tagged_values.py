@@ -10,6 +10,7 @@ from collections.abc import ItemsView, KeysView, Mapping, Sequence, ValuesView
 from enum import Enum
 from functools import lru_cache, partial
 from itertools import islice
+from types import SimpleNamespace
 from typing import Any
 
 from .._base import json as _json, stored_error
@@ -19,8 +20,11 @@ from .._base.stored_error import COLLECTIONS, TAG
 from .._client.job import Job
 from .._connection import testing_switch
 from .._functions.signature import _are_json
-from . import instances, stand_ins
+from . import instances, orm_rows, stand_ins
 from .sorted_sets import in_order
+
+# So many stand-ins may be within others. More would find no room in a step.
+RELATED_MAX = RESULT_BYTES_MAX // 64
 
 
 def _is_odd(scalar: Any) -> bool:
@@ -52,9 +56,13 @@ class Tagger:
     """Writes a value with the id of each Job in its place, and with a tag for
     each datetime, Decimal, dataclass and the like."""
 
-    def __init__(self) -> None:
+    def __init__(self, n_related: int = 0) -> None:
+        """Within a stand-in, only a row or a namespace gets another, and only
+        `n_related` of these. Any other object may be a client or a pool."""
         self.has_tag = False
-        self._is_within = False  # a stand-in, whose fields get none themselves
+        self.n_related = n_related
+        self._is_within = False  # a stand-in
+        self._outer: list[int] = []  # the ids of the objects being written
         self.has_stand_in = False
 
     def data_of(self, value: Any, is_field: bool) -> Any:
@@ -102,7 +110,14 @@ class Tagger:
             tag = {TAG: ["row", list(one._fields),
                          write(list(one), room, True)]}
         elif parts := instances.parts_of(one):
-            fields = write(parts[2], room, True)
+            fields = parts[2]
+            self._outer.append(id(one))
+            if orm_rows.is_saved(one):
+                fields = {name: field for name, field in fields.items()
+                          if not self._leads_back(field)}
+                fields[orm_rows.SAVED] = orm_rows.facts_of(one)
+            fields = write(fields, room, True)
+            self._outer.pop()
             tag = ({TAG: ["instance", *parts[:2], fields]} if _are_json(fields)
                    else self._stand_in(one, room))
         elif tag is None and not isinstance(one, (str, int, float)):
@@ -110,17 +125,28 @@ class Tagger:
         self.has_tag |= tag is not None
         return one if tag is None else tag
 
+    def _leads_back(self, field: Any) -> bool:
+        """Tells whether it is the other side of a relation."""
+        return any(id(one) in self._outer for one in (
+            field if isinstance(field, list) else [field]))
+
     def _stand_in(self, one: Any, room: int) -> dict[str, Any] | None:
-        if self._is_within:
-            return None
+        was_within = self._is_within
+        if was_within:
+            if not (self.n_related and id(one) not in self._outer and (
+                    orm_rows.is_row(one) or type(one) is SimpleNamespace)):
+                return None
+            self.n_related -= 1
         fields = {}
         self._is_within = not stored_error.is_record(one)
+        self._outer.append(id(one))
         for name, field in stand_ins.fields_of(one).items():
             data = self._write(field, room - 1, True)
             with contextlib.suppress(Unfit):
                 _json.check({name: data})
                 fields[name] = data
-        self._is_within = False
+        self._outer.pop()
+        self._is_within = was_within
         if not (fields or stored_error.is_record(one)):
             return None
         self.has_stand_in = True
@@ -138,7 +164,10 @@ def _instance(name: str, built: list[Any], path: str, given: list[str],
               fields: dict[str, Any]) -> Any:
     """Without its class, only the fields of an instance can be read. `built`
     gets the instance with its fields."""
+    facts = fields.pop(orm_rows.SAVED, None)
     made = instances.built(path, given, fields)
+    if facts:
+        orm_rows.detach(made, facts)
     built.append((made, fields))
     return stand_ins.unknown(name, path, fields) if made is None else made
 

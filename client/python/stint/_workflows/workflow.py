@@ -38,6 +38,7 @@ from .step_names import Place, StepNames
 from .step_retries import NONE, rules_of
 from .step_values import warn_of_dropped
 from .step_work import check_handlers, inside, is_of_first_release, try_of
+from .unknown_members import with_unknown
 from .wait_signals import StoredWaits, signal_of
 from .waits import STOP_THEM, Waiting
 
@@ -539,7 +540,7 @@ class Workflow:
         if "scheduled_time" in self.run.task:
             raise RuntimeError("start_over: a schedule cannot start over")
         signature = handlers[self.run.function].signature
-        data = signature.encode(args, vars)
+        data = with_unknown(self.run, signature, signature.encode(args, vars))
         text = _json.dumps(dict(zip(("args", "vars"), data)))
         if (size := len(text.encode("utf-8"))) > ARGS_BYTES_MAX:
             raise ValueError("start_over: the arguments are too big for a task:"

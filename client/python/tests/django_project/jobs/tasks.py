@@ -97,6 +97,7 @@ def transacts(is_around_steps):
 
 class Number(models.Model):
     id = models.IntegerField(primary_key=True)
+    half = models.ForeignKey("self", models.CASCADE, null=True)
 
 
 @stint.task
@@ -104,11 +105,12 @@ def lists():
     def create():
         with connection.schema_editor() as editor:
             editor.create_model(Number)
-        Number.objects.bulk_create([Number(id=1), Number(id=2)])
+        Number.objects.bulk_create([Number(id=1), Number(id=2, half_id=1)])
 
     run = stint.current_run()
     run.step("create", create)
     ids = run.step("ids", Number.objects.values_list, "id", flat=True)
     rows = run.step("rows", Number.objects.all)
+    two = run.step("two", Number.objects.select_related("half").get, id=2)
     run.sleep("pause", 0.01)
-    return [sorted(ids), sorted(row.pk for row in rows)]
+    return [sorted(ids), sorted(row.pk for row in rows), two.half.id]
