@@ -267,5 +267,34 @@ class LostRaces(Case):
                       self.output(job))
 
 
+class Background(Case):
+    def test_a_task_goes_on_in_a_replay_until_it_is_cancelled_again(self):
+        async def approves(run, is_woken):
+            async def remind():
+                if is_woken:
+                    await go.wait()
+                while True:
+                    await run.sleep("remind", 2)
+                    sent.append(await run.step("reminder", int))
+
+            sent, go = [], asyncio.Event()
+            await run.step("ask", int)
+            reminds = asyncio.create_task(remind())
+            if is_woken:
+                await run.step("open", int)
+                go.set()
+            await run.wait_for("approval", timeout=30)
+            reminds.cancel()
+            await run.sleep("after", 3)
+            return len(sent)
+
+        for is_woken in False, True:
+            for seconds, n_sent in (1, 0), (7, 3):
+                job = self.queue(approves, is_woken)
+                self.t.advance(seconds)
+                self.client.signal_task(job.id, name="approval")
+                self.assertEqual((job.get(), self.output(job)), (n_sent, ""))
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -100,6 +100,10 @@ class Branches:
                 if isinstance(one, asyncio.Task) and not one.done()
                 and one not in self.of_steps}
 
+    def is_alone(self) -> bool:
+        """Tells whether the run has surely started no asyncio task."""
+        return not self._run._started and is_watched(asyncio.get_running_loop())
+
     def has_timer(self, *, sleeps: bool) -> bool:
         """Has a task of the run set a timer by asyncio's `timeout`, `wait_for`
         or `wait`, or with `sleeps` by `sleep`? These have no public names for

@@ -74,9 +74,10 @@ class Turns:
             await self.take(None)
         return value
 
-    async def take_after(self, ended: Step, holds: Callable[[], bool]) -> None:
-        """Does what `take` does. But while `holds()`, this turn and the later
-        ones wait."""
+    async def take_after(self, ended: Step,
+                         holds: Callable[[], bool] | None = None) -> None:
+        """Does what `take` does, but lets the other tasks go on first. While
+        `holds()`, this turn and the later ones wait."""
         await self._await(ended["stop"], ended["index"], holds)
 
     async def take_first(self) -> None:

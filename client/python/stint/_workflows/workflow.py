@@ -384,7 +384,9 @@ class Workflow:
         if self.journal.cancels or stored and "outlasted" in stored:
             await self._lost_races().wait(turns, name)
         if stored and stored["status"] in ("COMPLETED", "FAILED"):
-            await turns.take(stored)
+            # In the first run, the other tasks went on during this step.
+            await (turns.take if self._branches.is_alone()
+                   else turns.take_after)(stored)
             return await work(AWAITING, name)
         if name not in self._working:
             return await self.waits.in_turn(turns, name,
