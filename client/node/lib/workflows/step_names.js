@@ -121,9 +121,9 @@ class StepNames {
         if (missed.length >= STRAYS_MIN && hasNew)
             this.#run.log(`stint: this run has begun a new step, and has not come to ${
                 missed.length} stored steps, such as ${
-                missed.at(-1)}. Does a name differ from run to run? Otherwise a deployment has ` +
-                'sent it into another branch, and it may rely on work that those steps have ' +
-                'undone.\n');
+                missed.at(-1)}. Does a name differ from run to run? Does the handler read the ` +
+                'clock or other data outside a step? Otherwise a deployment has sent it into another ' +
+                `branch. It may rely on work that those steps have undone. (task ${this.#run.id})\n`);
         else if (missed.length > 0 && isOver)
             warn(this.#run, `this run has not come to the stored step ${missed[0]}. That is ` +
                 'harmless if a deployment has removed just that step. After a rename, a new ' +

@@ -122,9 +122,10 @@ class StepNames:
             self._run.log(
                 "stint: this run has begun a new step, and has not come to %d "
                 "stored steps, such as %s. Does a name differ from run to run? "
-                "Otherwise a deployment has sent it into another branch, and "
-                "it may rely on work that those steps have undone."
-                % (len(strays), strays[-1]))
+                "Does the function read the clock or other data outside a "
+                "step? Otherwise a deployment has sent it into another branch. "
+                "It may rely on work that those steps have undone. (task %s)"
+                % (len(strays), strays[-1], self._run.id))
         elif strays and is_over:
             warn(self._run,
                  "this run has not come to the stored step %s. That is "
