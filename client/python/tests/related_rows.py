@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Rows with relations for test_values.py, whose annotations are texts."""
+from datetime import datetime
+
 import sqlmodel
 from sqlalchemy import orm
 
@@ -16,8 +18,16 @@ class Hero(sqlmodel.SQLModel, table=True):
     team: Team = sqlmodel.Relationship(back_populates="heroes")
 
 
+class Visit(sqlmodel.SQLModel, table=True):
+    id: int = sqlmodel.Field(primary_key=True)
+    at: datetime | None = None
+
+
 class PlainTeam:
     """A row of SQLAlchemy that is no model."""
+
+    def size(self):
+        return len(self.heroes)
 
 
 class PlainHero:

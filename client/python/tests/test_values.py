@@ -28,7 +28,7 @@ from django.utils.translation import lazy_number
 from sqlalchemy import orm
 
 import stint
-from related_rows import Hero, PlainTeam, Team
+from related_rows import Hero, PlainTeam, Team, Visit
 from stint import task
 from stint._workflows import step_values
 
@@ -508,6 +508,41 @@ class Values(unittest.TestCase):
             session.commit()  # That expires all but its key.
             for row in self.replayed(lambda team=team: team):
                 self.assertEqual(row.id, 1)
+
+    def test_a_row_of_sqlalchemy_has_its_methods_and_can_be_written(self):
+        sessions = self.teams()
+
+        def load():
+            with sessions() as session:
+                return session.get(PlainTeam, 1)
+
+        for row in self.replayed(load):
+            self.assertEqual(row.size(), 2)
+        row.name = "new"
+        with sessions.begin() as session:
+            session.add(row)
+        self.assertEqual((load().name, load().size()), ("new", 2))
+
+    def test_a_step_that_changes_a_row_gets_a_warning(self):
+        session = self.teams()()
+        self.addCleanup(session.close)
+
+        @task
+        def renames(name):
+            run = stint.current_run()
+            team = run.step("load", lambda: session.get(PlainTeam, 1))
+            run.step("use", lambda: setattr(team, "name", name) if name
+                     else team.size())
+
+        outputs = [renames.delay(name) for name in ("", "new")]
+        self.t.run()
+        self.assertEqual(["has changed" in (job.status()["output"] or "")
+                          for job in outputs], [False, True])
+
+    def test_a_table_of_sqlmodel_travels_by_its_annotation(self):
+        visits = [Visit(id=1, at=NOW), Visit(id=2)]
+        self.assertEqual(echo_of(list[Visit]).delay(visits).get(), visits)
+        self.assertEqual(got[0][0].at, NOW)
 
     def test_a_relation_that_is_not_loaded_does_not_seem_empty(self):
         sessions = self.teams()

@@ -381,9 +381,12 @@ class Codec:
         if self._adapter is None or self._fits_as_it_is(data):
             return data
         try:
-            return self._adapter.validate_json(json.dumps([data]))[0]
+            value = self._adapter.validate_json(json.dumps([data]))[0]
         except ValueError as e:
             raise _misfit(e) from None
+        if "sqlmodel" in sys.modules:
+            _read_tables(value)
+        return value
 
     def decode(self, data: Any) -> Any:
         """Returns the value that `encode` made this JSON of."""
@@ -392,7 +395,23 @@ class Codec:
         return self._read(data)
 
 
-_codec_of_class: Callable[[type], Codec] = lru_cache(maxsize=256)(Codec)
+_codec_for: Callable[[Any], Codec] = lru_cache(maxsize=256)(Codec)
+
+
+def _read_tables(value: Any) -> None:
+    """SQLModel does not validate a table, so its fields are still JSON."""
+    if type(value) in _LEAVES:
+        return
+    members = _members(value)
+    if hasattr(value, "__mapper__") and hasattr(value, "model_fields_set"):
+        for name, field in type(value).__pydantic_fields__.items():
+            if name in value.model_fields_set and name in members:
+                with contextlib.suppress(TypeError, Unfit):  # It stays JSON.
+                    vars(value)[name] = _codec_for(
+                        field.annotation).decode(members[name])
+    elif isinstance(members, (dict, list)):
+        for one in members.values() if isinstance(members, dict) else members:
+            _read_tables(one)
 
 
 def _has_fields(value: Any) -> bool:
@@ -414,7 +433,7 @@ def json_of(value: Any, is_wanted: Callable[[Any], bool],
         return {key: json_of(one, is_wanted, room - 1)
                 for key, one in value.items()}
     if type(value) not in _LEAVES and is_wanted(value):
-        codec = _codec_of_class(type(value))
+        codec = _codec_for(type(value))
         with contextlib.suppress(ValueError):
             if codec._adapter is not None:
                 return codec._write([value], None)

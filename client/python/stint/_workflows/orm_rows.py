@@ -4,7 +4,9 @@ sends a query."""
 from __future__ import annotations
 
 import importlib
-from typing import Any
+from typing import Any, NoReturn
+
+from .._runs import outcome
 
 # Under this name, `facts_of` stands among the fields of a row of SQLModel.
 SAVED = "_saved_row"
@@ -18,8 +20,9 @@ def _is_of_django(value: Any) -> bool:
     return "_state" in _own(value) and hasattr(type(value), "pk")
 
 
-def is_row(value: Any) -> bool:
-    return "_sa_instance_state" in _own(value) or _is_of_django(value)
+def is_table(kind: Any) -> bool:
+    """Tells whether it is a class of rows."""
+    return hasattr(kind, "__mapper__") or hasattr(kind, "from_db")
 
 
 def is_saved(value: Any) -> bool:
@@ -63,3 +66,45 @@ def hidden_fields(value: Any) -> dict[str, Any]:
     state = value._sa_instance_state
     return {state.mapper.get_property_by_column(column).key: one
             for column, one in zip(state.mapper.primary_key, state.identity)}
+
+
+def origin_of(row: Any, fields: dict[str, Any]) -> dict[str, Any] | None:
+    """Returns what `rebuilt` needs beside the stored fields, or None if it is
+    no saved row, or its key is not among these."""
+    if _is_of_django(row) and not row._state.adding and (
+            row._meta.pk.attname in fields):
+        return {"db": row._state.db, "related": list(
+            _own(row._state).get("fields_cache", ()))}
+    is_known = is_saved(row) and hidden_fields(row).keys() <= fields.keys()
+    return facts_of(row) if is_known else None
+
+
+def _refuse_save(*_: Any, **__: Any) -> NoReturn:
+    raise outcome.final(TypeError(
+        "this row is the stored value of a step, so saving it would write its "
+        "old values over newer ones. Load it again by its pk within the step"))
+
+
+def rebuilt(kind: Any, fields: dict[str, Any], origin: dict[str, Any]) -> Any:
+    """Returns the row as if a query had loaded only these fields."""
+    if "db" in origin:
+        names = [one.attname for one in kind._meta.concrete_fields
+                 if one.attname in fields]
+        row = kind.from_db(origin["db"], names, [fields[one] for one in names])
+        for name in fields.keys() - {"pk", *names}:
+            (row._state.fields_cache if name in origin["related"]
+             else vars(row))[name] = fields[name]
+        row.save = _refuse_save
+        return row
+    orm, mapper = importlib.import_module("sqlalchemy.orm"), kind.__mapper__
+    mapped, related = mapper.attrs, relations_of(kind)
+    row = mapper.class_manager.new_instance()
+    for name, one in fields.items():
+        if name not in mapped:
+            vars(row)[name] = one
+        else:  # This calls no validator.
+            orm.attributes.set_committed_value(row, name, list(
+                one.values()) if name in related and type(one) is dict else one)
+    mapper.class_manager.dispatch.load(row._sa_instance_state, None)
+    detach(row, origin)
+    return row

@@ -16,6 +16,7 @@ from typing import Any
 from uuid import UUID
 
 from .instances import is_kept
+from .orm_rows import is_table
 
 _SEEN_MAX = 200  # members of one input
 _SCALARS = frozenset((str, int, float, bool, type(None)))
@@ -76,7 +77,7 @@ def _members(value: Any) -> tuple[int, Iterator[Any]]:
         return set.__len__(value), set.__iter__(value)
     elif kind in (list, tuple):
         return len(value), iter(value)
-    elif is_kept(kind) and kind.__dictoffset__:
+    elif kind.__dictoffset__ and (is_kept(kind) or is_table(kind)):
         return _members(vars(value))
     elif kind.__dictoffset__ and not issubclass(kind, (type, ModuleType)):
         return _count_set(value), iter(())

@@ -131,10 +131,10 @@ class Tagger:
             field if isinstance(field, list) else [field]))
 
     def _stand_in(self, one: Any, room: int) -> dict[str, Any] | None:
-        was_within = self._is_within
+        was_within, kind = self._is_within, type(one)
         if was_within:
             if not (self.n_related and id(one) not in self._outer and (
-                    orm_rows.is_row(one) or type(one) is SimpleNamespace)):
+                    orm_rows.is_table(kind) or kind is SimpleNamespace)):
                 return None
             self.n_related -= 1
         fields = {}
@@ -150,8 +150,11 @@ class Tagger:
         if not (fields or stored_error.is_record(one)):
             return None
         self.has_stand_in = True
-        return {TAG: ["fields", stored_error.path_of(one.__class__),
-                      {**fields, **stand_ins.answers_of(one)}]}
+        path = stored_error.path_of(one.__class__)
+        origin = orm_rows.origin_of(one, fields)
+        if origin and stored_error.class_of(path, object) is kind:
+            return {TAG: ["saved", path, origin, fields]}
+        return {TAG: ["fields", path, {**fields, **stand_ins.answers_of(one)}]}
 
 
 def _member(name: str, path: str, member: str | None, value: Any) -> Any:
@@ -172,6 +175,13 @@ def _instance(name: str, built: list[Any], path: str, given: list[str],
     return stand_ins.unknown(name, path, fields) if made is None else made
 
 
+def _saved(name: str, path: str, origin: dict[str, Any],
+           fields: dict[str, Any]) -> Any:
+    kind = stored_error.class_of(path, object)
+    return (orm_rows.rebuilt(kind, fields, origin) if orm_rows.is_table(kind)
+            else stand_ins.unknown(name, path, fields))
+
+
 @lru_cache(maxsize=256)
 def _row_class(*names: str) -> Any:
     return namedtuple("Row", names, rename=True)
@@ -190,6 +200,7 @@ def untagged(name: str, data: Any, built: list[Any]) -> Any:
     return stored_error.untagged(data, {
         "scalar": json.loads, "instance": partial(_instance, name, built),
         "enum": partial(_member, name), "mock": _mock,
+        "saved": partial(_saved, name),
         "set": lambda items: in_order(set(items)),
         "frozenset": lambda items: in_order(frozenset(items)),
         "fields": partial(stand_ins.with_fields, name), "row": _row})

@@ -10,6 +10,7 @@ import time
 import redis
 from django.conf import settings
 from django.db import connection, models, transaction
+from django.test.utils import CaptureQueriesContext
 
 import stint
 
@@ -113,4 +114,11 @@ def lists():
     rows = run.step("rows", Number.objects.all)
     two = run.step("two", Number.objects.select_related("half").get, id=2)
     run.sleep("pause", 0.01)
-    return [sorted(ids), sorted(row.pk for row in rows), two.half.id]
+    four = run.step("four", Number.objects.create, id=4, half=two)
+    with CaptureQueriesContext(connection) as queries:
+        is_related = four.half == two and four.half.half.id == 1
+    try:
+        run.step("save", two.save)
+    except stint.StepFailed as e:
+        return [sorted(ids), sorted(row.pk for row in rows), is_related,
+                len(queries), "Load it again" in e.error]
