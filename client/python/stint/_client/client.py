@@ -33,7 +33,7 @@ from .._control.state_and_signals import signal_encode
 from .._control.status import steps_read
 from .._control.wait import Watch
 from .._control.why import explain
-from .._functions.typed_values import without_models
+from .._functions.untyped_values import without_models
 from .._queueing.batch_join import cycle_check
 from .._queueing.durability import durability_check, durability_wait
 from .._queueing.encryption import Keys, keys_load

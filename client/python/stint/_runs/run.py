@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, NoReturn, overload
 
 from .._base.errors import Error
 from .._control.state_and_signals import state_copy
-from .._functions.typed_values import without_models
+from .._functions.untyped_values import without_models
 
 if TYPE_CHECKING:
     from .._client.client import Client

@@ -11,7 +11,7 @@ from typing import Any
 
 from .._base.ids import id_make
 from .._control.state_and_signals import state_copy
-from .._functions.typed_values import without_models
+from .._functions.untyped_values import without_models
 from .._runs import run as _run
 from .._workflows.direct_steps import PlainSteps, PlainWorkflow
 from .delay import Call

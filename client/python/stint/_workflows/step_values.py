@@ -31,7 +31,8 @@ from .._base.generated import RESULT_BYTES_MAX
 from .._base.json import Unfit
 from .._client.job import Job
 from .._functions.signature import _are_json, result_codec
-from .._functions.typed_values import Codec, WouldChange, json_of
+from .._functions.typed_values import Codec, WouldChange
+from .._functions.untyped_values import json_of
 from .._runs import outcome
 from .._runs.run import Run
 from . import dropped_parts, model_defaults, sorted_sets, stand_ins
