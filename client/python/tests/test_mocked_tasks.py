@@ -18,6 +18,13 @@ async def notify(parcel):
     raise AssertionError("the real task has run")
 
 
+def weigh():
+    raise OSError(workflow_case.note("weigh"))
+
+
+weighs = task(retry_failed=2)(weigh)
+
+
 def patched(name, **options):
     return mock.patch("%s.%s" % (__name__, name), **options)
 
@@ -35,6 +42,18 @@ class Mocks(Case):
                     self.assertEqual(job.get(), "sent")
                     self.assertEqual(fake.call_args_list, [mock.call(7)] * 3)
                     self.assertGreaterEqual(self.passed() - start, 10)
+
+    def test_a_plain_function_stands_for_the_task_too(self):
+        def fake(parcel):
+            done.append(parcel)
+            return 1 // (len(done) - 1)
+
+        for how in "step", "call":
+            done.clear()
+            with self.subTest(how), patched("ship", new=fake):
+                job = self.queue(
+                    lambda run, how: getattr(run, how)("a", ship, 7), how)
+                self.assertEqual((job.get(), done), (1, [7, 7]))
 
     def test_a_child_fails_as_the_task_would(self):
         def maps(run):
@@ -68,6 +87,8 @@ class Mocks(Case):
         gateway.ship.side_effect = OSError
         self.failure(self.queue(lambda run: run.step("a", gateway.ship)))
         gateway.ship.assert_called_once_with()
+        self.failure(self.queue(lambda run: run.step("a", weigh)))
+        self.assertEqual(done, ["weigh"])
 
 
 class WithoutTesting(unittest.TestCase):

@@ -75,8 +75,9 @@ class Callee:
             if call is None or not isinstance(self.handler, Handler):
                 raise TypeError(
                     "a child is a function under @task, or the name of one. "
-                    "For other functions, such as %.80r, use run.step. A mock "
-                    "must be in the place of a @task, and takes no options()"
+                    "For other functions, such as %.80r, use run.step. In a "
+                    'test, put a mock in the place of a @task: patch("m.task", '
+                    "side_effect=fake). A mock takes no options()"
                     % (task,))
             self.name, options = call.name, call._options
         self.options = {k: v for k, v in options.items() if v is not None}

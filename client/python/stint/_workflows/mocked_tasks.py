@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""A mock that a test has put in the place of a @task stands for that task. As a
-step or a child, it has the task's options."""
+"""A mock or a function that a test has put in the place of a @task stands for
+that task. As a step or a child, it has the task's options."""
 from __future__ import annotations
 
 import copy
@@ -9,6 +9,7 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
+from .._connection import testing_switch
 from .._functions.registry import Handler, handlers
 from .._functions.typed_values import Codec
 from .tagged_values import RELATED_MAX, Tagger
@@ -22,12 +23,15 @@ def _is_mock(value: object) -> bool:
 
 def task_replaced_by(mock: object) -> Handler | None:
     """Looks under the name of each task: first in its own module, and then in
-    the other modules with tasks, which may have imported it."""
-    if not _is_mock(mock):
+    the other modules with tasks, which may have imported it. There a plain
+    function may just have the same name, so only a real mock counts."""
+    is_mock = _is_mock(mock)
+    if not (is_mock or testing_switch.active and callable(mock)
+            and not hasattr(mock, "delay")):
         return None
     tasks = [(one, sys.modules.get(one.fn.__module__))
-             for one in handlers.values()]
-    homes = {home for _, home in tasks}
+             for one in handlers.values() if one.fn is not mock]
+    homes = {home for _, home in tasks} if is_mock else ()
     places = tasks + [(one, home) for one, _ in tasks for home in homes]
     return next((one for one, home in places if home is not None and vars(
         home).get(getattr(one.fn, "__name__", "")) is mock), None)

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 from .._base import stored_error
 from .._base.errors import StepFailed
+from .._connection import testing_switch
 from .._functions.registry import handlers
 from .._functions.typed_values import Codec
 from .._runs import outcome
@@ -113,7 +114,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     step = journal.steps.get(name)
     inner = args[0] if args and fn is asyncio.to_thread else fn
     inner = inner.func if type(inner) is partial else inner
-    rules = rules_of(inner) if hasattr(inner, "options") else NONE
+    rules = (rules_of(inner)
+             if hasattr(inner, "options") or testing_switch.active else NONE)
     shared = (variables_of(fn, caller)
               if type(fn) is FunctionType and fn.__closure__ else ())
     digest = digest_of((*args, *shared), vars) if args or vars or shared else 0
