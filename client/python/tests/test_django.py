@@ -200,7 +200,7 @@ class Transactions(unittest.TestCase):
 class Steps(unittest.TestCase):
     def test_a_queryset_is_a_list_and_a_row_has_its_loaded_relations(self):
         self.assertEqual(jobs.lists.delay().get(WAIT_S),
-                         [[1, 2], [1, 2], True, 0, True])
+                         [[1, 2], [1, 2], True, 0, True, None])
 
 
 class InTheTransactionOfATest(TestCase):

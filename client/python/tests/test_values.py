@@ -539,6 +539,10 @@ class Values(unittest.TestCase):
         self.assertEqual(["has changed" in (job.status()["output"] or "")
                           for job in outputs], [False, True])
 
+    def test_rows_in_a_circle_are_refused_as_an_argument(self):
+        self.assertRaisesRegex(stint.Refused, "refer to each other",
+                               echo_of(Team).delay, Team(heroes=[Hero()]))
+
     def test_a_table_of_sqlmodel_travels_by_its_annotation(self):
         visits = [Visit(id=1, at=NOW), Visit(id=2)]
         self.assertEqual(echo_of(list[Visit]).delay(visits).get(), visits)

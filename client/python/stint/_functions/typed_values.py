@@ -297,6 +297,9 @@ class Codec:
         """Returns the value as plain JSON."""
         try:
             return self._encode(value)
+        except RecursionError:
+            raise WouldChange("holds objects that refer to each other, as "
+                              "related rows do: pass an id instead") from None
         except Unfit as why:
             if not self._unknown:
                 raise

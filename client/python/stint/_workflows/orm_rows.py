@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: MIT
-"""What Stint knows of the rows of SQLAlchemy, SQLModel and Django. Nothing here
-sends a query."""
+"""What Stint knows of the rows of SQLAlchemy, SQLModel and Django. Storing and
+rebuilding a row send no query."""
 from __future__ import annotations
 
 import importlib
-from typing import Any, NoReturn
+from functools import partial
+from typing import Any
 
 from .._runs import outcome
 
@@ -79,10 +80,20 @@ def origin_of(row: Any, fields: dict[str, Any]) -> dict[str, Any] | None:
     return facts_of(row) if is_known else None
 
 
-def _refuse_save(*_: Any, **__: Any) -> NoReturn:
-    raise outcome.final(TypeError(
-        "this row is the stored value of a step, so saving it would write its "
-        "old values over newer ones. Load it again by its pk within the step"))
+def _save(row: Any, *args: Any, **named: Any) -> Any:
+    if named.get("update_fields") is None:
+        raise outcome.final(TypeError(
+            "this row is the stored value of a step, so saving it would write "
+            "its old values over newer ones. Call refresh_from_db() before you "
+            "change it, or pass update_fields"))
+    return type(row).save(row, *args, **named)
+
+
+def _refresh(row: Any, using: Any = None, fields: Any = None,
+             **named: Any) -> None:
+    type(row).refresh_from_db(row, using=using, fields=fields, **named)
+    if fields is None:
+        vars(row).pop("save", None)
 
 
 def rebuilt(kind: Any, fields: dict[str, Any], origin: dict[str, Any]) -> Any:
@@ -94,7 +105,8 @@ def rebuilt(kind: Any, fields: dict[str, Any], origin: dict[str, Any]) -> Any:
         for name in fields.keys() - {"pk", *names}:
             (row._state.fields_cache if name in origin["related"]
              else vars(row))[name] = fields[name]
-        row.save = _refuse_save
+        row.save = partial(_save, row)
+        row.refresh_from_db = partial(_refresh, row)
         return row
     orm, mapper = importlib.import_module("sqlalchemy.orm"), kind.__mapper__
     mapped, related = mapper.attrs, relations_of(kind)

@@ -116,13 +116,12 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
     try:
         return _json.dumps(value if codec.is_plain
                            else codec.encode_result(value)), {}
-    except (Unfit, RecursionError) as why:  # Related rows may form a circle.
+    except Unfit as why:
         if inspect.isgenerator(value) or inspect.isasyncgen(value):
             raise Unfit("is a generator, whose code runs only when somebody "
                         "reads it: read it within the step") from None
         if codec._adapter is not None and not (
-                isinstance(why, (WouldChange, RecursionError))
-                or is_mock(value)):
+                isinstance(why, WouldChange) or is_mock(value)):
             raise
         for n_related in RELATED_MAX, 0:
             try:

@@ -120,5 +120,9 @@ def lists():
     try:
         run.step("save", two.save)
     except stint.StepFailed as e:
-        return [sorted(ids), sorted(row.pk for row in rows), is_related,
-                len(queries), "Load it again" in e.error]
+        is_refused = "refresh_from_db" in e.error
+    four.half = None
+    run.step("one field", four.save, update_fields=["half"])
+    run.step("fresh", lambda: [two.refresh_from_db(), two.save()])
+    return [sorted(ids), sorted(row.pk for row in rows), is_related,
+            len(queries), is_refused, Number.objects.get(id=4).half_id]
