@@ -63,10 +63,17 @@ until_true 20 "a breaker holds all tasks of its function" is_late main "breaker 
 waits_for_signal() { [ "$(ids --waits-for signal)" = asks ]; }
 until_true 20 "a task waits for a signal" waits_for_signal
 # A worker that takes nothing makes no trials, so the counts stand still.
-S disable --all
+# But the task of a failed trial is held again only when a worker comes to it.
 is_disabled() { "$STINT" workers | grep -q 'DISABLED  *2 '; }
-until_true 20 "the worker rests" is_disabled
-until_true 20 "the last trial is over" is_late main "breaker broken 5"
+rests_between_trials() {
+    S disable --all
+    until_true 20 "the worker rests" is_disabled
+    is_late main "breaker broken 5" && return
+    S resume --all
+    until_true 20 "the task of the last trial is held" is_late main "breaker broken 5"
+    return 1
+}
+until_true 60 "the worker rests between two trials" rests_between_trials
 
 equal "the reasons" "function (all) 3
 function renamed 3
