@@ -557,19 +557,50 @@ class Values(unittest.TestCase):
             team.name += "x"
             return team
 
-        def annotated() -> Team:
-            return renames()
-
-        for fn, name in (renames, "x"), (annotated, "xx"):
-            for row in self.replayed(fn):
-                self.assertRaises(orm.exc.DetachedInstanceError,
-                                  getattr, row, "heroes")
-            with sessions.begin() as session:
-                session.add(row)
-            with sessions() as session:
-                self.assertEqual(session.scalars(
-                    sqlalchemy.select(Team.name)).all(), [name])
+        for row in self.replayed(renames):
+            self.assertRaises(orm.exc.DetachedInstanceError,
+                              getattr, row, "heroes")
+        with sessions.begin() as session:
+            session.add(row)
+        with sessions() as session:
+            self.assertEqual(session.scalars(
+                sqlalchemy.select(Team.name)).all(), ["x"])
         self.assertEqual(self.replayed(lambda: Team(id=5))[1].heroes, [])
+
+    def test_an_annotation_makes_a_new_row_that_a_session_inserts(self):
+        sessions, archive = self.teams(), self.teams()
+
+        def load() -> Team:
+            with sessions() as session:
+                return session.get(Team, 1)
+
+        first, replay = self.replayed(load)
+        for row in first, replay:
+            self.assertRaisesRegex(orm.exc.DetachedInstanceError,
+                                   "relation heroes", getattr, row, "heroes")
+        with archive.begin() as session:
+            session.execute(sqlalchemy.delete(Team))
+            session.add(replay)
+            session.flush()
+            self.assertEqual(session.scalars(
+                sqlalchemy.select(Team.id)).all(), [1])
+            self.assertEqual(len(replay.heroes), 2)
+        first.heroes = [Hero(id=9)]
+        self.assertIs(first.heroes[0].team, first)
+
+    def test_a_child_warns_of_a_relation_that_its_row_lacks(self):
+        with self.teams()() as session:
+            team = session.get(Team, 1)
+        child = echo_of(Team)
+
+        @task
+        def passes_a_row():
+            stint.current_run().call("a", child, team)
+
+        job = passes_a_row.delay()
+        job.get()
+        self.assertIn("the relation heroes of a row in the arguments",
+                      str(self.t.client.task_status(job.id, runs=True)))
 
     def test_start_over_keeps_the_members_that_the_annotation_lacks(self):
         @task

@@ -10,6 +10,7 @@ from typing import Any
 
 from .._base.generated import JSON_DEPTH_MAX
 from .._base.json import Unfit
+from .signature import _are_json
 from .typed_values import _LEAVES, _codec_for
 
 
@@ -43,5 +44,5 @@ def without_models(value: Any) -> Any:
     """Returns a state or the data of a signal with the JSON of its models and
     dataclasses. The caller refuses what is still no JSON."""
     with contextlib.suppress(Unfit):
-        return json_of(value, _has_fields)
+        return value if _are_json(value) else json_of(value, _has_fields)
     return value

@@ -31,7 +31,7 @@ from .._control import status as _status
 from .._control.requeue import requeue_all
 from .._functions import unique_key as _unique_key
 from .._functions.registry import Handler
-from .._functions.signature import Arguments, Signature
+from .._functions.signature import Arguments, Signature, _are_json
 from .._queueing.encryption import keys_load
 from .._queueing.options import defaults_read
 from .._queueing.parents import deliver
@@ -43,7 +43,7 @@ from .journal import Manner, Step, Trouble, Waits
 from .mocked_tasks import task_replaced_by, with_mock
 from .racing_waits import warn
 from .step_inputs import digest_of
-from .step_values import decoded, generated
+from .step_values import decoded, generated, warn_of_dropped
 from .workflow import Workflow, step_key
 
 FULL_S = 1.0
@@ -451,10 +451,18 @@ class Children:
             raise Trouble(ValueError(
                 "step %s began with %d items, and now has %d: get them from a "
                 "step" % (self._name, self._count, len(self._calls))))
+        signature = self._callee.signature
         try:
-            return [self._callee.signature.encode(*one) for one in self._calls]
+            encoded = [signature.encode(*one) for one in self._calls]
         except Refused as why:
             raise Trouble(why) from None
+        typed = [(one, data) for one, data in zip(self._calls, encoded)
+                 if not _are_json(*one[0], *one[1].values())]
+        with contextlib.suppress(Refused):  # The child says why.
+            warn_of_dropped(self._run, [one for one, _ in typed],
+                            [signature.decode(*data) for _, data in typed],
+                            "the arguments of step " + self._name)
+        return encoded
 
     def _child_id(self, i: int) -> str:
         return "%s-%d" % (self._key[:20], i)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Keeps what an annotation drops of a step's value: the zone of a time, the
-name of a numbered enum, the private attributes of a model, that a row is saved,
-and what it has generated. These are stored beside the step's result, so whoever
-reads the steps gets the plain JSON of the annotation."""
+name of a numbered enum, the private attributes of a model, the relations that a
+row lacks, and what it has generated. These are stored beside the step's result,
+so whoever reads the steps gets the plain JSON of the annotation."""
 from __future__ import annotations
 
 import dataclasses
@@ -46,7 +46,7 @@ def _has_zone(value: Any) -> bool:
 
 def words_for(place: Place, part: Any) -> str:
     if place[-1:] == [orm_rows.SAVED]:
-        return "the relation %s of a row" % " and ".join(part["unloaded"])
+        return "the relation %s of a row" % " and ".join(part)
     if place and place[-1].startswith("_"):
         return "the private attribute " + place[-1]
     return ("the time zone %s" % part.tzinfo if _has_zone(part)
@@ -63,8 +63,9 @@ def found(value: Any, read: Any) -> Iterator[Part]:
         return
     if value is read and isinstance(value, Enum) and type(value.value) is int:
         yield [], value  # A deployment may renumber its members.
-    if orm_rows.is_saved(value):
-        yield [orm_rows.SAVED], orm_rows.facts_of(value)
+    if orm_rows.is_saved(value) and (
+            names := orm_rows.facts_of(value)["unloaded"]):
+        yield [orm_rows.SAVED], names
     for name, one in private_changes(value, read).items():
         yield [name], one
     if members := nested(value):
@@ -144,7 +145,7 @@ def restored(value: Any, parts: list[Part]) -> Any:
                 type(value) in (set, frozenset) and value == part) else value
         below.setdefault(place[0], []).append((place[1:], part))
     if orm_rows.SAVED in below:
-        orm_rows.detach(value, below[orm_rows.SAVED][0][1])
+        orm_rows.guard(value, below[orm_rows.SAVED][0][1])
     for name in below.keys() & getattr(value, "__private_attributes__", {}):
         setattr(value, name, below[name][0][1])
     new = {key: restored(one, below[name])

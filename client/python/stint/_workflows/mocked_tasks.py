@@ -12,26 +12,22 @@ from typing import Any
 from .._connection import testing_switch
 from .._functions.registry import Handler, handlers
 from .._functions.typed_values import Codec
-from .tagged_values import RELATED_MAX, Tagger
-
-
-def _is_mock(value: object) -> bool:
-    """With autospec, the mock of a function is a function that has a mock."""
-    return type(getattr(value, "mock", value) if inspect.isfunction(value)
-                else value).__module__ == "unittest.mock"
+from .tagged_values import RELATED_MAX, Tagger, is_mock
 
 
 def task_replaced_by(mock: object) -> Handler | None:
     """Looks under the name of each task: first in its own module, and then in
     the other modules with tasks, which may have imported it. There a plain
     function may just have the same name, so only a real mock counts."""
-    is_mock = _is_mock(mock)
-    if not (is_mock or testing_switch.active and callable(mock)
+    # With autospec, the mock of a function is a function that has a mock.
+    is_real = is_mock(getattr(mock, "mock", mock) if inspect.isfunction(mock)
+                      else mock)
+    if not (is_real or testing_switch.active and callable(mock)
             and not hasattr(mock, "delay")):
         return None
     tasks = [(one, sys.modules.get(one.fn.__module__))
              for one in handlers.values() if one.fn is not mock]
-    homes = {home for _, home in tasks} if is_mock else ()
+    homes = {home for _, home in tasks} if is_real else ()
     places = tasks + [(one, home) for one, _ in tasks for home in homes]
     return next((one for one, home in places if home is not None and vars(
         home).get(getattr(one.fn, "__name__", "")) is mock), None)

@@ -57,6 +57,23 @@ def detach(row: Any, facts: dict[str, list[str]]) -> None:
             orm.attributes.flag_modified(row, name)
 
 
+def _load(name: str, state: Any, passive: Any) -> Any:
+    orm = importlib.import_module("sqlalchemy.orm")
+    if state.transient and passive == orm.attributes.PASSIVE_OFF:
+        raise orm.exc.DetachedInstanceError(
+            "this %s is the stored value of a step, which has not loaded its "
+            "relation %s. Read that in a step" % (state.class_.__name__, name))
+    return state.manager[name].impl.callable_(state, passive)
+
+
+def guard(row: Any, unloaded: list[str]) -> None:
+    """An annotation makes a new row, which a session would insert. Until one
+    takes it, reading a relation that was not loaded raises."""
+    if "_sa_instance_state" in _own(row):
+        row._sa_instance_state.callables = {
+            name: partial(_load, name) for name in unloaded}
+
+
 def hidden_fields(value: Any) -> dict[str, Any]:
     """Returns what a row has loaded, but does not keep as attributes: its key,
     which a commit expires, and in Django its related rows."""

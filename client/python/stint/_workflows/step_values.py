@@ -30,6 +30,7 @@ from .._base import json as _json, stored_error
 from .._base.generated import RESULT_BYTES_MAX
 from .._base.json import Unfit
 from .._client.job import Job
+from .._connection import testing_switch
 from .._functions.signature import _are_json, result_codec
 from .._functions.typed_values import Codec, WouldChange
 from .._functions.untyped_values import json_of
@@ -39,7 +40,6 @@ from . import dropped_parts, model_defaults, sorted_sets, stand_ins
 from .annotation_form import form_of
 from .dropped_parts import Part
 from .journal import Trouble
-from .orm_rows import SAVED
 from .racing_waits import warn
 from .tagged_values import RELATED_MAX, Tagger, is_mock, untagged
 
@@ -121,7 +121,8 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
             raise Unfit("is a generator, whose code runs only when somebody "
                         "reads it: read it within the step") from None
         if codec._adapter is not None and not (
-                isinstance(why, WouldChange) or is_mock(value)):
+                isinstance(why, WouldChange)
+                or testing_switch.active and is_mock(value)):
             raise
         for n_related in RELATED_MAX, 0:
             try:
@@ -242,10 +243,7 @@ def _beside_typed(flow: Workflow, fn: Callable[..., Any], name: str, value: Any,
 def warn_of_dropped(run: Run, value: Any, read: Any, whole: str) -> None:
     """The arguments and the result of a task have nothing beside their JSON."""
     for place, part in dropped_parts.found(value, read):
-        # The number of an enum does arrive, and so does a row that lacks no
-        # relation.
-        if (part["unloaded"] if place[-1:] == [SAVED]
-                else not isinstance(part, Enum)):
+        if not isinstance(part, Enum):  # Its number does arrive.
             warn(run, "%s in %s is not kept. Pass it as a field of its own."
                  % (dropped_parts.words_for(place, part), whole))
             return

@@ -38,8 +38,7 @@ def _is_odd(scalar: Any) -> bool:
 
 
 def is_mock(value: Any) -> bool:
-    return bool(testing_switch.active) and (
-        type(value).__module__ == "unittest.mock")
+    return type(value).__module__ == "unittest.mock"
 
 
 def _listed(value: Any) -> Any:
