@@ -196,6 +196,17 @@ scenario('the failure of a child has a cause', async () => {
     assert.match(await outputOf(job), /the cause of step c lacks the field request.send/);
 });
 
+scenario('the copy of a child\'s error is dropped beyond 64 KiB, as by a worker', async () => {
+    const opens = task('opens', (run, unit) => {
+        const wrapped = (cause) => new RangeError(unit.repeat(4000), {cause});
+        throw Object.assign(wrapped(wrapped(wrapped())), {path: 'a.txt'});
+    });
+    for (const [unit, path] of [['a', 'a.txt'], ['\x01', null]]) { // JSON has 6 bytes for that.
+        assert.deepEqual(await resultOf((run) => run.call('c', opens, unit).catch(
+            ({cause}) => [cause instanceof RangeError, cause.path ?? null])), [true, path]);
+    }
+});
+
 scenario('the copy of an error is an instance of a function that a module exports', async () => {
     const {Expired, TokenError} = createRequire(import.meta.url)('./function_errors.cjs');
     await resultOf(async (run) => {

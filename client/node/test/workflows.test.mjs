@@ -144,7 +144,8 @@ scenario('names that differ in each run are warned of', async () => {
             await run.sleep(`s${passed()}`, 1);
     });
     await job.result();
-    assert.equal((await outputOf(job)).match(/differ from run to run/g).length, 2);
+    assert.equal((await outputOf(job)).match(
+        /differ from run to run\? Does the handler read the clock/g).length, 2);
 });
 
 scenario('each step has its retries and a stable key', async () => {

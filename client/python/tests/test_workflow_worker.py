@@ -395,6 +395,11 @@ class Workflows(WithServer):
             self.assertEqual(self.result(self.job("reads_cause", child, text)),
                              ["FileNotFoundError", name])
 
+    def test_a_worker_refuses_a_mock_as_a_child(self):
+        self.worker()
+        self.assertRaisesRegex(stint.Error, "step c is a mock", self.result,
+                               self.job("calls_a_mock"))
+
     def test_a_signal_with_another_name_is_told_the_awaited_ones(self):
         self.worker()
         job = self.job("adds", 0)

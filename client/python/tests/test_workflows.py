@@ -154,7 +154,8 @@ class Steps(Case):
 
         job = self.queue(drifts)
         job.get()
-        self.assertEqual(self.output(job).count("differ from run to run"), 2)
+        self.assertEqual(self.output(job).count(
+            "differ from run to run? Does the function read the clock"), 2)
 
     def test_each_step_has_its_retries_and_a_stable_key(self):
         def flaky():

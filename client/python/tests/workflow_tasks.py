@@ -7,6 +7,7 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest import mock
 
 import stint
 from stint import current_run, task
@@ -309,6 +310,12 @@ def calls(child, *args):
         return current_run().call("c", child, *args)
     except stint.ChildFailed as e:
         return [e.status, e.error, e.error_class]
+
+
+@task
+def calls_a_mock():
+    with mock.patch(__name__ + ".double"):
+        return current_run().call("c", double, 1)
 
 
 @task
