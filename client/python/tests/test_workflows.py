@@ -4,6 +4,7 @@ same cases, and test_workflow_worker.py those that need a real worker."""
 import asyncio
 import contextlib
 import dataclasses
+import enum
 import os
 import pickle
 import sys
@@ -304,6 +305,12 @@ class Steps(Case):
         for data in 1, [2]:
             self.client.signal_task(job.id, data, name="a")
         self.assertEqual(job.get(), [1, 0, [2], None])
+
+    def test_an_enum_names_a_signal_by_its_value(self):
+        name = enum.Enum("Signal", {"GO": "go"}, type=str).GO
+        job = self.queue(lambda run: run.wait_for(name, 60))
+        self.client.signal_task(job.id, 7, name=name)
+        self.assertEqual(job.get(), 7)
 
     def test_mistakes_fail_the_task_without_a_retry(self):
         def other_kind(run):

@@ -25,7 +25,8 @@ def _pack_words(words: Sequence[Any]) -> bytes:
     parts = []
     for word in words:
         if type(word) is not bytes:
-            word = str(word).encode()
+            # As in redis-py, an enum that is a text gives its value.
+            word = (word if isinstance(word, str) else str(word)).encode()
         parts.append(b"$%d\r\n%b\r\n" % (len(word), word))
     return b"".join(parts)
 

@@ -30,7 +30,8 @@ def _cron_next(text: bytes, after_ms: bytes) -> bytes:
 
 
 def _line(word: object) -> bytes:
-    data = word if isinstance(word, bytes) else str(word).encode()
+    data = word if isinstance(word, bytes) else (  # A text may be an enum.
+        word if isinstance(word, str) else str(word)).encode()
     return (data.replace(b"%", b"%25").replace(b"\0", b"%00")
             .replace(b"\n", b"%0a") + b"\n")
 
