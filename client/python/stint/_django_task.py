@@ -74,6 +74,12 @@ class Task(BaseTask):  # type: ignore[misc]
         made: Task = dataclasses.replace(copy, **options) if options else copy
         return made
 
+    def _as_child(self) -> dict[str, Any]:
+        """Returns what `run.call` takes for it."""
+        backend = self.get_backend()
+        return {"function": self.module_path,
+                **options_of(self, backend.defaults, backend.alias)}
+
 
 def options_of(one: Any, defaults: Mapping[str, Any],
                alias: str) -> dict[str, Any]:

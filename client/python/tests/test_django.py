@@ -199,8 +199,14 @@ class Transactions(unittest.TestCase):
 
 class Steps(unittest.TestCase):
     def test_a_queryset_is_a_list_and_a_row_has_its_loaded_relations(self):
-        self.assertEqual(jobs.lists.delay().get(WAIT_S),
-                         [[1, 2], [1, 2], True, 0, True, None])
+        job = jobs.lists.delay()
+        self.assertEqual(job.get(WAIT_S), [[1, 2], [1, 2], True, 0, True, None])
+        self.assertIn("step reload has changed its Number",
+                      job.status()["output"])
+
+    def test_a_task_is_a_child_with_its_options(self):
+        self.assertEqual(ended(jobs.calls.enqueue()).return_value,
+                         [[[1], {"key": 2}], [1], 7])
 
 
 class InTheTransactionOfATest(TestCase):

@@ -48,13 +48,16 @@ class Order:
 
 class Trip:
     def __init__(self):
-        self.booked = []
+        self.booked, self.total = [], 0
+
+    def price(self):
+        self.total = 42
 
     def book(self):
         self.booked.append("hotel")
 
-    def go(self, run):
-        run.step("s", self.book)
+    def go(self, run, method):
+        run.step("s", getattr(self, method))
 
 
 def rebinds(run):
@@ -91,7 +94,8 @@ class Changes(Case):
                 ("its Order", lambda run: run.step("s", Order().charge)),
                 ("its Order", lambda run: run.step("s", Order().print)),
                 ("its Trip", lambda run: run.step("s", Trip().book)),
-                ("its Trip", lambda run: Trip().go(run)),
+                ("its Trip", lambda run: Trip().go(run, "book")),
+                ("its Trip", lambda run: Trip().go(run, "price")),
                 ("its list", lambda run: run.step("s", [].append, 1)),
                 ("a dict among its arguments", lambda run: run.step(
                     "s", pay, order={"lines": [{"paid": False}]}))]:

@@ -2,6 +2,7 @@
 """Typed arguments and results, with pydantic."""
 from __future__ import annotations
 
+import copy
 import dataclasses
 import enum
 import subprocess
@@ -518,21 +519,41 @@ class Values(unittest.TestCase):
 
         for row in self.replayed(load):
             self.assertEqual(row.size(), 2)
-        row.name = "new"
         with sessions.begin() as session:
             session.add(row)
+            row.name = "new"
         self.assertEqual((load().name, load().size()), ("new", 2))
 
-    def test_a_step_that_changes_a_row_gets_a_warning(self):
+    def test_a_row_refuses_a_change_that_no_commit_would_write(self):
         session = self.teams()()
+        self.addCleanup(session.close)
+        for kind in PlainTeam, Team:
+            team = session.get(kind, 1)
+            self.assertEqual(len(team.heroes), 2)
+            for row in self.replayed(lambda team=team: team):
+                self.assertRaisesRegex(TypeError, r"its name. Call session.add",
+                                       setattr, row, "name", "new")
+                self.assertEqual(copy.deepcopy(row).name, "")
+        self.assertRaisesRegex(TypeError, "its heroes", row.heroes.pop)
+        self.assertRaisesRegex(TypeError, "its heroes", row.heroes.append,
+                               Hero())
+        self.assertIs(Hero(team=row).team, row)
+        session.close()
+        team.name = "no stored row"
+
+    def test_a_step_that_changes_a_row_gets_a_warning(self):
+        sessions = self.teams()
+        session = sessions()
         self.addCleanup(session.close)
 
         @task
         def renames(name):
             run = stint.current_run()
             team = run.step("load", lambda: session.get(PlainTeam, 1))
-            run.step("use", lambda: setattr(team, "name", name) if name
-                     else team.size())
+            with sessions(expire_on_commit=False) as other:
+                other.add(team)
+                run.step("use", lambda: setattr(team, "name", name) if name
+                         else team.size())
 
         outputs = [renames.delay(name) for name in ("", "new")]
         self.t.run()
@@ -587,6 +608,29 @@ class Values(unittest.TestCase):
             self.assertEqual(len(replay.heroes), 2)
         first.heroes = [Hero(id=9)]
         self.assertIs(first.heroes[0].team, first)
+
+    def test_a_new_row_that_is_changed_outside_a_session_warns(self):
+        session = self.teams()()
+        self.addCleanup(session.close)
+
+        def load() -> Team:
+            return session.get(Team, 1)
+
+        def rename(team, merges) -> Team:
+            team = session.merge(team) if merges else team
+            team.name = "new"
+            session.commit()
+            return team
+
+        @task
+        def commits(merges):
+            run = stint.current_run()
+            run.step("rename", rename, run.step("load", load), merges)
+
+        jobs = [commits.delay(merges) for merges in (False, True)]
+        self.t.run()
+        self.assertEqual(["no commit" in (job.status()["output"] or "")
+                          for job in jobs], [True, False])
 
     def test_a_child_warns_of_a_relation_that_its_row_lacks(self):
         with self.teams()() as session:

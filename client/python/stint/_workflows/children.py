@@ -65,6 +65,8 @@ class Callee:
         #: The handler that calls a mock, if the task is one.
         self.mocked = replaced and with_mock(replaced, task)
         task = replaced.public if replaced else task
+        if hasattr(type(task), "_as_child"):  # a Task of Django
+            task = task._as_child()
         if isinstance(task, (str, Mapping)):
             given = {"function": task} if isinstance(task, str) else dict(task)
             self.name: str = given.pop("function", "")

@@ -63,9 +63,8 @@ def found(value: Any, read: Any) -> Iterator[Part]:
         return
     if value is read and isinstance(value, Enum) and type(value.value) is int:
         yield [], value  # A deployment may renumber its members.
-    if orm_rows.is_saved(value) and (
-            names := orm_rows.facts_of(value)["unloaded"]):
-        yield [orm_rows.SAVED], names
+    if orm_rows.is_saved(value):
+        yield [orm_rows.SAVED], orm_rows.facts_of(value)["unloaded"]
     for name, one in private_changes(value, read).items():
         yield [name], one
     if members := nested(value):

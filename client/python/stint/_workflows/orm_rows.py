@@ -4,13 +4,14 @@ rebuilding a row send no query."""
 from __future__ import annotations
 
 import importlib
-from functools import partial
+from functools import cache, partial
 from typing import Any
 
 from .._runs import outcome
 
 # Under this name, `facts_of` stands among the fields of a row of SQLModel.
 SAVED = "_saved_row"
+_STORED = "stint.stored"  # marks the state of a row, but not of its copies
 
 
 def _own(value: Any) -> dict[str, Any]:
@@ -47,14 +48,35 @@ def facts_of(row: Any) -> dict[str, list[str]]:
                               - state.unmodified)}
 
 
+def _check_change(name: str, state: Any, *details: Any, **_: Any) -> None:
+    """The other side of a relation may change it, as Line(order=row) does."""
+    if state.detached and _STORED in vars(state) and details[-1].key == name:
+        raise outcome.final(TypeError(
+            "this %s is the stored value of a step, and belongs to no session, "
+            "so a commit would not write its %s. Call session.add(row) before "
+            "you change it, or load it again" % (state.class_.__name__, name)))
+
+
+@cache
+def _watch(mapper: Any) -> None:
+    event = importlib.import_module("sqlalchemy.event")
+    for one in *mapper.column_attrs, *mapper.relationships:
+        for change in "set", "append", "remove", "modified":
+            event.listen(mapper.class_manager[one.key], change,
+                         partial(_check_change, one.key), raw=True)
+
+
 def detach(row: Any, facts: dict[str, list[str]]) -> None:
-    """Lets a row that was built anew behave as one whose session is closed.
-    Otherwise a relation that was not loaded would seem to be empty."""
+    """Lets a row that was built anew behave as one whose session is closed, but
+    refuse a change. Otherwise a relation that was not loaded would seem to be
+    empty, and a commit would seem to write the change."""
     if "_sa_instance_state" in _own(row) and not is_saved(row):
         orm = importlib.import_module("sqlalchemy.orm")
         orm.make_transient_to_detached(row)
         for name in vars(row).keys() & facts["changed"]:
             orm.attributes.flag_modified(row, name)
+        _watch(row.__mapper__)
+        vars(row._sa_instance_state)[_STORED] = True
 
 
 def _load(name: str, state: Any, passive: Any) -> Any:
@@ -70,8 +92,14 @@ def guard(row: Any, unloaded: list[str]) -> None:
     """An annotation makes a new row, which a session would insert. Until one
     takes it, reading a relation that was not loaded raises."""
     if "_sa_instance_state" in _own(row):
-        row._sa_instance_state.callables = {
-            name: partial(_load, name) for name in unloaded}
+        vars(row._sa_instance_state).update({_STORED: True, "callables": {
+            name: partial(_load, name) for name in unloaded}})
+
+
+def is_unwritten(value: Any) -> bool:
+    """Tells whether it is such a row, and no session has taken it."""
+    state = _own(value).get("_sa_instance_state")
+    return state is not None and _STORED in vars(state) and state.transient
 
 
 def hidden_fields(value: Any) -> dict[str, Any]:
@@ -101,8 +129,8 @@ def _save(row: Any, *args: Any, **named: Any) -> Any:
     if named.get("update_fields") is None:
         raise outcome.final(TypeError(
             "this row is the stored value of a step, so saving it would write "
-            "its old values over newer ones. Call refresh_from_db() before you "
-            "change it, or pass update_fields"))
+            "its old values over newer ones. Load it again in the step that "
+            "saves it, as with refresh_from_db(), or pass update_fields"))
     return type(row).save(row, *args, **named)
 
 
@@ -122,14 +150,15 @@ def rebuilt(kind: Any, fields: dict[str, Any], origin: dict[str, Any]) -> Any:
         for name in fields.keys() - {"pk", *names}:
             (row._state.fields_cache if name in origin["related"]
              else vars(row))[name] = fields[name]
-        row.save = partial(_save, row)
-        row.refresh_from_db = partial(_refresh, row)
+        for name, method in ("save", _save), ("refresh_from_db", _refresh):
+            vars(row)[name] = bound = partial(method, row)  # It can be pickled.
+            vars(bound)["__self__"] = row
         return row
     orm, mapper = importlib.import_module("sqlalchemy.orm"), kind.__mapper__
-    mapped, related = mapper.attrs, relations_of(kind)
+    related = relations_of(kind)
     row = mapper.class_manager.new_instance()
     for name, one in fields.items():
-        if name not in mapped:
+        if name not in related and name not in mapper.column_attrs:
             vars(row)[name] = one
         else:  # This calls no validator.
             orm.attributes.set_committed_value(row, name, list(

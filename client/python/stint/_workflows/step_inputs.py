@@ -103,16 +103,18 @@ def _snapshot(value: Any) -> tuple[list[int], list[Any]]:
 
 
 def _collections_of(owner: object, caller: CodeType) -> list[Any]:
-    """Returns the public dicts, lists and sets of an object whose class the
-    workflow names or belongs to. Those of a client or a mock are its own."""
+    """Returns all attributes of an object that the workflow is a method of, or
+    the public dicts, lists and sets of one whose class it names. Those of a
+    client or a mock are its own."""
     kind = type(owner)
-    method = getattr(kind, "__dict__", {}).get(caller.co_name)
-    if is_kept(kind) or not kind.__dictoffset__ or not (
-            kind.__name__ in caller.co_names
-            or getattr(method, "__code__", None) is caller):
+    if is_kept(kind) or not kind.__dictoffset__:
         return []
+    method = getattr(kind, "__dict__", {}).get(caller.co_name)
+    if getattr(method, "__code__", None) is caller:
+        return [vars(owner)]
     return [one for name, one in islice(vars(owner).items(), _SEEN_MAX)
-            if type(one) in (dict, list, set) and str(name)[:1] != "_"]
+            if type(one) in (dict, list, set) and str(name)[:1] != "_"
+            ] if kind.__name__ in caller.co_names else []
 
 
 def inputs_of(fn: Callable[..., Any], args: Sequence[Any],

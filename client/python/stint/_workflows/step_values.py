@@ -40,6 +40,7 @@ from . import dropped_parts, model_defaults, sorted_sets, stand_ins
 from .annotation_form import form_of
 from .dropped_parts import Part
 from .journal import Trouble
+from .orm_rows import SAVED
 from .racing_waits import warn
 from .tagged_values import RELATED_MAX, Tagger, is_mock, untagged
 
@@ -243,7 +244,9 @@ def _beside_typed(flow: Workflow, fn: Callable[..., Any], name: str, value: Any,
 def warn_of_dropped(run: Run, value: Any, read: Any, whole: str) -> None:
     """The arguments and the result of a task have nothing beside their JSON."""
     for place, part in dropped_parts.found(value, read):
-        if not isinstance(part, Enum):  # Its number does arrive.
+        # The number of an enum does arrive, and so does a row that lacks no
+        # relation.
+        if part if place[-1:] == [SAVED] else not isinstance(part, Enum):
             warn(run, "%s in %s is not kept. Pass it as a field of its own."
                  % (dropped_parts.words_for(place, part), whole))
             return

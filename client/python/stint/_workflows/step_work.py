@@ -20,6 +20,7 @@ from .._functions.typed_values import Codec
 from .._runs import outcome
 from . import lost_races
 from .journal import Manner, Step, Waits
+from .orm_rows import is_unwritten
 from .step_inputs import (Input, change_of, digest_of, has_transaction,
                           inputs_of, is_among, variables_of)
 from .step_names import StepNames
@@ -250,6 +251,11 @@ def _check_inputs(flow: Workflow, name: str, inputs: list[Input],
     change, is_returned = found
     if is_returned:
         flow.outdated = name, returned
+        if is_unwritten(returned):
+            flow.names.warn_once(
+                "step %s has changed a stored row that belongs to no session, "
+                "so no commit has written it. Change and return what "
+                "session.merge(row) gives." % name.partition("#")[0])
         return None
     _note_change(flow, name, change)
     return change

@@ -83,7 +83,9 @@ class Steps:
             raise outcome.final(TypeError(
                 "step %s needs a function, not %s" % (
                     name, "options(): give them to its @task, or use run.call"
-                    if hasattr(fn, "delay") else "its result: write "
+                    if hasattr(fn, "delay") else
+                    "a Task of Django: pass its `func`, or use run.call"
+                    if hasattr(fn, "enqueue") else "its result: write "
                     "run.step(name, function, argument, ...)")))
         flow, code = self._flow, caller.f_code
         return flow.begin("step", name,

@@ -101,6 +101,14 @@ class Number(models.Model):
     half = models.ForeignKey("self", models.CASCADE, null=True)
 
 
+@task
+def calls():
+    run = stint.current_run()
+    return [run.call("a", echo, 1, key=2), run.map("b", later, ["fine"]),
+            run.call("c", third_time.using(priority=7, retry_failed=2,
+                                           retry_delay=0))[2]]
+
+
 @stint.task
 def lists():
     def create():
@@ -123,6 +131,7 @@ def lists():
         is_refused = "refresh_from_db" in e.error
     four.half = None
     run.step("one field", four.save, update_fields=["half"])
+    run.step("reload", rows[0].refresh_from_db)
     run.step("fresh", lambda: [two.refresh_from_db(), two.save()])
     return [sorted(ids), sorted(row.pk for row in rows), is_related,
             len(queries), is_refused, Number.objects.get(id=4).half_id]
