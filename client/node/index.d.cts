@@ -127,8 +127,12 @@ export interface StepOptions extends Pick<TaskOptions, 'retry_failed' | 'retry_b
     retry_on?: Retried | readonly Retried[];
 }
 
+type PlainJson = string | number | boolean | null | readonly PlainJson[]
+    | {[key: string]: PlainJson | undefined};
+
 /** A value as it comes back from JSON. */
-type Stored<T> = unknown extends T ? T : T extends {toJSON(): infer Json} ? Json
+type Stored<T> = unknown extends T ? T : T extends PlainJson ? T
+    : T extends {toJSON(): infer Json} ? Json
     : T extends void ? null
     : T extends object ? {[K in keyof T]: undefined extends T[K]
         ? Stored<Exclude<T[K], undefined>> | undefined : Stored<T[K]>} : T;

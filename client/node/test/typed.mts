@@ -64,6 +64,13 @@ task('flow', async (run): Promise<[number, string, Date, number, number[], strin
             await run.waitFor<string>('g', {timeout: 1})];
 });
 
+type UserId = string & {brand: 'user'};
+type Json = string | number | null | Json[] | {[key: string]: Json};
+interface User { id: UserId; data: Json; at: Date }
+declare const user: User;
+task('plain', async (run): Promise<{id: UserId, data: Json, at: string}> =>
+    run.step('a', () => user));
+
 // @ts-expect-error
 one.delay(new Date());
 // @ts-expect-error

@@ -31,6 +31,7 @@ const {markFinal} = require('../runs/outcome.js');
 const {causeRead, failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfterStops, statusesRead,
        tasksFind, tasksQueue} = require('./child_tasks.js');
 const {Trouble, WAITS} = require('./journal.js');
+const {calleeOfMock, isMock} = require('./mocked_tasks.js');
 const {warn} = require('./racing_waits.js');
 const {decoded} = require('./step_values.js');
 const {stepKey} = require('./workflow.js');
@@ -51,10 +52,12 @@ const LEAVING = /^task (\S+): it is being stopped$/;
 
 /** @param {any} given @returns {Callee} */
 function calleeRead(given) {
+    if (isMock(given))
+        return calleeOfMock(given);
     const options = typeof given === 'string' ? {function: given} : inSnakeCase(given);
     if (given?.[CALLEE] === undefined && typeof options?.function !== 'string')
         throw new TypeError('a child is what task() returns, or the name of a function. ' +
-                            'For other functions, use run.step');
+                            'For other functions, use run.step. A mock takes no options()');
     const callee = given[CALLEE] ?? {options, task: async (args) => ({...options, args})};
     const {f, errors} = valuesRead(callee.options);
     if (Object.keys(errors).length > 0)
