@@ -247,6 +247,15 @@ scenario('a timeout between steps gets no advice to repeat a step', async () => 
     assert.doesNotMatch(await outputOf(job), /from-step/);
 });
 
+scenario('only a timeout between steps names the code between them', async () => {
+    const within = await queue((run) => run.step('a', () => hang(run, 60)));
+    await failureOf(within);
+    const between = await queue((run) => run.step('a', () => 1).then(() => hang(run, 60)));
+    await failureOf(between);
+    assert.doesNotMatch(await outputOf(within), /between its steps/);
+    assert.match(await outputOf(between), /timed out between its steps.*limiter/);
+});
+
 scenario('again() without a new step warns', async () => {
     const job = await queue((run) => run.step('poll', () => 0).then(() => run.again({after: 10})));
     await t.advance(5);

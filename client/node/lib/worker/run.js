@@ -9,6 +9,7 @@ const {DELAY_NOTE} = require('../runs/current.js');
 const {markFinal, markUnrun} = require('../runs/outcome.js');
 const {endNote, restartNote, workflowNote} = require('../workflows/branches.js');
 const {Journal, Trouble} = require('../workflows/journal.js');
+const {warn} = require('../workflows/racing_waits.js');
 const {Replay} = require('../workflows/replay.js');
 const {Steps} = require('../workflows/steps.js');
 const {ARGUMENTS, Defaults} = require('../workflows/stored_defaults.js');
@@ -381,6 +382,10 @@ class Run {
 
     // For this package: asks the handler to end.
     static cancel(run, reason) {
+        if (reason === 'timeout' && !run.isCancelled && run.#steps?.flow.journal.seen.size === 0)
+            warn(run, 'this run has timed out between its steps, so the handler gets no ' +
+                'StepFailed. Put slow code into a step. If it waits for a lock or a limiter around ' +
+                'a step, a pause or a retry has not given that back: take it within the step.');
         Run.abort(run, new Cancelled(reason));
     }
 
