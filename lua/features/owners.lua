@@ -168,11 +168,11 @@ function owners.is_awaited(base, id, r)
     return r.has_children and redis.call('ZCOUNT', base .. keys.CHILDREN_OF .. id, '-inf', '0') > 0
 end
 
--- Returns true if the schedule cannot leave yet. The saved state and the journal of a run in steps
--- do not move, so a move also waits for the last step.
+-- Returns true if the schedule cannot leave yet. The run of a workflow is under way also while it
+-- has paused. A saved state does not move, so a move also waits for the last step of any other run.
 function owners.is_busy(r)
     return r.status == 'RUNNING'
-        or r.leaves_for ~= NOWHERE and (r.awaits or r.step_count) and not ENDED[r.status]
+        or (r.step_count or r.awaits and r.leaves_for ~= NOWHERE) and not ENDED[r.status]
 end
 
 -- Sets where the schedule goes. `part` is the part of its new group, or '' if it is removed.

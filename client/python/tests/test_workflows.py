@@ -292,6 +292,22 @@ class Steps(Case):
         self.queue(nightly, repeats=2).get()
         self.assertEqual((len(done), len(set(done))), (4, 3))
 
+    def test_a_schedule_is_removed_only_when_its_workflow_has_ended(self):
+        @task
+        def payroll():
+            current_run().step("debit", note, "debit")
+            current_run().sleep("clearing", 60)
+            current_run().step("credit", note, "credit")
+
+        self.client.sync_schedules("bank", [
+            {"id": "pay", "function": "payroll", "period": 3600}])
+        self.t.advance(1)
+        self.client.sync_schedules("bank", [], allow_empty=True)
+        self.assertEqual(done, ["debit"])
+        self.t.advance(7200)
+        self.assertEqual(done, ["debit", "credit"])
+        self.assertRaises(stint.NotFound, self.client.task_status, "pay")
+
     def test_signals_have_names_and_early_ones_are_kept(self):
         def waits(run):
             return [run.wait_for(name, 60) for name in "abaa"]
