@@ -36,6 +36,17 @@ class Warnings(Case):
             self.assertEqual(self.output(job).count("has read run.state"),
                              n_warnings)
 
+    def test_a_step_that_would_go_on_from_the_state_of_another_warns(self):
+        def imports(names, run):
+            for name in names:
+                run.step(name, lambda: [run.state, run.save(5), run.state])
+
+        for names in "a", "ab":
+            job = self.queue(functools.partial(imports, names))
+            job.get()
+            self.assertEqual("after another step has saved" in self.output(job),
+                             len(names) > 1)
+
     def test_reading_the_state_after_a_save_warns_outside_a_step(self):
         def merges(is_within, run):
             run.save({"a": 1})

@@ -179,6 +179,20 @@ class Changes(Case):
         self.assertEqual(rows, [1])
         self.assertIn("raises RuntimeError when it is read", self.output(job))
 
+    def test_a_change_by_steps_that_run_at_once_warns(self):
+        async def fetch(found, i):
+            await asyncio.sleep(0.01 * i)
+            found.append(i)
+
+        async def gathers(run):
+            found = []
+            await asyncio.gather(*(run.step("s%d" % i, fetch, found, i)
+                                   for i in (2, 1, 3)))
+
+        job = self.queue(gathers)
+        job.get()
+        self.assertIn("has changed a list among its", self.output(job))
+
     def test_a_step_is_not_blamed_for_the_change_of_another_branch(self):
         async def both(run):
             found = {}

@@ -310,7 +310,8 @@ class Testing:
             raise WaitTimeout(
                 "task %s has not ended on the test's clock, which is at %s "
                 "(testing(now=...) sets its start. A wait without a timeout "
-                "moves it at most %d times): %s"
+                "moves it at most %d times. time.time() does not follow it, so "
+                "let a loop count its rounds): %s"
                 % (left[-1], self.now.isoformat(), JUMPS_MAX,
                    task["reason"] or task["status"]),
                 list(filter(is_open, left)))

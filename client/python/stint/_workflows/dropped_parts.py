@@ -46,7 +46,7 @@ def _has_zone(value: Any) -> bool:
 
 def words_for(place: Place, part: Any) -> str:
     if place[-1:] == [orm_rows.SAVED]:
-        return "the relation %s of a row" % " and ".join(part)
+        return "the relation %s of a row" % " and ".join(part["unloaded"])
     if place and place[-1].startswith("_"):
         return "the private attribute " + place[-1]
     return ("the time zone %s" % part.tzinfo if _has_zone(part)
@@ -64,7 +64,7 @@ def found(value: Any, read: Any) -> Iterator[Part]:
     if value is read and isinstance(value, Enum) and type(value.value) is int:
         yield [], value  # A deployment may renumber its members.
     if orm_rows.is_saved(value):
-        yield [orm_rows.SAVED], orm_rows.facts_of(value)["unloaded"]
+        yield [orm_rows.SAVED], orm_rows.facts_of(value)
     for name, one in private_changes(value, read).items():
         yield [name], one
     if members := nested(value):

@@ -246,7 +246,8 @@ def warn_of_dropped(run: Run, value: Any, read: Any, whole: str) -> None:
     for place, part in dropped_parts.found(value, read):
         # The number of an enum does arrive, and so does a row that lacks no
         # relation.
-        if part if place[-1:] == [SAVED] else not isinstance(part, Enum):
+        if (part["unloaded"] if place[-1:] == [SAVED]
+                else not isinstance(part, Enum)):
             warn(run, "%s in %s is not kept. Pass it as a field of its own."
                  % (dropped_parts.words_for(place, part), whole))
             return

@@ -131,12 +131,10 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         if rules.unused:
             _note_unused(flow, name, rules)
         start = time.monotonic()
-        # Beside other steps, another branch may make the change.
         inputs = (inputs_of(fn, args, vars, caller)
-                  if (args or vars or type(fn) is not FunctionType
-                      or fn.__closure__)
-                  and len(journal.seen) <= 1 else None)
-        n_begun = flow.names.n_begun
+                  if args or vars or type(fn) is not FunctionType
+                  or fn.__closure__ else None)
+        n_ended = flow.n_ended
         task = asyncio.current_task() if manner.is_async else None
         waiters = task and lost_races.waiters(task)
         found: dict[str, Any] = {"digest": digest}
@@ -169,7 +167,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         else:
             if inputs:
                 found["changed"] = _check_inputs(flow, name, inputs, returned,
-                                                 n_begun)
+                                                 n_ended)
             if outlasted:
                 found["outlasted"] = outlasted
             answer = await journal.complete(manner, name, ms, text, found)
@@ -236,7 +234,7 @@ def _codec_for(flow: Workflow, fn: Callable[..., Any], name: str,
 
 
 def _check_inputs(flow: Workflow, name: str, inputs: list[Input],
-                  returned: object, n_begun: int) -> str | None:
+                  returned: object, n_ended: int) -> str | None:
     """Warns of what a replay will lack. Returns the step's change."""
     if has_transaction(inputs):
         flow.note_transaction(name)
@@ -245,7 +243,8 @@ def _check_inputs(flow: Workflow, name: str, inputs: list[Input],
             "step %s has changed and returned its input, and a later step "
             "gets that input. In a replay it lacks the change. Go on with "
             "the value of the step." % flow.outdated[0].partition("#")[0])
-    found = n_begun == flow.names.n_begun and change_of(inputs, returned)
+    # The code behind another step may have made the change.
+    found = n_ended == flow.n_ended and change_of(inputs, returned)
     if not found:
         return None
     change, is_returned = found

@@ -95,6 +95,8 @@ class Workflow:
         if self._is_fresh and arguments_generate(run):
             self.generated.arguments()
         self.names = StepNames(run)
+        self.n_ended = 0  # steps of this run
+        self._saver: str | None = None  # the step that has saved the state last
         handler = handlers.get(run.function)
         self._defaults = defaults_of(handler.fn) if handler else []
         # Each StepFailed of this run, with the exception as it was raised.
@@ -259,6 +261,7 @@ class Workflow:
                 elif name in journal.steps:
                     journal.note_replayed(name)
                 del journal.seen[name]
+                self.n_ended += 1
                 self._working.discard(name)
                 if self._held or self._watchers and self.is_idle():
                     self._tell()
@@ -580,6 +583,7 @@ class Workflow:
     def may_save(self) -> bool:
         """Code that goes on as if a pause were an outcome, as it does behind
         `asyncio.wait`, saves nothing. A `finally` knows that it ends a run."""
+        self._saver = (inside.get() or (None, None))[1]
         if self._pause is None or not self.is_unwinding():
             return True
         if sys.exc_info()[1] is None:
@@ -591,10 +595,16 @@ class Workflow:
         return True
 
     def note_old_state(self) -> None:
-        if not _is_in_step():
+        if (step := inside.get()) is None:
             self.names.warn_once(
                 "run.state is read after run.save, but has only what an "
                 "earlier run has saved. Keep the state in a variable.")
+        elif self._saver not in (None, step[1]):
+            self.names.warn_once(
+                "a step reads run.state after another step has saved. A task "
+                "has one state, so after a pause, a retry or a deployment it "
+                "would go on from that of the other. Make each of them a "
+                "child.")
 
     def enforce_pause(self, raised: BaseException | None) -> None:
         """Raises what ends the run, if a step has decided that it ends."""
