@@ -2,6 +2,7 @@
 // stint/nestjs: methods of providers as tasks. nestjs.d.cts says what each export does.
 'use strict';
 const {defaultClient, onStart, onStop, startWorker} = require('./index.cjs');
+const {CALLEE} = require('./lib/base/option_names.js');
 const {defaultsCheck} = require('./lib/tasks/task.js');
 const {definitionRead} = require('./lib/tasks/settings.js');
 const {callableMake} = require('./lib/tasks/delay.js');
@@ -35,8 +36,10 @@ function definitionsOf(provider) {
 /** @param {any} provider */
 function tasksOf(provider) {
     return Object.fromEntries(definitionsOf(provider).map(([method, definition]) => {
-        const {options, job, delay, schedule} = callableMake(definition, defaultClient);
-        return [method, {options, job, delay, schedule}];
+        const {options, job, delay, schedule, [CALLEE]: callee} =
+            callableMake(definition, defaultClient);
+        // A direct call would have no instance.
+        return [method, {options, job, delay, schedule, [CALLEE]: {...callee, direct: undefined}}];
     }));
 }
 

@@ -25,6 +25,11 @@ class Made {
     plus(run: Run, n: number): number {
         return this.n + n;
     }
+
+    @Task()
+    twice(run: Run, n: number): Promise<number[]> {
+        return run.map('both', tasksOf(Made).plus, [n, n]);
+    }
 }
 
 @Injectable({scope: Scope.REQUEST})
@@ -52,10 +57,12 @@ async function main(): Promise<void> {
     await startNestWorker(app, {name: 'scopes'});
     assert.equal(await (await tasksOf(Heir).kind.delay()).result(), 'Heir');
     assert.equal(await (await tasksOf(Made).plus.delay(2)).result(), 42);
+    assert.deepEqual(await (await tasksOf(Made).twice.delay(2)).result(), [42, 42]);
     for (const id of ['a', 'b'])
         assert.deepEqual(await (await tasksOf(Scoped).own.options({id}).delay()).result(), [id, 1]);
     const worker = (await defaultClient().workers()).find(({shown}) => shown === 'scopes');
-    assert.deepEqual(worker?.functions.split(',').sort(), ['named', 'own', 'plus'], Unused.name);
+    assert.deepEqual(worker?.functions.split(',').sort(), ['named', 'own', 'plus', 'twice'],
+                     Unused.name);
     await app.close();
     process.exitCode = 0;
 }

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import {connect, createServer} from 'node:net';
 
+import {task} from '../index.js';
 import {deploy, done, double, failureOf, note, outputOf, queue, resultOf, scenario, t}
     from './scenario.mjs';
 
@@ -14,6 +15,17 @@ scenario('a retry that can only replay a bad value warns', async () => {
                                 {retry_failed: retries});
         await failureOf(job);
         assert.equal((await outputOf(job)).split('--from-step get.').length - 1, retries);
+    }
+});
+
+scenario('a step that would go on from the state of another warns', async () => {
+    for (const names of [['a'], ['a', 'b']]) {
+        const job = await queue(async (run) => {
+            for (const name of names)
+                await run.step(name, async () => [run.state, await run.save(5), run.state]);
+        });
+        await job.result();
+        assert.equal(/after another step has saved/.test(await outputOf(job)), names.length > 1);
     }
 });
 
@@ -166,6 +178,16 @@ scenario('a delay() that a replay repeats warns', async () => {
         });
         await job.result();
         assert.equal((await outputOf(job)).split('delay() stands outside').length - 1, nWarnings);
+    }
+});
+
+scenario('a direct call whose steps a replay repeats warns', async () => {
+    const pay = task('pay', (run) => run.step('charge', () => 1));
+    for (const [call, warns] of [[pay.direct, true], [pay, false], [() => double.direct(1), false],
+                                 [(run) => run.step('a', () => pay.direct()), false]]) {
+        const job = await queue(async (run) => [await call(run), await run.sleep('s', 1)]);
+        await job.result();
+        assert.equal(/direct\(\) stores no steps/.test(await outputOf(job)), warns);
     }
 });
 

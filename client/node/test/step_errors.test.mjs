@@ -6,7 +6,8 @@ import {createRequire} from 'node:module';
 import {inspect} from 'node:util';
 
 import {NoRetry, task} from '../index.js';
-import {done, failureOf, note, outputOf, queue, resultOf, scenario} from './scenario.mjs';
+import {inside} from '../lib/workflows/branches.js';
+import {deploy, done, failureOf, note, outputOf, queue, resultOf, scenario, t} from './scenario.mjs';
 
 class PaymentError extends TypeError {}
 class Declined extends PaymentError {
@@ -168,6 +169,25 @@ scenario('the cause keeps what handlers branch on, and nothing has credentials',
     for (const part of [/Error: outer/, /Error: inner\n +at /, /code: 'ECONNRESET'/, /late/])
         assert.match(traceback, part);
     assert.doesNotMatch(traceback, /SECRET|402/);
+});
+
+scenario('a failure of the first release keeps the race that it has won', async () => {
+    const job = await queue(async (run) => {
+        let journal;
+        await run.step('start', () => void ({journal} = inside.getStore().flow));
+        await journal.ask('fail', 'deadline', '0 never', '{"error":"Error: late","error_class":"Error"}');
+        await run.step('call', () => 'answer');
+        await run.sleep('s', 1);
+    });
+    await t.run();
+    deploy(async (run) => {
+        await run.step('start', () => {});
+        const first = await Promise.race(['call', 'deadline'].map((name) => run.step(name, note)))
+            .catch(() => 'fallback');
+        await run.sleep('s', 1);
+        return first;
+    });
+    assert.equal(await job.result(), 'fallback');
 });
 
 scenario('the failure of a child has a cause', async () => {

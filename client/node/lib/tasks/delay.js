@@ -112,7 +112,7 @@ function runCheck(name, run) {
     if (run === undefined || run === null || run.runId !== undefined)
         return;
     const text = `${name} takes the run as its first argument. Write ${name}.direct(…) to call ` +
-        'it here, or use run.call';
+        `it here, ${name}(run, …) to make its steps those of this workflow, or use run.call`;
     if (typeof run !== 'object')
         throw markFinal(new TypeError(text));
     currentRun().log(`stint: warning: ${text}.\n`);

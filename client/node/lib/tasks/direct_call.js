@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: MIT
 // Makes the run for a call of direct(), which needs no worker.
 'use strict';
+const {DELAY_NOTE, currentRun} = require('../runs/current.js');
 const {DirectSteps} = require('../workflows/direct_steps.js');
 
 function directRun(name, args, {group = 'main', vars = {}}) {
     let steps;
-    const stepsGet = () => steps ??= new DirectSteps(run);
+    const stepsGet = () => {
+        if (steps === undefined)
+            currentRun()?.[DELAY_NOTE]?.(name, true);
+        return steps ??= new DirectSteps(run);
+    };
     const run = {
         ...Object.fromEntries(['step', 'sleep', 'waitFor', 'waitAny', 'call', 'map', 'startOver']
             .map((method) => [method, async (...given) => stepsGet()[method](...given)])),

@@ -229,7 +229,8 @@ class Worker {
         const {id, reason, status} = await client.taskStatus(left.at(-1), {group});
         throw new StintError('TIMEOUT', `task ${id} has not ended on the test's clock, which is at ${
             new Date(this.#call('CLOCK')).toISOString()} (testing({now}) sets its start. A wait ` +
-            `without a timeout moves it at most ${JUMPS_MAX} times): ${reason || status}`);
+            `without a timeout moves it at most ${JUMPS_MAX} times. Date.now() does not follow ` +
+            `it, so let a loop count its rounds): ${reason || status}`);
     }
 }
 

@@ -172,6 +172,7 @@ class Run {
         const text = stateText({type: 'save', run: this.runId}, state);
         const known = this.#state ?? this.#stateWatch();
         known.isOld = state !== known.value;
+        this.#steps?.flow.saveNote();
         if (this.#replay?.holds('save', () => this.#saveSend(text)))
             return Promise.resolve(!this.#isOver && !this.isCancelled);
         const saved = this.#saveSend(text);
@@ -203,9 +204,9 @@ class Run {
 
     // ---- Workflows: see index.d.cts -----------------------------------------
 
-    /** @param {string} name of a function */
-    [DELAY_NOTE](name) {
-        this.#replay?.delayNote(name);
+    /** @param {string} name of a function @param {boolean} [isDirect] */
+    [DELAY_NOTE](name, isDirect) {
+        this.#replay?.delayNote(name, isDirect);
     }
 
     step(name, fn, options) {

@@ -39,7 +39,7 @@ class Replay {
     /** @type {Set<Step> | undefined} the ended steps to which the run has not come */
     #ahead;
     #isPast = false; // It has come to `last`, or to an open step.
-    /** @type {Set<string>} the functions whose delay() was called since the last step */
+    /** @type {Set<string>} a warning for each delay() and direct() since the last step */
     #delayed = new Set();
     /** @type {string | undefined} a new step that has run twice */
     #repeated;
@@ -69,10 +69,14 @@ class Replay {
         return this.#held.has(type);
     }
 
-    /** @param {string} name of a function */
-    delayNote(name) {
+    /** @param {string} name of a function @param {boolean} [isDirect] it has begun a step */
+    delayNote(name, isDirect) {
         if (this.#mayBeOld())
-            this.#delayed.add(name);
+            this.#delayed.add(isDirect
+                ? `${name}.direct() stores no steps, so each replay repeats them. Write ${
+                    name}(run, …), or use run.call.`
+                : `${name}.delay() stands outside a step, so each replay queues it again. Put it ` +
+                  'into a step, or use run.call.');
     }
 
     /** Is told that a step begins its work, or that the handler gets its outcome.
@@ -98,9 +102,7 @@ class Replay {
             if (this.#hasSaved)
                 this.#oldSaveNote();
             this.#held.clear();
-            for (const fn of this.#delayed)
-                warn(this.#run, `${fn}.delay() stands outside a step, so each replay queues it ` +
-                    'again. Put it into a step, or use run.call.');
+            this.#delayed.forEach((text) => warn(this.#run, text));
             this.#delayed.clear();
         }
         // A handler that reads its state may skip stored steps on purpose.

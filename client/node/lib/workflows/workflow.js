@@ -74,6 +74,13 @@ function failureOf(run, name, {error, error_class: errorClass, timeout, cause}) 
         ...cause === undefined && errorClass && {cause: causeOfTask(errorClass, error, onMiss)}});
 }
 
+/** The first release with workflows gave the failure of a run.step to the handler at once.
+ * @param {import('./journal.js').Step | undefined} step */
+function isOfFirstRelease(step) {
+    return step?.kind === 'step' && step.status === 'FAILED' && step.cause === undefined &&
+        Boolean(step.error_class);
+}
+
 // The function of a step gets this. Few functions ask for the key, but a spread must copy it.
 class StepArgument {
     static #key = {...Object.getOwnPropertyDescriptor(this.prototype, 'key'), enumerable: true};
@@ -107,6 +114,8 @@ class Workflow {
     #hasNotedCatch = false;
     #hasNotedPass = false;
     #hasNotedOldState = false;
+    /** @type {string | undefined} the step that has saved the state last */
+    #saver;
     #pause;
     #overlaps;
     /** @type {Map<string, any[]>} each run.step whose turn has not come, with its timers */
@@ -246,7 +255,7 @@ class Workflow {
             const leave = (how, what) => {
                 const go = () => {
                     this.#working.delete(name);
-                    if (what instanceof StepFailed)
+                    if (what instanceof StepFailed && !isOfFirstRelease(this.journal.steps.get(name)))
                         this.#hold(name, timers, () => give(this.#withholds ? undefined : how, what));
                     else
                         give(how, what);
@@ -406,12 +415,21 @@ class Workflow {
             failedAlls.delete(this.run);
     }
 
+    saveNote() {
+        this.#saver = inside.getStore()?.name;
+    }
+
     oldStateNote() {
-        if (this.#hasNotedOldState || inside.getStore()?.flow === this)
+        const {flow, name} = inside.getStore() ?? {};
+        if (this.#hasNotedOldState || (flow === this && (this.#saver ?? name) === name))
             return;
         this.#hasNotedOldState = true;
-        warn(this.run, 'run.state is read after run.save, but has only what an earlier run has ' +
-            'saved. Keep the state in a variable.');
+        warn(this.run, flow === this
+            ? 'a step reads run.state after another step has saved. A task has one state, so after ' +
+              'a pause, a retry or a deployment it would go on from that of the other. Make each of ' +
+              'them a child.'
+            : 'run.state is read after run.save, but has only what an earlier run has saved. Keep ' +
+              'the state in a variable.');
     }
 
     // ---- The end of the run -------------------------------------------------
