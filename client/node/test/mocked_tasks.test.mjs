@@ -2,9 +2,10 @@
 // A mock in the place of a task, as a child. client/python/tests/test_mocked_tasks.py has the cases
 // of Python.
 import assert from 'node:assert/strict';
-import {mock} from 'node:test';
+import {mock, test} from 'node:test';
 
 import {ChildFailed, task} from '../index.js';
+import {calleeOfMock} from '../lib/workflows/mocked_tasks.js';
 import {resultOf, scenario} from './scenario.mjs';
 
 const argumentsOf = (fake) => fake.mock.calls.map((call) => call.arguments.slice(1));
@@ -28,4 +29,8 @@ scenario('a mock with the members of its task has its retries, and fails as a ch
 scenario('a direct call takes a mock for a child', async () => {
     const ship = mock.fn((run, n) => n + 1);
     assert.equal(await task('calls', (run) => run.call('a', ship, 7)).direct(), 8);
+});
+
+test('no task is queued for a mock outside testing()', async () => {
+    await assert.rejects(calleeOfMock(mock.fn()).task([]), /a worker cannot run/);
 });

@@ -84,7 +84,7 @@ class Steps:
                 "step %s needs a function, not %s" % (
                     name, "options(): give them to its @task, or use run.call"
                     if hasattr(fn, "delay") else
-                    "a Task of Django: pass its `func`, or use run.call"
+                    "a Task of Django: use run.call"
                     if hasattr(fn, "enqueue") else "its result: write "
                     "run.step(name, function, argument, ...)")))
         flow, code = self._flow, caller.f_code
