@@ -49,6 +49,16 @@ TEST(test_the_report_names_a_workflow_that_completes_with_unread_signals)
                "");
 }
 
+TEST(test_the_report_also_names_a_run_of_a_schedule_that_leaves_signals)
+{
+    flow_start("repeats=0");
+    STEP_IS("0 signal COMPLETED 1 +0 +0 +0 go", "await_signal", "go", "+0", "");
+    SENDS("KEPT", "go", "late");
+    EXPECT_ALL("OK [a]", "report", "w1", "a", rules_ticket("a"), "COMPLETED",
+               "");
+    assert_memory_equal(rules_record("a"), "QUEUED ", 7);
+}
+
 TEST(test_a_signal_between_the_step_and_the_pause_is_not_missed)
 {
     flow_start("");

@@ -178,7 +178,7 @@ local function end_run(c, id, r, result, outcome)
     local ended, due = series.judge(r, status, now, result.next_match, result.advice)
     r.start = math.max(r.start, math.min(r.start + (result.late or 0), now))
     measures.tally(result, r.start, now)
-    if ended == 'COMPLETED' and (r.named_kept or r.step_count and steps.unheard(r) > 0) then
+    if status == 'COMPLETED' and (r.named_kept or r.step_count and steps.unheard(r) > 0) then
         c.unread = c.unread or {}
         c.unread[#c.unread + 1] = id
     end
