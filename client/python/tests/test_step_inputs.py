@@ -177,7 +177,8 @@ class Changes(Case):
         job = self.queue(creates, retry_failed=3)
         job.get()
         self.assertEqual(rows, [1])
-        self.assertIn("raises RuntimeError when it is read", self.output(job))
+        self.assertIn("raises RuntimeError when it is read (name)",
+                      self.output(job))
 
     def test_a_change_by_steps_that_run_at_once_warns(self):
         async def fetch(found, i):

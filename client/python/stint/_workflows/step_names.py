@@ -104,7 +104,8 @@ class StepNames:
             warn(self._run,
                  "step %s was stored with other arguments, and returns what is "
                  "stored. Get the time, a random value and the items of a loop "
-                 "from a step, and sort a set, such as those of asyncio.wait."
+                 "from a step, and sort a set, such as those of asyncio.wait. "
+                 "as_completed of a thread pool has another order in a replay."
                  % name)
 
     def note_end(self, steps: Mapping[str, Step], replay: Replay,

@@ -305,7 +305,8 @@ def stored_form(flow: Workflow, fn: Callable[..., Any], name: str,
         loss = str(why)
         raise outcome.final(TypeError("the result " + loss)) from None
     except Exception as why:  # The value has run code, as a lazy row does.
-        loss = "raises %s when it is read" % type(why).__name__
+        loss = "raises %s when it is read (%s)" % (
+            type(why).__name__, outcome.clean(str(why), 100))
         return "null", {"lost": loss}, stand_ins.lost(name, loss)
     finally:
         if loss is not None:
