@@ -180,6 +180,16 @@ scenario('whoever reads the steps gets what JSON makes of a lost value', async (
     assert.deepEqual((await t.client.taskSteps(job.id)).map((one) => one.result), [{}, null]);
 });
 
+scenario('a step that returns an Observable is told that it may not have run', async () => {
+    class Observable {
+        subscribe() {}
+        pipe() {}
+    }
+    const job = await queue((run) => run.step('post', () => new Observable()));
+    await job.result();
+    assert.match(await outputOf(job), /only when somebody subscribes/);
+});
+
 scenario('a sleep takes the time of a library by its JSON', async () => {
     await resultOf((run) => run.sleep('s', {toJSON: () => '2000-01-02T01:00:00.000+01:00'}));
     assert.deepEqual(t.now, new Date('2000-01-02'));

@@ -29,3 +29,14 @@ test('a workflow, with timers that are fake before Stint loads', async () => {
     await queue.close();
     jest.useRealTimers();
 });
+
+test('a copy that loads during a test stays in memory', async () => {
+    const queue = await testing();
+    jest.resetModules();
+    const stint = require('stint');
+    const twice = stint.task('twice', (run, n) => 2 * n);
+    const job = await stint.task('calls', (run) => run.call('a', twice, 2)).delay();
+    await queue.run();
+    expect((await queue.client.taskStatus(job.id, {output: true})).result).toBe(4);
+    await queue.close();
+});

@@ -11,7 +11,7 @@ const QUEUE_AWAITED = Symbol('queue a task that will be awaited');
 const AWAIT_YOUNG = Symbol('await a young task');
 // A method of Client for workflows, and what they need of a function that task() returned.
 const GROUPS = Symbol('the groups of a client');
-const CALLEE = Symbol('a function as a child');
+const CALLEE = Symbol.for('stint.callee.1'); // Another copy of the package may have defined it.
 const QUEUES = Symbol('the name of the function that a delay() queues');
 
 /** @param {{group?: string, group_name?: string}} options */

@@ -187,8 +187,11 @@ function changeWarn(run, value, words, option, step) {
     if (!changed)
         return;
     warnedRuns.add(run);
-    const text = `${words} a ${changed.constructor?.name}, and the workflow gets only its JSON, ` +
-        `as a replay does. Convert it back, as in new Date(text), or pass a schema as its option ${option}`;
+    const text = typeof changed.subscribe === 'function' && typeof changed.pipe === 'function'
+        ? `${words} an Observable, whose code may run only when somebody subscribes. Await it, ` +
+          'as with firstValueFrom'
+        : `${words} a ${changed.constructor?.name}, and the workflow gets only its JSON, as a ` +
+          `replay does. Convert it back, as in new Date(text), or pass a schema as its option ${option}`;
     run.log(`stint: ${text}${step ? ` (step ${step})` : ''}.\n`);
     warnOnce(text);
 }
