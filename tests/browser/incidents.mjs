@@ -96,9 +96,8 @@ function bystanders(f, fn) {
     return () => equal('no other task is harmed', before, look());
 }
 
-// Waits until all name the trouble, and returns its notice on the first page. An alert is sent
-// once, so it may have one of the causes that the trouble had `earlier`.
-async function allSay(f, code, cause, ...earlier) {
+// Waits until all name the trouble, and returns its notice on the first page.
+async function allSay(f, code, cause) {
     const begun = Date.now(), page = await open('#/', f.url);
     const notice = page.locator(`.alerts [data-code=${code}]`, {hasText: cause});
     await notice.waitFor();
@@ -116,8 +115,7 @@ async function allSay(f, code, cause, ...earlier) {
         return ready.status === 'ready' && ready.warnings.some((one) => one.includes(code));
     });
     await until('the webhook says the same', () => f.alerts.some((a) => a.code === code
-        && a.state === 'firing' && [cause, ...earlier].some((one) => a.text.includes(one))
-        && a.remedy === finding.advice));
+        && a.state === 'firing' && a.text.includes(cause) && a.remedy === finding.advice));
     return notice;
 }
 
@@ -159,9 +157,7 @@ export const fullRedis = incident(async (f) => {
     queue({function: 'report'}, 150, ...f.at);
     await until('the backlog has run', () => count(f, '--status', 'COMPLETED') === 150);
     contains('queueing is refused', 'OOM', f.tries('queue-task', 'remind').stderr);
-    // Redis counts as full from 98 % on.
-    const notice = await allSay(f, 'memory_full', 'above maxmemory 12.0 MiB',
-        'used of maxmemory 12.0 MiB');
+    const notice = await allSay(f, 'memory_full', 'above maxmemory 12.0 MiB');
     await follow(f, notice, 'memory');
     await until('queueing works', () => f.tries('queue-task', 'remind').status === 0);
     await notice.page().locator('[data-code=retention_shortened]').waitFor();
