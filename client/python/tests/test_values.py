@@ -599,6 +599,9 @@ class Values(unittest.TestCase):
         for row in first, replay:
             self.assertRaisesRegex(orm.exc.DetachedInstanceError,
                                    "relation heroes", getattr, row, "heroes")
+        with archive() as session:  # Another team has its key there.
+            session.add(self.replayed(load)[1])
+            self.assertRaises(sqlalchemy.exc.IntegrityError, session.flush)
         with archive.begin() as session:
             session.execute(sqlalchemy.delete(Team))
             session.add(replay)
@@ -608,20 +611,6 @@ class Values(unittest.TestCase):
             self.assertEqual(len(replay.heroes), 2)
         first.heroes = [Hero(id=9)]
         self.assertIs(first.heroes[0].team, first)
-
-    def test_adding_an_annotated_row_writes_only_its_changes(self):
-        sessions = self.teams()
-
-        def load() -> Hero:
-            with sessions() as session:
-                return session.get(Hero, 1)
-
-        unchanged, moved = self.replayed(load)
-        moved.team = Team(id=2)
-        for row in moved, unchanged:
-            with sessions.begin() as session:
-                session.add(row)
-            self.assertEqual(load().team_id, 2)
 
     def test_a_new_row_that_is_changed_outside_a_session_warns(self):
         session = self.teams()()

@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import importlib
 from functools import cache, partial
-from operator import eq
 from typing import Any
 
 from .._runs import outcome
@@ -89,36 +88,13 @@ def _load(name: str, state: Any, passive: Any) -> Any:
     return state.manager[name].impl.callable_(state, passive)
 
 
-def _find_saved(session: Any, *_: Any) -> None:
-    """Lets a flush update each such row that its database has."""
-    for row in session.new:
-        if _STORED in vars(state := row._sa_instance_state):
-            key = state.mapper.identity_key_from_instance(row)
-            if session.query(*state.mapper.primary_key).filter(*map(
-                    eq, state.mapper.primary_key, key[1])).first():
-                session.expunge(row)
-                state.key = key
-                session.add(row)
-
-
-@cache
-def _watch_flushes() -> None:
-    importlib.import_module("sqlalchemy.event").listen(importlib.import_module(
-        "sqlalchemy.orm").Session, "before_flush", _find_saved, insert=True)
-
-
 def guard(row: Any, facts: dict[str, list[str]]) -> None:
     """An annotation makes a new row, and programs insert that into another
     database. Until a session takes it, reading a relation that was not loaded
     raises."""
     if "_sa_instance_state" in _own(row):
-        orm = importlib.import_module("sqlalchemy.orm")
-        for name in vars(row).keys() & row.__mapper__.column_attrs.keys():
-            if name not in facts["changed"]:
-                orm.attributes.set_committed_value(row, name, vars(row)[name])
         vars(row._sa_instance_state).update({_STORED: True, "callables": {
             name: partial(_load, name) for name in facts["unloaded"]}})
-        _watch_flushes()
 
 
 def is_unwritten(value: Any) -> bool:
