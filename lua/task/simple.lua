@@ -1,8 +1,8 @@
 -- The first run of a *simple* task: one whose record has only simple fields (schema/record.toml),
--- and perhaps limits at its end. Most tasks are simple. Such a run changes the words at the head of
--- the record, and its end adds one count. So assign and report edit the text of the record, which
--- costs a fifth of decoding and encoding it. Any other run goes through task/moves.lua and the
--- hooks.
+-- and at its end perhaps limits, or the size of a workflow's journal. Most tasks are simple. Such a
+-- run changes the words at the head of the record, and its end adds one count. So assign and report
+-- edit the text of the record, which costs a fifth of decoding and encoding it. Any other run goes
+-- through task/moves.lua and the hooks.
 --
 -- The rule that must not break: both ways leave the same data. tests/system/test_fast_paths.sh
 -- checks that.
@@ -147,12 +147,14 @@ function simple.ended(text, from, status, now, stop)
     if not start or status ~= 'COMPLETED' and after_head <= #text then
         return nil -- The rules may ask for a retry.
     end
+    local journal = after_head <= #text and match(text, ' steps=%d+ bytes=%d+$', after_head)
+    text = journal and sub(text, 1, -#journal - 1) or text
     local rules, at, has_start_time, _, unique_key, limits_at = read_pairs(text, after_head)
     local line, cut, after_slot
     if limits_at then
         line, cut, after_slot = read_slot(text, limits_at)
     end
-    if not rules or limits_at and (not line or after_slot) then
+    if not rules or limits_at and (not line or after_slot) or journal and rules.discard_results then
         return nil
     end
     local head = sub(text, #'RUNNING ', has_start_time and from - 1 or after_due - 1)
@@ -160,7 +162,8 @@ function simple.ended(text, from, status, now, stop)
     local due = has_start_time and num(min(start + 0, now) + PERIOD) or ''
     at = at + rules.n_before_count
     return status .. head .. due .. ' ' .. start .. ' ' .. stop .. sub(text, after_head, at - 1)
-        .. COUNTED[status] .. sub(text, at, cut and cut - 1 or -1), rules, start, unique_key, line
+        .. COUNTED[status] .. sub(text, at, cut and cut - 1 or -1) .. (journal or ''),
+        rules, start, unique_key, line
 end
 
 return simple

@@ -232,6 +232,11 @@ class Trial:
         for rules in "", "retry=3", "unique=KEY", "retry=1 batch=b":
             self.check_shortcuts(["new_step.complete"], 1, rules, "", False,
                                  "abb")
+        for rules in "", "retry=3 ttl=900000":
+            self.check_shortcuts(["lone.report"], 1, rules, "", False, "ab")
+            self.check_shortcuts(["simple.ended"], 4, rules, "", False, "ab")
+        self.whole_lives(4, "discard=1", steps="ab")
+        self.whole_lives(4, "retry=1", has_children=True, steps="ab")
 
     def run(self):
         steps = [self.queue, self.assign, self.report] * 4 + [self.queue_again]
