@@ -49,9 +49,10 @@ test('a module may define tasks and hooks below its call of serve()', async () =
     await d.end();
 });
 
-test('two copies of the package have one registry and one current run', async () => {
-    const d = new Driver(`import {currentRun, task} from 'stint';
+test('two copies of the package share the registry, the current run and the errors', async () => {
+    const d = new Driver(`import {currentRun, StepFailed, task} from 'stint';
         import copy from './copy/index.cjs';
+        task('errors', () => new copy.StepFailed('a', 'no') instanceof StepFailed);
         task('own', (run) => copy.currentRun() === run);
         await new Promise((resolve) => setTimeout(resolve, 20));
         copy.task('other', (run) => currentRun() === run);`, {
@@ -59,7 +60,7 @@ test('two copies of the package have one registry and one current run', async ()
         prepare: (folder) => ['index.cjs', 'lib'].forEach((name) => cpSync(
             new URL(`../${name}`, import.meta.url), `${folder}/copy/${name}`, {recursive: true}))});
     await d.next();
-    for (const name of ['own', 'other'])
+    for (const name of ['own', 'other', 'errors'])
         assert.equal((await d.result(name)).result, true, name);
     await d.end();
 });

@@ -127,3 +127,7 @@ class ChildFailed extends StepFailed {
 
 module.exports = {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
                   TaskFailed};
+
+// One copy of the package may run the tasks of another, whose `instanceof` must still hold. So all
+// copies use the classes of the first.
+Object.assign(module.exports, globalThis[Symbol.for('stint.errors.1')] ??= module.exports);
