@@ -74,7 +74,7 @@ async function fleetStart(receiver) {
         alerts: {troubles: true, every_s: 1}}]}), {mode: 0o600});
     f.worker = f.deploy();
     await until('the schedule is declared', () => f.stint('schedules').includes('backup'));
-    f.url = (await broker('--config', join(dir, 'broker.json'), ...at)).url;
+    ({child: f.broker, url: f.url} = await broker('--config', join(dir, 'broker.json'), ...at));
     f.get = async (path) => (await fetch(f.url + path)).text();
     await until('the history has begun', async () =>
         JSON.parse(await f.get('/api/v1/groups/main/history')).points?.length > 0);
@@ -154,8 +154,11 @@ export const fullRedis = incident(async (f) => {
     const areUnharmed = bystanders(f, 'report');
     f.stint('memory', '--share', 'off');
     f.redis('CONFIG', 'SET', 'maxmemory', '12mb');
+    // A trouble has one alert. Between 98 % and the limit, that would not yet name the excess.
+    f.broker.kill('SIGSTOP');
     queue({function: 'report'}, 150, ...f.at);
     await until('the backlog has run', () => count(f, '--status', 'COMPLETED') === 150);
+    f.broker.kill('SIGCONT');
     contains('queueing is refused', 'OOM', f.tries('queue-task', 'remind').stderr);
     const notice = await allSay(f, 'memory_full', 'above maxmemory 12.0 MiB');
     await follow(f, notice, 'memory');
