@@ -91,13 +91,15 @@ function new_step.complete(base, argv, now, now_us)
     if not bytes or bytes > bounds.JOURNAL_MAX or index + 1 > bounds.STEPS_MAX then
         return nil
     end
-    local found = redis.call('HMGET', key, field, index)
-    if found[1] or found[2] then -- The step is known, or a leftover is in the way.
+    local found = redis.call('HMGET', key, field, index, 'last')
+    -- The step may be known, a leftover may be in the way, or the last stop may lie ahead.
+    if found[1] or found[2] or found[3] and (match(found[3], '^%d+') or 0) + 0 > now then
         return nil
     end
     local text = index .. ' step COMPLETED 1 ' .. num(math.max(now - ms, 0)) .. ' ' .. num(now)
         .. ' 0'
-    redis.call('HSET', key, index, offset .. ' ' .. name, 'v' .. index, value, field, text)
+    redis.call('HSET', key, index, offset .. ' ' .. name, 'v' .. index, value, field, text,
+               'last', num(now) .. ' ' .. index)
     local before, after = shape.before, shape.after
     redis.call('HSET', states, id, head .. before .. ' steps=' .. num(index + 1) .. ' bytes='
                .. format('%d', bytes) .. after)

@@ -6,7 +6,7 @@
 --   vINDEX  its value, if it has one. Scripts pass it on as bytes
 --   cINDEX  its children, if it names any
 -- The fields are short and many, because Redis packs a hash whose values have at most 64 bytes.
--- The field `spans` is explained at note_span().
+-- The fields `last` and `spans` are explained at set_stop() and note_span().
 --
 -- The record's step_count says how many steps there are. cut() only lowers that count, so that
 -- its work is bounded. The steps beyond the count are *leftovers*. Nobody sees them, and each is
@@ -166,6 +166,21 @@ function journal.save(w, id, step)
     step.text = encode(step)
     put(w, 'HSET', journal.key(w.base, id), '=' .. step.name,
         step.mark and format('%s %s', step.text, step.mark) or step.text)
+end
+
+-- Sets the stop of a step that ends. A replay orders the steps by stop and then by index, and that
+-- has to be the order in which they have ended, even within one ms. So the field `last` has
+-- "STOP INDEX" of the step that has ended last.
+function journal.set_stop(w, id, step, now)
+    local key = journal.key(w.base, id)
+    step.stop = math.max(now, step.start)
+    if step.kind ~= 'part' then
+        local stop, index = match(redis.call('HGET', key, 'last') or '', '^(%d+) (%d+)$')
+        if stop then
+            step.stop = math.max(step.stop, stop + (index + 0 > step.index + 0 and 1 or 0))
+        end
+        put(w, 'HSET', key, 'last', format('%d %s', step.stop, step.index))
+    end
 end
 
 -- Deletes the leftover at `index`, whose entry has the text `entry`.

@@ -13,7 +13,6 @@
 --   name, detail, value  the arguments. `detail` is what read() has returned
 --   seen                 the N of a detail that ends with " seen=N", or nil. When the step began,
 --                        the function had seen no failure of a step with the index N or higher
---   after                the MS of " after=MS" before that, or 0. The step ends no earlier
 --   children             the list of the arguments `child`
 --   step                 the stored step with that name, or nil
 --   call_index           for a part, apply() sets the index of its call
@@ -67,7 +66,8 @@ end
 -- Ends the step of the call with `status` and `value`. That is progress for the task.
 function step_verbs.finish(c, status, value)
     local step, r = c.step, c.r
-    step.status, step.stop, step.mark = status, math.max(c.now, step.start, c.after), nil
+    step.status, step.mark = status, nil
+    journal.set_stop(c.w, c.id, step, c.now)
     if step.kind == 'step' then
         step.deadline = 0
     end
@@ -153,10 +153,7 @@ end
 -- Runs a verb, and returns its reply.
 function step_verbs.run(verb, base, argv, now, now_us)
     local detail, seen = match(argv[6] or '', '^(.*) seen=(%d+)$')
-    local rest, after = match(detail or argv[6] or '', '^(.*) after=(%d+)$')
-    local c = {id = argv[3], name = argv[5] or '',
-               detail = verb.read(rest or detail or argv[6] or '', now),
-               after = math.min(tonumber(after or 0), now + bounds.STEPS_MAX),
+    local c = {id = argv[3], name = argv[5] or '', detail = verb.read(detail or argv[6] or '', now),
                seen = seen and seen + 0, value = argv[7] or '', now = now, now_us = now_us,
                children = {unpack(argv, FIRST_CHILD, math.min(#argv, FIRST_CHILD + bounds.STEP))}}
     local refusal = check_arguments(c, verb)

@@ -84,7 +84,7 @@ TEST(test_each_of_several_waits_wakes_it)
     TAKES("a");
 }
 
-TEST(test_a_run_learns_the_order_of_events_and_can_keep_it)
+TEST(test_a_run_learns_the_order_of_events_and_the_stops_keep_it)
 {
     flow_start("");
     STEP_OK("await_signal", "a", "", "");
@@ -93,8 +93,11 @@ TEST(test_a_run_learns_the_order_of_events_and_can_keep_it)
     SENDS("KEPT", "a", "second");
     STEP_IS(" 0 signal WAITING 1 +0 0 +1 a   1 signal WAITING 1 +0 0 +0 b",
             "load_steps", "0");
-    STEP_IS("0 signal COMPLETED 1 +0 +1 0 a second", "await_signal", "a",
-            rules_text(" after=%lld seen=0", (long long)rules_now + 1), "");
+    STEP_IS("1 signal COMPLETED 1 +0 +0 +500 b first", "await_signal", "b",
+            "+500", "");
+    STEP_IS("0 signal COMPLETED 1 +0 +1 0 a second", "await_signal", "a", "",
+            "");
+    STEP_IS("2 step COMPLETED 1 +0 +1 0 c", "complete_step", "c", "0", "v");
 }
 
 TEST(test_a_new_wait_lets_a_rival_with_an_earlier_event_go_first)
@@ -110,7 +113,7 @@ TEST(test_a_new_wait_lets_a_rival_with_an_earlier_event_go_first)
     STEP_IS("2 signal WAITING 1 +1 0 +0 add#2", "await_signal", "add#2",
             " rival=0", "");
     STEP_OK("await_signal", "end", "", "");
-    STEP_IS("2 signal COMPLETED 1 +1 +1 0 add#2 third", "await_signal", "add#2",
+    STEP_IS("2 signal COMPLETED 1 +1 +2 0 add#2 third", "await_signal", "add#2",
             " rival=0", "");
 
     STEP_OK("sleep_step", "nap", "+5", "");

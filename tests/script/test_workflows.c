@@ -115,14 +115,14 @@ TEST(test_steps_that_ran_beside_a_failure_do_not_keep_it)
     }
     fail_for_good("y");
     STEP_OK("complete_step", "undo", "0 seen=2", "");
-    STEP_IS("2 step COMPLETED 2 +0 +0 0 z", "complete_step", "z", "0", "v");
+    STEP_IS("2 step COMPLETED 2 +0 +2 0 z", "complete_step", "z", "0", "v");
     ENDS("FAILED");
     assert_non_null(
         strstr(ASK_ALL("why", "a", "reasons", "1", "1", "9", "0", "0", ""),
                "failure_stays,step,y"));
     REQUEUE_KEEPS("y");
     TAKES("a");
-    STEP_IS("1 step FAILED 2 +0 +0 0 y e", "complete_step", "y", "0", "v");
+    STEP_IS("1 step FAILED 2 +0 +1 0 y e", "complete_step", "y", "0", "v");
 }
 
 TEST(test_requeue_opens_calls_again)
@@ -195,14 +195,14 @@ TEST(test_from_a_step)
 
     /* The steps may come in another order, and nothing of the old ones shows. */
     TAKES("a");
-    STEP_IS("1 step COMPLETED 1 +0 +0 0 z", "complete_step", "z", "0", "");
-    STEP_IS("2 step COMPLETED 1 +0 +0 0 y", "complete_step", "y", "0", "new");
+    STEP_IS("1 step COMPLETED 1 +0 +1 0 z", "complete_step", "z", "0", "");
+    STEP_IS("2 step COMPLETED 1 +0 +1 0 y", "complete_step", "y", "0", "new");
     DONE("w");
     STEP_IS("4 sleep WAITING 1 +0 0 +5 nap", "sleep_step", "nap", "+5", "");
     ENDS("COMPLETED");
     REQUEUES("=w");
-    JOURNAL_IS(X_DONE "  1 step COMPLETED 1 +0 +0 0 z   "
-                      "2 step COMPLETED 1 +0 +0 0 y new");
+    JOURNAL_IS(X_DONE "  1 step COMPLETED 1 +0 +1 0 z   "
+                      "2 step COMPLETED 1 +0 +1 0 y new");
     EXPECT("STOPPED", "stop_task", "a");
     EXPECT_START("-INVALID from_step", "requeue_task", "a", "=nap");
     REQUEUES("=x");

@@ -2,9 +2,12 @@
 // Waits that overlap, and the losers of races. client/python/tests/test_races.py has the same cases.
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
+import {mkdtempSync, rmSync} from 'node:fs';
+import {tmpdir} from 'node:os';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {task} from '../index.js';
+import {check, drawn, shape} from './branch_shapes.mjs';
 import {done, double, note, outputOf, queue, resultOf, scenario, t} from './scenario.mjs';
 
 const race = (run) => Promise.race([run.waitFor('go'), run.sleep('t', 1)]);
@@ -134,6 +137,20 @@ scenario('signals and deadlines keep their order while no worker is there', asyn
         }
         assert.deepEqual(await job.result(), [[1, 2, 3], [1, 2, 3]]);
     }
+});
+
+scenario('each replay gets the outcomes in the same order', async () => {
+    const folder = mkdtempSync(`${tmpdir()}/shapes`);
+    for (const [i, branches] of drawn(120).entries()) {
+        const job = await shape.delay(`${folder}/${i}`, branches);
+        if (i % 2)
+            await t.client.signalTask(job.id, true, {name: 'go'});
+        await t.run();
+        await t.skip(i % 3 * 0.025);
+        await job.result();
+        check(`${folder}/${i}`, branches);
+    }
+    rmSync(folder, {recursive: true});
 });
 
 scenario('a deadline that overtakes the steps behind a signal warns', async () => {

@@ -10,6 +10,7 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {Client, startWorker, task} from '../index.js';
 import {GROUPS} from '../lib/base/option_names.js';
 import {deliver} from '../lib/queueing/parents.js';
+import {check, drawn} from './branch_shapes.mjs';
 import {libraries, Server, STINT} from './server.mjs';
 
 const TASKS = `
@@ -18,6 +19,7 @@ import {appendFileSync, readFileSync} from 'node:fs';
 import Module from 'node:module';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {task} from '${new URL('../index.js', import.meta.url)}';
+import '${new URL('branch_shapes.mjs', import.meta.url)}';
 
 function note(file, what) {
     appendFileSync(file, what + ' ');
@@ -169,6 +171,11 @@ test('workflows through a worker', async (context) => {
     for (let i = 0; i < 10; i++)
         assert.deepEqual((await end(await client.queueTask('orders'))).result,
                          [['failed', 'put'], ['failed', 'put']]);
+    for (const [i, branches] of drawn(60).entries()) {
+        await end(await client.queueTask('shape', [file(`shape-${i}`), branches],
+                                         {retry_failed: 1, retry_delay: 0.02}));
+        check(file(`shape-${i}`), branches);
+    }
     for (const name of ['every', 'alone']) {
         const id = await client.queueTask(name, [file(name)], {retry_failed: 1, retry_delay: 0});
         await client.signalTask(id, {n: 1}, {name: 'go'});

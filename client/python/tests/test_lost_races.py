@@ -295,6 +295,19 @@ class Background(Case):
                 self.client.signal_task(job.id, name="approval")
                 self.assertEqual((job.get(), self.output(job)), (n_sent, ""))
 
+    def test_steps_that_are_cancelled_together_lose_in_each_replay(self):
+        async def gives_up(run):
+            try:
+                await asyncio.wait_for(asyncio.gather(*(
+                    run.step(name, asyncio.sleep, 60) for name in "abc")),
+                    TIMER_S)
+            except asyncio.TimeoutError:
+                await run.step("late", note, "late")
+            await run.sleep("s", 1)
+
+        self.queue(gives_up).get()
+        self.assertEqual(done, ["late"])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -4,10 +4,12 @@ client/node/test/races.test.mjs has the same cases."""
 import asyncio
 import gc
 import logging
+import tempfile
 import unittest
 import warnings
 from functools import partial
 
+import branch_shapes
 from stint import task
 from stint._workflows.replay import Turns
 from workflow_case import Case, done, note
@@ -114,6 +116,17 @@ class Races(Case):
                 self.t.skip(pause)
             self.assertEqual(job.get(), [[1, 2, 3]] * 2)
             self.assertEqual(job.status()["unread_signals"][-1], "add")
+
+    def test_each_replay_gets_the_outcomes_in_the_same_order(self):
+        for i, branches in enumerate(branch_shapes.drawn(120)):
+            with tempfile.NamedTemporaryFile() as file:
+                job = branch_shapes.shape.delay(file.name, branches)
+                if i % 2:
+                    self.client.signal_task(job.id, name="go")
+                self.t.run()
+                self.t.skip(i % 3 * 0.025)
+                job.get()
+                branch_shapes.check(self, file.name, branches)
 
     def test_a_deadline_that_overtakes_the_steps_behind_a_signal_warns(self):
         async def order(run):

@@ -11,6 +11,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+import branch_shapes
 import stint
 import workflow_tasks
 from stint._queueing.parents import deliver
@@ -70,6 +71,14 @@ class Workflows(WithServer):
         self.until((self.folder / "stays").exists)
         self.assertEqual(self.result(self.job("loads_slowly")), 1)
         self.assertNotIn("event=stall", (self.folder / "log").read_text())
+
+    def test_each_replay_gets_the_outcomes_in_the_same_order(self):
+        self.worker("--concurrency", "4", serves=("--python", "branch_shapes"))
+        for i, branches in enumerate(branch_shapes.drawn(60)):
+            file = str(self.folder / str(i))
+            self.result(self.job("shape", file, branches, retry_failed=1,
+                                 retry_delay=0.02))
+            branch_shapes.check(self, file, branches)
 
     def test_a_wait_that_is_cancelled_as_it_takes_its_signal_warns(self):
         job = self.job("drops_a_signal")

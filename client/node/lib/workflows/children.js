@@ -189,8 +189,7 @@ class Children {
      * @param {string} op @param {string} detail @param {string} value the JSON of an object */
     #store(op, detail, value) {
         const all = this.#isMap ? `${value.slice(0, -1)},"map":true}` : value;
-        return op === 'call' ? this.#journal.ask(op, this.#name, detail, all)
-                             : this.#flow.waits.endAsk(op, this.#name, detail, all);
+        return this.#journal.ask(op, this.#name, detail, all);
     }
 
     /** @param {string} what @param {number} k */

@@ -149,8 +149,11 @@ class Replay {
 
 // ---- The order of outcomes --------------------------------------------------
 // Hands the outcomes of steps to the branches of a workflow one by one, in the order in which
-// the steps have ended. Each branch acts before the next outcome comes, so a race of steps has
+// Redis has stored them. Each branch acts before the next outcome comes, so a race of steps has
 // the same winner in a replay.
+//
+// The line has the outcomes of earlier runs, then those of this run as they come, and then the waits
+// that have yet to ask Redis.
 
 const OPEN = 1e15; // later than any step has ended, in ms
 
@@ -175,8 +178,7 @@ class Turns {
      * @param {() => void} give @param {Delay} [delay]
      * @param {number} [heard] the `place` at the step's answer, if this run has stored it */
     take(stored, give, delay, heard) {
-        const {stop, index} = hasEnded(stored) ? stored
-                                               : {stop: Infinity, index: heard ?? this.place()};
+        const {stop, index} = hasEnded(stored) ? stored : {stop: OPEN, index: heard ?? this.place()};
         this.#add(stop, index, give, delay);
     }
 
@@ -212,7 +214,7 @@ class Turns {
      * @param {{until?: number, index?: number}} [wait] @returns {Promise<void>} */
     next(wait) {
         return new Promise((give) => wait?.until ? this.#add(OPEN + wait.until, wait.index, give)
-                                                 : this.take(undefined, give));
+                                                 : this.#add(Infinity, this.place(), give));
     }
 
     /** Waits only until the stored outcomes have had their turns.

@@ -14,23 +14,11 @@ const {StoredWaits} = require('./wait_signals.js');
 
 const NEVER = 1e14; // the date of a stored wait without one, beside dated waits
 
-/** Returns the stored step that has ended last. Without one, `stop` is 0.
- * @param {Map<string, Step>} steps @returns {Step} */
-function lastEnded(steps) {
-    return [...steps.values()].filter((step) => (step.kind ?? 'part') !== 'part').reduce(
-        (last, step) => (step.stop - last.stop || step.index - last.index) > 0 ? step : last,
-        {stop: 0, index: 0});
-}
-
 class Waits {
-    /** @type {Map<string, Step>} what has ended in this run, and gets its turn by its `stop` */
-    ended = new Map();
+    /** @type {Map<string, Step>} the sleeps and the waits that have ended in this run */
+    #ended = new Map();
     /** @type {(() => void)[]} These wake the waits that ask when the run has nothing else to do. */
     losers = [];
-    /** @type {Step | undefined} the last wait or call that has ended */
-    #last;
-    /** @type {Map<string, Step>} the new waits that ask again */
-    #later = new Map();
     /** @type {{name: string, until: number} | undefined} the open wait that ends first */
     #first;
     #listener = ''; // the rival of stored waits: the last new wait that was told WAITING
@@ -64,22 +52,6 @@ class Waits {
     get #hasDated() {
         return this.#isOneDated ??= this.#journal.restartClock !== undefined &&
             [...this.#journal.steps.values()].some((step) => step.status === 'WAITING' && step.until);
-    }
-
-    /** Asks for the end of a wait or a call, and keeps that behind the last one in each replay.
-     * @param {string} op @param {string} name @param {string} detail @param {string} [value] */
-    async endAsk(op, name, detail, value) {
-        const {restartClock, steps} = this.#journal;
-        const last = restartClock && (this.#last ??= lastEnded(steps));
-        const own = steps.get(name) ?? this.#later.get(name);
-        const step = await this.#journal.ask(op, name, !last?.stop ? detail
-            : `${detail} after=${last.stop + Number(last.index > own?.index)}`, value);
-        if (step.status === 'COMPLETED' || step.status === 'FAILED') {
-            this.#last = step;
-            if (this.#hasDated || step.kind !== 'call')
-                this.ended.set(name, step);
-        }
-        return step;
     }
 
     // ---- Calls --------------------------------------------------------------
@@ -143,7 +115,7 @@ class Waits {
             await this.#turns.next();
         const ask = () => {
             const rival = step && op === 'signal' ? this.#listener : '';
-            const answer = hasLost() ? undefined : this.endAsk(op, name, detail + rival);
+            const answer = hasLost() ? undefined : this.#journal.ask(op, name, detail + rival);
             return answer && until && !yields && !this.#hasWaited ? this.#turns.hold(answer) : answer;
         };
         while (!(answered ||= await (isNewWait ? this.#inLine(ask) : ask()))) {
@@ -152,8 +124,10 @@ class Waits {
             if (hasLost())
                 await this.#host.rest(name, (wake) => this.#wakeLater(promiseGet(), wake));
         }
-        if (answered.status === 'COMPLETED')
+        if (answered.status === 'COMPLETED') {
+            this.#ended.set(name, answered);
             return answered;
+        }
         if (answered.until && !(this.#first?.until <= answered.until))
             this.#first = {name, until: answered.until};
         this.#hasWaited ||= step !== undefined;
@@ -182,10 +156,9 @@ class Waits {
     async #beforeRivals(name, detail, hasLost) {
         for (let rival; (rival = this.#turns.rival) && !hasLost();) {
             const step = await this.#turns.hold(
-                this.endAsk('signal', name, `${detail} rival=${rival.index}`));
+                this.#journal.ask('signal', name, `${detail} rival=${rival.index}`));
             if (step.status !== 'WAITING' || !step.until || step.until > step.start)
                 return step;
-            this.#later.set(name, step);
             await this.#turns.next({...step, until: Math.max(step.until, rival.until)});
         }
         return undefined;
@@ -217,9 +190,9 @@ class Waits {
     /** Is told that a wait ends during a race, while the step `working` is under way.
      * @param {string} name @param {string} working */
     overtakingCheck(name, working) {
-        const own = this.ended.get(name);
-        const taker = own && own.kind !== 'call' && !('result' in own) &&
-            [...this.ended.values()].find((one) => one.kind === 'signal' && 'result' in one);
+        const own = this.#ended.get(name);
+        const taker = own && !('result' in own) &&
+            [...this.#ended.values()].find((one) => one.kind === 'signal' && 'result' in one);
         if (taker)
             warn(this.#flow.run, `step ${working} acts on the signal of step ${taker.name}, and may ` +
                 'lose a race, because no worker has come to that signal before the deadline. ' +

@@ -120,7 +120,7 @@ class Workflow {
     #overlaps;
     /** @type {Map<string, any[]>} each run.step whose turn has not come, with its timers */
     #working = new Map();
-    /** @type {{name: string, give: () => void}[]} the failures that wait for those, in order */
+    /** @type {(() => void)[]} what gives each failure that waits for those, in order */
     #held = [];
     /** @type {(() => void)[]} what starts each step that has to follow those failures */
     #following = [];
@@ -264,8 +264,8 @@ class Workflow {
                 if (this.#nBusy === 1 && this.replay === undefined && !this.isSaving()) // no rival
                     go();
                 else
-                    this.#turns.take(this.#waits?.ended.get(name) ?? this.journal.steps.get(name),
-                                     go, () => this.#timersAwait(name, timers),
+                    this.#turns.take(this.journal.steps.get(name), go,
+                                     () => this.#timersAwait(name, timers),
                                      this.journal.heard.get(name));
             };
             const timers = timersOf(this.run);
@@ -331,13 +331,13 @@ class Workflow {
     /** @param {string} name of a FAILED step @param {any[]} timers @param {() => void} give */
     #hold(name, timers, give) {
         const firedMs = this.#working.size > 0 ? longestFired(timers) : Infinity;
-        this.#held.push({name, give: () => {
+        this.#held.push(() => {
             if (longestFired(timers) > firedMs)
                 warn(this.run, `step ${name} has failed, and a timer has fired while that failure ` +
                     'waited for the steps beside it. Give it a timeout of its own instead of a timer.');
             this.#withholds ||= this.#retrying !== undefined;
             give();
-        }});
+        });
     }
 
     // Gives the handler a failure when no run.step is under way or waits for its retry, so that it
@@ -347,10 +347,10 @@ class Workflow {
         if (this.#held.length === 0 || this.#working.size > 0 || this.#isReleasing)
             return;
         this.#isReleasing = true;
-        this.#turns.take(this.journal.steps.get(this.#held[0].name), () => {
+        this.#turns.takeFirst(() => {
             this.#isReleasing = false;
             if (this.#working.size === 0)
-                this.#held.shift().give();
+                this.#held.shift()();
             if (this.#held.length === 0 && this.#following.length > 0)
                 this.#turns.takeFirst(() => this.#following.splice(0).forEach((start) => start()));
             this.#releaseSoon();
@@ -380,7 +380,7 @@ class Workflow {
             throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
                 METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
         if (stored === undefined && this.replay?.goesOn && this.run.task.times_failed > 0)
-            this.#turns.next().then(() => this.#passNote(name));
+            this.#turns.beforeOpen().then(() => this.#passNote(name));
         if (stored === undefined || stored.status === 'RETRYING')
             this.replay?.stepNote(name, this.journal.steps);
         if (kind !== 'call')

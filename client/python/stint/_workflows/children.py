@@ -585,7 +585,6 @@ class Children:
             value.update(key=self._key, count=self._count)
         detail = "0 never" if op == "fail" else "0"
         step = self._waits.last = await self._journal.ask(
-            self._manner, op, self._name,
-            detail + self._waits.order_of(self._name),
+            self._manner, op, self._name, detail,
             _text({**value, **self._kind}))
         return {**value, **self._kind, **step}

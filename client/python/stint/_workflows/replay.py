@@ -28,14 +28,17 @@ _OPEN = 10**15  # later than any step has ended, in ms
 
 class Turns:
     """Hands the outcomes of steps to the branches of an async workflow one by
-    one, in the order in which the steps have ended. Each branch gets time to
+    one, in the order in which Redis has stored them. Each branch gets time to
     act before the next outcome comes, so a race of steps has the same winner in
-    a replay."""
+    a replay.
+
+    The line has the outcomes of earlier runs, then those of this run as they
+    come, and then the waits that have yet to ask Redis."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop, is_fresh: bool) -> None:
         """is_fresh: no step is replayed, so the first outcome need not wait."""
         self._loop, self._is_fresh = loop, is_fresh
-        self._waiting: list[tuple[float, int, asyncio.Future[None]]] = []
+        self._waiting: list[tuple[float, int, int, asyncio.Future[None]]] = []
         # The turns that are put off for as long as their functions return True.
         self._put_off: dict[asyncio.Future[None], Callable[[], bool]] = {}
         self._numbers = itertools.count()
@@ -68,10 +71,10 @@ class Turns:
         try:
             value = await work
         except StepFailed:
-            await self.take(None)
+            await self.take_before_open()
             raise
         if not self.is_mine():
-            await self.take(None)
+            await self.take_before_open()
         return value
 
     async def take_after(self, ended: Step,
@@ -86,7 +89,7 @@ class Turns:
 
     def skip(self) -> None:
         """Lets the next turn pass, so that others can ask for theirs."""
-        heapq.heappush(self._waiting, (-1, next(self._numbers),
+        heapq.heappush(self._waiting, (-1, next(self._numbers), 0,
                                        self._loop.create_future()))
         self._give_soon()
 
@@ -147,7 +150,8 @@ class Turns:
         turn = self._loop.create_future()
         if holds is not None:
             self._put_off[turn] = holds
-        heapq.heappush(self._waiting, (time, index, turn))
+        # The steps that were cancelled together have one time and one index.
+        heapq.heappush(self._waiting, (time, index, next(self._numbers), turn))
         if _OPEN < time < math.inf:
             heapq.heappush(self._open, (time - _OPEN, index, turn))
         self._give_soon()
@@ -165,7 +169,7 @@ class Turns:
 
     def _give(self, delay: int) -> None:
         if delay == 0 and not self._is_held():
-            turn = self._waiting[0][2]
+            turn = self._waiting[0][-1]
             if turn in self._put_off:
                 # Then the function gets time to act on its timer.
                 if turn.cancelled() or not self._put_off[turn]():

@@ -15,7 +15,6 @@ from functools import cached_property
 from time import monotonic
 from typing import Any
 
-from .._base.errors import StepFailed
 from .._runs.run import Run
 from .journal import Journal, Manner, Step, Trouble, Waits
 from .racing_waits import Overlaps, is_raced, warn
@@ -49,7 +48,6 @@ class Waiting:
         self._rival = ""  # for the detail of the wait that has the turn
         # The same for stored waits: the last new wait that was told WAITING.
         self._listener = ""
-        self._later: dict[str, Step] = {}  # the new waits that ask again
         self._looking: dict[str, Turns] = {}  # the calls that hold those up
         self._ended_calls: set[str] = set()  # Their children have.
         # The last asyncio task that has taken a signal, and its wait.
@@ -79,7 +77,8 @@ class Waiting:
             await turns.take_before_open()
             while rival := turns.rival():
                 try:
-                    return await self._alone(turns, work, rival[1])
+                    return await turns.give_new(
+                        self._alone(turns, work, rival[1]))
                 except _Later as why:
                     later = max(why.until, rival[0]), why.index
                 await turns.take_open(*later)
@@ -91,7 +90,7 @@ class Waiting:
             if name in self._overlaps.yielding:
                 await turns.take(None)
             elif until and not self._has_waited:
-                return await self._alone(turns, work)
+                return await turns.give_new(self._alone(turns, work))
             self._journal.check()
         if is_new_wait:
             async with turns.one_by_one():
@@ -111,13 +110,7 @@ class Waiting:
         with turns.looking():
             await turns.take_before_open()
             self._journal.check()
-            try:
-                value = await work()
-            except StepFailed:
-                await turns.take_before_open()
-                raise
-            await turns.take_before_open()
-        return value
+            return await turns.give_new(work())
 
     async def follow(self, call: Step, stop: int) -> None:
         """Is told that the last child of a call has ended at the time `stop`.
@@ -127,22 +120,6 @@ class Waiting:
         if turns and (rival := turns.rival()) and rival[0] <= stop:
             with turns.looking(-1):
                 await turns.take_open(stop + 0.5, call["index"])
-
-    @cached_property
-    def _last_stored(self) -> Step | None:
-        return max((step for step in self._journal.steps.values()
-                    if step.get("kind", "part") != "part" and step["stop"]),
-                   key=lambda step: (step["stop"], step["index"]), default=None)
-
-    def order_of(self, name: str) -> str:
-        """Returns the end of a detail that keeps a wait or a call behind the
-        last one in each replay."""
-        last = self.last or self._last_stored
-        if last is None or not self._run._has_step_clock:
-            return ""
-        own = self._journal.steps.get(name) or self._later.get(name)
-        return " after=%d" % (
-            last["stop"] + bool(own and last["index"] > own["index"]))
 
     async def end_of(self, manner: Manner, name: str, op: str,
                      detail: str) -> Step:
@@ -156,14 +133,12 @@ class Waiting:
         if op == "signal" and self._has_ended():
             raise Waits  # Nobody could use the signal, so it stays.
         try:
-            step = await self._journal.ask(
-                manner, op, name, detail + rival + self.order_of(name))
+            step = await self._journal.ask(manner, op, name, detail + rival)
         except asyncio.CancelledError:
             self._has_missed_answer = True
             raise
         if step["status"] != "COMPLETED":
             if not stored and rival and 0 < step["until"] <= step["start"]:
-                self._later[name] = step
                 raise _Later(step["until"], step["index"])
             if step.get("until") and is_raced():
                 first = step["until"], name

@@ -315,11 +315,8 @@ class Workflow:
                 await asyncio.sleep(0)  # a branch may not have started yet
             while not is_due():
                 await self._until(manner, is_due, watchers)
-                stored = self.journal.steps.get(name)
                 if manner.is_async:
-                    await self._turns_here().take(
-                        stored if stored and stored["status"] == "FAILED"
-                        else None)
+                    await self._turns_here().take_first()
         except asyncio.CancelledError:
             if self._working and not self.run.is_cancelled():
                 warn(self.run, "step %s has failed, and was cancelled while "
