@@ -153,6 +153,17 @@ scenario('each replay gets the outcomes in the same order', async () => {
     rmSync(folder, {recursive: true});
 });
 
+scenario('two new waits for one signal do not yield to each other', async () => {
+    const folder = mkdtempSync(`${tmpdir()}/shapes`), branches = ['ww', 'Fw'];
+    const job = await shape.delay(`${folder}/runs`, branches);
+    await t.run();
+    await t.skip(1);
+    await t.client.signalTask(job.id, true, {name: 'go'});
+    await job.result();
+    check(`${folder}/runs`, branches);
+    rmSync(folder, {recursive: true});
+});
+
 scenario('a deadline that overtakes the steps behind a signal warns', async () => {
     for (const [late, result] of [[0, 'shipped'], [60, undefined]]) {
         const job = await queue((run) => Promise.race([run.sleep('deadline', 30),

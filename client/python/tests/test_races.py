@@ -128,6 +128,15 @@ class Races(Case):
                 job.get()
                 branch_shapes.check(self, file.name, branches)
 
+    def test_two_new_waits_for_one_signal_do_not_yield_to_each_other(self):
+        with tempfile.NamedTemporaryFile() as file:
+            job = branch_shapes.shape.delay(file.name, ["Fw", "ww"])
+            self.t.run()
+            self.t.skip(1)
+            self.client.signal_task(job.id, name="go")
+            job.get()
+            branch_shapes.check(self, file.name, ["Fw", "ww"])
+
     def test_a_deadline_that_overtakes_the_steps_behind_a_signal_warns(self):
         async def order(run):
             async def fulfil():

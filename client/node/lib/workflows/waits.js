@@ -3,7 +3,8 @@
 //
 // A stored wait is *dated* if it has a deadline or a signal, and gets its turn by that time. A new
 // wait learns its time from Redis, and a call from its children. So both go before the dated waits,
-// and join their line if their own event came later.
+// and join their line if their own event came later. A wait yields only to older ones, or two could
+// yield to each other.
 'use strict';
 const {WAITS} = require('./journal.js');
 const {warn} = require('./racing_waits.js');
@@ -154,9 +155,9 @@ class Waits {
      * answer, unless it has to follow all of them.
      * @param {string} name @param {string} detail @param {() => boolean} hasLost */
     async #beforeRivals(name, detail, hasLost) {
-        for (let rival; (rival = this.#turns.rival) && !hasLost();) {
-            const step = await this.#turns.hold(
-                this.#journal.ask('signal', name, `${detail} rival=${rival.index}`));
+        for (let rival, step; (rival = this.#turns.rival) && !hasLost();) {
+            step = await this.#turns.hold(this.#journal.ask(
+                'signal', name, rival.index > step?.index ? detail : `${detail} rival=${rival.index}`));
             if (step.status !== 'WAITING' || !step.until || step.until > step.start)
                 return step;
             await this.#turns.next({...step, until: Math.max(step.until, rival.until)});

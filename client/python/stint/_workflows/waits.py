@@ -5,7 +5,7 @@ of their events, and reports what a cancel makes of them.
 A stored wait is *dated* if it has a deadline or a signal, and gets its turn by
 that time. A new wait learns its time from Redis, and a call from its children.
 So both go before the dated waits, and join their line if their own event came
-later."""
+later. A wait yields only to older ones, or two could yield to each other."""
 from __future__ import annotations
 
 import asyncio
@@ -15,6 +15,7 @@ from functools import cached_property
 from time import monotonic
 from typing import Any
 
+from .._base.generated import JOURNAL_STEPS_MAX
 from .._runs.run import Run
 from .journal import Journal, Manner, Step, Trouble, Waits
 from .racing_waits import Overlaps, is_raced, warn
@@ -75,13 +76,14 @@ class Waiting:
             return await self._look(turns, name, work)
         if is_new_wait and self._has_dated:
             await turns.take_before_open()
+            index = JOURNAL_STEPS_MAX
             while rival := turns.rival():
                 try:
-                    return await turns.give_new(
-                        self._alone(turns, work, rival[1]))
+                    return await turns.give_new(self._alone(
+                        turns, work, rival[1] if rival[1] < index else None))
                 except _Later as why:
-                    later = max(why.until, rival[0]), why.index
-                await turns.take_open(*later)
+                    later, index = max(why.until, rival[0]), why.index
+                await turns.take_open(later, index)
         if self._journal.steps:  # The loser of a race may be cancelled.
             until = stored and (stored.get("until")
                                 or self._has_dated and _NEVER)
