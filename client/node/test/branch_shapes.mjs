@@ -18,14 +18,20 @@ const KINDS = {
     c: (run, name) => run.call(name, child, false),
     C: (run, name) => run.call(name, child, true)};
 
+const isRace = (branches) => branches.join('').length % 3 === 0;
+
 export const shape = task('shape', {retry_failed: 1, retry_delay: 0.02}, async (run, file, branches) => {
     appendFileSync(file, '\n');
-    await Promise.all(branches.map(async (kinds, b) => {
+    const branch = async (kinds, b) => {
         for (const [i, kind] of [...kinds].entries()) {
             await KINDS[kind](run, `${b}${kind}${i}`).catch(() => {});
             appendFileSync(file, `${b}${kind}${i} `);
         }
-    }));
+    };
+    if (isRace(branches))
+        await Promise.race(branches.map(branch)).then(() => branch(`s${branches[0]}`, 'after'));
+    else
+        await Promise.all(branches.map(branch));
     await run.sleep('end', 0.01);
 });
 
@@ -36,10 +42,13 @@ export function drawn(n, seed = 1) {
         some(1 + below(3), () => kinds[below(kinds.length)]).join('')));
 }
 
-// Each run has begun as the one before it, and the last has got all.
+// The last run has got all. The others end early, as for a retry, but agree with it until then.
 export function check(file, branches) {
     const runs = readFileSync(file, 'utf8').split('\n');
-    runs.slice(1).forEach((later, i) =>
-        assert.ok(later.startsWith(runs[i]), `${branches}: ${runs[i]}became ${later}`));
-    assert.equal(runs.at(-1).trim().split(' ').length, branches.join('').length, `${branches}`);
+    for (const earlier of runs)
+        assert.equal(runs.at(-1).slice(0, earlier.length), earlier, `${branches}`);
+    if (isRace(branches))
+        assert.ok(runs.at(-1).includes(`after${branches[0].at(-1)}${branches[0].length}`), `${branches}`);
+    else
+        assert.equal(runs.at(-1).trim().split(' ').length, branches.join('').length, `${branches}`);
 }

@@ -26,6 +26,10 @@ KINDS = {
     "C": lambda run, name: run.call(name, child, True)}
 
 
+def _is_race(branches):
+    return len("".join(branches)) % 3 == 0
+
+
 @stint.task(retry_failed=1, retry_delay=0.02)
 async def shape(file, branches):
     run = stint.current_run()
@@ -41,7 +45,14 @@ async def shape(file, branches):
             note(f"{b}{kind}{i} ")
 
     note("\n")
-    await asyncio.gather(*(branch(*one) for one in enumerate(branches)))
+    tasks = [asyncio.ensure_future(branch(*one)) for one in enumerate(branches)]
+    if _is_race(branches):
+        _, lost = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+        for one in lost:
+            one.cancel()
+        await branch("after", "s" + branches[0])
+    else:
+        await asyncio.gather(*tasks)
     await run.sleep("end", 0.01)
 
 
@@ -52,8 +63,13 @@ def drawn(n, seed=1):
 
 
 def check(case, file, branches):
-    """Each run has begun as the one before it, and the last has got all."""
+    """The last run has got all. The others end early, as for a retry, but agree
+    with it until then."""
     runs = Path(file).read_text().split("\n")
-    for earlier, later in zip(runs, runs[1:]):
-        case.assertEqual(later[:len(earlier)], earlier, branches)
-    case.assertEqual(len(runs[-1].split()), len("".join(branches)), branches)
+    for earlier in runs:
+        case.assertEqual(runs[-1][:len(earlier)], earlier, branches)
+    if _is_race(branches):
+        case.assertIn("after%s%d" % (branches[0][-1], len(branches[0])),
+                      runs[-1])
+    else:
+        case.assertEqual(len(runs[-1].split()), len("".join(branches)))

@@ -155,11 +155,12 @@ class Waits {
      * answer, unless it has to follow all of them.
      * @param {string} name @param {string} detail @param {() => boolean} hasLost */
     async #beforeRivals(name, detail, hasLost) {
-        for (let rival, step; (rival = this.#turns.rival) && !hasLost();) {
-            step = await this.#turns.hold(this.#journal.ask(
-                'signal', name, rival.index > step?.index ? detail : `${detail} rival=${rival.index}`));
+        for (let rival, index = Infinity; (rival = this.#turns.rival) && !hasLost();) {
+            const step = await this.#turns.hold(this.#journal.ask(
+                'signal', name, rival.index > index ? detail : `${detail} rival=${rival.index}`));
             if (step.status !== 'WAITING' || !step.until || step.until > step.start)
                 return step;
+            index = step.index;
             await this.#turns.next({...step, until: Math.max(step.until, rival.until)});
         }
         return undefined;
