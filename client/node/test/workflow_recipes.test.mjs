@@ -107,4 +107,9 @@ scenario('cleaning up after a stop', async () => {
     await t.client.stopTask(job.id);
     await t.run();
     assert.deepEqual(calls.deleteMachine, ['m1']);
+    await t.client.requeueTask(job.id);
+    await t.run();
+    await t.client.signalTask(job.id, true, {name: 'rendered'});
+    await t.run();
+    assert.deepEqual(calls.deleteMachine, ['m1', 'm1']);
 });

@@ -111,6 +111,13 @@ class Recipes(unittest.TestCase):
         self.t.client.stop_task(job.id)
         self.t.run()
         own.delete_machine.assert_called_once_with("m1")
+        self.t.client.requeue_task(job.id)
+        self.t.run()
+        self.t.client.signal_task(job.id, name="rendered")
+        self.t.run()
+        self.assertEqual(own.delete_machine.call_count, 2)
+        self.assertEqual(self.t.client.task_status(job.id)["status"],
+                         "COMPLETED")
 
 
 if __name__ == "__main__":
