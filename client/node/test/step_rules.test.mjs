@@ -206,6 +206,13 @@ scenario('a span may be a text', async () => {
     assert.equal((await job.status()).status, 'COMPLETED');
 });
 
+const polls = task('polls', (run) => run.sleep('s', 1).then(() => run.startOver()));
+
+scenario('a task that is called as a plain function cannot start over', async () => {
+    assert.match((await failureOf(await queue((run) => polls(run)))).error,
+                 /polls cannot start over, because flow calls it as a plain function/);
+});
+
 scenario('a step in a finally around startOver warns', async () => {
     const job = await queue(async (run, isLast) => {
         try {

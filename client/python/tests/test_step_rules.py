@@ -381,9 +381,11 @@ class StartingOver(Case):
         self.assertEqual(self.queue(branches, True).get(), ["slow"])
 
     def test_what_cannot_start_over(self):
+        polls = task(name="polls")(lambda: current_run().start_over())
         for text, fn in [
                 ("inside step", lambda run: run.step("a", run.start_over)),
                 ("set", lambda run: run.start_over({1})),
+                ("calls it as a plain function", lambda run: polls()),
                 ("too big for a task: 1048599 bytes",
                  lambda run: run.start_over("x" * 2**20))]:
             self.assertIn(text, self.failure(self.queue(fn)).error)

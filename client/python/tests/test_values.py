@@ -23,6 +23,7 @@ import pydantic
 import requests
 import sqlalchemy
 import sqlmodel
+import typing_extensions
 from django.core.exceptions import ValidationError
 from django.utils.functional import lazy
 from django.utils.translation import lazy_number
@@ -421,6 +422,18 @@ class Values(unittest.TestCase):
         job = pages.delay(Open())
         job.get()
         self.assertIn("the private attribute _page in the arguments of",
+                      str(self.t.client.task_status(job.id, runs=True)))
+
+    def test_a_key_that_a_typed_dict_leaves_out_warns(self):
+        def load():
+            return {"due": date(2030, 1, 1), "discount": 10}
+
+        load.__annotations__ = {
+            "return": typing_extensions.TypedDict("Bill", {"due": date})}
+        job = task(name="loads_bill")(
+            lambda: list(stint.current_run().step("load", load))).delay()
+        self.assertEqual(job.get(), ["due"])
+        self.assertIn("the undeclared key discount in the value of step load",
                       str(self.t.client.task_status(job.id, runs=True)))
 
     def test_zones_without_room_warn_and_the_step_completes(self):

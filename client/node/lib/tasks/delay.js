@@ -13,6 +13,7 @@ const {argsRead, argsShorten, argsTrim, argsWrite,
        Mismatch} = require('../functions/typed_values.js');
 const {DELAY_NOTE, currentRun} = require('../runs/current.js');
 const {markFinal} = require('../runs/outcome.js');
+const {plainCall} = require('../workflows/start_over.js');
 const {directRun} = require('./direct_call.js');
 const {optionsJoin} = require('./settings.js');
 
@@ -127,7 +128,10 @@ function callableMake(definition, clientGet) {
     function callable(...args) {
         if (args.length < definition.handler.length && currentRun() !== undefined)
             runCheck(definition.name, args[0]);
-        return definition.handler.apply(this, args);
+        if (args[0] === undefined || args[0] !== currentRun() || args[0].function === definition.name)
+            return definition.handler.apply(this, args);
+        return plainCall.run({run: args[0], name: definition.name},
+                             () => definition.handler.apply(this, args));
     }
     Object.defineProperty(callable, 'name', {value: definition.name});
     return Object.assign(callable,

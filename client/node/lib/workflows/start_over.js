@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Writes the arguments with which a workflow starts over.
 'use strict';
+const {AsyncLocalStorage} = require('node:async_hooks');
 const {inspect, isDeepStrictEqual} = require('node:util');
 
 const {ARGS_BYTES_MAX} = require('../base/generated.js');
@@ -10,6 +11,10 @@ const {isData, isScalar} = require('../functions/schema_defaults.js');
 const {argsRead, argsTrim, argsWrite, lostAt, travelled} = require('../functions/typed_values.js');
 const {warn} = require('./racing_waits.js');
 const {changeWarn} = require('./step_values.js');
+
+/** The task that a run calls as a plain function. Its arguments are not those of the run.
+ * @type {AsyncLocalStorage<{run: unknown, name: string}>} */
+const plainCall = new AsyncLocalStorage();
 
 const CHECKS_MAX = 20; // changed members that the schemas do not give back as they are
 
@@ -182,4 +187,4 @@ async function startOverFrame(run, given) {
     return `{"type":"again","workflow":true,"start_over":${text}}`;
 }
 
-module.exports = {startOverFrame};
+module.exports = {plainCall, startOverFrame};

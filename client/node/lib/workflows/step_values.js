@@ -191,7 +191,8 @@ function changeWarn(run, value, words, option, step) {
         ? `${words} an Observable, whose code may run only when somebody subscribes. Await it, ` +
           'as with firstValueFrom'
         : `${words} a ${changed.constructor?.name}, and the workflow gets only its JSON, as a ` +
-          `replay does. Convert it back, as in new Date(text), or pass a schema as its option ${option}`;
+          `replay does. ${changed instanceof Date ? 'Convert it back with new Date(text)'
+              : 'Return plain data'}, or pass a schema as its option ${option}`;
     run.log(`stint: ${text}${step ? ` (step ${step})` : ''}.\n`);
     warnOnce(text);
 }

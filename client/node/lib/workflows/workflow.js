@@ -21,7 +21,7 @@ const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
 const {Overlaps, warn} = require('./racing_waits.js');
 const {Turns} = require('./replay.js');
-const {startOverFrame} = require('./start_over.js');
+const {plainCall, startOverFrame} = require('./start_over.js');
 const {StepNames} = require('./step_names.js');
 const {StepPromise} = require('./step_promise.js');
 const {detailOf} = require('./step_retries.js');
@@ -438,6 +438,10 @@ class Workflow {
      * @param {unknown[]} args @returns {Promise<never>} */
     startOver(args) {
         this.#outsideCheck('startOver');
+        const inner = plainCall.getStore();
+        if (inner?.run === this.run)
+            throw markFinal(new Error(`${inner.name} cannot start over, because ${
+                this.run.function} calls it as a plain function. Make it a child, with run.call`));
         if (this.#stop === undefined && !this.#isOver) {
             const ending = this.#ending = {again: ''};
             this.#nBusy++;

@@ -95,6 +95,7 @@ class Run:
     _flow: Workflow | None = None  # from its first step on
     # What its function has got, if annotations have converted that.
     _arguments: tuple[list[Any], dict[str, Any]] | None = None
+    _outer: Run | None = None  # for a plain call, the run that makes it
     _n_unawaited = 0  # saves that _workflows/replay.py has sent
     _has_read_state = _is_state_old = False
     # The asyncio task that awaits its function.

@@ -42,7 +42,7 @@ def _plain(call: Call[..., Any], args: Any, vars: Any,
     task = {"id": id, "function": call.name, "args": list(args), "vars": vars,
             "group_name": call._group, "is_last_attempt": True}
     run = _PlainRun({"run": id + "@0", "task": task}, lambda *_: None)
-    run._is_async = is_async
+    run._is_async, run._outer = is_async, outer
     token = _run.plain.set(run)
     try:
         yield

@@ -77,7 +77,8 @@ class Callee:
             if call is None or not isinstance(self.handler, Handler):
                 raise TypeError(
                     "a child is a function under @task, or the name of one. "
-                    "For other functions, such as %.80r, use run.step. In a "
+                    "For other functions, such as %.80r, use run.step. A map "
+                    "passes one argument, so put more into each item. In a "
                     'test, put a mock in the place of a @task: patch("m.task", '
                     "side_effect=fake). A mock takes no options()"
                     % (task,))

@@ -19,6 +19,7 @@ from .instances import is_kept, private_changes
 # The keys, indexes and field names that lead to a part, as texts.
 Place = list[str]
 Part = tuple[Place, Any]
+_UNDECLARED = object()  # stands for a member that a TypedDict leaves out
 _COMPARED = str, int, float, UUID, datetime
 
 
@@ -47,6 +48,8 @@ def _has_zone(value: Any) -> bool:
 def words_for(place: Place, part: Any) -> str:
     if place[-1:] == [orm_rows.SAVED]:
         return "the relation %s of a row" % " and ".join(part["unloaded"])
+    if part is _UNDECLARED:
+        return "the undeclared key " + place[-1]
     if place and place[-1].startswith("_"):
         return "the private attribute " + place[-1]
     return ("the time zone %s" % part.tzinfo if _has_zone(part)
@@ -67,6 +70,8 @@ def found(value: Any, read: Any) -> Iterator[Part]:
         yield [orm_rows.SAVED], orm_rows.facts_of(value)
     for name, one in private_changes(value, read).items():
         yield [name], one
+    if type(value) is type(read) is dict and len(read) < len(value):
+        yield [min(_items(value).keys() - _items(read).keys())], _UNDECLARED
     if members := nested(value):
         others = nested(read)
         for name in members.keys() & others.keys():

@@ -291,8 +291,8 @@ def stored_form(flow: Workflow, fn: Callable[..., Any], name: str,
             raise Unfit("has %d bytes of JSON, more than %d"
                         % (size, RESULT_BYTES_MAX))
         if codec.is_plain and loss is None and (change := _change_in(value)):
-            warn(run, "step %s has returned %s, or annotate the result."
-                 % (name.partition("#")[0], change))
+            warn(run, "step %s has returned %s, or annotate the result with "
+                 "that class." % (name.partition("#")[0], change))
         data = _json.loads(text)
         read = _read(codec, name, data, beside, [])
         if not (codec.is_plain or beside):

@@ -24,7 +24,7 @@ from .._base.errors import Error, StepFailed
 from .._base.generated import ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX
 from .._functions.registry import handlers
 from .._runs import hooks, outcome
-from .._runs.run import Again, Run
+from .._runs.run import Again, Run, plain
 from . import failed_gathers, lost_races
 from .branches import POLL_S, Branches
 from .generated_values import GeneratedValues, arguments_generate
@@ -556,6 +556,13 @@ class Workflow:
                    vars: Mapping[str, Any]) -> BaseException:
         """Returns the exception that ends the run."""
         self._check_outside("start_over")
+        inner = plain.get()
+        if inner and inner._outer is self.run and (
+                inner.function != self.run.function):
+            return outcome.final(RuntimeError(
+                "%s cannot start over, because %s calls it as a plain function."
+                " Make it a child, with run.call"
+                % (inner.function, self.run.function)))
         self.journal.check()
         if self._pause is not None:  # as in a `finally` at a pause
             self._pause.note_step()
