@@ -164,6 +164,22 @@ scenario('two new waits for one signal do not yield to each other', async () => 
     rmSync(folder, {recursive: true});
 });
 
+scenario('a retry or a child that does its work after it has lost warns', async () => {
+    const retried = (run) => run.step('pay', () => assert.ok(run.attempt > 1),
+                                      {retry_failed: 1, retry_delay: 60});
+    const child = (run) => run.call('pay', double.options({start_time: '+60s'}), 1);
+    for (const [pay, awaits] of [[retried, false], [child, false], [retried, true]]) {
+        const job = await queue(async (run) => {
+            const paid = pay(run);
+            await Promise.race([paid, run.sleep('deadline', 5)]);
+            await run.sleep('later', 600);
+            return awaits && await paid;
+        });
+        await job.result();
+        assert.equal(/step pay has lost a race, and has done/.test(await outputOf(job)), !awaits);
+    }
+});
+
 scenario('a deadline that overtakes the steps behind a signal warns', async () => {
     for (const [late, result] of [[0, 'shipped'], [60, undefined]]) {
         const job = await queue((run) => Promise.race([run.sleep('deadline', 30),

@@ -144,6 +144,8 @@ class Workflow {
     #isOver = false;
     /** @type {Map<StepPromise, StepFailed>} the steps that have failed */
     #failures = new Map();
+    /** @type {Map<string, StepPromise> | undefined} the retries and calls that ended after their race */
+    #losers;
     #turns = new Turns();
     /** @type {Waits | undefined} */
     #waits;
@@ -234,6 +236,9 @@ class Workflow {
                     const stored = this.journal.steps.get(name);
                     if (stored !== undefined)
                         this.journal.replayedNote(name);
+                    if (how === resolve && promise.hasLost &&
+                        (kind === 'call' || stored?.status === 'RETRYING' || stored?.attempts > 1))
+                        (this.#losers ??= new Map()).set(name, promise);
                     if (stored !== undefined && stored.status !== 'RETRYING')
                         this.names.storedNote(stored, passed);
                     else
@@ -542,6 +547,10 @@ class Workflow {
             finallyCheck(this.run);
         if (this.#failures.size > 0 && this.#outcome?.error instanceof TypeError)
             copyNote(this.run);
+        for (const [name, promise] of this.#outcome && this.#losers || [])
+            if (promise.hasLost)
+                warn(this.run, `step ${name} has lost a race, and has done its work afterwards, ` +
+                    'perhaps behind its undo. Await it before you undo its work.');
         if (this.#openCall && this.#outcome && !this.#stop && !this.run.isCancelled)
             warn(this.run, `the function has ended while the children of step ${this.#openCall} ` +
                 'go on, and nothing undoes their work. To stop them, call startOver, as the ' +
