@@ -10,7 +10,7 @@ import warnings
 from functools import partial
 
 import branch_shapes
-from stint import task
+from stint import NoRetry, task
 from stint._workflows.replay import Turns
 from workflow_case import Case, done, note
 
@@ -136,6 +136,40 @@ class Races(Case):
             self.client.signal_task(job.id, name="go")
             job.get()
             branch_shapes.check(self, file.name, ["Fw", "ww"])
+
+    def test_no_retry_holds_within_a_task_group(self):
+        if not hasattr(asyncio, "TaskGroup"):
+            self.skipTest("Python 3.10 has no TaskGroup")
+
+        async def declines():
+            raise NoRetry(note("declined"))
+
+        async def checks(run):
+            async with asyncio.TaskGroup() as group:
+                group.create_task(declines())
+
+        async def in_step(run):
+            await run.step("check", checks, run)
+
+        for fn in checks, in_step:
+            done.clear()
+            error = self.failure(self.queue(fn, retry_failed=2)).error
+            self.assertEqual((error[-8:], done), ("declined", ["declined"]))
+
+    def test_a_lambda_whose_variable_changes_before_its_call_warns(self):
+        async def mails(run, is_at_once):
+            steps = []
+            for who in "ab":
+                steps.append(run.step(who, lambda: note(who)))  # noqa: B023
+                if not is_at_once:
+                    await steps.pop()
+            await asyncio.gather(*steps)
+
+        for is_at_once in True, False:
+            job = self.queue(mails, is_at_once)
+            job.get()
+            self.assertEqual("gets its later value" in self.output(job),
+                             is_at_once)
 
     def test_a_deadline_that_overtakes_the_steps_behind_a_signal_warns(self):
         async def order(run):

@@ -82,9 +82,10 @@ def _leaves(e: BaseException) -> list[BaseException]:
 
 
 def _unwrapped(e: BaseException) -> BaseException:
-    """The group of a TaskGroup would hide the failure of a step."""
+    """The group of a TaskGroup would hide a failure that is final."""
     leaves = _leaves(e)
-    return leaves[0] if all(isinstance(v, StepFailed) for v in leaves) else e
+    return leaves[0] if all(isinstance(one, (StepFailed, NoRetry))
+                            for one in leaves) else e
 
 
 def cause_of(e: BaseException) -> dict[str, Any] | None:

@@ -44,8 +44,10 @@ def _cells_of(fn: FunctionType, caller: CodeType) -> list[tuple[str, CellType]]:
             if one[0] in caller.co_cellvars]
 
 
-def variables_of(fn: FunctionType, caller: CodeType) -> list[Any]:
+def variables_of(fn: object, caller: CodeType) -> Sequence[Any]:
     """Returns their values, because a lambda has them instead of arguments."""
+    if type(fn) is not FunctionType or not fn.__closure__:
+        return ()
     return [value for _, cell in _cells_of(fn, caller)
             for value in _members(cell)[1]]
 

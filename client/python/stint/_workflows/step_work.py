@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import operator
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextvars import ContextVar
@@ -109,16 +110,22 @@ async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
 
 
 async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
-                  vars: Mapping[str, Any], caller: CodeType, manner: Manner,
-                  name: str) -> Any:
+                  vars: Mapping[str, Any], caller: CodeType,
+                  shared: Sequence[Any], manner: Manner, name: str) -> Any:
+    """shared: what `variables_of` has returned when run.step was called."""
     journal, cause = flow.journal, None
     step = journal.steps.get(name)
     inner = args[0] if args and fn is asyncio.to_thread else fn
     inner = inner.func if type(inner) is partial else inner
     rules = (rules_of(inner)
              if hasattr(inner, "options") or testing_switch.active else NONE)
-    shared = (variables_of(fn, caller)
-              if type(fn) is FunctionType and fn.__closure__ else ())
+    if shared and manner.is_async:
+        given, shared = shared, variables_of(fn, caller)
+        if any(map(operator.is_not, given, shared)):
+            flow.names.warn_once(
+                "a step's function uses a variable that has changed since "
+                "run.step, as in a loop, and so gets its later value. Pass it "
+                "as an argument: run.step(name, function, value).")
     digest = digest_of((*args, *shared), vars) if args or vars or shared else 0
     if step is None or step["status"] == "RETRYING":
         if step is not None and step.get("until"):

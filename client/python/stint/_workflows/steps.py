@@ -18,6 +18,7 @@ from .._runs.run import Run
 from .children import Call, Callee, Children
 from .journal import Line, Manner
 from .sorted_sets import needs_sorting
+from .step_inputs import variables_of
 from .step_work import do_step
 from .workflow import Workflow
 
@@ -88,8 +89,9 @@ class Steps:
                     if hasattr(fn, "enqueue") else "its result: write "
                     "run.step(name, function, argument, ...)")))
         flow, code = self._flow, caller.f_code
+        shared = variables_of(fn, code)
         return flow.begin("step", name,
-                          partial(do_step, flow, fn, args, vars, code),
+                          partial(do_step, flow, fn, args, vars, code, shared),
                           self._is_async, (code, caller.f_lineno))
 
     def sleep(self, name: str,
