@@ -71,7 +71,8 @@ def found(value: Any, read: Any) -> Iterator[Part]:
     for name, one in private_changes(value, read).items():
         yield [name], one
     if type(value) is type(read) is dict and len(read) < len(value):
-        yield [min(_items(value).keys() - _items(read).keys())], _UNDECLARED
+        for name in sorted(_items(value).keys() - _items(read).keys()):
+            yield [name], _UNDECLARED
     if members := nested(value):
         others = nested(read)
         for name in members.keys() & others.keys():
