@@ -180,6 +180,19 @@ scenario('a retry or a child that does its work after it has lost warns', async 
     }
 });
 
+scenario('a step that returns at once wins against a passed deadline', async () => {
+    const job = await queue(async (run) => {
+        const first = await Promise.race([run.sleep('deadline', 30),
+            run.waitFor('paid').then(() => run.step('ship', () => 'shipped'))]);
+        await run.sleep('replay', 1);
+        return first;
+    });
+    await t.run();
+    await t.client.signalTask(job.id, true, {name: 'paid'});
+    await t.skip(60);
+    assert.equal(await job.result(), 'shipped');
+});
+
 scenario('a deadline that overtakes the steps behind a signal warns', async () => {
     for (const [late, result] of [[0, 'shipped'], [60, undefined]]) {
         const job = await queue((run) => Promise.race([run.sleep('deadline', 30),

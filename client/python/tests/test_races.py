@@ -193,6 +193,24 @@ class Races(Case):
             self.assertEqual("step ship acts on the signal of step paid"
                              in self.output(job), late > 0)
 
+    def test_a_step_that_returns_at_once_wins_against_a_passed_deadline(self):
+        async def order(run):
+            async def fulfil():
+                await run.wait_for("paid")
+                return await run.step("ship", note, "shipped")
+
+            won, _ = await asyncio.wait(map(asyncio.ensure_future, (
+                fulfil(), run.sleep("deadline", 30))),
+                return_when=asyncio.FIRST_COMPLETED)
+            await run.sleep("replay", 1)
+            return won.pop().result()
+
+        job = self.queue(order)
+        self.t.run()
+        self.client.signal_task(job.id, name="paid")
+        self.t.skip(60)
+        self.assertEqual(job.get(), "shipped")
+
     def test_a_sleep_whose_time_passes_during_the_step_that_it_races(self):
         async def works(seconds, is_race, run):
             both = [asyncio.ensure_future(one) for one in (
