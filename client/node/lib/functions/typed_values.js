@@ -155,23 +155,28 @@ function argsTrim(args) {
         : args.slice(0, args.findLastIndex((arg) => arg !== undefined) + 1);
 }
 
-/** @param {typeof valueRead} convert @param {Schema[]} schemas @param {unknown[]} args */
-async function argsConvert(convert, schemas, args) {
+/** @param {Schema[]} schemas @param {unknown[]} args */
+function countCheck(schemas, args) {
     if (args.length > schemas.length)
         throw new Mismatch(`the task takes ${schemas.length} argument${
             schemas.length === 1 ? '' : 's'}, not ${args.length}`);
-    return Promise.all(schemas.map((schema, i) =>
-        convert(schema, `argument ${i + 1}`, args[i])));
 }
 
-/** @param {Schema[]} schemas @param {unknown[]} args */
-function argsRead(schemas, args) {
-    return argsConvert(valueRead, schemas, args);
+/** Within a run, Promise.all is watched, and would take longer than most schemas.
+ * @param {Schema[]} schemas @param {unknown[]} args */
+async function argsRead(schemas, args) {
+    countCheck(schemas, args);
+    const values = [];
+    for (let i = 0; i < schemas.length; i++)
+        values.push(await valueRead(schemas[i], `argument ${i + 1}`, args[i]));
+    return values;
 }
 
 /** @param {Schema[]} schemas @param {unknown[]} args */
 async function argsWrite(schemas, args) {
-    return (await argsConvert(valueWrite, schemas, args)).slice(0, args.length);
+    countCheck(schemas, args);
+    return (await Promise.all(schemas.map(
+        (schema, i) => valueWrite(schema, `argument ${i + 1}`, args[i])))).slice(0, args.length);
 }
 
 /** Returns the arguments without the values that the schemas would fill in. So all

@@ -9,7 +9,7 @@ const {DELAY_NOTE} = require('../runs/current.js');
 const {markFinal, markUnrun} = require('../runs/outcome.js');
 const {endNote, restartNote, workflowNote} = require('../workflows/branches.js');
 const {Journal, Trouble} = require('../workflows/journal.js');
-const {warn} = require('../workflows/racing_waits.js');
+const {OVERLAPS, warn} = require('../workflows/racing_waits.js');
 const {Replay} = require('../workflows/replay.js');
 const {Steps} = require('../workflows/steps.js');
 const {ARGUMENTS, Defaults} = require('../workflows/stored_defaults.js');
@@ -207,6 +207,10 @@ class Run {
     /** @param {string} name of a function @param {boolean} [isDirect] */
     [DELAY_NOTE](name, isDirect) {
         this.#replay?.delayNote(name, isDirect);
+    }
+
+    get [OVERLAPS]() {
+        return this.#steps?.flow.overlaps;
     }
 
     step(name, fn, options) {

@@ -10,8 +10,9 @@ const {currentRun} = require('../runs/current.js');
 const {inside} = require('./branches.js');
 const {StepPromise, raceOf} = require('./step_promise.js');
 
-/** @type {WeakMap<object, Overlaps>} of each run that has begun a step */
-const overlapsOf = new WeakMap();
+// Under this key, a run that has begun a step gives its Overlaps. A WeakMap would keep each run until
+// a full collection.
+const OVERLAPS = Symbol('overlaps');
 let isWrapped = false;
 
 // Only Promise.race itself tells that a wait has lost against steps.
@@ -20,7 +21,7 @@ function racesWatch() {
         return;
     isWrapped = true;
     Promise.race = new Proxy(Promise.race, {apply(plain, self, args) {
-        const overlaps = inside.getStore() === undefined && overlapsOf.get(currentRun());
+        const overlaps = inside.getStore() === undefined && currentRun()?.[OVERLAPS];
         const begin = () => Reflect.apply(plain, self, args);
         return overlaps ? overlaps.race(Array.isArray(args[0]) ? args[0] : [], begin) : begin();
     }});
@@ -69,7 +70,6 @@ class Overlaps {
     /** @param {import('../worker/run.js').Run} run */
     constructor(run) {
         this.#run = run;
-        overlapsOf.set(run, this);
     }
 
     get isRacing() {
@@ -192,4 +192,4 @@ class Overlaps {
     }
 }
 
-module.exports = {Overlaps, racesWatch, warn};
+module.exports = {OVERLAPS, Overlaps, racesWatch, warn};

@@ -3,6 +3,8 @@
 // None of this is refused, because a deployment may move a step, and a replay cannot tell that from
 // a step that has taken another's name.
 'use strict';
+const {executionAsyncId} = require('node:async_hooks');
+
 const {nextTick} = require('../base/real_timers.js');
 const {warn} = require('./racing_waits.js');
 const {changeWarn} = require('./step_changes.js');
@@ -21,8 +23,9 @@ class StepNames {
     counts = new Map();
     /** @type {Map<string, Function | null>} the first of each name; null after a warning */
     #functions = new Map();
-    /** @type {Set<string>} the names of the steps that have begun since the last await */
-    #together = new Set();
+    /** @type {Map<string, number>} for each name, the async id at its last step. Each await changes
+     * that id while branches.js watches the run */
+    #asyncIds = new Map();
     /** @type {object | undefined} It is set while the handler acts in the order of a replay. */
     #ordered = {};
     #hasWarnedOfTwins = false;
@@ -43,16 +46,14 @@ class StepNames {
     count(given, working, isBeside) {
         const count = (this.counts.get(given) ?? 0) + 1;
         this.counts.set(given, count);
-        if (count > 1 && !this.#hasWarnedOfTwins && !this.#together.has(given) &&
+        if (count > 1 && !this.#hasWarnedOfTwins && this.#asyncIds.get(given) !== executionAsyncId() &&
             (working.has(counted(given, count - 1)) || (isBeside && !this.#ordered))) {
             this.#hasWarnedOfTwins = true;
             warn(this.#run, `branches that run at the same time share the step name ${given}. If ` +
                 'they await anything but steps, a replay can swap their values. Give each step a ' +
                 'name of its own.');
         }
-        if (this.#together.size === 0)
-            RESOLVED.then(() => this.#together.clear());
-        this.#together.add(given);
+        this.#asyncIds.set(given, executionAsyncId());
         return counted(given, count);
     }
 

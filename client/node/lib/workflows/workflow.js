@@ -185,6 +185,10 @@ class Workflow {
         return this.names.count(name, this.#working, this.#hasBranches);
     }
 
+    get overlaps() {
+        return this.#overlaps;
+    }
+
     get #hasBranches() {
         return this.#nBusy > 0 || this.#pause.wait !== undefined;
     }
