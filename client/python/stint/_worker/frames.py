@@ -97,8 +97,9 @@ class Outlet:
     """Writes to the worker's socket, and notices if a task has closed it.
 
     Python hands the interpreter to another thread at each system call, and
-    where many threads have quick runs, that costs more than the runs. So they
-    make the calls that cannot block without letting go of it."""
+    where threads or an event loop have quick runs, that costs more than the
+    runs. So with `threads`, it makes the calls that cannot block without
+    letting go of the interpreter."""
 
     def __init__(self, sock: socket.socket, *, threads: bool) -> None:
         self._sock, self._fd = sock, sock.fileno()

@@ -85,13 +85,15 @@ class Session:
         self._sock, self._loop, self._grace = sock, loop, grace
         self._sock.setblocking(True)
         self._pid = os.getpid()
-        self._outlet = Outlet(sock, threads=threads)
+        self._outlet = Outlet(sock, threads=threads or any(
+            one.is_async for one in handlers.values()))
         self._threads = Threads() if threads else None
         self._context = contextvars.copy_context()  # each run gets a copy
         # For the runs, and to send a frame. A finalizer may print meanwhile.
         self._lock = threading.RLock()
         self._active: dict[str, _Active] = {}  # by run_id
         self._members: dict[str, Run] = {}  # of a call that collects
+        self._arrived: list[_Active] = []  # async runs for the loop
         self._alone: _Active | None = None  # it has the process to itself
         # For the serving thread. True: look at the loop. False: end.
         self._queue: queue.SimpleQueue[_Active | bool] = queue.SimpleQueue()
@@ -178,10 +180,21 @@ class Session:
             self._flusher = loop
             loop.call_soon(self._flush)
 
-    def _flush(self) -> None:
+    def _flush(self, n_turns: int = 0) -> None:
+        """Writes the frames that wait, and again in so many turns of the loop.
+        """
         self._flusher = None
         if self._unsent:
             self._send_data(b"", None)
+        if n_turns:
+            self._flusher = loop = asyncio.get_running_loop()
+            loop.call_soon(self._flush, n_turns - 1)
+
+    def _follow_woken(self) -> None:
+        """Runs that have got their answers begin a step in the next turn, and
+        may end it in the one after. A write behind them saves a third turn."""
+        if len(self._active) > 1:
+            self._flush(2)
 
     def tell_step(self, run: Run, text: str, awaits: bool) -> bool:
         """See Line in _workflows/journal.py."""
@@ -373,6 +386,7 @@ class Session:
                 answers.append(one)
             elif one["type"] in _FRAMES:
                 _FRAMES[one["type"]](self, one)
+        self._begin_arrived()
         if answers:
             self._on_stepped(answers)
         return bool(data)
@@ -384,6 +398,7 @@ class Session:
 
     def _on_ping(self, o: Frame) -> None:
         pong = {"type": "pong", "n": o["n"]}
+        self._begin_arrived()
         if any(one.run._overlaps and one.handler.is_async
                for one in list(self._active.values())):
             # Not if it is blocked, even by the runs that have just come.
@@ -413,7 +428,7 @@ class Session:
             return
         self._active[run.run_id] = active
         if active.handler.is_async:
-            self._loop.soon(self._begin, active, context=self._context.copy())
+            self._arrived.append(active)
         elif self._threads is None:
             raise Lost("the worker wants %s to overlap" % run.function)
         else:
@@ -456,7 +471,7 @@ class Session:
             elif box is not None:
                 awaited.append((box, o))
         if awaited:
-            deliver(awaited)
+            deliver(awaited, self._follow_woken)
 
     def _on_end(self) -> None:
         """Ends the runs, since the worker is gone."""
@@ -544,13 +559,20 @@ class Session:
             out = self._loop.wait(self._clear_up(active, out), context)
         return out
 
-    def _begin(self, active: _Active) -> None:
-        async def do() -> None:
+    def _begin_arrived(self) -> None:
+        """Waking the loop is slow, so the runs of one read share that."""
+        if self._arrived:
+            arrived, self._arrived = self._arrived, []
+            self._loop.soon(self._begin, arrived, context=self._context.copy())
+
+    def _begin(self, arrived: list[_Active]) -> None:
+        async def do(active: _Active) -> None:
             self._answer(active, await self._do_async(active))
             if self._quits:
                 raise KeyboardInterrupt
 
-        active.task = self._loop.open().create_task(do())
+        for one in arrived:  # Each task copies the context.
+            one.task = self._loop.open().create_task(do(one))
 
     def _do_in_thread(self, active: _Active) -> Callable[[], None]:
         return partial(self._answer, active,

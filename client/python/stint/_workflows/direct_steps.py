@@ -47,11 +47,8 @@ class _Forgetful(Journal):
 class PlainWorkflow(Workflow):
     def __init__(self, run: Run, is_async: bool) -> None:
         super().__init__(run, _NoWorker())
-        self.journal, self._awaits = _Forgetful(run, _NoWorker()), is_async
-
-    def _is_async(self) -> bool:
-        """An async program may call a workflow that is a `def`."""
-        return self._awaits and super()._is_async()
+        self.journal = _Forgetful(run, _NoWorker())
+        self._awaits = is_async  # An async program may call a `def`.
 
     def _stop(self, name: str, error: BaseException | None = None,
               ending: dict[str, Any] | None = None) -> NoReturn:

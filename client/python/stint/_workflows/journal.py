@@ -86,15 +86,20 @@ class _Awaiting(Manner):
 BLOCKING, AWAITING = Manner(is_async=False), _Awaiting(is_async=True)
 
 
-def _settle(values: list[tuple[asyncio.Future[Any], Any]]) -> None:
+def _settle(values: list[tuple[asyncio.Future[Any], Any]],
+            then: Callable[[], None] | None) -> None:
     for future, value in values:
         if not future.done():
             future.set_result(value)
+    if then is not None:
+        then()
 
 
-def deliver(values: Iterable[tuple[Box, Any]]) -> None:
+def deliver(values: Iterable[tuple[Box, Any]],
+            then: Callable[[], None] | None = None) -> None:
     """Puts each value into its box. Any thread may call this, also twice for a
-    box. Waking a loop is slow, so each loop is woken once for all its boxes."""
+    box. Waking a loop is slow, so each loop is woken once for all its boxes. It
+    calls `then` after them."""
     by_loop: dict[asyncio.AbstractEventLoop, list[Any]] = {}
     for box, value in values:
         if isinstance(box, queue.SimpleQueue):
@@ -103,7 +108,7 @@ def deliver(values: Iterable[tuple[Box, Any]]) -> None:
             by_loop.setdefault(box.get_loop(), []).append((box, value))
     for loop, some in by_loop.items():
         try:
-            loop.call_soon_threadsafe(_settle, some)
+            loop.call_soon_threadsafe(_settle, some, then)
         except RuntimeError:  # the loop is closed
             continue
 

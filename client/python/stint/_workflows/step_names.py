@@ -56,8 +56,8 @@ class StepNames:
             self._warnings.add(text)
             warn(self._run, text)
 
-    def count(self, given: str, place: Place | None,
-              working: Container[str]) -> str:
+    def count(self, given: str, place: Place | None, working: Container[str],
+              branch: asyncio.Task[Any] | None) -> str:
         """Returns the name with its count. `working` has the names of the
         steps that are under way."""
         self.n_begun += 1
@@ -67,7 +67,6 @@ class StepNames:
                 "steps at two places have the name %s. If a deployment removes "
                 "the first, workflows under way skip the second. Give each a "
                 "name of its own." % given)
-        branch = asyncio._get_running_loop() and asyncio.current_task()
         other, self._branches[given] = self._branches.get(given), branch
         if count == 1:
             return given

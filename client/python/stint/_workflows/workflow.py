@@ -85,6 +85,16 @@ def _not_awaited(name: str) -> BaseException:
 
 
 class Workflow:
+    # Few runs change these. An object with 30 attributes or more is slow.
+    _awaits = True  # within an event loop
+    _is_loading = False
+    _saver: str | None = None  # the step that has saved the state last
+    # The last step that has changed and returned its input, with that.
+    outdated: tuple[str, object] | None = None
+    _open_call: str | None = None  # one whose children go on
+    _has_handled = False  # A step has begun after a failure.
+    _has_noted_timer = _has_noted_transaction = False
+
     def __init__(self, run: Run, line: Line) -> None:
         self.run, self.journal = run, Journal(run, line)
         self.replay = Replay(run, _is_in_step)
@@ -96,12 +106,10 @@ class Workflow:
             self.generated.arguments()
         self.names = StepNames(run)
         self.n_ended = 0  # steps of this run
-        self._saver: str | None = None  # the step that has saved the state last
         handler = handlers.get(run.function)
         self._defaults = defaults_of(handler.fn) if handler else []
         # Each StepFailed of this run, with the exception as it was raised.
         self.raised: list[tuple[StepFailed, Exception]] = []
-        self._is_loading = False
         self._watchers: list[Box] = []  # they wait for a load or for is_idle
         self._working: set[str] = set()  # each run.step without an outcome
         # The failures that wait for those, in order, each with its watchers.
@@ -111,19 +119,13 @@ class Workflow:
         # The steps that wait for their retries, each with its error if it has
         # failed in this run.
         self.retrying: dict[str, Exception | None] = {}
-        # The last step that has changed and returned its input, with that.
-        self.outdated: tuple[str, object] | None = None
         self._races: lost_races.LostRaces | None = None  # once one is lost
         self._pause: Pause | None = None
         self._overlaps = Overlaps(run)
-        self._open_call: str | None = None  # one whose children go on
-        self._has_noted_timer = False
         self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
         self._latest = ""  # the name that was last put into _unbegun
         self._turns: dict[asyncio.AbstractEventLoop, Turns] = {}
         self._seen = 0  # see Journal.seen
-        self._has_handled = False  # A step has begun after a failure.
-        self._has_noted_transaction = False
         self._has_ended = self._has_returned = False  # the function
 
     # ---- What all kinds of steps share --------------------------------------
@@ -138,14 +140,16 @@ class Workflow:
             raise _wrong_name(given)
         if inside.get() is not None:
             self._check_outside(given)
+        loop = asyncio._get_running_loop()
+        branch = asyncio.current_task(loop) if loop else None
         with self._lock:
-            name = self.names.count(given, place, self._working)
+            name = self.names.count(given, place, self._working, branch)
         if self._overlaps.has_lost:
             self._overlaps.note_action()
         if hooks.transaction_checks and any(
                 is_open() for is_open in hooks.transaction_checks):
             self.note_transaction(name)
-        if not (is_async or asyncio._get_running_loop() and self._is_async()):
+        if not (is_async or loop and self._awaits):
             return finish(self._do(BLOCKING, kind, name, work))
         if timeout := lost_races.handled_timeout():
             self._lost_races().note_timeout(timeout, name)
@@ -177,9 +181,6 @@ class Workflow:
                  "step %s is inside a transaction. A pause, a failure or a "
                  "shutdown rolls back what steps have written, and they do not "
                  "run again. Open the transaction within the step." % name)
-
-    def _is_async(self) -> bool:
-        return asyncio._get_running_loop() is not None
 
     def _check_outside(self, name: str) -> None:
         step = inside.get()
@@ -218,8 +219,13 @@ class Workflow:
                     await self._races.store(manner)
                 if self.replay.goes_on:
                     work = partial(self._replayed, work)
-                value = await (self._in_turn(name, work) if manner.is_async
-                               else work(manner, name))
+                if manner.is_async and not (self._is_fresh and kind == "step"):
+                    value = await self._in_turn(name, work)
+                elif manner.is_async:
+                    turns = self._turns_here()
+                    value = await turns.give_new(work(manner, name))
+                else:
+                    value = await work(manner, name)
                 if journal.failed:
                     self._note_outcome(name)
                 if self._overlaps.has_lost:
@@ -575,7 +581,7 @@ class Workflow:
                 self._stop("start_over", why.error)
             except (RuntimeError, TypeError, ValueError) as why:
                 return outcome.final(why)
-        if self._is_async():
+        if asyncio._get_running_loop():
             self._branches.note_pause(Paused("start_over"))
         return self._stop("start_over").exception()
 
