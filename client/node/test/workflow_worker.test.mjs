@@ -74,6 +74,11 @@ task('straysInRace', async (run) => {
     Promise.race([Promise.reject(new Error('audit is down'))]);
     await sleep(5000, null, {signal: run.signal});
 });
+task('straysBeside', async (run) => {
+    Promise.reject(new Error('audit is down'));
+    await run.step('hotel', ({signal}) => sleep(50, 'booked', {signal})).catch(() => {});
+    await run.step('next', () => {});
+});
 task('relay', async (run, file) => {
     await run.step('first', async () => {
         note(file, 'begun');
@@ -200,6 +205,11 @@ test('workflows through a worker', async (context) => {
     assert.equal((await end(await client.queueTask('strays', [true]))).result, 'Error: audit is down');
     assert.equal((await end(await client.queueTask('strays', [false]))).result, 'booked');
     assert.match((await end(await client.queueTask('straysInRace'))).error, /audit is down/);
+    // One outside the steps fails the run, and no step.
+    const beside = await client.queueTask('straysBeside');
+    assert.match((await end(beside)).error, /audit is down/);
+    assert.deepEqual((await client.taskSteps(beside)).map(({name, result}) => [name, result]),
+                     [['hotel', 'booked']]);
     // Each stretch of a replay has the whole timeout.
     assert.equal((await end(await client.queueTask('paces', [], {timeout: 1}))).result, 'sent');
     // A race between a step and a timer has the same winner in a replay.

@@ -436,6 +436,10 @@ class Child {
         }
         going.fault = {error}; // the last frame of the run has the stack
         say(`uncaught: ${failureFrame(error).error}: that fails task ${going.run.id}`);
+        if (isRejection && Run.isBesideSteps(run)) { // They end first, and no new one begins.
+            Run.leave(run);
+            return true;
+        }
         current.storage.run(run, Run.abort, run, error);
         const {isGuest, graceMs} = this.#host;
         this.#giveUpAfter(going, error, Math.max(isGuest && isRejection ? GUEST_FAULT_MS : FAULT_MS,
