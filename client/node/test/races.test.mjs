@@ -180,6 +180,16 @@ scenario('a retry or a child that does its work after it has lost warns', async 
     }
 });
 
+scenario('a failed Promise.all warns of a branch that it leaves at a wait', async () => {
+    for (const join of ['all', 'allSettled']) {
+        const job = await queue((run) => Promise[join]([
+            run.step('pay', () => null.x),
+            run.sleep('hold', 60).finally(() => run.step('release', () => {}))]));
+        await job.result().catch(() => {});
+        assert.equal(/has failed while step hold waits/.test(await outputOf(job)), join === 'all');
+    }
+});
+
 scenario('a step that returns at once wins against a passed deadline', async () => {
     const job = await queue(async (run) => {
         const first = await Promise.race([run.sleep('deadline', 30),

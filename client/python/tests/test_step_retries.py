@@ -204,7 +204,7 @@ class Retries(Case):
         self.assertEqual(job.get(), [0, 1, 2, 3])
         self.assertEqual([len(self.times[i]) for i in range(4)], [2, 2, 1, 1])
 
-    def race(self, cancels):
+    def race(self, cancels, then=None):
         async def checkout(run):
             pay = asyncio.create_task(
                 run.step("pay", slow, self.work("pay", 1)))
@@ -212,6 +212,8 @@ class Retries(Case):
                                return_when=asyncio.FIRST_COMPLETED)
             if cancels:
                 pay.cancel()
+            if then:
+                await then(run, pay)
 
         job = self.queue(checkout)
         job.get()
@@ -220,6 +222,14 @@ class Retries(Case):
     def test_a_step_that_loses_a_race_is_still_retried(self):
         with self.assertWarnsRegex(Warning, "step pay waits for its retry"):
             self.assertIn("step pay waits for its retry", self.race(False))
+        self.assertEqual(self.times["pay"], [0, 3600])
+
+    def test_the_retry_of_a_loser_warns_while_the_function_goes_on(self):
+        with self.assertWarnsRegex(Warning, "step pay has lost a race"):
+            self.race(False, lambda run, _: run.sleep("later", 86400))
+
+    def test_a_loser_that_is_awaited_gets_no_warning(self):
+        self.assertNotIn("stint:", self.race(False, lambda _, pay: pay))
         self.assertEqual(self.times["pay"], [0, 3600])
 
     def test_a_cancelled_step_is_not_retried(self):

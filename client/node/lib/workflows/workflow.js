@@ -570,6 +570,10 @@ class Workflow {
             this.run.log(`stint: ${this.run.function} has returned while step ${
                 this.#pause.wait} waits, and ends without it. Is an await missing, or has that ` +
                 'step lost a race? A wait never wins against a run.step that is under way.\n');
+        if (this.#pause.wait !== undefined && !this.#stop && failedAlls.has(this.run) &&
+            this.#outcome?.error instanceof StepFailed)
+            warn(this.run, `a Promise.all has failed while step ${this.#pause.wait} waits. Its ` +
+                'branch ends there, without its finally. Use Promise.allSettled.');
         this.#end(outcome ?? this.#pause.begin());
     }
 

@@ -31,7 +31,7 @@ from .generated_values import GeneratedValues, arguments_generate
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
                       Trouble, Waits, deliver, finish)
 from .pause import Pause, Paused
-from .racing_waits import Overlaps, warn
+from .racing_waits import Overlaps, is_raced, warn
 from .replay import SETTLE_TURNS, Replay, Turns
 from .step_inputs import change_of, defaults_of
 from .step_names import Place, StepNames
@@ -397,11 +397,17 @@ class Workflow:
         if name not in self._working:
             return await self.waits.in_turn(turns, name,
                                             partial(work, AWAITING, name))
-        if self.journal.steps:  # a branch that has lost a race may be cancelled
-            await (turns.take_open(stored["until"], stored["index"])
-                   if stored and stored.get("until")
-                   else turns.take_before_open())
-            self.journal.check()
+        # A branch that has lost a race may be cancelled meanwhile.
+        if stored and stored.get("until"):
+            await turns.take_open(stored["until"], stored["index"])
+        elif self.journal.steps:
+            was_raced = stored and is_raced()
+            await turns.take_before_open()
+            if was_raced and lost_races.is_left_behind(self.run):
+                warn(self.run, "step %s has lost a race, and is tried again "
+                     "while nothing awaits it. Cancel or await it before you "
+                     "undo its work." % name)
+        self.journal.check()
         return await turns.give_new(work(AWAITING, name))
 
     def turn_kept(self) -> contextlib.AbstractContextManager[None]:
