@@ -47,6 +47,17 @@ contains "its history says why" "could not start it" \
     "$("$STINT" task-status lazy --runs --json)"
 leave
 
+# ---- A hello that comes while the worker shuts down -------------------------------
+
+touch loading
+serve brief --python x --processes 1
+until_true 10 "it has Redis" logged brief event=connect
+test_redis CLIENT PAUSE 1500 >/dev/null
+kill -TERM "$worker_pid"
+rm loading
+ended "$worker_pid" 30
+equal "is no trouble" "" "$(grep 'it cannot run' brief.log)"
+
 # ---- More processes fail to start, and one works --------------------------------
 
 echo '{"tasks": {"alone": {"child": ["python3", "stint.py"], "concurrency": 4},

@@ -117,8 +117,10 @@ void rooms_look(struct worker *w)
     r->is_tight = r->narrowest = r->n_full = r->n_down = 0;
     r->widest = r->least = ROOM_DOWN;
     r->look++;
-    if (c->awaits_functions && room_ask(w, &c->any, &q))
+    if (c->awaits_functions && room_ask(w, &c->any, &q)) {
+        q.lack = NULL; /* "*" is no function that a child could lack. */
         has_trouble = trouble_note(w, &q);
+    }
     for (int i = 0; i < c->n_types && has_processes; i++) {
         struct task_type *t = &c->types[i];
         t->room = INT_MAX;
