@@ -79,7 +79,7 @@ function(node_test name file)
             ${PROJECT_SOURCE_DIR}/client/node/test/${file}.test.mjs)
 endfunction()
 
-set(of_testing event_order generated_defaults mocked_tasks races replay
+set(of_testing event_order generated_defaults last_attempt mocked_tasks races replay
   step_errors step_names step_retries step_rules step_values step_warnings
   testing workflow_recipes workflows)
 stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} trace)

@@ -2,7 +2,9 @@
 """Each step has its own retries, whatever the steps beside it do.
 client/node/test/step_retries.test.mjs has the same cases."""
 import asyncio
+import contextlib
 import unittest
+from unittest import mock
 from collections import defaultdict
 from functools import partial
 
@@ -203,6 +205,32 @@ class Retries(Case):
             self.client.requeue_task(job.id)
         self.assertEqual(job.get(), [0, 1, 2, 3])
         self.assertEqual([len(self.times[i]) for i in range(4)], [2, 2, 1, 1])
+
+    def test_a_handler_and_a_hook_see_that_a_failure_is_the_last(self):
+        def look(run):
+            seen.append((run.attempt, run.is_last_attempt))
+
+        @contextlib.contextmanager
+        def hook(run):
+            try:
+                yield
+            finally:
+                look(run)
+
+        def saga(run):
+            try:
+                run.step("pay", int, "x")
+            except StepFailed:
+                run.step("undo", int)
+                look(run)
+                raise
+
+        seen = []
+        with mock.patch("stint._runs.hooks.arounds", [hook]):
+            self.failure(self.queue(saga, retry_failed=1))
+            self.assertEqual(seen, [(1, False), (2, True), (2, True)])
+            self.queue(lambda run: run.step("s", slow, self.work("s", 1))).get()
+            self.assertEqual(seen[3], (1, False))
 
     def race(self, cancels, then=None):
         async def checkout(run):

@@ -350,7 +350,7 @@ class Run {
         // When a step has ended, the task has all its retries again.
         if (run.task.attempt > 1 &&
             (frame.stored || ['COMPLETED', 'FAILED'].includes(frame.step?.status)))
-            [run.attempt, run.isLastAttempt] = [1, false];
+            run.isLastAttempt = false;
         run.#steps?.flow.journal.hear(frame);
     }
 

@@ -574,6 +574,8 @@ class Workflow {
             this.#outcome?.error instanceof StepFailed)
             warn(this.run, `a Promise.all has failed while step ${this.#pause.wait} waits. Its ` +
                 'branch ends there, without its finally. Use Promise.allSettled.');
+        if (this.#retrying !== undefined || outcome?.error instanceof StepFailed) // for the hooks
+            this.run.isLastAttempt = this.#retrying === undefined;
         this.#end(outcome ?? this.#pause.begin());
     }
 
@@ -588,10 +590,13 @@ class Workflow {
         return {number: nFailed + 1, isLast: retries >= 0 && retries <= nFailed};
     }
 
-    // Returns which try of its step the calling code is, or undefined outside a step.
+    /** Returns which try of its step the calling code is. Outside a step it returns undefined,
+     * unless the handler has got a failure, which no retry changes.
+     * @returns {{number?: number, isLast: boolean} | undefined} */
     currentTry() {
         const {flow, name, rules} = inside.getStore() ?? {};
-        return flow === this && rules !== undefined ? this.#tryOf(name, rules) : undefined;
+        return flow === this && rules !== undefined ? this.#tryOf(name, rules)
+            : this.#seen > 0 && !this.#isOver ? {isLast: true} : undefined;
     }
 
     /** @param {string} name @param {(step: {key: string}) => unknown} fn

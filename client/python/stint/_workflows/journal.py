@@ -282,8 +282,7 @@ class Journal:
             raise Trouble(Error(answer["error"], answer["code"]),
                           is_final=answer["code"] in ("INVALID", "TOOBIG"))
         if self._is_retry and _has_ended(answer):
-            # The task has all its retries again.
-            run.attempt, run.is_last_attempt = 1, False
+            run.is_last_attempt = False  # The task has all its retries again.
         return answer
 
     async def load(self, manner: Manner) -> None:

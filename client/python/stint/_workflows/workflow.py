@@ -692,7 +692,12 @@ class Workflow:
             failure.__cause__ = cause
             if pause or raised is None:  # Otherwise the run's traceback has it.
                 self._show(failure.step, cause)
+        if self.retrying:  # for the hooks
+            self.run.is_last_attempt = False
         self.enforce_pause(raised)
+        if self._seen and isinstance(raised, Exception) and outcome.failed(
+                raised).get("retry") == "never":
+            self.run.is_last_attempt = True
         is_own_error = (isinstance(raised, Exception)
                         and not isinstance(raised, StepFailed))
         if is_own_error and (self._races or self.journal.cancels):
@@ -746,10 +751,12 @@ class Workflow:
 
     def current_try(self) -> tuple[int, bool] | None:
         """Returns which try of its step the calling code is, and whether that
-        is the last. Returns None outside a step."""
-        step = inside.get()
+        is the last. Outside a step it returns None, unless the function has got
+        a failure, which no retry changes."""
+        step, run = inside.get(), self.run
         if step is None or step[0] is not self:
-            return None
+            has_failed = self._seen and run._is_in_function
+            return (run._attempt, True) if has_failed else None
         return try_of(self, step[1], step[2])
 
     def note_plain_call(self, fn: Callable[..., Any]) -> None:

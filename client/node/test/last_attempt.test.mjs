@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: MIT
+// What `attempt` and `isLastAttempt` tell outside the steps of a workflow.
+import assert from 'node:assert/strict';
+
+import {around} from '../index.js';
+import {done, failureOf, note, queue, scenario} from './scenario.mjs';
+
+const look = (run) => note([run.attempt, run.isLastAttempt]);
+around((run, next) => next().finally(() => look(run)));
+
+scenario('a handler and a hook see that a failure is the last', async () => {
+    await failureOf(await queue((run) => run.step('pay', () => null.x).catch(async (err) => {
+        await run.step('undo', () => {});
+        look(run);
+        throw err;
+    }), {retry_failed: 1}));
+    assert.deepEqual(done, [[1, false], [2, true], [2, true]]);
+});
+
+scenario('a hook sees the retry of a step, also after a caught failure', async () => {
+    await failureOf(await queue((run) => run.step('pay', () => null.x)
+        .catch(() => run.step('undo', () => null.x, {retry_failed: 1}))));
+    assert.deepEqual(done.map(([, isLast]) => isLast), [false, true]);
+});
