@@ -66,7 +66,7 @@ task('orders', async (run) => {
 task('strays', (run, waits) => run.step('hotel', async () => {
     Promise.reject(new Error('audit is down'));
     if (waits)
-        await sleep(1e6, null, {signal: run.signal}).catch(() => {});
+        await sleep(50, null, {signal: run.signal});
     return 'booked';
 }).catch((err) => run.step('undo', () => err.error)));
 task('straysInRace', async (run) => {
@@ -201,9 +201,12 @@ test('workflows through a worker', async (context) => {
         assert.equal((await end(await client.queueTask('blocks', [throws]))).result, 'TIMEOUT');
     assert.match((await end(await client.queueTask('crashesBeside'))).result,
                  /^it or a step beside it has crashed: .*signal 9/);
-    // A rejection that nobody handles fails its step, unless that has ended.
-    assert.equal((await end(await client.queueTask('strays', [true]))).result, 'Error: audit is down');
-    assert.equal((await end(await client.queueTask('strays', [false]))).result, 'booked');
+    // A rejection that a step does not handle fails nothing, whenever it comes.
+    for (const waits of [true, false]) {
+        const {result, output} = await end(await client.queueTask('strays', [waits]));
+        assert.equal(result, 'booked');
+        assert.match(output, /step hotel has not awaited work that has failed: Error: audit is down/);
+    }
     assert.match((await end(await client.queueTask('straysInRace'))).error, /audit is down/);
     // One outside the steps fails the run, and no step.
     const beside = await client.queueTask('straysBeside');

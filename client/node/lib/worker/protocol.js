@@ -436,7 +436,7 @@ class Child {
         }
         going.fault = {error}; // the last frame of the run has the stack
         say(`uncaught: ${failureFrame(error).error}: that fails task ${going.run.id}`);
-        if (isRejection && Run.isBesideSteps(run)) { // They end first, and no new one begins.
+        if (isRejection && Run.hasOpenSteps(run)) { // They end first, and no new one begins.
             Run.leave(run);
             return true;
         }

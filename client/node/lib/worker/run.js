@@ -7,7 +7,7 @@ const {stateFrame} = require('../control/state_and_signals.js');
 const {argsRead} = require('../functions/typed_values.js');
 const {DELAY_NOTE} = require('../runs/current.js');
 const {markFinal, markUnrun} = require('../runs/outcome.js');
-const {endNote, inside, restartNote, workflowNote} = require('../workflows/branches.js');
+const {endNote, restartNote, workflowNote} = require('../workflows/branches.js');
 const {Journal, Trouble} = require('../workflows/journal.js');
 const {OVERLAPS, warn} = require('../workflows/racing_waits.js');
 const {Replay} = require('../workflows/replay.js');
@@ -316,10 +316,10 @@ class Run {
         return run.#steps !== undefined;
     }
 
-    /** For this package: tells whether steps are at work, and the calling code is in none of them.
+    /** For this package: tells whether steps are at work.
      * @param {Run} run */
-    static isBesideSteps(run) {
-        return run.#steps?.flow.journal.open.size > 0 && inside.getStore() === undefined;
+    static hasOpenSteps(run) {
+        return run.#steps?.flow.journal.open.size > 0;
     }
 
     /** For this package: calls a function with the arguments as the schemas read them. Each promise
