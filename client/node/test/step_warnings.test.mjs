@@ -147,3 +147,10 @@ test('a sleep whose time passes during the step that it races warns', async () =
     assert.deepEqual([await warns('race', 0.01), await warns('race', 60), await warns('all', 0.01)],
                      [true, false, false]);
 });
+
+test('many steps may listen to the signal', async (context) => {
+    const {mock} = context.mock.method(process, 'emitWarning');
+    await outputOf((run) => Promise.all(Array.from(
+        {length: 20}, (_, i) => run.step(`s${i}`, ({signal}) => sleep(1, null, {signal})))));
+    assert.equal(mock.callCount(), 0);
+});

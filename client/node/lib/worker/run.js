@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The run that a handler gets.
 'use strict';
+const {setMaxListeners} = require('node:events');
+
 const {Cancelled} = require('../base/errors.js');
 const {textClean} = require('../base/json.js');
 const {stateFrame} = require('../control/state_and_signals.js');
@@ -117,7 +119,13 @@ class Run {
     // Aborted when the run has to end: with a Cancelled, or with an error of the
     // run that nobody caught.
     get signal() {
-        return (this.#abort ??= new AbortController()).signal;
+        if (this.#abort === undefined) {
+            this.#abort = new AbortController();
+            try { // Any number of steps may listen to it.
+                setMaxListeners(Infinity, this.#abort.signal);
+            } catch { /* That of jsdom has no such limit. */ }
+        }
+        return this.#abort.signal;
     }
 
     get isCancelled() {
