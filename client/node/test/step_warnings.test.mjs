@@ -154,3 +154,17 @@ test('many steps may listen to the signal', async (context) => {
         {length: 20}, (_, i) => run.step(`s${i}`, ({signal}) => sleep(1, null, {signal})))));
     assert.equal(mock.callCount(), 0);
 });
+
+test('a step behind a wrapper warns if it assigns to a variable', async () => {
+    const wrapped = (handler) => outputOf((run) => handler(run));
+    assert.match(await wrapped(async (run) => {
+        let id;
+        await run.step('a', () => { id = 7; });
+        return id;
+    }), /step a changes the variable id/);
+    assert.equal(await wrapped((run) => run.step('a', () => {
+        let id = nCalls++;
+        id = id + 1;
+        return id;
+    })), '');
+});

@@ -12,6 +12,7 @@ const NO_CODE = /\/\/.*|\/\*[^]*?\*\/|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(
 const CHANGE = new RegExp(`(?<![\\w$.])(?:(?:\\+\\+|--)(${NAME})|(${NAME})` +
     `(?:\\.${NAME}|\\[[^\\][]*\\])*(?:\\s*(?:[-+*/]|\\|\\||&&|\\?\\?)?=(?![=>])|\\+\\+|--|` +
     '\\.(?:push|unshift|splice|pop|shift)\\())', 'g');
+const ASSIGNED = new RegExp(`(?:^|[{};]|=>)[ \\t(]*(${NAME}) ?=(?![=>])`, 'gm');
 // What `let`, `const` and `var` declare, and the parameters of functions.
 const DECLARED = new RegExp('\\b(?:let|const|var)\\s*(\\{[^}]*\\}|\\[[^\\]]*\\])|' +
     `\\b(?:let|const|var)\\s+(${NAME})|(?<=,)\\s*(${NAME})\\s*(?:=(?![=>])|;)|` +
@@ -36,12 +37,15 @@ const declaredIn = (code) => [...code.matchAll(DECLARED)]
     .flatMap((found) => namesIn(found.slice(1).join(' ')));
 
 /** Returns a variable that the handler declares, that the step changes and does not return, and
- * that is used after it.
+ * that is used after it. The step may stand elsewhere, as behind a wrapper. Then any variable of
+ * another function counts that the step assigns to with a plain `=`.
  * @param {string} handler @param {string} step their sources */
 function find(handler, step) {
     const at = handler.indexOf(step);
-    if (at < 0)
-        return undefined;
+    if (at < 0) {
+        const code = codeOf(step), declared = declaredIn(code);
+        return [...code.matchAll(ASSIGNED)].find(([, name]) => !declared.includes(name))?.[1];
+    }
     const [before, within, after] = [handler.slice(0, at), step, handler.slice(at + step.length)]
         .map(codeOf);
     const outer = new Set(declaredIn(before)), own = new Set(declaredIn(within));
@@ -62,7 +66,7 @@ function changeWarn(run, name, fn) {
         handlers.set(handler, {source: String(handler), found: new Map()});
     const {source, found} = handlers.get(handler), step = String(fn);
     if (!found.has(step) && found.size < STEPS_MAX)
-        found.set(step, find(source, step));
+        found.set(step, fn.name === '' || source.includes(step) ? find(source, step) : undefined);
     const variable = found.get(step);
     if (variable !== undefined)
         warn(run, `step ${name} changes the variable ${variable}. A replay does not call the ` +
