@@ -127,6 +127,18 @@ test('the last attempt', async () => {
     assert.equal(await act.direct(), true);
 });
 
+test('a function that hangs is named at the end', async (context) => {
+    const t = await testing();
+    await act.delay();
+    await new Promise((begun) => {
+        body = () => new Promise(begun);
+        t.run();
+    });
+    const {mock} = context.mock.method(process.stderr, 'write', () => true);
+    await t.close();
+    assert.match(mock.calls[0].arguments[0], /act still runs.*t\.skip/);
+});
+
 test('collect', async () => {
     await testing();
     const jobs = [await gather.delay(true), await gather.delay(false)];

@@ -113,6 +113,9 @@ class Worker {
      * nothing could open again for the next test what they close. So they wait for the last
      * test then. */
     stop() {
+        for (const {run} of this.#held)
+            process.stderr.write(`stint: ${run.function} still runs at the end of its test. Real ` +
+                'time does not count there. To test a timeout, let the function call t.skip().\n');
         if (this.#phase !== 'started' || registry.hooks.onStop.length === 0)
             return null;
         if (registry.hooks.onStart.length > 0)
