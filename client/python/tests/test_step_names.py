@@ -8,6 +8,7 @@ from datetime import datetime
 from functools import partial
 from itertools import product
 from random import random
+from types import SimpleNamespace
 from uuid import uuid4
 
 from stint import Again, task
@@ -171,6 +172,17 @@ class Names(Case):
                       self.deployed(mails("a"), mails("b")))
         for before, after in ("ab", "abc"), ("a\ud800",) * 2:
             self.assertEqual(self.deployed(mails(*before), mails(*after)), "")
+
+    def test_a_loop_over_other_rows_warns(self):
+        def mails(row, ids):
+            return lambda run: [*(run.step("mail", bool, row(i)) for i in ids),
+                                run.wait_for("go")]
+
+        for row in (lambda i: {"to": i}, lambda i: (i, "ann"),
+                    lambda i: SimpleNamespace(id=i)):
+            self.assertIn("step mail was stored with other arguments",
+                          self.deployed(mails(row, "ab"), mails(row, "bc")))
+            self.assertEqual(self.deployed(*[mails(row, "ab")] * 2), "")
 
     def test_a_random_value_or_the_time_from_outside_a_step_warns(self):
         def passes(make, is_lambda, run):

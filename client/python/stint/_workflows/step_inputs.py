@@ -19,6 +19,7 @@ from .instances import is_kept
 from .orm_rows import is_table
 
 _SEEN_MAX = 200  # members of one input
+_MARKS_MAX = 20
 _SCALARS = frozenset((str, int, float, bool, type(None)))
 _SIMPLE = _SCALARS | {UUID, date, datetime}
 _DATA = frozenset((str, int, float, bool, dict, list, tuple))
@@ -27,12 +28,29 @@ _DATA = frozenset((str, int, float, bool, dict, list, tuple))
 Input = tuple[str, Any, tuple[list[int], list[Any]]]
 
 
+def _marks_of(value: Any) -> list[Any]:
+    """Returns what tells one item of a loop from another."""
+    kind = type(value)
+    if kind is dict and len(value) > _MARKS_MAX:
+        return [value.get("id")]
+    if kind is dict:  # Its order may be that of a set.
+        return sorted([one for one in list(value.values())
+                       if type(one) in _SIMPLE], key=str)
+    if kind is tuple:
+        return list(value[:_MARKS_MAX])
+    if kind.__dictoffset__:
+        with contextlib.suppress(Exception):  # A proxy may hide its attributes.
+            return [object.__getattribute__(value, "__dict__")["id"]]
+    return [value]
+
+
 def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
     """Returns a checksum of the texts, numbers, UUIDs and times among the
-    arguments, or 0. It is short, because it is stored, and an argument may be a
-    secret."""
-    scalars = [value if type(value) in _SCALARS else str(value)
-               for value in (*args, *vars.values()) if type(value) in _SIMPLE]
+    marks of the arguments, or 0. It is short, because it is stored, and an
+    argument may be a secret."""
+    scalars = [mark if type(mark) in _SCALARS else str(mark)
+               for value in (*args, *vars.values())
+               for mark in _marks_of(value) if type(mark) in _SIMPLE]
     # In version 2, the bytes do not depend on how the values were made.
     return zlib.crc32(marshal.dumps(scalars, 2)) >> 16 if scalars else 0
 
