@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """What a step shares with its workflow: data, transactions and rows."""
 import asyncio
+import io
 import sqlite3
 import unittest
 from dataclasses import dataclass, field
@@ -96,6 +97,8 @@ class Changes(Case):
                 ("its Trip", lambda run: run.step("s", Trip().book)),
                 ("its Trip", lambda run: Trip().go(run, "book")),
                 ("its Trip", lambda run: Trip().go(run, "price")),
+                ("a Trip among its arguments",
+                 lambda run: run.step("s", Trip.book, Trip())),
                 ("its list", lambda run: run.step("s", [].append, 1)),
                 ("a dict among its arguments", lambda run: run.step(
                     "s", pay, order={"lines": [{"paid": False}]}))]:
@@ -118,6 +121,20 @@ class Changes(Case):
 
         self.assertEqual(self.outputs(reads), ["", ""])
 
+    def test_steps_that_share_a_file_or_an_iterator_warn(self):
+        def reports(run):
+            text = io.StringIO()
+            run.step("render", text.write, "report")
+            run.step("upload", lambda: text.getvalue().upper())
+
+        def reads(*sources):
+            return lambda run: [run.step("row", next, one) for one in sources]
+
+        self.assertIn("steps share a StringIO", self.outputs(reports)[0])
+        self.assertIn("steps share a list_iterator",
+                      self.outputs(reads(*[iter([1, 2])] * 2))[0])
+        self.assertEqual(self.outputs(reads(iter([1]), iter([2]))), ["", ""])
+
     def test_a_step_may_change_what_it_returns(self):
         def enrich(order):
             order["paid"] = True
@@ -127,6 +144,7 @@ class Changes(Case):
             order = run.step("a", enrich, {})
             other = {}
             run.step("b", lambda: enrich(other))
+            run.step("c", lambda trip: trip.book() or trip, Trip())
             return order
 
         self.assertEqual(self.outputs(returns), ["", ""])

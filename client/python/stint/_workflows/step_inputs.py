@@ -127,7 +127,7 @@ def _collections_of(owner: object, caller: CodeType) -> list[Any]:
     the public dicts, lists and sets of one whose class it names. Those of a
     client or a mock are its own."""
     kind = type(owner)
-    if is_kept(kind) or not kind.__dictoffset__:
+    if not kind.__dictoffset__ or is_kept(kind):
         return []
     method = getattr(kind, "__dict__", {}).get(caller.co_name)
     if getattr(method, "__code__", None) is caller:
@@ -150,11 +150,11 @@ def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
             if (owner := getattr(fn, "__self__", None)) is not None:
                 found.append(("its " + type(owner).__name__, owner,
                               _snapshot(owner)))
-                found += [(found[-1][0], one, _snapshot(one))
-                          for one in _collections_of(owner, caller)]
         elif fn.__closure__:
             found += [("the variable " + name, cell, _snapshot(cell))
                       for name, cell in _cells_of(fn, caller)]
+        found += [(whole[0], one, _snapshot(one)) for whole in found
+                  for one in _collections_of(_shared(whole), caller)]
     except RuntimeError:  # Another thread changes it.
         return []
     return found
@@ -191,10 +191,21 @@ def change_of(inputs: list[Input], returned: Any) -> tuple[str, bool] | None:
         except RuntimeError:
             return None
         if sizes != sizes_now or not all(map(is_, parts, parts_now)):
-            if _shared((words, value, (sizes_now, parts_now))) is not returned:
+            shared = _shared((words, value, (sizes_now, parts_now)))
+            if shared is not returned and not (
+                    is_among(returned, inputs) and id(shared) in map(
+                        id, getattr(returned, "__dict__", {}).values())):
                 return words, False
             found = words, True
     return found
+
+
+def stream_among(inputs: list[Input]) -> object:
+    """Returns a file or an iterator, whose position no snapshot shows, or None.
+    The cursor of a database begins anew with each query."""
+    return next((one for one in map(_shared, inputs)
+                 if hasattr(type(one), "__next__")
+                 and not hasattr(one, "execute")), None)
 
 
 def has_transaction(inputs: list[Input]) -> bool:

@@ -23,7 +23,7 @@ from . import lost_races
 from .journal import Manner, Step, Waits
 from .orm_rows import is_unwritten
 from .step_inputs import (Input, change_of, digest_of, has_transaction,
-                          inputs_of, is_among, variables_of)
+                          inputs_of, is_among, stream_among, variables_of)
 from .step_names import StepNames
 from .step_retries import NONE, Rules, detail_of, rules_of
 from .step_values import codec_at, codec_of, decoded, stored_form
@@ -245,6 +245,13 @@ def _check_inputs(flow: Workflow, name: str, inputs: list[Input],
     """Warns of what a replay will lack. Returns the step's change."""
     if has_transaction(inputs):
         flow.note_transaction(name)
+    if (stream := stream_among(inputs)) is not None:
+        if stream is flow.stream:
+            flow.names.warn_once(
+                "several steps share a %s. After a pause, a retry or a "
+                "deployment, it lacks what the earlier ones have read or "
+                "written. Use it within one step." % type(stream).__name__)
+        flow.stream = stream
     if flow.outdated and is_among(flow.outdated[1], inputs):
         flow.names.warn_once(
             "step %s has changed and returned its input, and a later step "

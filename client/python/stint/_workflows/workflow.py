@@ -91,6 +91,7 @@ class Workflow:
     _saver: str | None = None  # the step that has saved the state last
     # The last step that has changed and returned its input, with that.
     outdated: tuple[str, object] | None = None
+    stream: object = None  # the last file or iterator that a step has got
     _open_call: str | None = None  # one whose children go on
     _has_handled = False  # A step has begun after a failure.
     _has_noted_timer = _has_noted_transaction = False
