@@ -168,3 +168,7 @@ test('a step behind a wrapper warns if it assigns to a variable', async () => {
         return id;
     })), '');
 });
+
+test('waitAny refuses a span behind its list', async () => {
+    assert.match(await outputOf((run) => run.waitAny(['a'], '1s')), /and then \{timeout\}/);
+});

@@ -173,6 +173,11 @@ class Names(Case):
         for before, after in ("ab", "abc"), ("a\ud800",) * 2:
             self.assertEqual(self.deployed(mails(*before), mails(*after)), "")
 
+    def test_a_missing_name_or_a_timeout_among_the_names_is_refused(self):
+        for words, fn in (("the name of a step", lambda run: run.step(int, 1)),
+                          ("timeout=", lambda run: run.wait_any(["a"], "1s"))):
+            self.assertIn(words, str(self.failure(self.queue(fn))))
+
     def test_a_loop_over_other_rows_warns(self):
         def mails(row, ids):
             return lambda run: [*(run.step("mail", bool, row(i)) for i in ids),

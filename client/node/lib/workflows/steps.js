@@ -44,8 +44,8 @@ function endWrite(until, what) {
 /** @param {unknown[]} names of signals */
 function listCheck(names) {
     if (names.length === 0 || !names.every((one) => typeof one === 'string' && /^[^|]+$/.test(one)))
-        throw new TypeError('waitAny takes one or more names. They cannot contain |, nor can ' +
-                            'that of a waitFor with the option step');
+        throw new TypeError('waitAny takes one or more names, and then {timeout}. They cannot ' +
+                            'contain |, nor can that of a waitFor with the option step');
     if (Buffer.byteLength([...new Set(names)].join('|')) > STEP_NAME_BYTES_MAX)
         throw new RangeError(`the signals of a wait may have ${STEP_NAME_BYTES_MAX} bytes ` +
                              'together. Use fewer names, and tell the signals apart by their data');
@@ -128,7 +128,8 @@ class Steps {
     waitAny(...given) {
         return checked(() => {
             const hasOptions = given.length > 1 && typeof given.at(-1) !== 'string';
-            const options = (hasOptions ? given.pop() : undefined) ?? {}, names = given.flat();
+            const options = (hasOptions ? given.pop() : undefined) ?? {};
+            const names = given.length === 1 ? given.flat() : given;
             listCheck(names);
             const detail = deadlineWrite(options);
             return this.flow.wait([...new Set(names)].sort(), options.step, detail, true);

@@ -59,8 +59,8 @@ def _check_listed(names: Sequence[str]) -> None:
     if not names or not all(isinstance(one, str) and one and "|" not in one
                             for one in names):
         raise outcome.final(ValueError(
-            "the wait takes one or more names without |, not %.120r"
-            % (names,)))
+            "the wait takes one or more names without |, and its timeout as "
+            "timeout=, not %.120r" % (names,)))
     if len("|".join(set(names)).encode(errors="replace")) > STEP_NAME_BYTES_MAX:
         raise outcome.final(ValueError(
             "the signals of a wait may have %d bytes together. Use fewer names,"
@@ -80,7 +80,7 @@ class Steps:
 
     def step_from(self, caller: FrameType, name: str, fn: Callable[..., Any],
                   args: Sequence[Any], vars: Mapping[str, Any]) -> Any:
-        if not callable(fn):
+        if not callable(fn) and not callable(name):  # `begin` checks the name.
             raise outcome.final(TypeError(
                 "step %s needs a function, not %s" % (
                     name, "options(): give them to its @task, or use run.call"
@@ -111,9 +111,9 @@ class Steps:
     def wait_any(self, *given: str | Iterable[str],
                  timeout: float | str | timedelta | datetime | None = None,
                  step: str | None = None) -> Any:
-        names = [name for one in given for name in (
-            one if isinstance(one, Iterable) and not isinstance(one, str)
-            else [one])]
+        names: list[Any] = list(given)
+        if len(given) == 1 and isinstance(given[0], Iterable):
+            names = names if isinstance(given[0], str) else list(given[0])
         _check_listed(names)
         return self._flow.wait(sorted(set(names)), step, _deadline(timeout),
                                self._is_async, is_any=True)
