@@ -65,7 +65,7 @@ s queue-task saga --id u
 ends FAILED u
 exits "a requeue after a step that may have undone the work" 0 "$STINT" requeue-task u
 contains "says that the failure stays" "keeps the failure of step book" "$errout"
-contains "and what its remedy repeats" "later steps then run again too" "$errout"
+contains "and what its remedy repeats" "later steps of all branches then run again too" "$errout"
 contains "and what to do" "--reset, or --from-step with the first step that was undone" "$errout"
 ends FAILED u
 contains "so does its JSON" '"kept_failure":"book"' "$("$STINT" requeue-task u --json)"

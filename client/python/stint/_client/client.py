@@ -739,8 +739,8 @@ class Client:
                         "failure that no step has followed. To do the work "
                         "again, use reset, or from_step with the first step "
                         "that was undone. If none was undone, name the failed "
-                        "step. The later steps then run again too, with new "
-                        "keys", id, reply[3])
+                        "step. The later steps of all branches then run again "
+                        "too, with new keys", id, reply[3])
                 return str(reply[1])
             except Failed as why:
                 state = {"NOTFOUND": "GONE", "STATE": why.text.split(" ")[-1]
