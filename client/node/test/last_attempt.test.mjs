@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
-// What `attempt` and `isLastAttempt` tell outside the steps of a workflow.
+// What `attempt` and `isLastAttempt` tell outside the steps of a workflow, and in a hook.
 import assert from 'node:assert/strict';
 
-import {around} from '../index.js';
-import {done, failureOf, note, queue, scenario} from './scenario.mjs';
+import {around, NoRetry} from '../index.js';
+import {done, failureOf, note, queue, resultOf, scenario, t} from './scenario.mjs';
 
 const look = (run) => note([run.attempt, run.isLastAttempt]);
 around((run, next) => next().finally(() => look(run)));
@@ -21,4 +21,10 @@ scenario('a hook sees the retry of a step, also after a caught failure', async (
     await failureOf(await queue((run) => run.step('pay', () => null.x)
         .catch(() => run.step('undo', () => null.x, {retry_failed: 1}))));
     assert.deepEqual(done.map(([, isLast]) => isLast), [false, true]);
+});
+
+scenario('a final error is the last, and the timeout of a step is not', async () => {
+    await failureOf(await queue(() => Promise.reject(new NoRetry('no')), {retry_failed: 2}));
+    assert.equal(await resultOf((run) => run.step('hang', () => t.skip(600)).catch(() => 7)), 7);
+    assert.deepEqual(done.slice(0, 2), [[1, true], [1, false]]);
 });

@@ -231,6 +231,11 @@ class Retries(Case):
             self.assertEqual(seen, [(1, False), (2, True), (2, True)])
             self.queue(lambda run: run.step("s", slow, self.work("s", 1))).get()
             self.assertEqual(seen[3], (1, False))
+            seen.clear()
+            self.failure(self.queue(lambda run: run.sleep("s", "wrong"),
+                                    retry_failed=2))
+            self.failure(self.queue(lambda run: run.step("s", self.t.skip, 99)))
+            self.assertEqual([last for _, last in seen], [True, False, True])
 
     def race(self, cancels, then=None):
         async def checkout(run):

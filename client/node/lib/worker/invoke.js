@@ -22,14 +22,17 @@ const {Run} = require('./run.js');
  * @type {AsyncLocalStorage<Run>} */
 const handled = new AsyncLocalStorage();
 
-/** Returns the same as `body`, but lets only the code within it begin steps.
+/** Returns `body` as the hooks get it. Only the code within it may begin steps.
  * @param {Run} run @param {() => Promise<unknown>} body */
-function withStepsInside(run, body) {
+function forHooks(run, body) {
     let isInside = false;
     Run.guardSteps(run, () => !isInside && handled.getStore() !== run);
     return () => {
         isInside = true;
-        return handled.run(run, body).finally(() => { isInside = false; });
+        return handled.run(run, body).catch((err) => {
+            Run.failureNote(run, failureOf(run, err).retry === 'never');
+            throw err;
+        }).finally(() => { isInside = false; });
     };
 }
 
@@ -59,13 +62,19 @@ function resultFrame({result}, run, value) {
         : valueWrite(result, 'the result', value).then((json) => doneFrame(run, json), mismatchThrow);
 }
 
-/** Returns the text of the frame "failed", without its run.
- * @param {Run} run @param {unknown} thrown */
-function failedFrame(run, thrown) {
+/** @param {Run} run @param {unknown} thrown */
+function failureOf(run, thrown) {
     const frame = failureFrame(thrown, run.task.is_last_attempt && !Run.isWorkflow(run));
     if (frame.retry === undefined && !(run.signal.reason instanceof Cancelled) &&
         isFinal(thrown, registry.tasks.get(run.function)?.retryOn))
         frame.retry = 'never';
+    return frame;
+}
+
+/** Returns the text of the frame "failed", without its run.
+ * @param {Run} run @param {unknown} thrown */
+function failedFrame(run, thrown) {
+    const frame = failureOf(run, thrown);
     if (run.task.caller !== undefined)
         frame.cause = JSON.stringify({node: childCause(thrown)});
     return JSON.stringify(frame);
@@ -183,7 +192,7 @@ async function invoke(run, watch = (working) => new Promise((resolve, reject) =>
         return result;
     };
     try {
-        const inner = registry.hooks.around.length > 0 ? withStepsInside(run, body) : body;
+        const inner = registry.hooks.around.length > 0 ? forHooks(run, body) : body;
         const value = await traceRun(runs, () => hooksAround(run, inner));
         return frame !== undefined && value === result ? frame : await frameOf(value);
     } catch (err) {

@@ -330,6 +330,17 @@ class Run {
         return run.#steps?.flow.journal.open.size > 0;
     }
 
+    /** For this package: lets isLastAttempt tell the hooks whether an error ends the task. The next
+     * run retries a step that is still at work, or gets its failure.
+     * @param {Run} run @param {boolean} isFinal */
+    static failureNote(run, isFinal) {
+        if (run.signal.reason?.reason === 'shutdown' || Run.hasOpenSteps(run) ||
+            run.#steps?.flow.hasRetries)
+            run.#isLast = false;
+        else
+            run.#isLast ||= isFinal;
+    }
+
     /** For this package: calls a function with the arguments as the schemas read them. Each promise
      * costs much, so a first run makes only one more.
      * @param {Run} run @param {import('../functions/typed_values.js').Schema[]} schemas

@@ -185,6 +185,10 @@ class Workflow {
         return this.names.count(name, this.#working, this.#hasBranches);
     }
 
+    get hasRetries() {
+        return this.#retrying !== undefined;
+    }
+
     get overlaps() {
         return this.#overlaps;
     }
@@ -574,8 +578,6 @@ class Workflow {
             this.#outcome?.error instanceof StepFailed)
             warn(this.run, `a Promise.all has failed while step ${this.#pause.wait} waits. Its ` +
                 'branch ends there, without its finally. Use Promise.allSettled.');
-        if (this.#retrying !== undefined || outcome?.error instanceof StepFailed) // for the hooks
-            this.run.isLastAttempt = this.#retrying === undefined;
         this.#end(outcome ?? this.#pause.begin());
     }
 

@@ -10,6 +10,7 @@ import contextvars
 import inspect
 import traceback
 from collections.abc import Awaitable
+from functools import partial
 from typing import Any
 
 from .._functions.registry import Handler
@@ -104,6 +105,16 @@ def _swallowed(run: Run) -> Frame:
     return {"type": "done"}
 
 
+def _note_ending(run: Run, handler: Handler, _kind: object,
+                 error: BaseException | None, _traceback: object) -> None:
+    """Lets is_last_attempt tell the hooks whether an error ends the task."""
+    if run.cancel_reason == "shutdown" or run._flow and run._flow.retrying:
+        run.is_last_attempt = False
+    elif isinstance(error, Exception) and not run.is_cancelled() and (
+            outcome.failed(error, handler.retry_on).get("retry") == "never"):
+        run.is_last_attempt = True
+
+
 async def _around_async(gate: Gate, handler: Handler) -> Frame:
     async with contextlib.AsyncExitStack() as stack:
         try:
@@ -113,6 +124,7 @@ async def _around_async(gate: Gate, handler: Handler) -> Frame:
                     await stack.enter_async_context(manager)
                 else:
                     stack.enter_context(manager)
+            stack.push(partial(_note_ending, gate.run, handler))
             return await _call_async(gate, handler)
         except asyncio.CancelledError as e:
             raise gate.own_error(e) from None
@@ -213,6 +225,7 @@ def _around(gate: Gate, handler: Handler, loop: Loop) -> Frame:
                     stack.enter_context(manager)
                 else:
                     _enter_async(manager, stack, gate, loop)
+            stack.push(partial(_note_ending, gate.run, handler))
             return _call(gate, handler, loop)
         finally:
             gate.close()

@@ -243,7 +243,9 @@ class Journal:
         """Tells the worker that an open step has ended without an outcome."""
         run = self._run
         self.open.pop(name, None)
-        if not run.is_cancelled():
+        if run.is_cancelled():  # The next run retries it, or gets its failure.
+            run.is_last_attempt = False
+        else:
             self._line.tell_step(run, (
                 f'{self._head}0,"op":"abandon",'
                 f'"name":{encode_basestring(name)}}}'), False)

@@ -693,12 +693,7 @@ class Workflow:
             failure.__cause__ = cause
             if pause or raised is None:  # Otherwise the run's traceback has it.
                 self._show(failure.step, cause)
-        if self.retrying:  # for the hooks
-            self.run.is_last_attempt = False
         self.enforce_pause(raised)
-        if self._seen and isinstance(raised, Exception) and outcome.failed(
-                raised).get("retry") == "never":
-            self.run.is_last_attempt = True
         is_own_error = (isinstance(raised, Exception)
                         and not isinstance(raised, StepFailed))
         if is_own_error and (self._races or self.journal.cancels):
@@ -752,11 +747,11 @@ class Workflow:
 
     def current_try(self) -> tuple[int, bool] | None:
         """Returns which try of its step the calling code is, and whether that
-        is the last. Outside a step it returns None, unless the function has got
-        a failure, which no retry changes."""
+        is the last. Outside a step it returns None, unless the caller handles a
+        failure, which no retry changes."""
         step, run = inside.get(), self.run
         if step is None or step[0] is not self:
-            has_failed = self._seen and run._is_in_function
+            has_failed = isinstance(sys.exc_info()[1], StepFailed)
             return (run._attempt, True) if has_failed else None
         return try_of(self, step[1], step[2])
 
