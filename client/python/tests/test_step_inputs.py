@@ -220,6 +220,7 @@ class Changes(Case):
                 found[key] = await run.step(
                     key, lambda given: asyncio.sleep(seconds), found)
             await asyncio.gather(one("a", 0.03), one("b", 0))
+            await run.sleep("replay", 1)
 
         job = self.queue(both)
         job.get()

@@ -22,8 +22,8 @@ from .._runs import outcome
 from . import lost_races
 from .journal import Manner, Step, Waits
 from .orm_rows import is_unwritten
-from .step_inputs import (Input, change_of, digest_of, has_transaction,
-                          inputs_of, is_among, stream_among, variables_of)
+from .step_inputs import (Input, change_of, has_transaction, inputs_of,
+                          is_among, stream_among, variables_of)
 from .step_names import StepNames
 from .step_retries import NONE, Rules, detail_of, rules_of
 from .step_values import codec_at, codec_of, decoded, stored_form
@@ -111,8 +111,10 @@ async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
 
 async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                   vars: Mapping[str, Any], caller: CodeType,
-                  shared: Sequence[Any], manner: Manner, name: str) -> Any:
-    """shared: what `variables_of` has returned when run.step was called."""
+                  shared: Sequence[Any], digest: int, manner: Manner,
+                  name: str) -> Any:
+    """shared, digest: what `variables_of` and `digest_of` have returned when
+    run.step was called."""
     journal, cause = flow.journal, None
     step = journal.steps.get(name)
     inner = args[0] if args and fn is asyncio.to_thread else fn
@@ -126,7 +128,6 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                 "a step's function uses a variable that has changed since "
                 "run.step, as in a loop, and so gets its later value. Pass it "
                 "as an argument: run.step(name, function, value).")
-    digest = digest_of((*args, *shared), vars) if args or vars or shared else 0
     if step is None or step["status"] == "RETRYING":
         if step is not None and step.get("until"):
             await journal.ask(manner, "sleep", name, "retry")

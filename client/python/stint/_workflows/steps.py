@@ -18,7 +18,7 @@ from .._runs.run import Run
 from .children import Call, Callee, Children
 from .journal import Line, Manner
 from .sorted_sets import needs_sorting
-from .step_inputs import variables_of
+from .step_inputs import digest_of, variables_of
 from .step_work import do_step
 from .workflow import Workflow
 
@@ -90,9 +90,11 @@ class Steps:
                     "run.step(name, function, argument, ...)")))
         flow, code = self._flow, caller.f_code
         shared = variables_of(fn, code)
-        return flow.begin("step", name,
-                          partial(do_step, flow, fn, args, vars, code, shared),
-                          self._is_async, (code, caller.f_lineno))
+        digest = (digest_of((*args, *shared), vars) if args or vars or shared
+                  else 0)
+        work = partial(do_step, flow, fn, args, vars, code, shared, digest)
+        return flow.begin("step", name, work, self._is_async,
+                          (code, caller.f_lineno))
 
     def sleep(self, name: str,
               until: float | str | timedelta | datetime) -> Any:
