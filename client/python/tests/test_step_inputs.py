@@ -154,15 +154,20 @@ class Changes(Case):
             cart.append(item)
             return cart
 
-        def fills(run, takes_value):
+        def fills(run, takes_value, pauses=False):
             cart = []
             for item in "ab":
                 value = run.step("add", add, cart, item)
                 cart = value if takes_value else cart
+                if pauses:
+                    run.sleep("between", 1)
 
         self.assertIn("step add has changed and returned its input",
                       self.outputs(lambda run: fills(run, False))[0])
         self.assertEqual(self.outputs(lambda run: fills(run, True)), ["", ""])
+        self.assertIn("step add has changed and returned its input",
+                      self.outputs(lambda run: fills(run, False, True))[1])
+        self.assertFalse(any(self.outputs(lambda run: fills(run, True, True))))
 
     def test_a_step_that_leaves_a_shared_transaction_open_warns(self):
         def writes(run, commits):

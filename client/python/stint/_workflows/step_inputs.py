@@ -154,7 +154,7 @@ def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
             found += [("the variable " + name, cell, _snapshot(cell))
                       for name, cell in _cells_of(fn, caller)]
         found += [(whole[0], one, _snapshot(one)) for whole in found
-                  for one in _collections_of(_shared(whole), caller)]
+                  for one in _collections_of(value_of(whole), caller)]
     except RuntimeError:  # Another thread changes it.
         return []
     return found
@@ -170,15 +170,16 @@ def defaults_of(fn: Any) -> list[Input]:
             if type(one) in (dict, list, set) or is_kept(type(one))]
 
 
-def _shared(one: Input) -> Any:
+def value_of(one: Input) -> Any:
     """Returns the input itself, or what its variable held before the step."""
     _, value, (_, parts) = one
     return parts[1] if type(value) is CellType and parts[1:] else value
 
 
-def is_among(value: object, inputs: list[Input]) -> bool:
-    return type(value) not in _SCALARS and any(
-        _shared(one) is value for one in inputs)
+def number_among(value: object, inputs: list[Input]) -> int:
+    """Returns which of the inputs it is, counted from 1, or else 0."""
+    return 0 if type(value) in _SCALARS else next(
+        (n for n, one in enumerate(inputs, 1) if value_of(one) is value), 0)
 
 
 def change_of(inputs: list[Input], returned: Any) -> tuple[str, bool] | None:
@@ -191,9 +192,9 @@ def change_of(inputs: list[Input], returned: Any) -> tuple[str, bool] | None:
         except RuntimeError:
             return None
         if sizes != sizes_now or not all(map(is_, parts, parts_now)):
-            shared = _shared((words, value, (sizes_now, parts_now)))
+            shared = value_of((words, value, (sizes_now, parts_now)))
             if shared is not returned and not (
-                    is_among(returned, inputs) and id(shared) in map(
+                    number_among(returned, inputs) and id(shared) in map(
                         id, getattr(returned, "__dict__", {}).values())):
                 return words, False
             found = words, True
@@ -203,7 +204,7 @@ def change_of(inputs: list[Input], returned: Any) -> tuple[str, bool] | None:
 def stream_among(inputs: list[Input]) -> object:
     """Returns a file or an iterator, whose position no snapshot shows, or None.
     The cursor of a database begins anew with each query."""
-    return next((one for one in map(_shared, inputs)
+    return next((one for one in map(value_of, inputs)
                  if hasattr(type(one), "__next__")
                  and not hasattr(one, "execute")), None)
 
@@ -211,7 +212,7 @@ def stream_among(inputs: list[Input]) -> object:
 def has_transaction(inputs: list[Input]) -> bool:
     """Tells whether the workflow shares a connection or a session with the step
     that has an open transaction, as those of SQLAlchemy and sqlite3 tell."""
-    for shared in map(_shared, inputs):
+    for shared in map(value_of, inputs):
         if hasattr(type(shared), "in_transaction"):
             with contextlib.suppress(Exception):  # It may be closed.
                 is_open = shared.in_transaction

@@ -23,7 +23,7 @@ from . import lost_races
 from .journal import Manner, Step, Waits
 from .orm_rows import is_unwritten
 from .step_inputs import (Input, change_of, has_transaction, inputs_of,
-                          is_among, stream_among, variables_of)
+                          number_among, stream_among, value_of, variables_of)
 from .step_names import StepNames
 from .step_retries import NONE, Rules, detail_of, rules_of
 from .step_values import codec_at, codec_of, decoded, stored_form
@@ -174,8 +174,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                                outlasted)
         else:
             if inputs:
-                found["changed"] = _check_inputs(flow, name, inputs, returned,
-                                                 n_ended)
+                found.update(_check_inputs(flow, name, inputs, returned,
+                                           n_ended))
             if outlasted:
                 found["outlasted"] = outlasted
             answer = await journal.complete(manner, name, ms, text, found)
@@ -196,6 +196,9 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         flow.names.note_other_arguments(name)
     if "changed" in step:
         _note_change(flow, name, step["changed"])
+    if n := step.get("outdated"):
+        for one in inputs_of(fn, args, vars, caller)[n - 1:n]:
+            flow.outdated = name, value_of(one)
     return decoded(flow, _codec_for(flow, fn, name, step), name,
                    step.get("result"), step)
 
@@ -242,8 +245,10 @@ def _codec_for(flow: Workflow, fn: Callable[..., Any], name: str,
 
 
 def _check_inputs(flow: Workflow, name: str, inputs: list[Input],
-                  returned: object, n_ended: int) -> str | None:
-    """Warns of what a replay will lack. Returns the step's change."""
+                  returned: object, n_ended: int) -> dict[str, Any]:
+    """Warns of what a replay will lack. Returns what the step stores for the
+    warnings of a replay: its change, or the number of the input that it has
+    changed and returned."""
     if has_transaction(inputs):
         flow.note_transaction(name)
     if (stream := stream_among(inputs)) is not None:
@@ -253,7 +258,7 @@ def _check_inputs(flow: Workflow, name: str, inputs: list[Input],
                 "deployment, it lacks what the earlier ones have read or "
                 "written. Use it within one step." % type(stream).__name__)
         flow.stream = stream
-    if flow.outdated and is_among(flow.outdated[1], inputs):
+    if flow.outdated and number_among(flow.outdated[1], inputs):
         flow.names.warn_once(
             "step %s has changed and returned its input, and a later step "
             "gets that input. In a replay it lacks the change. Go on with "
@@ -261,7 +266,7 @@ def _check_inputs(flow: Workflow, name: str, inputs: list[Input],
     # The code behind another step may have made the change.
     found = n_ended == flow.n_ended and change_of(inputs, returned)
     if not found:
-        return None
+        return {}
     change, is_returned = found
     if is_returned:
         flow.outdated = name, returned
@@ -270,15 +275,15 @@ def _check_inputs(flow: Workflow, name: str, inputs: list[Input],
                 "step %s has changed a stored row that belongs to no session, "
                 "so no commit has written it. Change and return what "
                 "session.merge(row) gives." % name.partition("#")[0])
-        return None
+        return {"outdated": number_among(returned, inputs)}
     _note_change(flow, name, change)
-    return change
+    return {"changed": change}
 
 
 def _note_change(flow: Workflow, name: str, change: str) -> None:
     flow.names.warn_once(
         "step %s has changed %s. A replay does not call the step, and so "
-        "lacks that change. Let the step return it."
+        "lacks that change. Let the step return it, and go on with its value."
         % (name.partition("#")[0], change))
 
 
