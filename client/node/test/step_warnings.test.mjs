@@ -172,3 +172,15 @@ test('a step behind a wrapper warns if it assigns to a variable', async () => {
 test('waitAny refuses a span behind its list', async () => {
     assert.match(await outputOf((run) => run.waitAny(['a'], '1s')), /and then \{timeout\}/);
 });
+
+test('a missing await is named, in a result and behind the return', async (context) => {
+    assert.match(await outputOf((run) => ({receipt: run.step('a', () => 1)})), /holds a Promise/);
+    const {mock} = context.mock.method(process, 'emitWarning', () => {});
+    let late;
+    await outputOf(async (run) => {
+        await run.step('a', () => 1);
+        late = () => run.step('mail', () => 1);
+    });
+    late();
+    assert.match(mock.calls[0].arguments[0], /has returned before step mail, which does not run/);
+});

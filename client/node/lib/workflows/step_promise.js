@@ -15,7 +15,11 @@ class StepPromise extends Promise {
     onAsk;
     /** Awaiting this promise counts as awaiting that one.
      * @type {StepPromise} */
-    source = this;
+    #source = this; // As a public member, it would make a result with a step in it circular.
+
+    get source() {
+        return this.#source;
+    }
 
     get ['constructor']() {
         const {source} = this;
@@ -33,7 +37,7 @@ class StepPromise extends Promise {
         const {source} = this, {nAsks} = source;
         const tagged = new StepPromise((resolve, reject) => super.then(onValue).then(resolve, reject));
         source.nAsks = nAsks;
-        tagged.source = source;
+        tagged.#source = source;
         return tagged;
     }
 

@@ -11,6 +11,7 @@ const {STEP_NAME_BYTES_MAX} = require('../base/generated.js');
 const {HALVES, jsonRead, jsonWrite} = require('../base/json.js');
 const {setTimeout} = require('../base/real_timers.js');
 const {causeBuilt, causeOfTask, causeStored, firstMiss} = require('../base/stored_error.js');
+const {warnOnce} = require('../base/warn.js');
 const {registry} = require('../functions/registry.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
 const {LOOK_MS, inside, isOneDue, longestFired, outcomeNote,
@@ -228,6 +229,9 @@ class Workflow {
             if (this.#ending !== undefined && this.#ending.again !== LEFT && !this.#isOver)
                 warn(this.run, `step ${name} comes after startOver, and does not run, not even in ` +
                     'a finally. Call startOver behind that block.');
+            if (this.#isOver && this.#stop === undefined && 'value' in (this.#outcome ?? {}))
+                warnOnce(`${this.run.function} has returned before step ${given}, which does not ` +
+                         'run. Is an await missing?');
             if (this.#stop !== undefined || this.#isOver)
                 return this.#pause.lateNote();
             this.#overlaps.actionNote(name);
