@@ -49,7 +49,10 @@ class Order:
 
 class Trip:
     def __init__(self):
-        self.booked, self.total = [], 0
+        self.booked, self.total, self.status = [], 0, "new"
+
+    def pay(self):
+        self.status = "paid"
 
     def price(self):
         self.total = 42
@@ -99,6 +102,7 @@ class Changes(Case):
                 ("its Trip", lambda run: Trip().go(run, "price")),
                 ("a Trip among its arguments",
                  lambda run: run.step("s", Trip.book, Trip())),
+                ("its Trip", lambda run: run.step("s", Trip().pay)),
                 ("its list", lambda run: run.step("s", [].append, 1)),
                 ("a dict among its arguments", lambda run: run.step(
                     "s", pay, order={"lines": [{"paid": False}]}))]:

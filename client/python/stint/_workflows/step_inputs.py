@@ -12,7 +12,7 @@ from datetime import date, datetime
 from itertools import islice
 from operator import is_
 from types import CellType, CodeType, FunctionType, ModuleType
-from typing import Any
+from typing import Any, NamedTuple
 from uuid import UUID
 
 from .instances import is_kept
@@ -26,6 +26,13 @@ _DATA = frozenset((str, int, float, bool, dict, list, tuple))
 
 # What an input is called, the input itself, and its snapshot.
 Input = tuple[str, Any, tuple[list[int], list[Any]]]
+
+
+class _Fields(NamedTuple):
+    """Some attributes of an object, as an input."""
+
+    owner: object
+    names: list[str]
 
 
 def _marks_of(value: Any) -> list[Any]:
@@ -91,6 +98,8 @@ def _members(value: Any) -> tuple[int, Iterator[Any]]:
     if kind is CellType:
         with contextlib.suppress(ValueError):  # it is empty
             return 1, iter([value.cell_contents])
+    elif kind is _Fields:
+        return len(value.names), map(vars(value.owner).get, value.names)
     elif issubclass(kind, dict):
         return dict.__len__(value), iter(dict.values(value))
     elif issubclass(kind, set):
@@ -122,19 +131,21 @@ def _snapshot(value: Any) -> tuple[list[int], list[Any]]:
     return sizes, parts
 
 
-def _collections_of(owner: object, caller: CodeType) -> list[Any]:
+def _fields_of(owner: object, caller: CodeType) -> list[Any]:
     """Returns all attributes of an object that the workflow is a method of, or
-    the public dicts, lists and sets of one whose class it names. Those of a
-    client or a mock are its own."""
+    the public data of one whose class it names. That of a client or a mock is
+    its own, and a number may be only a counter."""
     kind = type(owner)
     if not kind.__dictoffset__ or is_kept(kind):
         return []
     method = getattr(kind, "__dict__", {}).get(caller.co_name)
     if getattr(method, "__code__", None) is caller:
         return [vars(owner)]
-    return [one for name, one in islice(vars(owner).items(), _SEEN_MAX)
-            if type(one) in (dict, list, set) and str(name)[:1] != "_"
-            ] if kind.__name__ in caller.co_names else []
+    if kind.__name__ not in caller.co_names:
+        return []
+    return [_Fields(owner, [
+        name for name, one in islice(vars(owner).items(), _SEEN_MAX)
+        if type(one) in (str, bool, dict, list, set) and str(name)[:1] != "_"])]
 
 
 def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
@@ -154,7 +165,7 @@ def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
             found += [("the variable " + name, cell, _snapshot(cell))
                       for name, cell in _cells_of(fn, caller)]
         found += [(whole[0], one, _snapshot(one)) for whole in found
-                  for one in _collections_of(value_of(whole), caller)]
+                  for one in _fields_of(value_of(whole), caller)]
     except RuntimeError:  # Another thread changes it.
         return []
     return found
@@ -173,6 +184,8 @@ def defaults_of(fn: Any) -> list[Input]:
 def value_of(one: Input) -> Any:
     """Returns the input itself, or what its variable held before the step."""
     _, value, (_, parts) = one
+    if type(value) is _Fields:
+        return value.owner
     return parts[1] if type(value) is CellType and parts[1:] else value
 
 
@@ -192,10 +205,7 @@ def change_of(inputs: list[Input], returned: Any) -> tuple[str, bool] | None:
         except RuntimeError:
             return None
         if sizes != sizes_now or not all(map(is_, parts, parts_now)):
-            shared = value_of((words, value, (sizes_now, parts_now)))
-            if shared is not returned and not (
-                    number_among(returned, inputs) and id(shared) in map(
-                        id, getattr(returned, "__dict__", {}).values())):
+            if value_of((words, value, (sizes_now, parts_now))) is not returned:
                 return words, False
             found = words, True
     return found
