@@ -184,3 +184,16 @@ test('a missing await is named, in a result and behind the return', async (conte
     late();
     assert.match(mock.calls[0].arguments[0], /has returned before step mail, which does not run/);
 });
+
+test('a value or a sleep that nothing awaits warns', async () => {
+    assert.match(await outputOf((run) => run.step('stock', () => false) ? 'ship' : 'wait'),
+                 /nothing has awaited step stock/);
+    assert.match(await outputOf((run) => run.sleep('day', 1) && run.sleep('week', 7)),
+                 /nothing has awaited step day/);
+    assert.equal(await outputOf(async (run) => {
+        const price = run.step('price', () => 5);
+        run.step('audit', () => {});
+        await run.sleep('day', 1);
+        return price;
+    }), '');
+});

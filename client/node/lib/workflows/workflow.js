@@ -147,6 +147,9 @@ class Workflow {
     #failures = new Map();
     /** @type {Map<string, StepPromise> | undefined} the retries and calls that ended after their race */
     #losers;
+    /** @type {Map<string, StepPromise> | undefined} the sleeps, and the steps with a value, that
+     * nothing had awaited at their end */
+    #unawaited;
     #turns = new Turns();
     /** @type {Waits | undefined} */
     #waits;
@@ -251,6 +254,8 @@ class Workflow {
                     if (how === resolve && promise.hasLost &&
                         (kind === 'call' || stored?.status === 'RETRYING' || stored?.attempts > 1))
                         (this.#losers ??= new Map()).set(name, promise);
+                    if (how === resolve && !promise.isAwaited && what !== null)
+                        (this.#unawaited ??= new Map()).set(name, promise);
                     if (stored !== undefined && stored.status !== 'RETRYING')
                         this.names.storedNote(stored, passed);
                     else
@@ -563,6 +568,9 @@ class Workflow {
             if (promise.hasLost)
                 warn(this.run, `step ${name} has lost a race, and has done its work afterwards, ` +
                     'perhaps behind its undo. Await it before you undo its work.');
+        const [missed] = [...this.#unawaited ?? []].find(([, one]) => !one.isAwaited) ?? [];
+        if (missed !== undefined && this.#seen === 0 && 'value' in (outcome ?? {}))
+            warn(this.run, `nothing has awaited step ${missed}. Is an await missing?`);
         if (this.#openCall && this.#outcome && !this.#stop && !this.run.isCancelled)
             warn(this.run, `the function has ended while the children of step ${this.#openCall} ` +
                 'go on, and nothing undoes their work. To stop them, call startOver, as the ' +
