@@ -139,6 +139,16 @@ class Changes(Case):
                       self.outputs(reads(*[iter([1, 2])] * 2))[0])
         self.assertEqual(self.outputs(reads(iter([1]), iter([2]))), ["", ""])
 
+    def test_a_lazy_proxy_is_not_loaded(self):
+        class Proxy:
+            __next__ = None
+
+            def __getattr__(self, name):
+                raise RuntimeError("outside of its context")
+
+        self.assertTrue(self.queue(lambda run: run.step("s", bool, Proxy())
+                                   ).get())
+
     def test_a_step_may_change_what_it_returns(self):
         def enrich(order):
             order["paid"] = True

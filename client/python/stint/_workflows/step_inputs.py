@@ -213,10 +213,12 @@ def change_of(inputs: list[Input], returned: Any) -> tuple[str, bool] | None:
 
 def stream_among(inputs: list[Input]) -> object:
     """Returns a file or an iterator, whose position no snapshot shows, or None.
-    The cursor of a database begins anew with each query."""
+    The cursor of a database begins anew with each query, and a mock has no
+    position. Only the class is asked, because an object may be a lazy proxy."""
     return next((one for one in map(value_of, inputs)
                  if hasattr(type(one), "__next__")
-                 and not hasattr(one, "execute")), None)
+                 and not hasattr(type(one), "execute")
+                 and not hasattr(type(one), "assert_called")), None)
 
 
 def has_transaction(inputs: list[Input]) -> bool:
