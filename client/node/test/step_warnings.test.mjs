@@ -115,7 +115,12 @@ test('a step that changes only its own variables, or those of its module, does n
             rows.push(2);
             return rows;
         });
-        return [rows, status, nCalls];
+        const order = {save() {}};
+        await run.step('saves', () => {
+            order.status = 'paid';
+            order.save();
+        });
+        return [rows, status, nCalls, order.id];
     }, 0), '');
 });
 

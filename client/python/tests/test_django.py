@@ -201,8 +201,10 @@ class Steps(unittest.TestCase):
     def test_a_queryset_is_a_list_and_a_row_has_its_loaded_relations(self):
         job = jobs.lists.delay()
         self.assertEqual(job.get(WAIT_S), [[1, 2], [1, 2], True, 0, True, None])
-        self.assertIn("step reload has changed its Number",
-                      job.status()["output"])
+        output = job.status()["output"]
+        self.assertIn("step reload has changed its Number", output)
+        self.assertEqual(re.findall(r"step (\w+) has changed", output),
+                         ["reload", "fresh", "unsaved", "new"])
 
     def test_a_task_is_a_child_with_its_options(self):
         self.assertEqual(ended(jobs.calls.enqueue()).return_value,

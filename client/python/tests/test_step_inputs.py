@@ -45,6 +45,7 @@ class Order:
 
     def look(self):
         self.n_calls, self._cache = self.n_calls + 1, self.total
+        self.token = "fetched"
 
 
 class Trip:

@@ -237,6 +237,17 @@ class Retries(Case):
             self.failure(self.queue(lambda run: run.step("s", self.t.skip, 99)))
             self.assertEqual([last for _, last in seen], [True, False, True])
 
+    def test_an_error_in_the_place_of_a_failure_gets_no_advice(self):
+        def wraps(run, text):
+            with contextlib.suppress(StepFailed):
+                run.step("pay", int, text)
+            raise RuntimeError("no order")
+
+        for text in "x", "503":
+            job = self.queue(wraps, text, retry_failed=1)
+            self.failure(job)
+            self.assertEqual("check a value" in self.output(job), text == "503")
+
     def race(self, cancels, then=None):
         async def checkout(run):
             pay = asyncio.create_task(

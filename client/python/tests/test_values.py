@@ -573,6 +573,25 @@ class Values(unittest.TestCase):
         self.assertEqual(["has changed" in (job.status()["output"] or "")
                           for job in outputs], [False, True])
 
+    def test_a_row_that_the_workflow_loads_warns_only_if_unwritten(self):
+        sessions = self.teams()
+
+        def use(team, how):
+            if len(team.heroes) and how != "read":
+                team.name = how
+            if how == "commit":
+                orm.object_session(team).commit()
+
+        @task
+        def loads(how):
+            with sessions() as session:
+                stint.current_run().step("use", use, session.get(Team, 1), how)
+
+        jobs = [loads.delay(how) for how in ("read", "commit", "change")]
+        self.assertEqual([job.get() for job in jobs], [None] * 3)
+        self.assertEqual(["has changed" in (job.status()["output"] or "")
+                          for job in jobs], [False, False, True])
+
     def test_rows_in_a_circle_are_refused_as_an_argument(self):
         self.assertRaisesRegex(stint.Refused, "refer to each other",
                                echo_of(Team).delay, Team(heroes=[Hero()]))

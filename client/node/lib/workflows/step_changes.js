@@ -52,6 +52,7 @@ function find(handler, step) {
     const later = new Set(namesIn(after));
     return [...within.matchAll(CHANGE)].map((change) => change[1] ?? change[2])
         .find((name) => outer.has(name) && !own.has(name) && later.has(name) &&
+            !within.includes(`${name}.save(`) && // a row, which a replay loads again
             /\breturn\s+([\w$]+)\s*;?\s*\}$/.exec(within)?.[1] !== name);
 }
 

@@ -156,7 +156,6 @@ class Workflow {
     #seen = 0; // see Journal.seen
     /** @type {string | undefined} a call whose children go on */
     #openCall;
-    #hasHandled = false; // a step has begun after a failure
 
     /** @param {import('../worker/run.js').Run} run @param {import('./journal.js').Journal} journal
      * @param {(outcome: Outcome) => void} end ends the run */
@@ -292,7 +291,6 @@ class Workflow {
             };
             const timers = timersOf(this.run);
             this.journal.seen.set(name, this.#seen);
-            this.#hasHandled ||= this.#seen > 0;
             this.#nBusy++;
             const fail = (err) => {
                 if (err === WAITS && kind === 'call')
@@ -576,7 +574,7 @@ class Workflow {
                 'go on, and nothing undoes their work. To stop them, call startOver, as the ' +
                 'recipe for a fan-out does.');
         if (!this.#trouble && 'error' in (outcome ?? {}) && !(outcome.error instanceof StepFailed) &&
-            !this.#hasHandled && this.replay?.last && !this.journal.isChanged &&
+            this.#seen === 0 && this.replay?.last && !this.journal.isChanged &&
             !this.run.isCancelled)
             warn(this.run, 'this run has only replayed its steps, and fails. A retry gets the ' +
                 'stored values, so check a value within its step. To run the last step again, ' +

@@ -4,6 +4,7 @@ rebuilding a row send no query."""
 from __future__ import annotations
 
 import importlib
+import inspect
 from functools import cache, partial
 from typing import Any
 
@@ -12,6 +13,7 @@ from .._runs import outcome
 # Under this name, `facts_of` stands among the fields of a row of SQLModel.
 SAVED = "_saved_row"
 _STORED = "stint.stored"  # marks the state of a row, but not of its copies
+_SAVING = frozenset(("save", "refresh_from_db"))
 
 
 def _own(value: Any) -> dict[str, Any]:
@@ -101,6 +103,31 @@ def is_unwritten(value: Any) -> bool:
     """Tells whether it is such a row, and no session has taken it."""
     state = _own(value).get("_sa_instance_state")
     return state is not None and _STORED in vars(state) and state.transient
+
+
+def is_loaded(value: Any) -> bool:
+    """Tells whether it is a row from the database, and not from a step."""
+    if not is_table(type(value)):
+        return False
+    if _is_of_django(value):
+        return not value._state.adding and "refresh_from_db" not in vars(value)
+    return is_saved(value) and _STORED not in vars(value._sa_instance_state)
+
+
+def _names_in(fn: object) -> list[str]:
+    code = getattr(inspect.unwrap(fn) if inspect.isroutine(fn) else None,
+                   "__code__", None)
+    return [code.co_name, *code.co_names] if code else []
+
+
+def is_written(row: Any, fn: object) -> bool:
+    """Tells whether the database has what a function has done to a loaded row.
+    Django does not know that, so there the function must name `save`, or a
+    method of the row that does."""
+    if not _is_of_django(row):
+        return not row._sa_instance_state.modified
+    return any(not _SAVING.isdisjoint(_names_in(
+        inspect.getattr_static(row, name, None))) for name in _names_in(fn))
 
 
 def hidden_fields(value: Any) -> dict[str, Any]:

@@ -77,6 +77,12 @@ def variables_of(fn: object, caller: CodeType) -> Sequence[Any]:
             for value in _members(cell)[1]]
 
 
+def _is_public(name: object) -> bool:
+    """A client fetches its token again when it lacks one."""
+    return not str(name).startswith(("_", "token_", "access_token")) and (
+        name != "token")
+
+
 def _count_set(value: object) -> int:
     """Returns how many public attributes of an object have plain data. Counters
     and the like do not change that, and descriptors may only load or cache."""
@@ -85,7 +91,7 @@ def _count_set(value: object) -> int:
             object.__getattribute__(value, "__dict__").items(), _SEEN_MAX))
     except Exception:  # A proxy may hide them.
         return 0
-    return sum(type(one) in _DATA and one != "" and str(name)[:1] != "_"
+    return sum(type(one) in _DATA and one != "" and _is_public(name)
                and not any(hasattr(type(vars(kind).get(name)), "__get__")
                            for kind in type(value).__mro__)
                for name, one in fields)
@@ -145,7 +151,7 @@ def _fields_of(owner: object, caller: CodeType) -> list[Any]:
         return []
     return [_Fields(owner, [
         name for name, one in islice(vars(owner).items(), _SEEN_MAX)
-        if type(one) in (str, bool, dict, list, set) and str(name)[:1] != "_"])]
+        if type(one) in (str, bool, dict, list, set) and _is_public(name)])]
 
 
 def inputs_of(fn: Callable[..., Any], args: Sequence[Any],

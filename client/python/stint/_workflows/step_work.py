@@ -21,7 +21,7 @@ from .._functions.typed_values import Codec
 from .._runs import outcome
 from . import lost_races
 from .journal import Manner, Step, Waits
-from .orm_rows import is_unwritten
+from .orm_rows import is_loaded, is_unwritten, is_written
 from .step_inputs import (Input, change_of, has_transaction, inputs_of,
                           number_among, stream_among, value_of, variables_of)
 from .step_names import StepNames
@@ -142,6 +142,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         inputs = (inputs_of(fn, args, vars, caller)
                   if args or vars or type(fn) is not FunctionType
                   or fn.__closure__ else None)
+        rows = ([one for one in map(value_of, inputs) if is_loaded(one)]
+                if inputs else ())
         n_ended = flow.n_ended
         task = asyncio.current_task() if manner.is_async else None
         waiters = task and lost_races.waiters(task)
@@ -173,6 +175,10 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             step = await _fail(flow, manner, name, str(ms), cause, rules,
                                outlasted)
         else:
+            if inputs and rows:  # A replay loads them again.
+                written = {id(row) for row in rows if is_written(row, inner)}
+                inputs = [one for one in inputs
+                          if id(value_of(one)) not in written]
             if inputs:
                 found.update(_check_inputs(flow, name, inputs, returned,
                                            n_ended))

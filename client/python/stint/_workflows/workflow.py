@@ -719,7 +719,7 @@ class Workflow:
                          "Again once more. Again keeps the steps, so they do "
                          "not run again. To poll, loop with run.sleep, or use "
                          "run.start_over." % self.run.function)
-        if (is_own_error and not self._has_handled and self.replay.last
+        if (is_own_error and not self._seen and self.replay.last
                 and not self.journal.is_changed):
             warn(self.run, "this run has only replayed its steps, and fails. "
                  "A retry gets the stored values, so check a value within its "

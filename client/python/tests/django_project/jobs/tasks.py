@@ -133,5 +133,9 @@ def lists():
     run.step("one field", four.save, update_fields=["half"])
     run.step("reload", rows[0].refresh_from_db)
     run.step("fresh", lambda: [two.refresh_from_db(), two.save()])
+    loaded = Number.objects.get(id=1)
+    run.step("saved", lambda: [setattr(loaded, "half_id", 2), loaded.save()])
+    run.step("unsaved", setattr, loaded, "half_id", 4)
+    run.step("new", Number().save)
     return [sorted(ids), sorted(row.pk for row in rows), is_related,
             len(queries), is_refused, Number.objects.get(id=4).half_id]
