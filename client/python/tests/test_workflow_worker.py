@@ -286,6 +286,14 @@ class Workflows(WithServer):
         self.result(job)
         self.assertEqual(path.read_text().split(), ["begun", "go"])
 
+    def test_a_hook_sees_that_a_shutdown_is_not_the_last_attempt(self):
+        worker = self.worker("--shutdown", "0.1",
+                             serves=("--python", "hooked_tasks"))
+        _, path = self.begun()
+        worker.terminate()
+        worker.wait()
+        self.assertEqual(path.read_text().split(), ["begun", "False"])
+
     def test_waiting_for_redis_does_not_count(self):
         self.worker("--heartbeat", "30")
         job, path = self.begun(timeout=2)

@@ -334,8 +334,8 @@ class Run {
      * run retries a step that is still at work, or gets its failure.
      * @param {Run} run @param {boolean} isFinal */
     static failureNote(run, isFinal) {
-        if (run.signal.reason?.reason === 'shutdown' || Run.hasOpenSteps(run) ||
-            run.#steps?.flow.hasRetries)
+        if (run.signal.reason?.reason === 'shutdown' ||
+            (run.signal.aborted && Run.hasOpenSteps(run)) || run.#steps?.flow.hasRetries)
             run.#isLast = false;
         else
             run.#isLast ||= isFinal;
