@@ -63,12 +63,13 @@ task('orders', async (run) => {
     await run.sleep('s', 0.01);
     return [first, order];
 });
-task('strays', (run, waits) => run.step('hotel', async () => {
-    Promise.reject(new Error('audit is down'));
-    if (waits)
-        await sleep(50, null, {signal: run.signal});
-    return 'booked';
-}).catch((err) => run.step('undo', () => err.error)));
+task('strays', (run, strayMs, stepMs, throws) => run.step('hotel', async ({signal}) => {
+    Promise.resolve(strayMs && sleep(strayMs)).then(() => { throw new Error('audit is down'); });
+    if (stepMs)
+        await sleep(stepMs, null, {signal});
+    return throws ? null.x : 'booked';
+}).then(() => run.step('car', () => sleep(100, 'rented')),
+        () => run.step('undo', () => sleep(100, 'undone'))));
 task('straysInRace', async (run) => {
     await run.step('first', () => {});
     Promise.race([Promise.reject(new Error('audit is down'))]);
@@ -201,11 +202,13 @@ test('workflows through a worker', async (context) => {
         assert.equal((await end(await client.queueTask('blocks', [throws]))).result, 'TIMEOUT');
     assert.match((await end(await client.queueTask('crashesBeside'))).result,
                  /^it or a step beside it has crashed: .*signal 9/);
-    // A rejection that a step does not handle fails nothing, whenever it comes.
-    for (const waits of [true, false]) {
-        const {result, output} = await end(await client.queueTask('strays', [waits]));
-        assert.equal(result, 'booked');
-        assert.match(output, /step hotel has not awaited work that has failed: Error: audit is down/);
+    // A rejection in a step fails the run, whenever it comes. A retry does not repeat the step.
+    for (const times of [[0, 50], [0, 0], [50, 0]]) {
+        const strays = async (throws, options) =>
+            end(await client.queueTask('strays', [...times, throws], options));
+        assert.match((await strays(false)).error, /audit is down/);
+        assert.equal((await strays(false, {retry_failed: 1, retry_delay: 0.01})).result, 'rented');
+        assert.equal((await strays(true)).result, 'undone');
     }
     assert.match((await end(await client.queueTask('straysInRace'))).error, /audit is down/);
     // One outside the steps fails the run, and no step.
@@ -277,6 +280,28 @@ test('a worker that shuts down begins no step', async (context) => {
         await sleep(10);
     assert.deepEqual([(await client.taskStatus(id)).status, readFileSync(file, 'utf8')],
                      ['QUEUED', 'begun go ']);
+});
+
+test('a hook sees that a shutdown is not the last attempt', async (context) => {
+    const module = path.join(server.folder, 'hooked.mjs'), client = new Client(server.url);
+    const file = `${module}.seen`;
+    context.after(() => client.close());
+    writeFileSync(module, `
+        import {appendFileSync} from 'node:fs';
+        import {setTimeout as sleep} from 'node:timers/promises';
+        import {around, task} from '${new URL('../index.js', import.meta.url)}';
+        const look = (run) => appendFileSync('${file}', run.isLastAttempt + ' ');
+        around((run, next) => next().finally(() => look(run)));
+        task('long', (run) => sleep(1e6, look(run), {signal: run.signal}));`);
+    const worker = server.worker('--node', module, '--group', 'hooked', '--concurrency', '1',
+                                 '--shutdown', '0.1');
+    const id = await client.queueTask('long', [], {group: 'hooked'});
+    while (!existsSync(file))
+        await sleep(10);
+    worker.kill('SIGTERM');
+    while ((await client.taskStatus(id)).status === 'RUNNING')
+        await sleep(10);
+    assert.equal(readFileSync(file, 'utf8'), 'true false ');
 });
 
 for (const [how, status] of [['hang', 'TIMEOUT'], ['crash', 'FAILED']]) {

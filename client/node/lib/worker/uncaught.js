@@ -2,14 +2,13 @@
 // Decides whose an error is that nobody has caught. It is the error of the run in whose
 // context it comes, unless it comes from a callback that may serve any run. A run that has its
 // process to itself also answers for its intervals, and for the connections used during it.
-// An error that no run explains disturbs the process. A step answers for its exceptions while it
-// is at work. A rejection in it fails nothing, because a retry would repeat work that has succeeded.
+// An error that no run explains disturbs the process. A step answers only for its exceptions while
+// it is at work. Its other errors fail the run once the step is stored, so that no retry repeats it.
+// If the step fails, the workflow gets that failure instead.
 'use strict';
 const {current} = require('../runs/current.js');
-const {failureFrame} = require('../runs/outcome.js');
 const {sharedCaller} = require('../runs/shared_callbacks.js');
 const {inside} = require('../workflows/branches.js');
-const {warn} = require('../workflows/racing_waits.js');
 const {uncaughtLog} = require('./protocol.js');
 
 /** @typedef {import('./protocol.js').Child} Child */
@@ -34,18 +33,24 @@ function uncaughtJudge(children, err, isRejection) {
     const step = isShared ? undefined : inside.getStore();
     const isStray = step?.rules !== undefined && step.flow.run === run &&
         (step.hasEnded || isRejection);
-    const isBlamed = !isStray &&
-        children.some((child) => child.blame(run, err, isRejection && !isShared));
-    if (isStray)
-        warn(run, `step ${step.name} has not awaited work that has failed: ${failureFrame(err).error}`);
+    const judge = () => {
+        const hasFailed = isStray && !step.hasCompleted;
+        const isBlamed = !hasFailed &&
+            children.some((child) => child.blame(run, err, isStray || (isRejection && !isShared)));
+        if (!isBlamed)
+            uncaughtLog(err, run !== undefined
+                ? `no task fails for this error: it comes from ${
+                    hasFailed ? `step ${step.name} of ` : ''}task ${run.id}, which has ended`
+                : isShared ? 'it may come from any run, so it disturbs this process'
+                           : 'it comes from outside all runs, and disturbs this process');
+        return isBlamed;
+    };
     children.forEach((child) => child.errorNote(err, run !== undefined));
-    if (!isBlamed)
-        uncaughtLog(err, run !== undefined
-            ? `no task fails for this error: it comes from ${
-                isStray ? `step ${step.name} of task ${run.id}` : `task ${run.id}, which has ended`}`
-            : isShared ? 'it may come from any run, so it disturbs this process'
-                       : 'it comes from outside all runs, and disturbs this process');
-    return isBlamed;
+    if (!isStray || step.hasEnded)
+        return judge();
+    step.onEnd ??= judge;
+    uncaughtLog(err, `it comes from step ${step.name} of task ${run.id}, which ends first`);
+    return false;
 }
 
 /** A listener for unhandledRejection, such as Sentry's, keeps a rejection from failing a run.

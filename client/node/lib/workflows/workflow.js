@@ -622,7 +622,7 @@ class Workflow {
         if (step === undefined || step.status === 'RETRYING') {
             this.journal.begin(name, 'begin', rules.detail, rules.timeoutMs);
             const startMs = performance.now(), {run} = this;
-            const within = {flow: this, name, rules, hasEnded: false};
+            const within = {flow: this, name, rules, hasEnded: false, hasCompleted: false, onEnd: null};
             let text, beside;
             try {
                 /** @type {any} */
@@ -637,6 +637,7 @@ class Workflow {
                 cause = {cause: err};
             }
             within.hasEnded = true;
+            within.hasCompleted = !cause;
             const ms = Math.floor(performance.now() - startMs);
             const outlasted = longestFired(timers);
             const filled = cause ? undefined : this.defaults?.take();
@@ -644,6 +645,7 @@ class Workflow {
                 ? {...beside, outlasted: outlasted || undefined, filled} : beside;
             step = cause ? await this.#fail(name, String(ms), cause.cause, rules, outlasted)
                          : (await this.journal.complete(name, ms, text, more)).step;
+            within.onEnd?.(); // see uncaught.js
             if (step === undefined || (step.status === 'COMPLETED' && !('result' in step)))
                 return decoded(this, schema, name, jsonRead(text ?? 'null'), beside);
         }
