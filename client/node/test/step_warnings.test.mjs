@@ -202,3 +202,12 @@ test('a value or a sleep that nothing awaits warns', async () => {
         return price;
     }), '');
 });
+
+test('an undo waits for the rest of a Promise.all within the step, or warns', async () => {
+    const saga = (book) => outputOf((run) =>
+        run.step('both', () => Promise.all([fail(), book(run)]), {timeout: 4})
+            .catch((err) => run.log(`undo after ${err.error}`)));
+    assert.match(await saga((run) => sleep(50).then(() => run.log('booked'))), /^booked\s*undo/);
+    assert.match(await saga(() => new Promise(() => {})),
+                 /rest of its Promise.all goes on[^]*undo after Error: down/);
+});

@@ -4,7 +4,7 @@ client/node/test/step_warnings.test.mjs has the same cases."""
 import asyncio
 import unittest
 
-from stint import StepFailed
+from stint import NoRetry, StepFailed
 from workflow_case import Case, fail
 
 
@@ -48,6 +48,26 @@ class FailedGathers(Case):
                 lambda run: asyncio.gather(asyncio.create_task(hotel(run)),
                                            asyncio.create_task(car(run)))):
             self.assertEqual(self.warnings_of(book), 2)
+
+    def test_an_undo_waits_for_the_rest_of_a_gather_within_the_step(self):
+        async def books(done, seconds):
+            if not await asyncio.sleep(seconds, seconds):
+                raise NoRetry("no room")
+            done.append("booked")
+
+        async def both(done, seconds):
+            await asyncio.gather(books(done, 0), books(done, seconds))
+
+        async def saga(run, seconds):
+            done = []
+            with self.assertRaisesRegex(StepFailed, "no room"):
+                await run.step("both", both, done, seconds)
+            return done
+
+        for seconds, done in (0.05, ["booked"]), (600, []):
+            job = self.queue(saga, seconds, timeout=4, retry_failed=1)
+            self.assertEqual(job.get(), done)
+            self.assertEqual("rest of its gather" in self.output(job), not done)
 
     def test_branches_that_have_ended_do_not(self):
         for book in (

@@ -17,7 +17,7 @@ const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.j
 const {LOOK_MS, inside, isOneDue, longestFired, outcomeNote,
        timersOf} = require('./branches.js');
 const {catchCheck, copyNote, finallyCheck} = require('./error_handling.js');
-const {failedAlls, undoCheck} = require('./failed_alls.js');
+const {failedAlls, restEnd, undoCheck} = require('./failed_alls.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
 const {Overlaps, warn} = require('./racing_waits.js');
@@ -636,6 +636,9 @@ class Workflow {
             } catch (err) {
                 cause = {cause: err};
             }
+            const rest = cause && restEnd(within);
+            if (rest !== undefined)
+                await rest;
             within.hasEnded = true;
             within.hasCompleted = !cause;
             const ms = Math.floor(performance.now() - startMs);

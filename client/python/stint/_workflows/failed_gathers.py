@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: MIT
-"""Finds a `gather` that has raised a step's failure while its other branches go
-on. An undo may then miss their steps. asyncio has no public names for any of
-this, so only a warning may depend on it."""
+"""Finds a `gather` that has raised an error while its other branches go on. An
+undo may then miss their work. asyncio has no public names for any of this, so
+only a warning or a bounded wait may depend on it."""
 from __future__ import annotations
 
 import asyncio
+import traceback
 from typing import Any
 
 from .lost_races import waiters
@@ -40,6 +41,18 @@ def _goes_on(branch: Any) -> bool:
     return not (branch.done() or getattr(branch, "_must_cancel", False)
                 or awaited is not None and awaited.cancelled()
                 or getattr(branch, "cancelling", int)())
+
+
+def left_by(error: BaseException) -> list[Any]:
+    """Returns what goes on of the gathers that have raised the error, or the
+    one that it replaces."""
+    errors = [one for one in (error, error.__context__) if one is not None]
+    if not any("gather" in frame.f_code.co_names for one in errors
+               for frame, _ in traceback.walk_tb(one.__traceback__)):
+        return []  # It is slow to look at all tasks.
+    return [task for task in asyncio.all_tasks() for fn, _ in waiters(task)
+            if any(getattr(_waiting_with(fn), "_exception", None) is one
+                   for one in errors)]
 
 
 def has_left_branches(gathers: set[Any]) -> bool:

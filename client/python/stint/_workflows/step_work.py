@@ -19,7 +19,7 @@ from .._connection import testing_switch
 from .._functions.registry import handlers
 from .._functions.typed_values import Codec
 from .._runs import outcome
-from . import lost_races
+from . import failed_gathers, lost_races
 from .journal import Manner, Step, Waits
 from .orm_rows import is_loaded, is_unwritten, is_written
 from .step_inputs import (Input, change_of, has_transaction, inputs_of,
@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from .workflow import Workflow
 
 _BLOCKED_MS = 500  # as for the worker's event=stall
+_GRACE_S = 5  # as a run has by default
 # A function with one of these names knows that it gets a StepFailed.
 _KNOWING = frozenset(("StepFailed", "cause", "__cause__", "error_class"))
 
@@ -162,6 +163,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             if type(e) is RuntimeError and isinstance(  # A coroutine hides it.
                     e.__cause__, StopIteration) and "coroutine" in str(e):
                 cause = e.__cause__
+        if cause is not None and manner.is_async:
+            await _await_rest(flow, name, rules, cause)
         ms = int((time.monotonic() - start) * 1000)
         if is_shared and not turns and ms >= _BLOCKED_MS:
             flow.names.warn_once(
@@ -317,13 +320,33 @@ def _retry_of(flow: Workflow, name: str, step: Step,
     return Waits()
 
 
+def _frame_of(flow: Workflow, name: str, rules: Rules,
+              error: Exception) -> dict[str, Any]:
+    handler = handlers.get(flow.run.function)
+    return outcome.failed(error, rules.retry_on if rules.retry_on is not None
+                          else handler.retry_on if handler else None,
+                          try_of(flow, name, rules)[1])
+
+
+async def _await_rest(flow: Workflow, name: str, rules: Rules,
+                      error: Exception) -> None:
+    """Lets the rest of a step's gather end before the workflow can undo it.
+    Before a retry, the end of the run cancels that rest."""
+    if (left := failed_gathers.left_by(error)) and (
+            try_of(flow, name, rules)[1]
+            or _frame_of(flow, name, rules, error).get("retry") == "never"):
+        seconds = flow.journal.open.get(name, 0) - time.monotonic()
+        if (await asyncio.wait(left, timeout=min(_GRACE_S, seconds / 2)))[1]:
+            flow.names.warn_once(
+                "step %s has failed while the rest of its gather goes on, "
+                "perhaps behind an undo. Use a TaskGroup, or "
+                "return_exceptions=True." % name.partition("#")[0])
+
+
 async def _fail(flow: Workflow, manner: Manner, name: str, took: str,
                 e: Exception, rules: Rules, outlasted: int) -> Step:
     flow.journal.check()  # the cancel may have caused the error
-    handler = handlers.get(flow.run.function)
-    frame = outcome.failed(e, rules.retry_on if rules.retry_on is not None
-                           else handler.retry_on if handler else None,
-                           try_of(flow, name, rules)[1])
+    frame = _frame_of(flow, name, rules, e)
     value = {"error": frame["error"], "error_class": frame["error_class"],
              "cause": stored_error.stored(e),
              **({"outlasted": outlasted} if outlasted else {})}
