@@ -69,7 +69,7 @@ class Recipes(unittest.TestCase):
             self.assertNotIn("stint:", str(status))
 
     def test_polling(self):
-        own.export_url.side_effect = [None] * 14 + ["url"]
+        own.export_url.side_effect = [OSError()] + [None] * 14 + ["url"]
         job = recipes["await_export"].delay(1)
         self.assertEqual(job.get(), "url")
         self.assertEqual(len(self.t.client.task_steps(job.id)), 5)
