@@ -70,6 +70,10 @@ task('strays', (run, strayMs, stepMs, throws) => run.step('hotel', async ({signa
     return throws ? null.x : 'booked';
 }).then(() => run.step('car', () => sleep(100, 'rented')),
         () => run.step('undo', () => sleep(100, 'undone'))));
+task('straysForGood', (run, file) => run.step('pay', ({signal}) => {
+    Promise.reject(new Error('try ' + note(file, 'pay')));
+    return sleep(1e6, null, {signal});
+}, {timeout: 0.5}).catch((err) => err.status));
 task('straysInRace', async (run) => {
     await run.step('first', () => {});
     Promise.race([Promise.reject(new Error('audit is down'))]);
@@ -210,6 +214,8 @@ test('workflows through a worker', async (context) => {
         assert.equal((await strays(false, {retry_failed: 1, retry_delay: 0.01})).result, 'rented');
         assert.equal((await strays(true)).result, 'undone');
     }
+    assert.equal((await end(await client.queueTask('straysForGood', [file('pay')]))).result, 'TIMEOUT');
+    assert.equal(readFileSync(file('pay'), 'utf8'), 'pay ');
     assert.match((await end(await client.queueTask('straysInRace'))).error, /audit is down/);
     // One outside the steps fails the run, and no step.
     const beside = await client.queueTask('straysBeside');

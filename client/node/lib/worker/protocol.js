@@ -53,6 +53,7 @@ const NEVER_SET = new Int32Array(new SharedArrayBuffer(4)); // to sleep on
  * @property {boolean} [isExcused] the worker has heard of that
  * @property {(error: unknown) => void} [giveUp] ends the wait for its handler; it
  *     is there as long as the handler goes on
+ * @property {boolean} [hasErred] An error of its own does not excuse its timeout.
  * @property {NodeJS.Timeout} [timer] calls giveUp */
 
 /** @param {boolean} isGuest a guest has told its worker which Redis to serve */
@@ -251,7 +252,7 @@ class Child {
      * @param {string} runId @param {string} reason */
     #cancel(runId, reason) {
         const named = this.#runs.get(runId);
-        if (named && reason === 'timeout' && !named.fault) {
+        if (named && reason === 'timeout' && !named.fault && !named.hasErred) {
             named.disturbance ??= this.#erred; // it may have ended a loop that runs wait for
             this.#excuse(named);
         }
@@ -404,8 +405,10 @@ class Child {
     // ---- Errors that nobody caught ------------------------------------------
 
     /** Notes such an error. If no run explains it, it disturbs the runs under way.
-     * @param {unknown} error @param {boolean} isExplained */
-    errorNote(error, isExplained) {
+     * @param {unknown} error @param {boolean} isExplained @param {Run} [owner] */
+    errorNote(error, isExplained, owner = undefined) {
+        if (this.#going(owner))
+            this.#going(owner).hasErred = true;
         if (!isExplained || !this.#host.isGuest) // only a new process would mend a dead loop
             this.#erred = {error};
         for (const going of isExplained ? [] : this.#runs.values())

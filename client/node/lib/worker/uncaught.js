@@ -45,7 +45,7 @@ function uncaughtJudge(children, err, isRejection) {
                            : 'it comes from outside all runs, and disturbs this process');
         return isBlamed;
     };
-    children.forEach((child) => child.errorNote(err, run !== undefined));
+    children.forEach((child) => child.errorNote(err, run !== undefined, isStray ? run : undefined));
     if (!isStray || step.hasEnded)
         return judge();
     step.onEnd ??= judge;
