@@ -211,3 +211,16 @@ test('an undo waits for the rest of a Promise.all within the step, or warns', as
     assert.match(await saga(() => new Promise(() => {})),
                  /rest of its Promise.all goes on[^]*undo after Error: down/);
 });
+
+test('a failure names the option that a deployment has raised', async (context) => {
+    const t = await testing();
+    context.after(() => t.close());
+    const deployed = task('deployed', {timeout: 20, retry_failed: 1},
+                          (run) => run.step('s', () => t.skip(30)));
+    for (const old of [{timeout: 10}, {retry_failed: 0}, {}]) {
+        const job = await deployed.options(old).delay();
+        await assert.rejects(job.result());
+        const {output} = await job.status({output: true});
+        assert.equal(/keeps the (\S+)/.exec(output)?.[1], Object.entries(old)[0]?.join('='));
+    }
+});

@@ -3,6 +3,7 @@
 client/node/test/step_retries.test.mjs has the same cases."""
 import asyncio
 import contextlib
+import re
 import unittest
 from unittest import mock
 from collections import defaultdict
@@ -247,6 +248,17 @@ class Retries(Case):
             job = self.queue(wraps, text, retry_failed=1)
             self.failure(job)
             self.assertEqual("check a value" in self.output(job), text == "503")
+
+    def test_a_failure_names_the_option_that_a_deployment_has_raised(self):
+        @task(name="deployed", timeout=20, retry_failed=1)
+        def deployed():
+            current_run().step("s", self.t.skip, 30)
+
+        for old in {"timeout": 10}, {"retry_failed": 0}, {}:
+            job = deployed.options(**old).delay()
+            self.failure(job)
+            self.assertEqual(re.findall(r"keeps the (\S+)", self.output(job)),
+                             ["%s=%d" % one for one in old.items()])
 
     def race(self, cancels, then=None):
         async def checkout(run):

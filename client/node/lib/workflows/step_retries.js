@@ -3,6 +3,7 @@
 'use strict';
 const {TEN_YEARS_S} = require('../base/generated.js');
 const {timeRead} = require('../base/time.js');
+const {registry} = require('../functions/registry.js');
 const {valueRead} = require('../queueing/options.js');
 
 const RETRY_OPTIONS = ['retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay'];
@@ -58,4 +59,14 @@ function detailOf(rules, advice) {
         advice === 'now' ? 0 : msOf(Math.min(advice, TEN_YEARS_S))},1,0`;
 }
 
-module.exports = {NO_RULES, RULE_OPTIONS, detailOf, rulesRead, secondsOf};
+/** Returns the option, with its value, that has ended a step although the workflow's task() gives more.
+ * @param {import('../worker/run.js').Run} run @param {Rules} rules @param {boolean} isTimeout */
+function raisedOption(run, rules, isTimeout) {
+    const now = registry.tasks.get(run.function)?.defaults ?? {}, retries = run.task.retry_failed ?? 0;
+    if (isTimeout && rules.timeoutMs === undefined && msOf(now.timeout) > msOf(run.timeout))
+        return `timeout=${run.timeout}`;
+    const hasMore = retries >= 0 && (now.retry_failed < 0 || now.retry_failed > retries);
+    return hasMore && rules.retries === undefined ? `retry_failed=${retries}` : undefined;
+}
+
+module.exports = {NO_RULES, RULE_OPTIONS, detailOf, raisedOption, rulesRead, secondsOf};

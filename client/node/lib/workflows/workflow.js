@@ -25,7 +25,7 @@ const {Turns} = require('./replay.js');
 const {plainCall, startOverFrame} = require('./start_over.js');
 const {StepNames} = require('./step_names.js');
 const {StepPromise} = require('./step_promise.js');
-const {detailOf} = require('./step_retries.js');
+const {detailOf, raisedOption} = require('./step_retries.js');
 const {decoded, plainText, responseNote, typedText} = require('./step_values.js');
 const {transactionTake} = require('./transactions.js');
 const {signalOf} = require('./wait_signals.js');
@@ -658,6 +658,10 @@ class Workflow {
             return decoded(this, schema, name, step.result ?? null, step);
         }
         const failure = failureOf(this.run, name, step);
+        const option = this.#failures.size === 0 && raisedOption(this.run, rules, step.timeout);
+        if (option)
+            warn(this.run, `this task keeps the ${option} that it was queued with, although its ` +
+                'task() gives more. Options of a step also reach the workflows that are under way.');
         if (MINIFIED.test(step.cause?.classes?.[0] ?? ''))
             warn(this.run, `the error of step ${name} has the class ${step.cause.classes[0]}. A ` +
                 'replay knows a class by its name, so let a minifier keep the names of classes.');

@@ -8,9 +8,9 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from .._base.generated import TEN_YEARS_S
-from .._functions.registry import Errors, Handler
+from .._functions.registry import Errors, Handler, handlers
 from .._queueing.options import each_read
-from .._runs.run import Retry
+from .._runs.run import Retry, Run
 from .mocked_tasks import task_replaced_by
 
 _RETRY_OPTIONS = ("retry_failed", "retry_delay", "retry_backoff",
@@ -51,6 +51,21 @@ def rules_of(fn: Callable[..., Any]) -> Rules:
                  retries, handler.retry_on,
                  _detail(retries, _ms(delay), backoff, _ms(max_delay)),
                  tuple(sorted(given.keys() - {"timeout", *_RETRY_OPTIONS})))
+
+
+def raised_option(run: Run, rules: Rules, is_timeout: bool) -> str:
+    """Returns the option, with its value, that has ended a step although the
+    workflow's @task gives more. Returns "" if there is none."""
+    handler = handlers.get(run.function)
+    now = rules_of(handler.public) if handler else NONE
+    if is_timeout and rules.timeout_ms is None and (
+            (now.timeout_ms or 0) > (_ms(run._timeout_s) or math.inf)):
+        return "timeout=%g" % run._timeout_s
+    retries = run.task.get("retry_failed", 0)
+    if rules.retries is None and now.retries and retries >= 0 and (
+            not 0 <= now.retries <= retries):
+        return "retry_failed=%d" % retries
+    return ""
 
 
 def detail_of(rules: Rules, error: Exception) -> str:

@@ -25,7 +25,7 @@ from .orm_rows import is_loaded, is_unwritten, is_written
 from .step_inputs import (Input, change_of, has_transaction, inputs_of,
                           number_among, stream_among, value_of, variables_of)
 from .step_names import StepNames
-from .step_retries import NONE, Rules, detail_of, rules_of
+from .step_retries import NONE, Rules, detail_of, raised_option, rules_of
 from .step_values import codec_at, codec_of, decoded, stored_form
 
 if TYPE_CHECKING:
@@ -195,6 +195,11 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                 return value
     if step["status"] == "FAILED":
         failure = _failure_of(name, step)
+        if option := raised_option(flow.run, rules, "timeout" in step):
+            flow.names.warn_once(
+                "this task keeps the %s that it was queued with, although its "
+                "@task gives more. Options of a step's own @task also reach "
+                "the workflows that are under way." % option)
         if _KNOWING.isdisjoint(caller.co_names) and (
                 "the result " not in failure.error):
             check_handlers(flow.names, failure, [caller])
