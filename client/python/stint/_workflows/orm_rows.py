@@ -157,8 +157,9 @@ def _save(row: Any, *args: Any, **named: Any) -> Any:
     if named.get("update_fields") is None:
         raise outcome.final(TypeError(
             "this row is the stored value of a step, so saving it would write "
-            "its old values over newer ones. Load it again in the step that "
-            "saves it, as with refresh_from_db(), or pass update_fields"))
+            "its old values over newer ones. Pass its id to each step, and "
+            "load it there. Or call refresh_from_db() first, return the row, "
+            "and go on with the value of that step"))
     return type(row).save(row, *args, **named)
 
 

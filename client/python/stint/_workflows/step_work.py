@@ -287,8 +287,8 @@ def _check_inputs(flow: Workflow, name: str, inputs: list[Input],
         if is_unwritten(returned):
             flow.names.warn_once(
                 "step %s has changed a stored row that belongs to no session, "
-                "so no commit has written it. Change and return what "
-                "session.merge(row) gives." % name.partition("#")[0])
+                "so no commit has written it. Pass its id, and load it in the "
+                "step." % name.partition("#")[0])
         return {"outdated": number_among(returned, inputs)}
     _note_change(flow, name, change)
     return {"changed": change}
