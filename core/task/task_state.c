@@ -146,6 +146,7 @@ static const struct state_field state_fields[] = {
     STATE_FIELD("batch", TEXT, is_member),
     STATE_FIELD("zoned", FLAG, zoned),
     STATE_FIELD("good", NUMBER, succeeded_ms),
+    STATE_FIELD("continued", NUMBER, continued_ms),
     STATE_FIELD("dropped", NUMBER, dropped_ms),
     /* end generated: fields */
 };

@@ -178,6 +178,9 @@ struct task_state {
     int zoned;
     /* When the last successful run of a schedule ended. */
     int64_t succeeded_ms;
+    /* When the current run of a schedule began, if it has paused or continued
+     * since. */
+    int64_t continued_ms;
     /* The run that is due at this time was stopped, and lost with its worker.
      * The next worker does not run it, but only reports the next match of the
      * cronline. */

@@ -43,7 +43,10 @@ function series.next_run(r, now, next_match)
         end
         return start_time + period * (math.floor((now - start_time) / period) + 1)
     end
-    return math.min(r.start, now) + period -- The clock may have gone back.
+    local start = math.min(r.start, now) -- The clock may have gone back.
+    -- The period of a workflow counts from before its first pause.
+    local first = r.step_count and tonumber(r.continued_since) or start
+    return math.max(math.min(first, start) + period, start)
 end
 
 -- Returns when to retry a run that has failed `tries` times. The pause begins at retry_delay, and

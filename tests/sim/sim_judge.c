@@ -61,8 +61,12 @@ static int64_t judge_next_run(const struct sim *s, const struct sim_task *t,
                               const struct task_state *before)
 {
     int64_t period = judge_ms(t->options.period_s), now = sim_redis_ms(s);
-    if (!t->options.prevent_drift) /* Redis's clock may have gone back */
-        return (before->start_ms < now ? before->start_ms : now) + period;
+    if (!t->options.prevent_drift) { /* Redis's clock may have gone back */
+        int64_t last = before->start_ms < now ? before->start_ms : now;
+        int64_t first = before->steps > 0 ? before->continued_ms : 0;
+        int64_t due = (first != 0 && first < last ? first : last) + period;
+        return due > last ? due : last;
+    }
     if (now < t->begin_ms) /* Redis's clock went back */
         return t->begin_ms;
     if (period == 0)
@@ -199,6 +203,8 @@ void sim_judge_report(struct sim *s, struct sim_task *t,
          * which is checked below. */
         struct task_state reported = *before;
         reported.start_ms = t->rec.start_ms;
+        if (strcmp(status, "CONTINUED") != 0)
+            reported.continued_ms = 0;
         judge_series(s, t, &reported, "QUEUED", &v);
     }
     if (t->redo_ms != 0 && strcmp(v.status, "QUEUED") != 0) {

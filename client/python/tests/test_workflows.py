@@ -11,6 +11,7 @@ import sys
 import unittest
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
+from functools import partial
 from unittest import mock
 
 import stint
@@ -291,6 +292,19 @@ class Steps(Case):
 
         self.queue(nightly, repeats=2).get()
         self.assertEqual((len(done), len(set(done))), (4, 3))
+
+    def test_a_period_includes_the_pauses(self):
+        def pauses(run, seconds, starts):
+            run.step("a", lambda: starts.append(self.passed()))
+            run.sleep("z", seconds / 2)
+            run.sleep("y", seconds / 2)
+
+        for seconds, gap in (30, 100), (250, 250):
+            starts = []
+            self.queue(partial(pauses, seconds=seconds, starts=starts),
+                       period=100, repeats=3).get()
+            self.assertEqual([round(one - starts[0]) for one in starts],
+                             [0, gap, 2 * gap])
 
     def test_a_schedule_is_removed_only_when_its_workflow_has_ended(self):
         @task
