@@ -18,6 +18,9 @@ function(python_test name)
   if(NOT arg_MODULES)
     set(arg_MODULES ${name})
   endif()
+  if(arg_WITH) # Otherwise each process would compile the downloaded packages.
+    list(APPEND arg_ENV PYTHONDONTWRITEBYTECODE=)
+  endif()
   stint_add_test(python/${name} WITH ${arg_WITH} ENV ${python_env} ${arg_ENV}
     DIR ${PROJECT_SOURCE_DIR}/client/python/tests
     COMMAND ${arg_PYTHON} -m unittest -v ${arg_MODULES})
@@ -49,20 +52,18 @@ python_test(extras WITH python-extras PYTHON ${python}
   MODULES test_aio test_calling test_trace)
 python_test(extras_gather WITH python-extras PYTHON ${python} MODULES test_gather)
 python_test(test_gevent WITH gevent PYTHON ${python})
-set(compiling PYTHONDONTWRITEBYTECODE=) # else each process would compile its framework
 foreach(version 5.3 5.7)
   foreach(module IN LISTS of_celery)
     python_test(${module}_${version} WITH celery-${version} PYTHON ${python}
-      ENV ${compiling} MODULES ${module})
+      MODULES ${module})
   endforeach()
 endforeach()
-python_test(test_celery_move WITH celery-5.7 celery-django PYTHON ${python}
-  ENV ${compiling})
-python_test(django_5.2 WITH django-5.2 PYTHON ${python} ENV ${compiling}
+python_test(test_celery_move WITH celery-5.7 celery-django PYTHON ${python})
+python_test(django_5.2 WITH django-5.2 PYTHON ${python}
   MODULES test_django)
 foreach(version 6.0 6.1)
   python_test(django_${version} WITH python-3.12 django-${version} PYTHON python3
-    ENV ${compiling} MODULES test_django)
+    MODULES test_django)
 endforeach()
 # Workflows with 10,000 steps, and with 10,000 children.
 python_test(test_workflow_worker_many ENV MANY=1
