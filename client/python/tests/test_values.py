@@ -592,6 +592,27 @@ class Values(unittest.TestCase):
         self.assertEqual(["has changed" in (job.status()["output"] or "")
                           for job in jobs], [False, False, True])
 
+    def test_a_merge_over_a_newer_value_warns(self):
+        session = self.teams()()
+        self.addCleanup(session.close)
+
+        def rename(team, name):
+            session.merge(team).name = name
+            session.commit()
+
+        @task
+        def merges(names):
+            run = stint.current_run()
+            team = run.step("load", session.get, PlainTeam, 1)
+            for name in names:
+                run.step(name, rename, team, name)
+
+        for names in "a", "bc":
+            job = merges.delay(names)
+            job.get()
+            self.assertEqual("old name" in (job.status()["output"] or ""),
+                             names == "bc")
+
     def test_rows_in_a_circle_are_refused_as_an_argument(self):
         self.assertRaisesRegex(stint.Refused, "refer to each other",
                                echo_of(Team).delay, Team(heroes=[Hero()]))

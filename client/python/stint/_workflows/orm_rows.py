@@ -5,10 +5,13 @@ from __future__ import annotations
 
 import importlib
 import inspect
+import traceback
 from functools import cache, partial
+from itertools import islice
 from typing import Any
 
 from .._runs import outcome
+from .._runs.run import owner
 
 # Under this name, `facts_of` stands among the fields of a row of SQLModel.
 SAVED = "_saved_row"
@@ -59,6 +62,22 @@ def _check_change(name: str, state: Any, *details: Any, **_: Any) -> None:
             "you change it, or load it again" % (state.class_.__name__, name)))
 
 
+def _check_merge(name: str, state: Any, new: Any, old: Any, _: Any) -> None:
+    """SQLAlchemy has no event for a merge, so this looks at its callers."""
+    if not state.persistent or not (run := owner()) or not run._flow:
+        return
+    for frame, _line in islice(traceback.walk_stack(inspect.currentframe()), 6):
+        source = (frame.f_code.co_name == "merge"
+                  and frame.f_locals.get("source_state"))
+        if (source and _STORED in vars(source) and name in state.dict
+                and source.detached and name in source.unmodified
+                and (new != old) is True):
+            run._flow.names.warn_once(
+                "session.merge writes the old %s of a stored %s over a newer "
+                "one. Pass the id of the row, and load it in the step."
+                % (name, state.class_.__name__))
+
+
 @cache
 def _watch(mapper: Any) -> None:
     event = importlib.import_module("sqlalchemy.event")
@@ -66,6 +85,9 @@ def _watch(mapper: Any) -> None:
         for change in "set", "append", "remove", "modified":
             event.listen(mapper.class_manager[one.key], change,
                          partial(_check_change, one.key), raw=True)
+    for one in mapper.column_attrs:
+        event.listen(mapper.class_manager[one.key], "set",
+                     partial(_check_merge, one.key), raw=True)
 
 
 def detach(row: Any, facts: dict[str, list[str]]) -> None:
