@@ -98,6 +98,8 @@ class Changes(Case):
                 ("its Agent", lambda run: run.step("s", Agent().think)),
                 ("its Order", lambda run: run.step("s", Order().charge)),
                 ("its Order", lambda run: run.step("s", Order().print)),
+                ("a Trip among its arguments", lambda run: run.step(
+                    "s", setattr, Trip(), "token_usage", 7)),
                 ("its Trip", lambda run: run.step("s", Trip().book)),
                 ("its Trip", lambda run: Trip().go(run, "book")),
                 ("its Trip", lambda run: Trip().go(run, "price")),

@@ -79,8 +79,7 @@ def variables_of(fn: object, caller: CodeType) -> Sequence[Any]:
 
 def _is_public(name: object) -> bool:
     """A client fetches its token again when it lacks one."""
-    return not str(name).startswith(("_", "token_", "access_token")) and (
-        name != "token")
+    return str(name)[:1] != "_" and name not in ("token", "access_token")
 
 
 def _count_set(value: object) -> int:
