@@ -336,11 +336,11 @@ async function start() {
     listen();
     const forever = new AbortController().signal;
     await refresh(2000, forever, async () => {
-        await whoAmI();
+        await whoAmI().catch((e) => {
+            if (e.status !== 401) throw e; /* The login asks again. */
+        });
         return false;
-    }, (e) => {
-        if (e.status === 401) location.hash = '#/login';
-    });
+    }, () => {});
     drawWho();
     show(true);
     setInterval(updateAges, 5000);

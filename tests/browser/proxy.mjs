@@ -30,6 +30,10 @@ export async function sessions() {
     await check(page, 'locked out');
     equal('but no other user', true, await logIn(page, 'boss', 'secret-of-boss') < 300);
     await rows(page).first().waitFor();
+    const drawn = await page.locator('h1').elementHandle();
+    await page.locator('#nav [data-page="workers"] .number', {hasText: 'live'}).waitFor({state: 'attached'});
+    equal('the page stays after the login, with its focus', true,
+        await drawn.evaluate((n) => n === document.activeElement));
 
     serving = await another();
     await press(page, 'Pause side');
@@ -40,7 +44,11 @@ export async function sessions() {
     await toast(page, 'handed out again');
     ok('and the first one still does');
     await press(page, 'Log out');
-    await page.locator('h1', {hasText: 'Log in'}).waitFor();
+    const heading = page.locator('h1', {hasText: 'Log in'});
+    await heading.waitFor();
+    await page.reload();
+    await heading.waitFor();
+    ok('the login can be reloaded');
 }
 
 export async function audit() {
