@@ -11,6 +11,7 @@ const {objectRead, stateRead, stepRead} = require('../control/status.js');
 const {keysLoad, seal} = require('../queueing/encryption.js');
 const {answerFrame} = require('../worker/invoke.js');
 const {Run} = require('../worker/run.js');
+const {siblingsWatch} = require('../worker/sibling_promises.js');
 const {allsWatch} = require('../workflows/failed_alls.js');
 const {racesWatch} = require('../workflows/racing_waits.js');
 
@@ -31,6 +32,7 @@ class Held {
      * @param {boolean} steps */
     constructor(call, taken, steps) {
         const [name, group, id, record, fn, text, state, signal] = taken;
+        siblingsWatch();
         racesWatch();
         allsWatch();
         this.#call = call;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Promise.all rejects as soon as one of its promises does, and the others go on. This file
-// notes these siblings, so that a failed run can wait for them and its retry does not overlap
-// them. A workflow looks after the branches outside its steps itself.
+// notes these siblings, so that a failed run or step can wait for them, and neither a retry nor an
+// undo overlaps them. A workflow looks after the branches outside its steps itself.
 'use strict';
 const {current} = require('../runs/current.js');
 const {inside} = require('../workflows/branches.js');
@@ -16,8 +16,12 @@ let isWrapped = false;
 function* watched(run, values) {
     const all = [];
     const note = () => {
-        if (all.length > 0 && (inside.getStore() !== undefined || !Run.isWorkflow(run)))
-            siblings.set(run, Promise.allSettled([siblings.get(run), ...all.splice(0)]));
+        const step = inside.getStore();
+        if (all.length === 0 || (step === undefined && Run.isWorkflow(run)))
+            return;
+        if (step !== undefined)
+            step.rest = Promise.allSettled([step.rest, ...all]);
+        siblings.set(run, Promise.allSettled([siblings.get(run), ...all.splice(0)]));
     };
     for (const value of values) {
         const promise = Promise.resolve(value); // A thenable must be asked only once.

@@ -25,7 +25,7 @@ const SHORT_MS = 500; // such a timer is taken for a delay, and not for a deadli
 const PROBES_MAX = 1000; // of a run; then the oldest goes
 
 /** @typedef {{flow: import('./workflow.js').Workflow, name: string, hasEnded?: boolean,
- *     hasCompleted?: boolean, onEnd?: () => void,
+ *     hasCompleted?: boolean, onEnd?: () => void, rest?: Promise<unknown>,
  *     rules?: import('./step_retries.js').Rules}} Within */
 
 /** The step that the calling code belongs to.

@@ -10,10 +10,7 @@ const {warn} = require('./racing_waits.js');
 /** For each run, the Promise.all that has failed since its handler last got an outcome.
  * @type {WeakMap<object, {nOpen: number}>} */
 const failedAlls = new WeakMap();
-/** For each step, the end of all that its failed calls of Promise.all have left.
- * @type {WeakMap<object, Promise<unknown>>} */
-const rests = new WeakMap();
-const GRACE_MS = 5000; // as a run has by default
+const REST_MS = 5000;
 let isWrapped = false;
 
 /** @param {object} run @param {any[]} given */
@@ -33,29 +30,19 @@ function branchesCount(run, given) {
     }
 }
 
-/** @param {object} step @param {any[]} given */
-function restWatch(step, given) {
-    const all = given.filter((one) => one instanceof Promise);
-    const note = () => {
-        if (all.length > 0)
-            rests.set(step, Promise.allSettled([rests.get(step), ...all.splice(0)]));
-    };
-    all.forEach((one) => Promise.prototype.then.call(one, undefined, note));
-}
-
 /** Lets the rest of a failed step's Promise.all end before the workflow can undo it.
- * @param {{flow: import('./workflow.js').Workflow, name: string}} step
+ * @param {import('./branches.js').Within} step
  * @returns {Promise<void> | undefined} */
 function restEnd(step) {
-    const {flow: {journal, run}, name} = step;
-    return rests.get(step) && new Promise((go) => {
+    const {flow: {journal, run}, name, rest} = step;
+    return rest && new Promise((go) => {
         const leftMs = Math.max(0, (journal.open.get(name) ?? 0) - performance.now());
         const timer = inside.run(step, setTimeout, () => {
             warn(run, `step ${name} has failed while the rest of its Promise.all goes on, perhaps ` +
                 'behind an undo. Use Promise.allSettled.');
             go();
-        }, Math.min(GRACE_MS, leftMs / 2));
-        rests.get(step).then(() => go(clearTimeout(timer)));
+        }, Math.min(REST_MS, leftMs / 2));
+        rest.then(() => go(clearTimeout(timer)));
     });
 }
 
@@ -64,10 +51,8 @@ function allsWatch() {
         return;
     isWrapped = true;
     Promise.all = new Proxy(Promise.all, {apply(plain, self, args) {
-        const run = currentRun(), step = inside.getStore();
-        if (step?.rules !== undefined && Array.isArray(args[0]))
-            restWatch(step, args[0]);
-        else if (isWatched(run) && step === undefined && Array.isArray(args[0]))
+        const run = currentRun();
+        if (isWatched(run) && inside.getStore() === undefined && Array.isArray(args[0]))
             branchesCount(run, args[0]);
         return Reflect.apply(plain, self, args);
     }});
