@@ -74,6 +74,9 @@ task('straysForGood', (run, file) => run.step('pay', ({signal}) => {
     Promise.reject(new Error('try ' + note(file, 'pay')));
     return sleep(1e6, null, {signal});
 }, {timeout: 0.5}).catch((err) => err.status));
+task('cutOff', {group: 'cut'}, (run, file) => run.step('pay', () => new Promise((resolve) => {
+    Promise.reject(new Error('declined ' + note(file, 'pay'))).then(resolve);
+})).catch((err) => run.step('undo', () => [err.status, err.error])));
 task('straysInRace', async (run) => {
     await run.step('first', () => {});
     Promise.race([Promise.reject(new Error('audit is down'))]);
@@ -217,6 +220,11 @@ test('workflows through a worker', async (context) => {
     assert.equal((await end(await client.queueTask('straysForGood', [file('pay')]))).result, 'TIMEOUT');
     assert.equal(readFileSync(file('pay'), 'utf8'), 'pay ');
     assert.match((await end(await client.queueTask('straysInRace'))).error, /audit is down/);
+    // A step that it leaves pending fails with it after the grace period, and has its retries.
+    server.worker('--node', file('tasks.mjs'), '--group', 'cut', '--concurrency', '1', '--grace', '0.3');
+    const cut = await client.queueTask('cutOff', [file('cut')], {group: 'cut', retry_failed: 1, retry_delay: 0});
+    assert.match(String((await end(cut)).result), /^FAILED,.*declined/);
+    assert.equal(readFileSync(file('cut'), 'utf8'), 'pay pay ');
     // One outside the steps fails the run, and no step.
     const beside = await client.queueTask('straysBeside');
     assert.match((await end(beside)).error, /audit is down/);

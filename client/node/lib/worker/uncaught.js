@@ -4,7 +4,8 @@
 // process to itself also answers for its intervals, and for the connections used during it.
 // An error that no run explains disturbs the process. A step answers only for its exceptions while
 // it is at work. Its other errors fail the run once the step is stored, so that no retry repeats it.
-// If the step fails, the workflow gets that failure instead.
+// If the step fails, the workflow gets that failure instead. A rejection may have cut off what the
+// step awaits, so it counts as an exception if the step outlasts the grace period.
 'use strict';
 const {current} = require('../runs/current.js');
 const {sharedCaller} = require('../runs/shared_callbacks.js');
@@ -48,8 +49,11 @@ function uncaughtJudge(children, err, isRejection) {
     children.forEach((child) => child.errorNote(err, run !== undefined, isStray ? run : undefined));
     if (!isStray || step.hasEnded)
         return judge();
-    step.onEnd ??= judge;
-    uncaughtLog(err, `it comes from step ${step.name} of task ${run.id}, which ends first`);
+    if (!step.onEnd) {
+        step.onEnd = judge;
+        children.forEach((child) => child.blameLater(run, err, () => step.hasEnded));
+    }
+    uncaughtLog(err, `it comes from step ${step.name} of task ${run.id}, and fails it unless it ends soon`);
     return false;
 }
 
