@@ -284,6 +284,7 @@ scenario('waitAny takes the oldest signal, or times out', async () => {
     assert.match((await failureOf(await queue((run) => run.waitAny()))).error, /one or more/);
     assert.match((await failureOf(await queue((run) => run.waitAny('a'.repeat(50), 'b'.repeat(50)))))
         .error, /100 bytes together/);
+    assert.match((await failureOf(await queue((run) => run.waitAny('a', '1h')))).error, /timeout: '1h'/);
     const listed = await queue(async (run) => [await run.waitAny('error', 'done'),
                                                await run.waitAny('done', 'error', {timeout: 1})]);
     await t.client.signalTask(listed.id, 3, {name: 'done'});

@@ -327,6 +327,8 @@ class Signals(Case):
             lambda run: run.wait_any("a" * 50, "b" * 50))).error)
         self.assertIn("without |", self.failure(self.queue(
             lambda run: run.wait_any("a|b"))).error)
+        self.assertIn("timeout='1h'", self.failure(self.queue(
+            lambda run: run.wait_any("a", "1h"))).error)
         self.assertIn("without #", self.failure(self.queue(
             lambda run: run.wait_any("a", "b#2"))).error)
 

@@ -131,6 +131,10 @@ class Steps {
             const options = (hasOptions ? given.pop() : undefined) ?? {};
             const names = given.length === 1 ? given.flat() : given;
             listCheck(names);
+            const last = String(names.at(-1));
+            if (given.length > 1 && !hasOptions && /\D$/.test(last) && secondsOf(last) > 0)
+                throw new TypeError(`waitAny takes its timeout as {timeout: '${last}'}. If that is ` +
+                                    'the name of a signal, pass the names as an array');
             const detail = deadlineWrite(options);
             return this.flow.wait([...new Set(names)].sort(), options.step, detail, true);
         });

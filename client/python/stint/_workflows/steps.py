@@ -117,6 +117,11 @@ class Steps:
         if len(given) == 1 and isinstance(given[0], Iterable):
             names = names if isinstance(given[0], str) else list(given[0])
         _check_listed(names)
+        if (len(given) > 1 and timeout is None and names[-1][-1].isalpha()
+                and time_read("+" + names[-1])):
+            raise outcome.final(ValueError(
+                "wait_any takes its timeout as timeout=%r. If that is the name "
+                "of a signal, pass the names as a list" % names[-1]))
         return self._flow.wait(sorted(set(names)), step, _deadline(timeout),
                                self._is_async, is_any=True)
 
