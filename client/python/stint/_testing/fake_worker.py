@@ -123,11 +123,11 @@ class Held:
         else:
             self.end(answered(frame["value"], run, handlers[run.function]))
 
-    def tell_step(self, run: Run, text: str, awaits: bool) -> bool:
+    def tell_step(self, run: Run, text: str, loop: object) -> bool:
         self.ask_step(run, text, 0)
         return False
 
-    def ask_step(self, run: Run, text: str, n: int, *_: bool) -> None:
+    def ask_step(self, run: Run, text: str, n: int, *_: object) -> None:
         if self._is_over or run._flow is None:
             return
         asked = json.loads(text)

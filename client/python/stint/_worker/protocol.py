@@ -169,59 +169,61 @@ class Session:
         finally:
             cancel_shield.leave()
 
-    def _send_soon(self, data: bytes, run: Run) -> None:
+    def _send_soon(self, data: bytes, run: Run,
+                   loop: asyncio.AbstractEventLoop) -> None:
         """Lets a frame share the next write. It is written at the latest
         before the calling task gets its next turn of the event loop."""
         with self._lock:
             if not run._is_over:
                 self._unsent += data
-        loop = asyncio.get_running_loop()
         if self._flusher is not loop:
             self._flusher = loop
-            loop.call_soon(self._flush)
+            loop.call_soon(self._flush, loop)
 
-    def _flush(self, n_turns: int = 0) -> None:
+    def _flush(self, loop: asyncio.AbstractEventLoop, n_turns: int = 0) -> None:
         """Writes the frames that wait, and again in so many turns of the loop.
         """
         self._flusher = None
         if self._unsent:
             self._send_data(b"", None)
         if n_turns:
-            self._flusher = loop = asyncio.get_running_loop()
-            loop.call_soon(self._flush, n_turns - 1)
+            self._flusher = loop
+            loop.call_soon(self._flush, loop, n_turns - 1)
 
     def _follow_woken(self) -> None:
         """Runs that have got their answers begin a step in the next turn, and
         may end it in the one after. A write behind them saves a third turn."""
         if len(self._active) > 1:
-            self._flush(2)
+            self._flush(asyncio.get_running_loop(), 2)
 
-    def tell_step(self, run: Run, text: str, awaits: bool) -> bool:
+    def tell_step(self, run: Run, text: str,
+                  loop: asyncio.AbstractEventLoop | None) -> bool:
         """See Line in _workflows/journal.py."""
         if os.getpid() != self._pid:
             raise RuntimeError(_FORKED)
-        if awaits and len(self._active) > 1:
-            self._send_soon(frame(text), run)
+        if loop and len(self._active) > 1:
+            self._send_soon(frame(text), run, loop)
             return True
         self._send_data(frame(text), run)
         return False
 
-    def ask_step(self, run: Run, text: str, n: int, blocks: bool,
+    def ask_step(self, run: Run, text: str, n: int,
+                 loop: asyncio.AbstractEventLoop | None,
                  is_urgent: bool, is_only: bool) -> Frame | None:
         """See Line in _workflows/journal.py. Getting the answer from the reader
         takes longer than an empty step, so this thread reads it if it can."""
         if os.getpid() != self._pid:
             raise RuntimeError(_FORKED)
-        if (self._threads is None and self._is_served_here(run) if blocks
-                else is_only and self._has_one_run()):
+        if loop and not is_urgent and len(self._active) > 1:
+            self._send_soon(frame(text), run, loop)
+        elif (is_only and self._has_one_run() if loop
+              else self._threads is None and self._is_served_here(run)):
             head = _STEPPED % (run.run_id.encode(), n)
             answer = self._ask_here(run, frame(text), head,
-                                    None if blocks else BRIEF_MS)
+                                    BRIEF_MS if loop else None)
             return decode(answer) if answer else None
-        if blocks or is_urgent or len(self._active) == 1:
-            self._send_data(frame(text), run)
         else:
-            self._send_soon(frame(text), run)
+            self._send_data(frame(text), run)
         return None
 
     def _send_of_run(self, run: Run, o: Frame) -> None:

@@ -25,10 +25,10 @@ def _needs_worker(name: str, what: str) -> Trouble:
 
 
 class _NoWorker:
-    def tell_step(self, run: Run, text: str, awaits: bool) -> bool:
+    def tell_step(self, run: Run, text: str, loop: object) -> bool:
         return False
 
-    def ask_step(self, run: Run, text: str, n: int, *_: bool) -> None:
+    def ask_step(self, run: Run, text: str, n: int, *_: object) -> None:
         return None
 
 

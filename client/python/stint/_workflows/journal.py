@@ -12,7 +12,9 @@ import itertools
 import math
 import queue
 import time
-from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
+import types
+from collections.abc import (Awaitable, Callable, Coroutine, Generator,
+                             Iterable, Sequence)
 from json.encoder import encode_basestring
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar, Union
 
@@ -32,6 +34,7 @@ CANCEL = "cancelled by asyncio"  # see lost_races.py
 
 T = TypeVar("T")
 Step = dict[str, Any]
+Loop = asyncio.AbstractEventLoop
 # A step waits on it for one value: see `deliver`.
 Box = Union["asyncio.Future[Any]", "queue.SimpleQueue[Any]"]
 
@@ -39,15 +42,16 @@ Box = Union["asyncio.Future[Any]", "queue.SimpleQueue[Any]"]
 class Line(Protocol):
     """Takes the JSON of a run's frames "step" to its worker."""
 
-    def tell_step(self, run: Run, text: str, awaits: bool) -> bool:
-        """Sends a frame that gets no answer. With `awaits`, it may return True,
-        and then writes the frame in the next turn of the event loop."""
+    def tell_step(self, run: Run, text: str, loop: Loop | None) -> bool:
+        """Sends a frame that gets no answer. With the caller's event loop, it
+        may return True, and then writes the frame in its next turn."""
 
-    def ask_step(self, run: Run, text: str, n: int, blocks: bool,
+    def ask_step(self, run: Run, text: str, n: int, loop: Loop | None,
                  is_urgent: bool, is_only: bool) -> dict[str, Any] | None:
         """Sends the frame with the number n. Returns its answer, or else puts
-        that into its box later. An urgent frame does not wait to share a write
-        with others. is_only: no other step of the run is under way."""
+        that into its box later. A caller without a loop blocks. An urgent frame
+        does not wait to share a write with others. is_only: no other step of
+        the run is under way."""
 
 
 def _client_of(run: Run) -> Client:
@@ -57,8 +61,10 @@ def _client_of(run: Run) -> Client:
 class Manner:
     """How a step waits: by blocking its thread."""
 
-    def __init__(self, *, is_async: bool) -> None:
-        self.is_async = is_async
+    def __init__(self, *, is_async: bool, loop: Loop | None = None) -> None:
+        """loop: the running one, if it is known. Before Python 3.12, asking for
+        it takes a system call."""
+        self.is_async, self.loop = is_async, loop
 
     def box(self) -> Box:
         return queue.SimpleQueue()  # gevent may have replaced the class
@@ -70,11 +76,11 @@ class Manner:
         time.sleep(seconds)
 
 
-class _Awaiting(Manner):
+class Awaiting(Manner):
     """How a step waits in asyncio."""
 
     def box(self) -> Box:
-        return asyncio.get_running_loop().create_future()
+        return asyncio.Future(loop=self.loop)
 
     async def with_client(self, run: Run, fn: Callable[[Client], T]) -> T:
         return await aio_calls.call(_client_of(run), fn)
@@ -83,7 +89,7 @@ class _Awaiting(Manner):
         await asyncio.sleep(seconds)
 
 
-BLOCKING, AWAITING = Manner(is_async=False), _Awaiting(is_async=True)
+BLOCKING, AWAITING = Manner(is_async=False), Awaiting(is_async=True)
 
 
 def _settle(values: list[tuple[asyncio.Future[Any], Any]],
@@ -100,7 +106,7 @@ def deliver(values: Iterable[tuple[Box, Any]],
     """Puts each value into its box. Any thread may call this, also twice for a
     box. Waking a loop is slow, so each loop is woken once for all its boxes. It
     calls `then` after them."""
-    by_loop: dict[asyncio.AbstractEventLoop, list[Any]] = {}
+    by_loop: dict[Loop, list[Any]] = {}
     for box, value in values:
         if isinstance(box, queue.SimpleQueue):
             box.put(value)
@@ -111,6 +117,12 @@ def deliver(values: Iterable[tuple[Box, Any]],
             loop.call_soon_threadsafe(_settle, some, then)
         except RuntimeError:  # the loop is closed
             continue
+
+
+@types.coroutine
+def next_turn() -> Generator[None]:
+    """Does what asyncio.sleep(0) does, in less time."""
+    yield
 
 
 def finish(work: Coroutine[Any, Any, T]) -> T:
@@ -219,7 +231,7 @@ class Journal:
         return time.monotonic() >= self._retry_due
 
     def begin(self, name: str, op: str, detail: str = "",
-              timeout_ms: int | None = None, awaits: bool = False) -> bool:
+              timeout_ms: int | None = None, loop: Loop | None = None) -> bool:
         """Tells the worker that the work of a step begins. Raises Leaves.
         Returns True if the caller must first give the event loop a turn, in
         which the frame is written together with those of other runs."""
@@ -237,7 +249,7 @@ class Journal:
         own = f',"timeout_ms":{timeout_ms}' if timeout_ms else ""
         return self._line.tell_step(run, (
             f'{self._head}0,"op":"{op}","name":{encode_basestring(name)},'
-            f'"detail":"{detail} seen={self.seen[name]}"{own}}}'), awaits)
+            f'"detail":"{detail} seen={self.seen[name]}"{own}}}'), loop)
 
     def abandon(self, name: str) -> None:
         """Tells the worker that an open step has ended without an outcome."""
@@ -248,7 +260,7 @@ class Journal:
         else:
             self._line.tell_step(run, (
                 f'{self._head}0,"op":"abandon",'
-                f'"name":{encode_basestring(name)}}}'), False)
+                f'"name":{encode_basestring(name)}}}'), None)
 
     def note_replayed(self, name: str) -> None:
         """Begins the timeout anew after a stored step, which sends no frame.
@@ -264,16 +276,17 @@ class Journal:
         run, n, blocks = self._run, next(self._numbers), not manner.is_async
         box: Any = manner.box()
         self.asked[n] = box
+        loop = None if blocks else box.get_loop()
         try:
             # A cancelled run still stores its children, but does not wait.
             answer = self._line.ask_step(run, f"{self._head}{n},{members}}}", n,
-                                         blocks, is_urgent, len(self.seen) == 1)
+                                         loop, is_urgent, len(self.seen) == 1)
             if answer is None and not (run.cancel_reason or run._is_over):
                 answer = box.get() if blocks else await box
             elif answer is not None and not blocks:
                 if "step" in answer:
                     self.note_signal(answer["step"])
-                await asyncio.sleep(0)  # The other branches get their turns.
+                await next_turn()  # The other branches get their turns.
         finally:
             del self.asked[n]
         if answer is None:

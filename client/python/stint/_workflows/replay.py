@@ -16,7 +16,7 @@ from typing import Any
 
 from .._base.errors import StepFailed
 from .._runs.run import Run
-from .journal import Step
+from .journal import Awaiting, Step
 from .racing_waits import warn
 
 SETTLE_TURNS = 8  # of the loop, for an outcome to pass through gather and such
@@ -38,6 +38,7 @@ class Turns:
     def __init__(self, loop: asyncio.AbstractEventLoop, is_fresh: bool) -> None:
         """is_fresh: no step is replayed, so the first outcome need not wait."""
         self._loop, self._is_fresh = loop, is_fresh
+        self.manner = Awaiting(is_async=True, loop=loop)
         self._waiting: list[tuple[float, int, int, asyncio.Future[None]]] = []
         # The turns that are put off for as long as their functions return True.
         self._put_off: dict[asyncio.Future[None], Callable[[], bool]] = {}

@@ -20,7 +20,7 @@ from .._functions.registry import handlers
 from .._functions.typed_values import Codec
 from .._runs import outcome
 from . import failed_gathers, lost_races
-from .journal import Manner, Step, Waits
+from .journal import Manner, Step, Waits, next_turn
 from .orm_rows import is_loaded, is_unwritten, is_written
 from .step_inputs import (Input, change_of, has_transaction, inputs_of,
                           number_among, stream_among, value_of, variables_of)
@@ -134,8 +134,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             await journal.ask(manner, "sleep", name, "retry")
             raise _retry_of(flow, name, step)
         if journal.begin(name, "begin", rules.detail, rules.timeout_ms,
-                         manner.is_async):
-            await asyncio.sleep(0)
+                         manner.loop):
+            await next_turn()
             journal.check()
         if rules.unused:
             _note_unused(flow, name, rules)
@@ -146,9 +146,9 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         rows = ([one for one in map(value_of, inputs) if is_loaded(one)]
                 if inputs else ())
         n_ended = flow.n_ended
-        task = asyncio.current_task() if manner.is_async else None
+        task = asyncio.current_task(manner.loop) if manner.is_async else None
         waiters = task and lost_races.waiters(task)
-        found: dict[str, Any] = {"digest": digest}
+        found: dict[str, Any] = {"digest": digest} if digest else {}
         turns: list[None] = []  # of the event loop, while the step is at work
         if is_shared := manner.is_async and len(journal.open) > 1:
             asyncio.get_running_loop().call_soon(turns.append, None)

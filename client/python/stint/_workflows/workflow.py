@@ -152,7 +152,7 @@ class Workflow:
             self.note_transaction(name)
         if not (is_async or loop and self._awaits):
             return finish(self._do(BLOCKING, kind, name, work))
-        if timeout := lost_races.handled_timeout():
+        if sys.exc_info()[0] and (timeout := lost_races.handled_timeout()):
             self._lost_races().note_timeout(timeout, name)
         if self._unbegun:
             self._stop_if_dropped(self._latest)
@@ -224,7 +224,7 @@ class Workflow:
                     value = await self._in_turn(name, work)
                 elif manner.is_async:
                     turns = self._turns_here()
-                    value = await turns.give_new(work(manner, name))
+                    value = await turns.give_new(work(turns.manner, name))
                 else:
                     value = await work(manner, name)
                 if journal.failed:
@@ -409,7 +409,7 @@ class Workflow:
                      "while nothing awaits it. Cancel or await it before you "
                      "undo its work." % name)
         self.journal.check()
-        return await turns.give_new(work(AWAITING, name))
+        return await turns.give_new(work(turns.manner, name))
 
     def turn_kept(self) -> contextlib.AbstractContextManager[None]:
         """Lets no other branch get an outcome while the caller waits for what
