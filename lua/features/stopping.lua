@@ -66,6 +66,7 @@ end
 function stopping.go_on(w, id, r, status, now, outcome, next_match)
     r.stops_run = nil
     if status ~= 'STOPPED' then
+        r.continued_since = nil
         return false
     elseif not r.is_in_history and not r.broadcast then
         moves.add_to_history(w, id, r, 'STOPPED', now, outcome)

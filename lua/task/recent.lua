@@ -55,7 +55,8 @@ function recent.note(r, status, now, is_retried)
     local entries = recent.entries(r.recent_runs)
     local goes_on = is_retried or status == 'LOST'
     local start = math.min(tonumber(r.continued_since or r.start), r.start)
-    r.continued_since = goes_on and r.continued_since or nil
+    -- stopping.go_on still has to plan the next run from it.
+    r.continued_since = (goes_on or r.stops_run) and r.continued_since or nil
     table.insert(entries, 1, recent.entry(status, now - (goes_on and r.start or start), is_retried))
     r.is_first_noted = not r.recent_runs -- see schedules.on_save
     r.recent_runs = table.concat(entries, '', 1, math.min(#entries, recent.MOST))

@@ -203,8 +203,6 @@ void sim_judge_report(struct sim *s, struct sim_task *t,
          * which is checked below. */
         struct task_state reported = *before;
         reported.start_ms = t->rec.start_ms;
-        if (strcmp(status, "CONTINUED") != 0)
-            reported.continued_ms = 0;
         judge_series(s, t, &reported, "QUEUED", &v);
     }
     if (t->redo_ms != 0 && strcmp(v.status, "QUEUED") != 0) {

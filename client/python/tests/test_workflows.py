@@ -306,6 +306,18 @@ class Steps(Case):
             self.assertEqual([round(one - starts[0]) for one in starts],
                              [0, gap, 2 * gap])
 
+    def test_the_period_after_a_stopped_run_includes_its_pauses(self):
+        starts = []
+
+        def stops(run):
+            run.step("a", lambda: starts.append(self.passed()))
+            run.sleep("z", 30)
+            if len(starts) == 1:
+                run.step("stop", self.client.stop_run, run.id)
+
+        self.queue(stops, period=100, repeats=2).get()
+        self.assertEqual(round(starts[1] - starts[0]), 100)
+
     def test_a_schedule_is_removed_only_when_its_workflow_has_ended(self):
         @task
         def payroll():
