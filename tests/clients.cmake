@@ -34,9 +34,9 @@ set(of_testing test_annotations test_children test_event_order test_failed_gathe
   test_step_inputs test_step_names test_step_retries test_step_rules
   test_step_values test_steps_at_once test_testing test_wait_names
   test_workflow_recipes test_workflows)
-# system/test_python_apps runs test_values and test_sentry with the built wheel.
+# system/test_python_apps runs test_values, test_rows and test_sentry with the built wheel.
 stint_find_tests(names ../client/python/tests/test_*.py
-  ${of_celery} ${of_testing} test_celery_move test_django test_gevent test_trace test_values test_sentry)
+  ${of_celery} ${of_testing} test_celery_move test_django test_gevent test_trace test_values test_rows test_sentry)
 foreach(name IN LISTS names)
   python_test(${name})
 endforeach()

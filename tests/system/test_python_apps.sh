@@ -31,7 +31,7 @@ postgres_up
 
 cd "$root/client/python/tests" || fail "no tests"
 exits "typed values and Sentry" 0 python -B -m unittest \
-    test_values test_sentry
+    test_values test_rows test_sentry
 cd "$tmp" || fail "no directory"
 for file in billing.py inside.py; do
     sed -n "/^<!-- file: $file/,/^\`\`\`\$/p" "$root/client/python/README.md" |

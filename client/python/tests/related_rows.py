@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Rows with relations for test_values.py, whose annotations are texts."""
+"""Rows with relations for test_rows.py, whose annotations are texts."""
 from datetime import datetime
 
 import sqlmodel

@@ -2,13 +2,12 @@
 """Typed arguments and results, with pydantic."""
 from __future__ import annotations
 
-import copy
 import dataclasses
 import enum
 import subprocess
 import sys
 import unittest
-from datetime import date, datetime, timedelta, timezone
+from datetime import date, datetime, timedelta
 from decimal import Decimal
 from pathlib import Path
 from typing import (TYPE_CHECKING, Any, ClassVar, Generic, Literal, Optional,
@@ -18,31 +17,22 @@ from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
 
 import httpx
-import numpy
 import pydantic
 import requests
-import sqlalchemy
-import sqlmodel
 import typing_extensions
 from django.core.exceptions import ValidationError
 from django.utils.functional import lazy
 from django.utils.translation import lazy_number
-from sqlalchemy import orm
 
 import stint
-from related_rows import Hero, PlainTeam, Team, Visit
 from stint import task
 from stint._workflows import step_values
+from values_case import NOW, Case, echo_of, got
 
 if TYPE_CHECKING:
     from nowhere import Unknown
 
 T = TypeVar("T")
-
-
-class Invoice(sqlmodel.SQLModel, table=True):
-    id: int | None = sqlmodel.Field(default=None, primary_key=True)
-    total: int
 
 
 class Parsed(pydantic.BaseModel):
@@ -125,7 +115,6 @@ class Row(TypedDict):
     a: int
 
 
-NOW = datetime(2026, 1, 2, 3, 4, 5, 6, timezone.utc)
 ID = UUID(int=1)
 CASES = [
     (datetime, NOW, "2026-01-02T03:04:05.000006Z"),
@@ -144,15 +133,6 @@ CASES = [
     (Union[int, UUID], ID, str(ID)),
     (dict[int, list[date]], {1: [date(2026, 1, 2)]}, {"1": ["2026-01-02"]}),
 ]
-got = []
-
-
-def echo_of(kind):
-    def echo(value):
-        got.append(value)
-        return value
-    echo.__annotations__ = {"value": kind, "return": kind}
-    return task(name="echo%d" % len(stint._functions.registry.handlers))(echo)
 
 
 @task
@@ -166,13 +146,7 @@ def lies() -> date:
     return object()
 
 
-class Values(unittest.TestCase):
-    def setUp(self):
-        testing = stint.testing()
-        self.t = testing.__enter__()
-        self.addCleanup(testing.__exit__, None, None, None)
-        got.clear()
-
+class Values(Case):
     def test_there_and_back_as_plain_json(self):
         for kind, value, plain in CASES:
             with self.subTest(kind):
@@ -449,257 +423,6 @@ class Values(unittest.TestCase):
         job = plans.delay()
         self.assertIs(job.get(), True)
         self.assertIn("the time zone Europe/Berlin in the value of step slots",
-                      str(self.t.client.task_status(job.id, runs=True)))
-
-    def test_a_step_keeps_the_rows_of_sqlmodel_and_the_numbers_of_numpy(self):
-        engine = sqlmodel.create_engine("sqlite://")
-        self.addCleanup(engine.dispose)
-        Invoice.metadata.create_all(engine)
-
-        def write(row):
-            with sqlmodel.Session(engine, expire_on_commit=False) as session:
-                row = session.merge(row)
-                row.total += 1
-                session.commit()
-                return row
-
-        def read():
-            with engine.connect() as connection:
-                rows = connection.execute(sqlmodel.select(Invoice)).all()
-                return rows[0], rows[0]._mapping
-
-        @task
-        def counts():
-            run = stint.current_run()
-            row = run.step("create", write, Invoice(total=0))
-            numbers = run.step("sum", lambda: [numpy.arange(3).sum(),
-                                               numpy.float32(1) > 0])
-            plain, mapping = run.step("read", read)
-            run.sleep("s", 1)
-            return [run.step("update", write, row).model_dump(), numbers,
-                    plain.total, plain, mapping]
-
-        self.assertEqual(counts.delay().get(),
-                         [{"id": 1, "total": 2}, [3, True], 1, [1, 1],
-                          {"id": 1, "total": 1}])
-
-    def teams(self):
-        """Returns what makes a session on a team with two heroes."""
-        engine = sqlmodel.create_engine("sqlite://")
-        self.addCleanup(engine.dispose)
-        Team.metadata.create_all(engine)
-        with sqlmodel.Session(engine) as session:
-            session.add(Team(heroes=[Hero(), Hero()]))
-            session.commit()
-        return orm.sessionmaker(engine)
-
-    def replayed(self, fn):
-        """Returns the value of a step in its first run and in a replay."""
-        seen = []
-
-        @task(name="replayed%d" % len(stint._functions.registry.handlers))
-        def replays():
-            seen.append(stint.current_run().step("a", fn))
-            stint.current_run().sleep("s", 1)
-
-        replays.delay().get()
-        self.assertEqual(len(seen), 2)
-        return seen
-
-    def test_a_row_has_the_relations_that_it_has_loaded(self):
-        session = self.teams()()
-        self.addCleanup(session.close)
-        for kind, annotation in (Team, Any), (Team, Team), (PlainTeam, Any):
-            def load(kind=kind):
-                return session.get(kind, 1)
-
-            load.__annotations__ = {"return": annotation}
-            team = load()
-            self.assertEqual([hero.team for hero in team.heroes], [team] * 2)
-            for row in *self.replayed(load), team:
-                self.assertEqual([hero.id for hero in row.heroes], [1, 2])
-            self.assertFalse(session.dirty or session.new)
-            session.commit()  # That expires all but its key.
-            for row in self.replayed(lambda team=team: team):
-                self.assertEqual(row.id, 1)
-
-    def test_a_row_of_sqlalchemy_has_its_methods_and_can_be_written(self):
-        sessions = self.teams()
-
-        def load():
-            with sessions() as session:
-                return session.get(PlainTeam, 1)
-
-        for row in self.replayed(load):
-            self.assertEqual(row.size(), 2)
-        with sessions.begin() as session:
-            session.add(row)
-            row.name = "new"
-        self.assertEqual((load().name, load().size()), ("new", 2))
-
-    def test_a_row_refuses_a_change_that_no_commit_would_write(self):
-        session = self.teams()()
-        self.addCleanup(session.close)
-        for kind in PlainTeam, Team:
-            team = session.get(kind, 1)
-            self.assertEqual(len(team.heroes), 2)
-            for row in self.replayed(lambda team=team: team):
-                self.assertRaisesRegex(TypeError, r"its name. Call session.add",
-                                       setattr, row, "name", "new")
-                self.assertEqual(copy.deepcopy(row).name, "")
-        self.assertRaisesRegex(TypeError, "its heroes", row.heroes.pop)
-        self.assertRaisesRegex(TypeError, "its heroes", row.heroes.append,
-                               Hero())
-        self.assertIs(Hero(team=row).team, row)
-        session.close()
-        team.name = "no stored row"
-
-    def test_a_step_that_changes_a_row_gets_a_warning(self):
-        sessions = self.teams()
-        session = sessions()
-        self.addCleanup(session.close)
-
-        @task
-        def renames(name):
-            run = stint.current_run()
-            team = run.step("load", lambda: session.get(PlainTeam, 1))
-            with sessions(expire_on_commit=False) as other:
-                other.add(team)
-                run.step("use", lambda: setattr(team, "name", name) if name
-                         else team.size())
-
-        outputs = [renames.delay(name) for name in ("", "new")]
-        self.t.run()
-        self.assertEqual(["has changed" in (job.status()["output"] or "")
-                          for job in outputs], [False, True])
-
-    def test_a_row_that_the_workflow_loads_warns_only_if_unwritten(self):
-        sessions = self.teams()
-
-        def use(team, how):
-            if len(team.heroes) and how != "read":
-                team.name = how
-            if how == "commit":
-                orm.object_session(team).commit()
-
-        @task
-        def loads(how):
-            with sessions() as session:
-                stint.current_run().step("use", use, session.get(Team, 1), how)
-
-        jobs = [loads.delay(how) for how in ("read", "commit", "change")]
-        self.assertEqual([job.get() for job in jobs], [None] * 3)
-        self.assertEqual(["has changed" in (job.status()["output"] or "")
-                          for job in jobs], [False, False, True])
-
-    def test_a_merge_over_a_newer_value_warns(self):
-        session = self.teams()()
-        self.addCleanup(session.close)
-
-        def rename(team, name):
-            session.merge(team).name = name
-            session.commit()
-
-        @task
-        def merges(names):
-            run = stint.current_run()
-            team = run.step("load", session.get, PlainTeam, 1)
-            for name in names:
-                run.step(name, rename, team, name)
-
-        for names in "a", "bc":
-            job = merges.delay(names)
-            job.get()
-            self.assertEqual("old name" in (job.status()["output"] or ""),
-                             names == "bc")
-
-    def test_rows_in_a_circle_are_refused_as_an_argument(self):
-        self.assertRaisesRegex(stint.Refused, "refer to each other",
-                               echo_of(Team).delay, Team(heroes=[Hero()]))
-
-    def test_a_table_of_sqlmodel_travels_by_its_annotation(self):
-        visits = [Visit(id=1, at=NOW), Visit(id=2)]
-        self.assertEqual(echo_of(list[Visit]).delay(visits).get(), visits)
-        self.assertEqual(got[0][0].at, NOW)
-
-    def test_a_relation_that_is_not_loaded_does_not_seem_empty(self):
-        sessions = self.teams()
-
-        def renames():
-            with sessions() as session:
-                team = session.get(Team, 1)
-            team.name += "x"
-            return team
-
-        for row in self.replayed(renames):
-            self.assertRaises(orm.exc.DetachedInstanceError,
-                              getattr, row, "heroes")
-        with sessions.begin() as session:
-            session.add(row)
-        with sessions() as session:
-            self.assertEqual(session.scalars(
-                sqlalchemy.select(Team.name)).all(), ["x"])
-        self.assertEqual(self.replayed(lambda: Team(id=5))[1].heroes, [])
-
-    def test_an_annotation_makes_a_new_row_that_a_session_inserts(self):
-        sessions, archive = self.teams(), self.teams()
-
-        def load() -> Team:
-            with sessions() as session:
-                return session.get(Team, 1)
-
-        first, replay = self.replayed(load)
-        for row in first, replay:
-            self.assertRaisesRegex(orm.exc.DetachedInstanceError,
-                                   "relation heroes", getattr, row, "heroes")
-        with archive() as session:  # Another team has its key there.
-            session.add(self.replayed(load)[1])
-            self.assertRaises(sqlalchemy.exc.IntegrityError, session.flush)
-        with archive.begin() as session:
-            session.execute(sqlalchemy.delete(Team))
-            session.add(replay)
-            session.flush()
-            self.assertEqual(session.scalars(
-                sqlalchemy.select(Team.id)).all(), [1])
-            self.assertEqual(len(replay.heroes), 2)
-        first.heroes = [Hero(id=9)]
-        self.assertIs(first.heroes[0].team, first)
-
-    def test_a_new_row_that_is_changed_outside_a_session_warns(self):
-        session = self.teams()()
-        self.addCleanup(session.close)
-
-        def load() -> Team:
-            return session.get(Team, 1)
-
-        def rename(team, merges) -> Team:
-            team = session.merge(team) if merges else team
-            team.name = "new"
-            session.commit()
-            return team
-
-        @task
-        def commits(merges):
-            run = stint.current_run()
-            run.step("rename", rename, run.step("load", load), merges)
-
-        jobs = [commits.delay(merges) for merges in (False, True)]
-        self.t.run()
-        self.assertEqual(["no commit" in (job.status()["output"] or "")
-                          for job in jobs], [True, False])
-
-    def test_a_child_warns_of_a_relation_that_its_row_lacks(self):
-        with self.teams()() as session:
-            team = session.get(Team, 1)
-        child = echo_of(Team)
-
-        @task
-        def passes_a_row():
-            stint.current_run().call("a", child, team)
-
-        job = passes_a_row.delay()
-        job.get()
-        self.assertIn("the relation heroes of a row in the arguments",
                       str(self.t.client.task_status(job.id, runs=True)))
 
     def test_start_over_keeps_the_members_that_the_annotation_lacks(self):
