@@ -9,6 +9,7 @@
 here_browser=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 build=$(cd "$(dirname "${STINT:?}")" && pwd)
 . "$here_browser/../system/lib.sh"
+. "$here_browser/../pins/env"
 MANY=${MANY:-2500} # more than one call of a search looks at
 heartbeat=10       # no worker is taken for dead on a busy machine
 

@@ -4,6 +4,7 @@
 # of openapi-typescript compiles and works. The tools come from npm.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/broker.sh"
+. "$here/../pins/env"
 cd "$tmp" || exit 1
 export REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true
 PATH=$tmp/node_modules/.bin:$PATH
