@@ -248,6 +248,10 @@ scenario('the copy of an error is an instance of its classes', async () => {
         note(cause.last());
         await assert.rejects(run.step('abort', () => AbortSignal.abort().throwIfAborted()),
                              (err) => err.cause instanceof DOMException);
+        // Under Jest, it is no instance of the test's Error.
+        const foreign = {[Symbol.toStringTag]: 'DOMException', name: 'TimeoutError', message: 'late'};
+        await assert.rejects(run.step('jest', () => { throw foreign; }),
+                             (err) => String(err.cause) === 'TimeoutError: late');
         await run.sleep('s', 1);
     });
     assert.deepEqual(done, Array(2).fill([[true, true, true, false, false], [4, 2]]).flat());

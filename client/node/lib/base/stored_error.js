@@ -27,7 +27,7 @@ function cut(text, bytes) {
 
 function isError(thrown) {
     return thrown instanceof Error ||
-        Object.prototype.toString.call(thrown) === '[object Error]';
+        /^\[object (Error|DOMException)\]$/.test(Object.prototype.toString.call(thrown));
 }
 
 const isObject = (/** @type {unknown} */ v) => typeof v === 'object' && v !== null;
