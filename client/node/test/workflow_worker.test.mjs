@@ -74,9 +74,17 @@ task('straysForGood', (run, file) => run.step('pay', ({signal}) => {
     Promise.reject(new Error('try ' + note(file, 'pay')));
     return sleep(1e6, null, {signal});
 }, {timeout: 0.5}).catch((err) => err.status));
-task('cutOff', {group: 'cut'}, (run, file) => run.step('pay', () => new Promise((resolve) => {
-    Promise.reject(new Error('declined ' + note(file, 'pay'))).then(resolve);
-})).catch((err) => run.step('undo', () => [err.status, err.error])));
+task('cutOff', async (run, file) => (await Promise.allSettled([
+    run.step('pay', () => new Promise(async (resolve) => {
+        note(file, 'pay');
+        resolve(await sleep(5).then(() => { throw new RangeError('declined'); }));
+    })),
+    run.step('mail', () => sleep(1500, 'sent'))])).map((one) => one.value ?? String(one.reason.cause)));
+task('awaitsLate', async (run) => {
+    const hotel = (async () => run.step('hotel', () => null.x))();
+    await run.step('flight', () => {}).then(() => run.step('seat', () => {}));
+    await hotel;
+});
 task('straysInRace', async (run) => {
     await run.step('first', () => {});
     Promise.race([Promise.reject(new Error('audit is down'))]);
@@ -210,7 +218,7 @@ test('workflows through a worker', async (context) => {
     assert.match((await end(await client.queueTask('crashesBeside'))).result,
                  /^it or a step beside it has crashed: .*signal 9/);
     // A rejection in a step fails the run, whenever it comes. A retry does not repeat the step.
-    for (const times of [[0, 50], [0, 0], [50, 0]]) {
+    for (const times of [[0, 50], [0, 0], [50, 0], [0, 1300]]) {
         const strays = async (throws, options) =>
             end(await client.queueTask('strays', [...times, throws], options));
         assert.match((await strays(false)).error, /audit is down/);
@@ -220,10 +228,10 @@ test('workflows through a worker', async (context) => {
     assert.equal((await end(await client.queueTask('straysForGood', [file('pay')]))).result, 'TIMEOUT');
     assert.equal(readFileSync(file('pay'), 'utf8'), 'pay ');
     assert.match((await end(await client.queueTask('straysInRace'))).error, /audit is down/);
-    // A step that it leaves pending fails with it after the grace period, and has its retries.
-    server.worker('--node', file('tasks.mjs'), '--group', 'cut', '--concurrency', '1', '--grace', '0.3');
-    const cut = await client.queueTask('cutOff', [file('cut')], {group: 'cut', retry_failed: 1, retry_delay: 0});
-    assert.match(String((await end(cut)).result), /^FAILED,.*declined/);
+    assert.match((await end(await client.queueTask('awaitsLate'))).output, /no later catch gets it/);
+    // A step that it has cut off fails with it, has its retries, and harms no other.
+    const cut = await client.queueTask('cutOff', [file('cut')], {retry_failed: 1, retry_delay: 0});
+    assert.deepEqual((await end(cut)).result, ['RangeError: declined', 'sent']);
     assert.equal(readFileSync(file('cut'), 'utf8'), 'pay pay ');
     // One outside the steps fails the run, and no step.
     const beside = await client.queueTask('straysBeside');

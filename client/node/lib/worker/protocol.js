@@ -450,13 +450,6 @@ class Child {
         return true;
     }
 
-    /** Fails a run as by an exception, unless its work ends in time.
-     * @param {Run} run @param {unknown} error @param {() => boolean} hasEnded */
-    blameLater(run, error, hasEnded) {
-        setTimeout(() => hasEnded() || run.isCancelled || this.blame(run, error, false),
-                   this.#host.isGuest ? GUEST_FAULT_MS : this.#host.graceMs).unref();
-    }
-
     /** Returns the run that is under way, if there is only one. */
     get onlyRun() {
         return this.#runs.size === 1 ? [...this.#runs.values()][0].run : undefined;

@@ -4,12 +4,14 @@
 // process to itself also answers for its intervals, and for the connections used during it.
 // An error that no run explains disturbs the process. A step answers only for its exceptions while
 // it is at work. Its other errors fail the run once the step is stored, so that no retry repeats it.
-// If the step fails, the workflow gets that failure instead. A rejection may have cut off what the
-// step awaits, so it counts as an exception if the step outlasts the grace period.
+// If the step fails, the workflow gets that failure instead.
 'use strict';
+const {StepFailed} = require('../base/errors.js');
 const {current} = require('../runs/current.js');
 const {sharedCaller} = require('../runs/shared_callbacks.js');
 const {inside} = require('../workflows/branches.js');
+const {rejectionNote} = require('../workflows/cut_off_steps.js');
+const {warn} = require('../workflows/racing_waits.js');
 const {uncaughtLog} = require('./protocol.js');
 
 /** @typedef {import('./protocol.js').Child} Child */
@@ -46,14 +48,15 @@ function uncaughtJudge(children, err, isRejection) {
                            : 'it comes from outside all runs, and disturbs this process');
         return isBlamed;
     };
+    if (isRejection && run !== undefined && err instanceof StepFailed)
+        warn(run, `step ${err.step} has failed within a promise that nothing awaits yet, so no later ` +
+            'catch gets it. Await your async functions at once, or together with Promise.allSettled.');
     children.forEach((child) => child.errorNote(err, run !== undefined, isStray ? run : undefined));
     if (!isStray || step.hasEnded)
         return judge();
-    if (!step.onEnd) {
-        step.onEnd = judge;
-        children.forEach((child) => child.blameLater(run, err, () => step.hasEnded));
-    }
-    uncaughtLog(err, `it comes from step ${step.name} of task ${run.id}, and fails it unless it ends soon`);
+    step.onEnd ??= judge;
+    rejectionNote(step, err);
+    uncaughtLog(err, `it comes from step ${step.name} of task ${run.id}, which ends first`);
     return false;
 }
 

@@ -16,6 +16,7 @@ const {registry} = require('../functions/registry.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
 const {LOOK_MS, inside, isOneDue, longestFired, outcomeNote,
        timersOf} = require('./branches.js');
+const {followed} = require('./cut_off_steps.js');
 const {catchCheck, copyNote, finallyCheck} = require('./error_handling.js');
 const {failedAlls, restEnd, undoCheck} = require('./failed_alls.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
@@ -625,8 +626,7 @@ class Workflow {
             const within = {flow: this, name, rules, hasEnded: false, hasCompleted: false, onEnd: null};
             let text, beside;
             try {
-                /** @type {any} */
-                let value = inside.run(within, fn, new StepArgument(run, name));
+                let value = this.#call(within, fn);
                 if (this.journal.open.size > 1 && performance.now() - startMs >= BLOCKED_MS)
                     this.#blockNote(name);
                 if (typeof value?.then === 'function')
@@ -668,6 +668,12 @@ class Workflow {
         if (cause)
             this.#thrown.set(failure, cause.cause);
         throw failure;
+    }
+
+    /** No variable of the awaiting code may keep the function's promise: see cut_off_steps.js.
+     * @param {import('./branches.js').Within} step @param {(step: {key: string}) => unknown} fn */
+    #call(step, fn) {
+        return followed(step, inside.run(step, fn, new StepArgument(this.run, step.name)));
     }
 
     /** @param {string} name */
