@@ -5,6 +5,7 @@ import asyncio
 import functools
 import unittest
 
+import stint
 from stint import Again
 from workflow_case import Case, done, double, note
 
@@ -147,6 +148,16 @@ class Warnings(Case):
             double.delay(4)] and None)
         job.get()
         self.assertEqual(self.output(job), "")
+
+    def test_a_task_without_steps_that_a_replay_calls_again_warns(self):
+        @stint.task
+        def has_a_step():
+            stint.current_run().step("a", double, 1)
+
+        for call, warns in (lambda: double(1), True), (has_a_step, False):
+            job = self.queue(lambda run, call=call: [call(), run.sleep("s", 1)])
+            job.get()
+            self.assertIs("replay calls it again" in self.output(job), warns)
 
     def test_a_step_that_is_added_to_a_loop_warns_once(self):
         names = ["bill"]

@@ -263,10 +263,12 @@ class Run:
         return bool(self.task.get("workflow", {}).get("steps")
                     and self._steps._flow.replay.holds(frame))
 
-    def _note_delay(self, function: str) -> None:
-        """Is told that the run queues a task that has no key of its own."""
+    def _note_effect(self, call: str, verb: str) -> None:
+        """Is told of a call that a replay should not repeat."""
         if self.task.get("workflow", {}).get("steps"):
-            self._steps._flow.replay.note_delay(function)
+            self._steps._flow.replay.note_effect(
+                f"{call}() stands outside a step, so each replay {verb} it "
+                "again. Put it into a step, or use run.call.")
 
     def progress(self, percent: float | None = None,
                  text: str | None = None) -> None:

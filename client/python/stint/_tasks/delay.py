@@ -75,7 +75,7 @@ class Call(Generic[P, R]):
     def _job(self, client: Client, id: str,
              watch: Watch | None = None) -> Job[R]:
         if self._is_new and (run := _running()) is not None:
-            run._note_delay(self._handler.name)
+            run._note_effect(self._handler.name + ".delay", "queues")
         job: Job[R] = Job(id, group=self._group, client=client)
         job._origin = Origin(self._handler.name, time.monotonic(), self._habit,
                              self._is_new, watch)

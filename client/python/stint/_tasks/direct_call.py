@@ -21,6 +21,7 @@ class _PlainRun(_run.Run):
     """The run of a plain call. Its progress and log go nowhere."""
 
     _is_async = False  # its function is
+    _goes_on = False  # A decorator has only returned a coroutine.
 
     def _steps_make(self, is_async: bool | None) -> PlainSteps:
         flow = vars(self).setdefault("_flow",
@@ -32,9 +33,13 @@ class _PlainRun(_run.Run):
         return True
 
 
+def _n_steps(run: _run.Run | None) -> int:
+    return run._flow.names.n_begun if run and run._flow else 0
+
+
 @contextlib.contextmanager
 def _plain(call: Call[..., Any], args: Any, vars: Any,
-           is_async: bool = False) -> Iterator[None]:
+           is_async: bool = False) -> Iterator[_PlainRun]:
     outer = _run.owner()
     if outer is not None and outer._flow is not None:
         outer._flow.note_plain_call(call._handler.public)
@@ -43,9 +48,11 @@ def _plain(call: Call[..., Any], args: Any, vars: Any,
             "group_name": call._group, "is_last_attempt": True}
     run = _PlainRun({"run": id + "@0", "task": task}, lambda *_: None)
     run._is_async, run._outer = is_async, outer
-    token = _run.plain.set(run)
+    token, n_before = _run.plain.set(run), _n_steps(outer)
     try:
-        yield
+        yield run
+        if outer and not run._goes_on and _n_steps(outer) == n_before:
+            outer._note_effect(call.name, "calls")
     finally:
         _run.plain.reset(token)
 
@@ -58,10 +65,10 @@ def plainly(call: Call[..., Any], fn: Callable[..., Any]) -> Any:
             return await coroutine
 
     def plain(*args: Any, **vars: Any) -> Any:
-        with _plain(call, args, vars):
+        with _plain(call, args, vars) as run:
             value = fn(*args, **vars)
-        is_begun = inspect.iscoroutine(value)  # by a decorator
-        return finish(value, args, vars) if is_begun else value
+            run._goes_on = inspect.iscoroutine(value)
+        return finish(value, args, vars) if run._goes_on else value
 
     async def aplain(*args: Any, **vars: Any) -> Any:
         return await finish(fn(*args, **vars), args, vars)

@@ -215,7 +215,7 @@ class Replay:
         self._repeated: str | None = None  # a new step that has run twice
         self._has_noted_state = self._has_noted_pass = False
         self._has_saved = False  # outside a step
-        self._delayed: set[str] = set()  # functions, since the last step
+        self._delayed: set[str] = set()  # warnings, since the last step
 
     def holds(self, frame: dict[str, Any]) -> bool:
         """Takes a frame "progress" or "save", unless it is certainly new."""
@@ -227,9 +227,9 @@ class Replay:
         self._held[frame["type"]] = frame
         return True
 
-    def note_delay(self, function: str) -> None:
+    def note_effect(self, warning: str) -> None:
         if self.goes_on and not self._is_in_step():
-            self._delayed.add(function)
+            self._delayed.add(warning)
 
     def note_step(self, name: str, steps: Mapping[str, Step]) -> None:
         """Is told that a step has its turn."""
@@ -252,9 +252,7 @@ class Replay:
                 self._note_old_save()
             self._held.clear()
             while self._delayed:
-                warn(self._run, "%s.delay() stands outside a step, so each "
-                     "replay queues it again. Put it into a step, or use "
-                     "run.call." % self._delayed.pop())
+                warn(self._run, self._delayed.pop())
         elif not self._is_past:
             self._note_pass(name, steps[self.last])
             if name.endswith("#2") and name[:-2] not in steps:
