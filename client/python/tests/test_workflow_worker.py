@@ -88,6 +88,21 @@ class Workflows(WithServer):
         self.assertIn("step go has taken a signal, and was cancelled", str(
             self.client.task_status(job.id, output=True, runs=True)["runs"]))
 
+    def test_the_line_for_a_thread_costs_no_time_and_ends_at_a_shutdown(self):
+        file = self.folder / "begun"
+        file.touch()
+        flags = "--concurrency", "18", "--processes", "1"
+        jobs = [self.job("shares_a_thread", str(file), timeout=3)
+                for _ in range(18)]
+        worker = self.worker(*flags)
+        self.result(jobs[8])
+        worker.terminate()
+        worker.wait(30)
+        self.assertLess(len(file.read_text()), 18)
+        self.worker(*flags)
+        self.assertEqual([self.result(job) for job in jobs], [None] * 18)
+        self.assertEqual(len(file.read_text()), 18)
+
     def test_a_step_that_times_out_in_the_queue_for_a_thread_warns(self):
         self.worker()
         job = self.job("lacks_a_thread", timeout=1)

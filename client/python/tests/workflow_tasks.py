@@ -59,6 +59,20 @@ async def lacks_a_thread():
         return e.status
 
 
+ONE_THREAD = ThreadPoolExecutor(1)
+
+
+@task
+async def shares_a_thread(file):
+    def work():
+        with open(file, "a") as log:
+            log.write("x")
+        time.sleep(0.5)
+
+    asyncio.get_running_loop().set_default_executor(ONE_THREAD)
+    await current_run().step("a", asyncio.to_thread, work)
+
+
 @task
 async def cart():
     run, items = current_run(), []

@@ -231,7 +231,8 @@ class Journal:
         return time.monotonic() >= self._retry_due
 
     def begin(self, name: str, op: str, detail: str = "",
-              timeout_ms: int | None = None, loop: Loop | None = None) -> bool:
+              timeout_ms: int | None = None, loop: Loop | None = None,
+              is_new: bool = True) -> bool:
         """Tells the worker that the work of a step begins. Raises Leaves.
         Returns True if the caller must first give the event loop a turn, in
         which the frame is written together with those of other runs."""
@@ -239,7 +240,7 @@ class Journal:
         now = time.monotonic()
         if (run.cancel_reason or run._is_over or run._must_leave
                 or now >= (min(self.open.values()) if self.open
-                           else self._retry_due)):
+                           else self._retry_due)) and is_new:
             self.check()
             raise Leaves
         if not run._has_step_clock:
@@ -250,6 +251,13 @@ class Journal:
         return self._line.tell_step(run, (
             f'{self._head}0,"op":"{op}","name":{encode_basestring(name)},'
             f'"detail":"{detail} seen={self.seen[name]}"{own}}}'), loop)
+
+    def renew(self, name: str, detail: str, timeout_ms: int | None) -> None:
+        """Begins the timeout of an open step anew, unless it is late."""
+        if (time.monotonic() < self.open.get(name, 0)
+                and not self._run.is_cancelled()):
+            self.abandon(name)
+            self.begin(name, "begin", detail, timeout_ms, is_new=False)
 
     def abandon(self, name: str) -> None:
         """Tells the worker that an open step has ended without an outcome."""

@@ -20,13 +20,14 @@ from .._functions.registry import handlers
 from .._functions.typed_values import Codec
 from .._runs import outcome
 from . import failed_gathers, lost_races
-from .journal import Manner, Step, Waits, next_turn
+from .journal import Leaves, Manner, Step, Waits, next_turn
 from .orm_rows import is_loaded, is_unwritten, is_written
 from .step_inputs import (Input, change_of, has_transaction, inputs_of,
                           number_among, stream_among, value_of, variables_of)
 from .step_names import StepNames
 from .step_retries import NONE, Rules, detail_of, raised_option, rules_of
 from .step_values import codec_at, codec_of, decoded, stored_form
+from .thread_steps import in_thread
 
 if TYPE_CHECKING:
     from .workflow import Workflow
@@ -57,36 +58,13 @@ def try_of(flow: Workflow, name: str, rules: Rules) -> tuple[int, bool]:
     return n_failed + 1, 0 <= retries <= n_failed
 
 
-async def _in_thread(flow: Workflow, fn: Callable[..., Any], /, *args: Any,
-                     **vars: Any) -> Any:
-    """Does what asyncio.to_thread does. A timeout would not show that the step
-    has waited for its thread."""
-    times = [time.monotonic()]
-
-    def work() -> Any:
-        times.append(time.monotonic())
-        return fn(*args, **vars)
-
-    try:
-        return await asyncio.to_thread(work)
-    except asyncio.CancelledError:
-        waited = [*times, time.monotonic()][1] - times[0]
-        if waited * 1000 >= _BLOCKED_MS:
-            flow.names.warn_once(
-                "a step is cancelled, and has spent %.1f s of its timeout "
-                "waiting for a thread. All runs of a process share the few "
-                "threads of asyncio.to_thread. Lower --concurrency, or give "
-                "the event loop a larger default executor." % waited)
-        raise
-
-
 async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
                 fn: Callable[..., Any], args: Sequence[Any],
                 vars: Mapping[str, Any]) -> Any:
     token = inside.set((flow, name, rules, fn))
     try:
-        value = (_in_thread(flow, *args, **vars) if fn is asyncio.to_thread
-                 else fn(*args, **vars))
+        value = (in_thread(flow, name, rules, *args, **vars)
+                 if fn is asyncio.to_thread else fn(*args, **vars))
         while value is not None and issubclass(type(value), Awaitable):
             if not manner.is_async:
                 getattr(value, "close", lambda: None)()
@@ -158,6 +136,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             if returned is not None:
                 text, beside, value = stored_form(flow, fn, name, returned)
                 found.update(beside)
+        except Leaves:
+            raise
         except Exception as e:
             cause = e
             if type(e) is RuntimeError and isinstance(  # A coroutine hides it.
