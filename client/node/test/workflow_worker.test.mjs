@@ -76,7 +76,8 @@ task('straysForGood', (run, file) => run.step('pay', ({signal}) => {
 }, {timeout: 0.5}).catch((err) => err.status));
 task('cutOff', async (run, file) => (await Promise.allSettled([
     run.step('pay', () => new Promise(async (resolve) => {
-        note(file, 'pay');
+        note(file, globalThis.isSlotTaken ? 'blocked' : 'pay');
+        globalThis.isSlotTaken = true;
         resolve(await sleep(5).then(() => { throw new RangeError('declined'); }));
     })),
     run.step('mail', () => sleep(1500, 'sent'))])).map((one) => one.value ?? String(one.reason.cause)));

@@ -55,7 +55,9 @@ function uncaughtJudge(children, err, isRejection) {
     if (!isStray || step.hasEnded)
         return judge();
     step.onEnd ??= judge;
-    rejectionNote(step, err);
+    // A step that never ends keeps what it has taken, such as the slot of a limiter.
+    rejectionNote(step, err, () => children.forEach((child) =>
+        child.send({type: 'retire', reason: 'a rejection has cut off a step'})));
     uncaughtLog(err, `it comes from step ${step.name} of task ${run.id}, which ends first`);
     return false;
 }

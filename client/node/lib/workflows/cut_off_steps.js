@@ -11,7 +11,7 @@ const PAUSE_MS = 1000; // before each collection, at least
 const SHARE = 0.02; // of the time, which the collections take at most
 
 /** The steps at work that have had such a rejection.
- * @type {Map<Within, {error: unknown, resolve: WeakRef<Function>}>} */
+ * @type {Map<Within, {error: unknown, resolve: WeakRef<Function>, onCut: () => void}>} */
 const suspects = new Map();
 let pauseMs = PAUSE_MS;
 /** @type {(() => void) | undefined} */
@@ -46,21 +46,24 @@ function lookLater() {
         if (suspects.size === 0)
             return;
         garbageCollect();
-        for (const [step, {error, resolve}] of suspects)
-            if (resolve.deref() === undefined)
+        for (const [step, {error, resolve, onCut}] of suspects) {
+            if (resolve.deref() === undefined) {
+                onCut();
                 step.reject(error);
+            }
+        }
         lookLater();
     }, pauseMs).unref();
 }
 
 /** Is told of a rejection within a step that nobody has handled.
- * @param {Within} step @param {unknown} error */
-function rejectionNote(step, error) {
+ * @param {Within} step @param {unknown} error @param {() => void} onCut is told if the step fails by it */
+function rejectionNote(step, error, onCut) {
     if (step.resolve === undefined)
         return;
     if (suspects.size === 0)
         lookLater();
-    suspects.set(step, {error, resolve: new WeakRef(step.resolve)});
+    suspects.set(step, {error, resolve: new WeakRef(step.resolve), onCut});
     step.resolve = undefined;
 }
 
