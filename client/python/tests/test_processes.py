@@ -315,6 +315,14 @@ class Inside(Case):
             asyncio.run(main())
             ''')
 
+    def test_closing_needs_none_of_the_threads_of_the_loop(self):
+        self.run_app('''
+            async def main():
+                async with Worker():
+                    await asyncio.get_running_loop().shutdown_default_executor()
+            asyncio.run(main())
+            ''')
+
     def test_timeouts_and_the_end_of_the_shutdown(self):
         self.run_app('''
             with Worker(shutdown=0.1, grace=2):

@@ -92,8 +92,8 @@ class Workflows(WithServer):
         file = self.folder / "begun"
         file.touch()
         flags = "--concurrency", "18", "--processes", "1"
-        jobs = [self.job("shares_a_thread", str(file), timeout=3)
-                for _ in range(18)]
+        jobs = [self.job("shares_a_thread", str(file), i in (7, 8), timeout=3)
+                for i in range(18)]
         worker = self.worker(*flags)
         self.result(jobs[8])
         worker.terminate()
@@ -102,6 +102,8 @@ class Workflows(WithServer):
         self.worker(*flags)
         self.assertEqual([self.result(job) for job in jobs], [None] * 18)
         self.assertEqual(len(file.read_text()), 18)
+        self.assertEqual(self.result(self.job("spins_in_a_thread", timeout=1)),
+                         ["TIMEOUT"] * 2)
 
     def test_a_step_that_times_out_in_the_queue_for_a_thread_warns(self):
         self.worker()

@@ -63,14 +63,28 @@ ONE_THREAD = ThreadPoolExecutor(1)
 
 
 @task
-async def shares_a_thread(file):
+async def shares_a_thread(file, has_helper):
     def work():
         with open(file, "a") as log:
             log.write("x")
         time.sleep(0.5)
 
     asyncio.get_running_loop().set_default_executor(ONE_THREAD)
-    await current_run().step("a", asyncio.to_thread, work)
+    await current_run().step("a", (lambda fn: asyncio.to_thread(fn))
+                             if has_helper else asyncio.to_thread, work)
+    await current_run().asave(1)
+
+
+@task
+async def spins_in_a_thread():
+    async def spin():
+        while True:
+            await asyncio.to_thread(time.sleep, 0.1)
+
+    asyncio.get_running_loop().set_default_executor(ONE_THREAD)
+    ends = await asyncio.gather(*(current_run().step(c, spin) for c in "ab"),
+                                return_exceptions=True)
+    return [one.status for one in ends]
 
 
 @task

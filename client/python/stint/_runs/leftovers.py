@@ -83,6 +83,8 @@ def _submit(plain: Callable[..., Any], pool: ThreadPoolExecutor,
     finally:
         _is_submitting.reset(token)
     _note(run, future)
+    if (flow := run._flow) is not None:
+        flow.note_call(pool, future)
     return future
 
 

@@ -18,6 +18,7 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any, NoReturn, overload
 
 from .._base.errors import Error
+from .._base.own_threads import to_own_thread
 from .._control.state_and_signals import state_copy
 from .._functions.untyped_values import without_models
 
@@ -321,7 +322,7 @@ class Run:
         if self._is_replayed(frame):
             return not (self.is_cancelled() or self._is_over)
         with self._flow.turn_kept() if self._flow else contextlib.nullcontext():
-            return await asyncio.to_thread(self._save, frame)
+            return await to_own_thread(self._save, frame)
 
     def log(self, text: str) -> None:
         """Adds a line to the run's output. If the text contains `!clear!`, all

@@ -17,6 +17,7 @@ from collections.abc import Sequence
 from concurrent.futures import Future
 
 from .._base.errors import Error
+from .._base.own_threads import to_own_thread
 from .._client.client import Client
 from .._client.declared_schedules import sync_again
 from .._client.default_client import _PROGRAM, _embedded_url
@@ -224,7 +225,7 @@ class Worker:
 
     async def aclose(self) -> None:
         """The same as `close`, after `astart`."""
-        await asyncio.to_thread(self.close)
+        await to_own_thread(self.close)
 
     def __enter__(self) -> Worker:
         return self.start()

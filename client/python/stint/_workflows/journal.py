@@ -253,11 +253,9 @@ class Journal:
             f'"detail":"{detail} seen={self.seen[name]}"{own}}}'), loop)
 
     def renew(self, name: str, detail: str, timeout_ms: int | None) -> None:
-        """Begins the timeout of an open step anew, unless it is late."""
-        if (time.monotonic() < self.open.get(name, 0)
-                and not self._run.is_cancelled()):
-            self.abandon(name)
-            self.begin(name, "begin", detail, timeout_ms, is_new=False)
+        """Begins the timeout of an open step anew."""
+        self.abandon(name)
+        self.begin(name, "begin", detail, timeout_ms, is_new=False)
 
     def abandon(self, name: str) -> None:
         """Tells the worker that an open step has ended without an outcome."""

@@ -27,7 +27,6 @@ from .step_inputs import (Input, change_of, has_transaction, inputs_of,
 from .step_names import StepNames
 from .step_retries import NONE, Rules, detail_of, raised_option, rules_of
 from .step_values import codec_at, codec_of, decoded, stored_form
-from .thread_steps import in_thread
 
 if TYPE_CHECKING:
     from .workflow import Workflow
@@ -58,12 +57,20 @@ def try_of(flow: Workflow, name: str, rules: Rules) -> tuple[int, bool]:
     return n_failed + 1, 0 <= retries <= n_failed
 
 
+def _unless_leaving(flow: Workflow, fn: Callable[..., Any], /, *args: Any,
+                    **vars: Any) -> Any:
+    """A shutdown may have begun while the step has waited for its thread."""
+    if flow.run._must_leave:
+        raise Leaves
+    return fn(*args, **vars)
+
+
 async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
                 fn: Callable[..., Any], args: Sequence[Any],
                 vars: Mapping[str, Any]) -> Any:
     token = inside.set((flow, name, rules, fn))
     try:
-        value = (in_thread(flow, name, rules, *args, **vars)
+        value = (asyncio.to_thread(_unless_leaving, flow, *args, **vars)
                  if fn is asyncio.to_thread else fn(*args, **vars))
         while value is not None and issubclass(type(value), Awaitable):
             if not manner.is_async:

@@ -16,6 +16,7 @@ import threading
 import traceback
 import weakref
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
+from concurrent.futures import Future
 from functools import cached_property, lru_cache, partial
 from typing import Any
 
@@ -38,6 +39,7 @@ from .step_names import Place, StepNames
 from .step_retries import NONE, rules_of
 from .step_values import warn_of_dropped
 from .step_work import check_handlers, inside, is_of_first_release, try_of
+from .thread_waits import ThreadWait
 from .unknown_members import with_unknown
 from .wait_signals import StoredWaits, signal_of
 from .waits import STOP_THEM, Waiting
@@ -426,6 +428,19 @@ class Workflow:
         """Is told that the calling code has started an asyncio task."""
         if inside.get() is not None:
             self._branches.of_steps.add(task)
+
+    @cached_property
+    def _thread_waits(self) -> weakref.WeakValueDictionary[str, ThreadWait]:
+        return weakref.WeakValueDictionary()
+
+    def note_call(self, pool: object, call: Future[Any]) -> None:
+        """Is told that the calling code has passed a call to a pool."""
+        step = inside.get()
+        if (step and step[0] is self and step[1] in self.journal.open
+                and asyncio._get_running_loop() in self._turns):
+            wait = self._thread_waits.get(step[1]) or ThreadWait(*step[:3])
+            self._thread_waits[step[1]] = wait
+            wait.add(pool, call)
 
     async def _settle(self, manner: Manner, name: str) -> None:
         """Lets the other branches of a gather or a TaskGroup go on until they
