@@ -41,9 +41,9 @@ function uncaughtJudge(children, err, isRejection) {
         const isBlamed = !hasFailed &&
             children.some((child) => child.blame(run, err, isStray || (isRejection && !isShared)));
         if (!isBlamed)
-            uncaughtLog(err, run !== undefined
-                ? `no task fails for this error: it comes from ${
-                    hasFailed ? `step ${step.name} of ` : ''}task ${run.id}, which has ended`
+            uncaughtLog(err, hasFailed ? `it comes from step ${step.name} of task ${run.id}, which has failed`
+                : run !== undefined
+                    ? `no task fails for this error: it comes from task ${run.id}, which has ended`
                 : isShared ? 'it may come from any run, so it disturbs this process'
                            : 'it comes from outside all runs, and disturbs this process');
         return isBlamed;
