@@ -92,6 +92,7 @@ class Workflows(WithServer):
         file = self.folder / "begun"
         file.touch()
         flags = "--concurrency", "18", "--processes", "1"
+        self.job("holds_the_thread")
         jobs = [self.job("shares_a_thread", str(file), i in (7, 8), timeout=3)
                 for i in range(18)]
         worker = self.worker(*flags)

@@ -76,6 +76,11 @@ async def shares_a_thread(file, has_helper):
 
 
 @task
+async def holds_the_thread():
+    await asyncio.get_running_loop().run_in_executor(ONE_THREAD, time.sleep, 4)
+
+
+@task
 async def spins_in_a_thread():
     async def spin():
         while True:

@@ -43,6 +43,10 @@ _is_submitting = contextvars.ContextVar("stint.submitting", default=False)
 # The asyncio tasks that runs have started. Later runs may depend on them.
 _tasks: weakref.WeakSet[asyncio.Task[Any]] = weakref.WeakSet()
 
+Occupant = tuple[Run, "str | None"]  # with the name of its step
+_occupants: weakref.WeakKeyDictionary[object, dict[object, Occupant]] = (
+    weakref.WeakKeyDictionary())
+
 # The loops whose tasks are noted.
 _loops: weakref.WeakSet[asyncio.AbstractEventLoop] = weakref.WeakSet()
 
@@ -64,17 +68,26 @@ def _spawn(greenlet: object) -> None:
     _note(None if _is_submitting.get() else _run.own.get(), greenlet)
 
 
+def occupants(pool: object) -> list[Occupant]:
+    """Returns whose calls the threads of a pool are doing."""
+    return list(_occupants[pool].copy().values())
+
+
 def _submit(plain: Callable[..., Any], pool: ThreadPoolExecutor,
             fn: Callable[..., Any], /, *args: Any, **named: Any) -> Any:
     run = _run.owner()
     if run is None:
         return plain(pool, fn, *args, **named)
+    flow, busy = run._flow, _occupants.setdefault(pool, {})
+    step = flow.step_name() if flow else None
 
     def work() -> Any:
-        token = _run.own.set(run)
+        token, key = _run.own.set(run), object()
+        busy[key] = run, step
         try:
             return fn(*args, **named)
         finally:
+            del busy[key]
             _run.own.reset(token)
 
     token = _is_submitting.set(True)
@@ -83,7 +96,7 @@ def _submit(plain: Callable[..., Any], pool: ThreadPoolExecutor,
     finally:
         _is_submitting.reset(token)
     _note(run, future)
-    if (flow := run._flow) is not None:
+    if flow is not None:
         flow.note_call(pool, future)
     return future
 

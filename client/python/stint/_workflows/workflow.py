@@ -752,13 +752,16 @@ class Workflow:
 
     # ---- Within a run.step --------------------------------------------------
 
-    def key(self) -> str:
+    def step_name(self) -> str | None:
         step = inside.get()
-        if step is None or step[0] is not self:
+        return step[1] if step and step[0] is self else None
+
+    def key(self) -> str:
+        if (name := self.step_name()) is None:
             raise RuntimeError("only the function of a run.step has a "
                                "step_key. A task, also one that run.call has "
                                "queued, can use current_run().id")
-        return step_key(self.run.task, step[1])
+        return step_key(self.run.task, name)
 
     def current_try(self) -> tuple[int, bool] | None:
         """Returns which try of its step the calling code is, and whether that
