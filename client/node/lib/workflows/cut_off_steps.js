@@ -17,13 +17,21 @@ let pauseMs = PAUSE_MS;
 /** @type {(() => void) | undefined} */
 let collect = globalThis.gc;
 
-/** Returns what the function of a step has returned, or a promise in the place of its own.
- * @param {Within} step @param {any} value @returns {any} */
-function followed(step, value) {
+/** Returns what the function of a step has returned, or a promise in the place of its own. `take`
+ * gets the value of that at once, because the code that comes next may block.
+ * @param {Within} step @param {any} value @param {(value: unknown) => unknown} take
+ * @returns {any} */
+function followed(step, value, take) {
     return typeof value?.then !== 'function' ? value : new Promise((resolve, reject) => {
         step.resolve = resolve;
         step.reject = reject;
-        Promise.resolve(value).then(resolve, reject);
+        Promise.resolve(value).then((given) => {
+            try {
+                resolve(take(given));
+            } catch (err) {
+                reject(err);
+            }
+        }, reject);
     });
 }
 

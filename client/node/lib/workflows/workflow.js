@@ -624,15 +624,25 @@ class Workflow {
             this.journal.begin(name, 'begin', rules.detail, rules.timeoutMs);
             const startMs = performance.now(), {run} = this;
             const within = {flow: this, name, rules, hasEnded: false, hasCompleted: false, onEnd: null};
+            const tookMs = () => Math.floor(performance.now() - startMs);
+            /** @type {any} */
+            let completing;
             let text, beside;
+            const complete = (written) => {
+                [text, beside] = written;
+                const outlasted = longestFired(timers), filled = this.defaults?.take();
+                completing = this.journal.complete(name, tookMs(), text, outlasted || filled
+                    ? {...beside, outlasted: outlasted || undefined, filled} : beside);
+            };
+            const take = (value) => schema === undefined ? complete(plainText(run, name, value))
+                : typedText(run, schema, name, value).then(complete);
             try {
-                let value = this.#call(within, fn);
-                if (this.journal.open.size > 1 && performance.now() - startMs >= BLOCKED_MS)
+                const value = this.#call(within, fn, take);
+                if (this.journal.open.size > 1 && tookMs() >= BLOCKED_MS)
                     this.#blockNote(name);
-                if (typeof value?.then === 'function')
-                    value = await value;
-                [text, beside] = schema === undefined ? plainText(run, name, value)
-                    : await typedText(run, schema, name, value);
+                const taking = typeof value?.then === 'function' ? value : take(value);
+                if (taking !== undefined)
+                    await taking;
             } catch (err) {
                 cause = {cause: err};
             }
@@ -641,13 +651,8 @@ class Workflow {
                 await rest;
             within.hasEnded = true;
             within.hasCompleted = !cause;
-            const ms = Math.floor(performance.now() - startMs);
-            const outlasted = longestFired(timers);
-            const filled = cause ? undefined : this.defaults?.take();
-            const more = outlasted || filled
-                ? {...beside, outlasted: outlasted || undefined, filled} : beside;
-            step = cause ? await this.#fail(name, String(ms), cause.cause, rules, outlasted)
-                         : (await this.journal.complete(name, ms, text, more)).step;
+            step = cause ? await this.#fail(name, String(tookMs()), cause.cause, rules, longestFired(timers))
+                         : (await completing).step;
             within.onEnd?.(); // see uncaught.js
             if (step === undefined || (step.status === 'COMPLETED' && !('result' in step)))
                 return decoded(this, schema, name, jsonRead(text ?? 'null'), beside);
@@ -671,9 +676,10 @@ class Workflow {
     }
 
     /** No variable of the awaiting code may keep the function's promise: see cut_off_steps.js.
-     * @param {import('./branches.js').Within} step @param {(step: {key: string}) => unknown} fn */
-    #call(step, fn) {
-        return followed(step, inside.run(step, fn, new StepArgument(this.run, step.name)));
+     * @param {import('./branches.js').Within} step @param {(step: {key: string}) => unknown} fn
+     * @param {(value: unknown) => unknown} take */
+    #call(step, fn, take) {
+        return followed(step, inside.run(step, fn, new StepArgument(this.run, step.name)), take);
     }
 
     /** @param {string} name */
