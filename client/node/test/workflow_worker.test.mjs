@@ -357,6 +357,22 @@ for (const [how, status] of [['hang', 'TIMEOUT'], ['crash', 'FAILED']]) {
     });
 }
 
+test('steps that hang leave the only slot of an application to their undo', async (context) => {
+    const hanging = [], options = {group: 'hanging'};
+    task('hangsInGuest', (run) => run.step('pay', () => new Promise((go) => hanging.push(go)),
+        {timeout: 0.05}).catch((err) => run.step('undo', () => err.status)));
+    task('lonely', {concurrent: false}, () => 'alone');
+    const worker = await startWorker({url: server.url, program: STINT, grace: 1, ...options});
+    const client = new Client(server.url);
+    context.after(() => Promise.all([worker.close(), client.close()]));
+    const result = async (name) => (await client.queueAndWait(name, [], options, {timeout: 60})).result;
+    assert.deepEqual([await result('hangsInGuest'), await result('hangsInGuest'), await result('lonely')],
+                     ['TIMEOUT', 'TIMEOUT', 'alone']);
+    assert.equal(hanging.length, 2);
+    hanging.forEach((go) => go()); // The worker drops their answers.
+    assert.equal(await result('lonely'), 'alone');
+});
+
 test('a worker inside the application queues in its own Redis', async (context) => {
     const half = task('half', {group: 'guest'}, (run, x) => x / 2);
     task('calls', (run) => run.call('c', half, 3));

@@ -168,6 +168,19 @@ class Workflows(WithServer):
             self.result(self.job("undoes_a_thread", str(path), timeout=0.2))
         self.assertEqual(path.read_text().split(), ["booked", "undone"])
 
+    def test_a_hundred_steps_that_hang_hold_no_slot_of_an_application(self):
+        def hang(n):
+            return [self.job("undoes_a_hang", timeout=2) for _ in range(n)]
+
+        self.addCleanup(workflow_tasks.RELEASED.set)
+        with stint.Worker(url=self.server.url, program=PROGRAM, grace=2,
+                          concurrency=50,
+                          options=["--log-level", "error"]) as worker:
+            self.assertEqual(list(map(self.result, hang(100))),
+                             ["TIMEOUT"] * 100)
+            hang(50)
+            self.until(lambda: worker._process.poll() == 1)
+
     def test_a_worker_inside_the_application_logs_a_warning(self):
         job = self.job("drops_a_signal")
         self.client.signal_task(job.id, name="go")

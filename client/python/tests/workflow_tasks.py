@@ -4,6 +4,7 @@ import asyncio
 import os
 import signal
 import sys
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -46,6 +47,17 @@ async def undoes_a_thread(path):
         await current_run().step("book", asyncio.to_thread, book)
     except stint.StepFailed:
         await current_run().step("undo", note, path, "undone")
+
+
+RELEASED = threading.Event()
+
+
+@task
+def undoes_a_hang():
+    try:
+        current_run().step("book", RELEASED.wait)
+    except stint.StepFailed as e:
+        return current_run().step("undo", str, e.status)
 
 
 @task

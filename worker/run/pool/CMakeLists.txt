@@ -5,6 +5,7 @@ target_sources(stintworker PRIVATE
   pool_disturb.c
   pool_end.c
   pool_fork.c
+  pool_overstay.c
   pool_place.c
   pool_room.c
   pool_run.c

@@ -9,7 +9,7 @@
  *   thread, a program that may be a neighbour's. The process is retired, its
  *   other runs finish, it ends, and then the run is reported. Workflows finish
  *   only the steps that are under way.
- * - An attached process is never ended. Such a run overstays there. */
+ * - An attached process is never ended. See pool_overstay.c. */
 #include <jansson.h>
 #include <signal.h>
 #include <stdio.h>
@@ -191,6 +191,8 @@ void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms)
     pool_run_set_due(e, now_ms + run_grace_ms(e->run, &e->pool->pools->o));
     pool_run_cancel(e, why);
     (void)programs_signal(e, SIGTERM);
+    if (is_attached(e) && e->has_steps)
+        place_ping(e->place, now_ms); /* for overstay_begin */
 }
 
 void place_cut(struct pool_run *e, int64_t now_ms)
@@ -221,9 +223,7 @@ static void run_overdue(struct pool_run *e, int64_t now_ms)
     if (is_attached(e) && cancelled_look(e) == LEFT_DYING) {
         e->due_ms = now_ms + LOOK_MS;
     } else if (is_attached(e)) {
-        e->due_ms = INT64_MAX;
-        p->takes_more |= e->is_concurrent; /* even if it was to be alone */
-        pool_run_give_up(e);
+        overstay_begin(e, now_ms);
     } else if (!e->had_company || (p->is_stalled && now_ms - p->pinged_ms >=
                                                         stall_patience_ms(e))) {
         place_kill(p);

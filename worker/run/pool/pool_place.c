@@ -287,6 +287,14 @@ static void place_take_back(struct place *p, int64_t max_rss_bytes)
         place_rest(p);
 }
 
+void place_write_off(struct pool_run *e)
+{
+    struct place *p = e->place;
+    place_let_go(p, e);
+    pool_run_write_off(e);
+    place_take_back(p, 0);
+}
+
 /* ---- The end of a process ------------------------------------------------ */
 
 /* Returns 1 if the process has ended before it can have read its run, which
@@ -580,13 +588,16 @@ static void place_hear(struct place *p, const struct heard *h,
         e == NULL && call != NULL ? collection_find(call, name) : NULL;
     if (m != NULL)
         e = p->run; /* a call has its process to itself */
+    int is_draft = json_is_true(json_object_get(frame, "draft"));
+    if (e == NULL && overstay_hear(p, name, h->is_answer && !is_draft))
+        return;
     if (e == NULL || e->answer != NULL) {
         resident_break(&p->resident,
                        "it speaks of a run that it does not have");
         return;
     }
     e->is_heard = 1;
-    if (h->is_answer && json_is_true(json_object_get(frame, "draft"))) {
+    if (h->is_answer && is_draft) {
         draft_keep(e, json, p->resident.frame_len);
         return;
     }

@@ -362,6 +362,11 @@ static void pool_run_deliver(struct pool_run *e, struct run_result *result)
         pool_run_free(e);
 }
 
+void pool_run_write_off(struct pool_run *e)
+{
+    pool_run_deliver(e, &(struct run_result){0});
+}
+
 void pool_run_give_up(struct pool_run *e)
 {
     struct run_result result = {.overstays = 1};

@@ -28,6 +28,7 @@ void pool_run_take_step(struct pool_run *e, const char *json,
     const struct executor_options *o = &e->pool->pools->o;
     struct stint_err why = {0};
     struct step_ask ask;
+    e->has_steps = 1;
     if (step_ask_read(&ask, json, plain, &why) == 0) {
         /* Only the step that was disturbed has to be alone. */
         if (ask.op == STEP_OP_COMPLETE && e->run->is_alone && e->is_concurrent)

@@ -112,6 +112,7 @@ static void pools_free(struct pools *ps)
         resident_ignore(&p->resident);
         abilities_forget(&p->hello);
         json_decref(p->counts);
+        json_decref(p->written_off);
     }
     for (int i = 0; i < ps->n_pools; i++) {
         abilities_forget(&ps->pools[i].hello);

@@ -7,6 +7,7 @@
  *     pool_start.c    the start of a process, its hello and its end
  *     pool_fork.c     the template that a pool's processes are forks of
  *     pool_sharing.c  how many processes there are, and which one gets a run
+ *     pool_overstay.c runs that ignore their cancel in an attached process
  *     pool_disturb.c  which runs go back because their process was disturbed
  *     pool_end.c      runs that are cancelled, or leave something behind
  *     pool_room.c     how many more runs a pool can start
@@ -46,6 +47,7 @@ struct pool_run {
     /* Why it was cancelled. RUN_COMPLETED means that it was not. */
     enum run_outcome ending;
     int is_heard;      /* Its process has sent a frame about it. */
+    int has_steps;     /* One of these was a frame "step". */
     int is_concurrent; /* Its function can share, so it has its own output. */
     int had_company;   /* Another run has been in its process with it. */
     int is_late;       /* Its time is up, and its cancel waits for a pong. */
@@ -99,6 +101,8 @@ struct place {
     struct place *next_idle;
     enum place_state state;
     int64_t due_ms;
+    /* The ids of the runs that were written off, by their names, or NULL. */
+    struct json_t *written_off;
     struct pool_run *run;     /* the list of its runs, the newest first */
     struct pool_run *oldest;  /* the last of that list */
     struct pool_run *speaker; /* where place_find begins, or NULL */
@@ -237,6 +241,8 @@ void place_send(struct place *p, struct json_t *object);
 void place_ping(struct place *p, int64_t now_ms);
 /* Ends a run with the answer that it has kept. */
 void place_hear_kept(struct pool_run *e);
+/* Ends a cancelled run that has not answered. */
+void place_write_off(struct pool_run *e);
 /* Ends the runs of a process that is gone. It may queue one again. */
 void place_lose_runs(struct place *p);
 /* These are the callbacks of struct resident_home. */
@@ -316,6 +322,13 @@ void pool_feed(struct pool *pool);
  * run must wait. */
 void sharing_make_way(struct pool *pool, int64_t now_ms);
 
+/* ---- pool_overstay.c ----------------------------------------------------- */
+
+/* Reports a run whose grace period in an attached process is over. */
+void overstay_begin(struct pool_run *e, int64_t now_ms);
+/* Returns 1 if a frame names a run that was written off. name may be NULL. */
+int overstay_hear(struct place *p, const char *name, int is_last);
+
 /* ---- pool_disturb.c ------------------------------------------------------ */
 
 /* Marks the runs that share the process and have not been cancelled. It leaves
@@ -357,6 +370,8 @@ pool_run_hear_fn pool_run_on_done, pool_run_on_failed, pool_run_on_again;
 /* Takes any frame about one task of a call. */
 void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
                         const struct json_t *frame, const char *json);
+/* Calls on_done for a cancelled run that has not answered. */
+void pool_run_write_off(struct pool_run *e);
 /* Reports a run that goes on in an attached process, and keeps it. */
 void pool_run_give_up(struct pool_run *e);
 /* Calls on_return for such a run, which has ended after all, and frees it. */
