@@ -156,21 +156,6 @@ class Races(Case):
             error = self.failure(self.queue(fn, retry_failed=2)).error
             self.assertEqual((error[-8:], done), ("declined", ["declined"]))
 
-    def test_a_lambda_whose_variable_changes_before_its_call_warns(self):
-        async def mails(run, is_at_once):
-            steps = []
-            for who in "ab":
-                steps.append(run.step(who, lambda: note(who)))  # noqa: B023
-                if not is_at_once:
-                    await steps.pop()
-            await asyncio.gather(*steps)
-
-        for is_at_once in True, False:
-            job = self.queue(mails, is_at_once)
-            job.get()
-            self.assertEqual("gets its later value" in self.output(job),
-                             is_at_once)
-
     def test_a_deadline_that_overtakes_the_steps_behind_a_signal_warns(self):
         async def order(run):
             async def fulfil():

@@ -3,6 +3,7 @@
 run.call and run.map, and hands each step to the run's Workflow."""
 from __future__ import annotations
 
+import asyncio
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
@@ -18,6 +19,7 @@ from .._runs.run import Run
 from .children import Call, Callee, Children
 from .journal import Line, Manner
 from .sorted_sets import needs_sorting
+from .step_closures import closures_among
 from .step_inputs import digest_of, variables_of
 from .step_work import do_step
 from .workflow import Workflow
@@ -92,7 +94,10 @@ class Steps:
         shared = variables_of(fn, code)
         digest = (digest_of((*args, *shared), vars) if args or vars or shared
                   else 0)
-        work = partial(do_step, flow, fn, args, vars, code, shared, digest)
+        closures = (closures_among((fn, *args, *vars.values()), code)
+                    if (args or vars or getattr(fn, "__closure__", None))
+                    and asyncio._get_running_loop() else None)
+        work = partial(do_step, flow, fn, args, vars, code, closures, digest)
         return flow.begin("step", name, work, self._is_async,
                           (code, caller.f_lineno))
 
