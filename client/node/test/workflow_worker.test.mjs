@@ -70,6 +70,10 @@ task('strays', (run, strayMs, stepMs, throws) => run.step('hotel', async ({signa
     return throws ? null.x : 'booked';
 }).then(() => run.step('car', () => sleep(100, 'rented')),
         () => run.step('undo', () => sleep(100, 'undone'))));
+task('straysOnce', (run, file) => run.step('pay', () => {
+    Promise.reject('try ' + note(file, 'pay'));
+    return sleep(50);
+}, {retry_failed: 2, retry_delay: 0}));
 task('straysForGood', (run, file) => run.step('pay', ({signal}) => {
     Promise.reject(new Error('try ' + note(file, 'pay')));
     return sleep(1e6, null, {signal});
@@ -218,14 +222,24 @@ test('workflows through a worker', async (context) => {
         assert.equal((await end(await client.queueTask('blocks', [throws]))).result, 'TIMEOUT');
     assert.match((await end(await client.queueTask('crashesBeside'))).result,
                  /^it or a step beside it has crashed: .*signal 9/);
-    // A rejection in a step fails the run, whenever it comes. A retry does not repeat the step.
+    // A rejection in a step fails the run, and a retry does not repeat the step. Without retries, it
+    // fails a step that is still at work.
     for (const times of [[0, 50], [0, 0], [50, 0], [0, 1300]]) {
         const strays = async (throws, options) =>
             end(await client.queueTask('strays', [...times, throws], options));
-        assert.match((await strays(false)).error, /audit is down/);
+        const last = await strays(false);
+        if (times[1] > 0) {
+            assert.equal(last.result, 'undone');
+        } else {
+            assert.match(last.error, /audit is down/);
+            assert.match(last.output, /step hotel has completed, but .* Is an await missing/);
+        }
         assert.equal((await strays(false, {retry_failed: 1, retry_delay: 0.01})).result, 'rented');
         assert.equal((await strays(true)).result, 'undone');
     }
+    assert.match((await end(await client.queueTask('straysOnce', [file('once')]))).error,
+                 /step pay failed: .*try 1/);
+    assert.equal(readFileSync(file('once'), 'utf8'), 'pay ');
     assert.equal((await end(await client.queueTask('straysForGood', [file('pay')]))).result, 'TIMEOUT');
     assert.equal(readFileSync(file('pay'), 'utf8'), 'pay ');
     assert.match((await end(await client.queueTask('straysInRace'))).error, /audit is down/);

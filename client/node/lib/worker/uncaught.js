@@ -4,10 +4,13 @@
 // process to itself also answers for its intervals, and for the connections used during it.
 // An error that no run explains disturbs the process. A step answers only for its exceptions while
 // it is at work. Its other errors fail the run once the step is stored, so that no retry repeats it.
-// If the step fails, the workflow gets that failure instead.
+// If the step fails, the workflow gets that failure instead. A rejection that would end the task
+// becomes the last failure of its step, so that the workflow can undo its work.
 'use strict';
 const {StepFailed} = require('../base/errors.js');
+const {registry} = require('../functions/registry.js');
 const {current} = require('../runs/current.js');
+const {failureFrame, isFinal} = require('../runs/outcome.js');
 const {sharedCaller} = require('../runs/shared_callbacks.js');
 const {inside} = require('../workflows/branches.js');
 const {rejectionNote} = require('../workflows/cut_off_steps.js');
@@ -27,6 +30,14 @@ function ownerFind(children) {
     return shared.isUsedLately || only === run ? only : undefined;
 }
 
+/** A step that completes gives the task all its retries again.
+ * @param {import('./run.js').Run} run @param {unknown} err */
+function wouldEndTask(run, err) {
+    const {retry} = failureFrame(err);
+    return !run.task.retry_failed || retry === 'never' ||
+        (retry === undefined && isFinal(err, registry.tasks.get(run.function)?.retryOn));
+}
+
 /** Fails the run whose error it is, and else logs the error. Returns whether a run fails. The
  * caller must still be in the context of the error.
  * @param {Child[]} children all of this process
@@ -38,6 +49,9 @@ function uncaughtJudge(children, err, isRejection) {
         (step.hasEnded || isRejection);
     const judge = () => {
         const hasFailed = isStray && !step.hasCompleted;
+        if (isStray && !hasFailed)
+            warn(run, `step ${step.name} has completed, but something that it has started has ` +
+                'failed. No retry repeats that, and no catch gets it. Is an await missing?');
         const isBlamed = !hasFailed &&
             children.some((child) => child.blame(run, err, isStray || (isRejection && !isShared)));
         if (!isBlamed)
@@ -55,6 +69,8 @@ function uncaughtJudge(children, err, isRejection) {
     if (!isStray || step.hasEnded)
         return judge();
     step.onEnd ??= judge;
+    if (wouldEndTask(run, err))
+        step.stray ??= {error: err};
     // A step that never ends keeps what it has taken, such as the slot of a limiter.
     rejectionNote(step, err, () => children.forEach((child) =>
         child.send({type: 'retire', reason: 'a rejection has cut off a step'})));

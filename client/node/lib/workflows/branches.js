@@ -26,7 +26,7 @@ const PROBES_MAX = 1000; // of a run; then the oldest goes
 
 /** @typedef {{flow: import('./workflow.js').Workflow, name: string, hasEnded?: boolean,
  *     hasCompleted?: boolean, onEnd?: () => void, rest?: Promise<unknown>,
- *     resolve?: Function, reject?: (error: unknown) => void,
+ *     resolve?: Function, reject?: (error: unknown) => void, stray?: {error: unknown},
  *     rules?: import('./step_retries.js').Rules}} Within */
 
 /** The step that the calling code belongs to.

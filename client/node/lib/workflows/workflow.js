@@ -629,6 +629,10 @@ class Workflow {
             let completing;
             let text, beside;
             const complete = (written) => {
+                if (within.stray !== undefined) { // see uncaught.js
+                    rules = {...rules, retryOn: []}; // It has done its work.
+                    throw within.stray.error;
+                }
                 [text, beside] = written;
                 const outlasted = longestFired(timers), filled = this.defaults?.take();
                 completing = this.journal.complete(name, tookMs(), text, outlasted || filled
