@@ -93,13 +93,17 @@ class Workflows(WithServer):
         file.touch()
         flags = "--concurrency", "18", "--processes", "1"
         self.job("holds_the_thread")
-        jobs = [self.job("shares_a_thread", str(file), i in (7, 8), timeout=3)
-                for i in range(18)]
+        jobs = [self.job("shares_a_thread", str(file), form, timeout=3)
+                for form in ["itself"] * 7 + ["helper"] * 2
+                + ["lambda", "itself"] * 4 + ["lambda"]]
         worker = self.worker(*flags)
         self.result(jobs[8])
         worker.terminate()
         worker.wait(30)
-        self.assertLess(len(file.read_text()), 18)
+        self.assertEqual([job.status()["status"] for job in jobs[-2:]],
+                         ["QUEUED"] * 2)
+        self.assertLess(len(file.read_text()), 17)
+        self.assertIn("Lower --concurrency", jobs[8].status()["output"])
         self.worker(*flags)
         self.assertEqual([self.result(job) for job in jobs], [None] * 18)
         self.assertEqual(len(file.read_text()), 18)

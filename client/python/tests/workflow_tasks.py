@@ -74,16 +74,21 @@ async def lacks_a_thread():
 ONE_THREAD = ThreadPoolExecutor(1)
 
 
+async def in_a_thread(fn):
+    await asyncio.to_thread(fn)
+
+
 @task
-async def shares_a_thread(file, has_helper):
+async def shares_a_thread(file, form):
     def work():
         with open(file, "a") as log:
             log.write("x")
         time.sleep(0.5)
 
     asyncio.get_running_loop().set_default_executor(ONE_THREAD)
-    await current_run().step("a", (lambda fn: asyncio.to_thread(fn))
-                             if has_helper else asyncio.to_thread, work)
+    await current_run().step("a", {
+        "helper": in_a_thread, "lambda": lambda fn: asyncio.to_thread(fn),
+        "itself": asyncio.to_thread}[form], work)
     await current_run().asave(1)
 
 

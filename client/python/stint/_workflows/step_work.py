@@ -9,7 +9,7 @@ import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextvars import ContextVar
 from functools import partial
-from types import CodeType, FunctionType
+from types import CodeType, CoroutineType, FunctionType
 from typing import TYPE_CHECKING, Any
 
 from .._base import stored_error
@@ -27,6 +27,7 @@ from .step_inputs import (Input, change_of, has_transaction, inputs_of,
 from .step_names import StepNames
 from .step_retries import NONE, Rules, detail_of, raised_option, rules_of
 from .step_values import codec_at, codec_of, decoded, stored_form
+from .thread_waits import TO_THREAD, unless_leaving
 
 if TYPE_CHECKING:
     from .workflow import Workflow
@@ -57,21 +58,14 @@ def try_of(flow: Workflow, name: str, rules: Rules) -> tuple[int, bool]:
     return n_failed + 1, 0 <= retries <= n_failed
 
 
-def _unless_leaving(flow: Workflow, fn: Callable[..., Any], /, *args: Any,
-                    **vars: Any) -> Any:
-    """A shutdown may have begun while the step has waited for its thread."""
-    if flow.run._must_leave:
-        raise Leaves
-    return fn(*args, **vars)
-
-
 async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
                 fn: Callable[..., Any], args: Sequence[Any],
                 vars: Mapping[str, Any]) -> Any:
     token = inside.set((flow, name, rules, fn))
     try:
-        value = (asyncio.to_thread(_unless_leaving, flow, *args, **vars)
-                 if fn is asyncio.to_thread else fn(*args, **vars))
+        value = fn(*args, **vars)
+        if type(value) is CoroutineType and value.cr_code is TO_THREAD:
+            value = unless_leaving(flow.run, fn, value)
         while value is not None and issubclass(type(value), Awaitable):
             if not manner.is_async:
                 getattr(value, "close", lambda: None)()

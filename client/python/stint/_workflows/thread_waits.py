@@ -7,16 +7,42 @@ from __future__ import annotations
 import asyncio
 import time
 from concurrent.futures import Future
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from .._runs.leftovers import occupants
 from .._runs.run import Run
+from .journal import Leaves
 from .step_retries import Rules
 
 if TYPE_CHECKING:
     from .workflow import Workflow
 
 _LOOK_S = 0.25
+_BACKLOG = ("a step waits for a thread past its timeout or in a shutdown, "
+            "because other runs occupy all threads of its pool. If it has "
+            "begun, the end of a shutdown cuts it short, and it runs again. "
+            "Lower --concurrency, or give the pool more threads.")
+TO_THREAD = asyncio.to_thread.__code__
+
+
+def unless_leaving(run: Run, fn: object, call: Any) -> Any:
+    """Gets the coroutine of asyncio.to_thread that a step's function has
+    returned. If that is all its work, the step begins only in its thread, and
+    so not after a shutdown has begun. A `def` may have done something."""
+    fn = fn.func if type(fn) is partial else fn
+    if getattr(fn, "__name__", "") not in ("to_thread", "<lambda>"):
+        return call
+    func, args, vars = map(call.cr_frame.f_locals.get,
+                           TO_THREAD.co_varnames[:3])
+    call.close()
+
+    def work() -> Any:
+        if run._must_leave:
+            raise Leaves
+        return func(*args, **vars)
+
+    return asyncio.to_thread(work)
 
 
 def _time_left(run: Run, step: str | None) -> float:
@@ -36,7 +62,7 @@ class ThreadWait:
         self._flow, self._name, self._rules = flow, name, rules
         self._own: dict[Future[Any], object] = {}
         # The step has used up its timeout by then, without its waits.
-        self._spent_at = flow.journal.open[name]
+        self._spent_at = self._due_at = flow.journal.open[name]
         self._look_later()
 
     def add(self, pool: object, call: Future[Any]) -> None:
@@ -57,6 +83,8 @@ class ThreadWait:
             if is_excused and since < self._spent_at and left > 0:
                 self._spent_at += now - since
                 flow.journal.renew(self._name, rules.detail, rules.timeout_ms)
+                if now > self._due_at or flow.run._must_leave:
+                    flow.names.warn_once(_BACKLOG)
             elif not is_excused and left < 3 * _LOOK_S:
                 flow.names.warn_once(
                     "a step spends the rest of its timeout waiting for a "
