@@ -3,6 +3,8 @@
 # ruff: noqa: B023
 import asyncio
 import unittest
+from datetime import date
+from functools import partial
 
 from workflow_case import Case
 
@@ -48,13 +50,45 @@ class Closures(Case):
 
         self.assertEqual(self.queue(sums).get(), [1, 3, 6, 6])
 
-    def test_a_variable_may_get_its_first_value_later(self):
-        async def reports(run):
-            report = run.step("report", lambda: count)
-            count = await run.step("count", lambda: 7)
-            return await report
+    def test_the_loop_may_go_on_while_a_wrapped_function_runs(self):
+        def wrapped(fn):
+            return lambda: fn(0)
 
-        self.assertEqual(self.queue(reports).get(), 7)
+        async def days(run):
+            over, steps = asyncio.Event(), []
+            for n, day in enumerate("12"):
+                text = "2026-01-0" + day
+
+                async def read(depth=1) -> date:
+                    await over.wait()
+                    return await read(0) if depth else text
+
+                for fn in read, partial(read, 0), wrapped(read), lambda: n:
+                    steps.append(asyncio.create_task(run.step(
+                        str(len(steps)), fn)))
+                await run.step(f"page-{n}", int)
+            over.set()
+            values = {}
+            for n, step in enumerate(steps):
+                values[n] = await step
+            return type(values[0]).__name__, *map(str, values.values())
+
+        self.assertEqual(self.queue(days).get(), [
+            "date", *["2026-01-01"] * 3, "0", *["2026-01-02"] * 3, "1"])
+
+    def test_what_later_code_assigns_stays_shared_and_warns(self):
+        async def reports(run):
+            values = []
+            for name in "ab":
+                count = None
+                report = run.step(name, lambda: [name, count])
+                count = await run.step(f"count-{name}", lambda: 7)
+                values += await report
+            return values
+
+        job = self.queue(reports)
+        self.assertEqual(job.get(), ["a", 7, "b", 7])
+        self.assertIn("gets its later value", self.output(job))
 
 
 if __name__ == "__main__":

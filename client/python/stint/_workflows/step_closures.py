@@ -1,76 +1,121 @@
 # SPDX-License-Identifier: MIT
-"""Gives the function of an async step the variables that it had at run.step.
-Such a step begins only when it is awaited. A loop has gone on by then, so each
-`lambda: send(user)` would get the last user."""
+"""Gives the function of an async step the variables of its own round of a loop.
+The loop goes on before such a step has ended, so each `lambda: send(user)`
+would get the last user. All other variables stay shared, as Python has them."""
 from __future__ import annotations
 
 import contextlib
 import dis
-import functools
-from collections.abc import Iterable, Mapping, Sequence
-from types import CellType, CodeType, FunctionType
+from collections.abc import Iterator, Mapping, Sequence
+from functools import lru_cache, partial, update_wrapper
+from types import CellType, CodeType, FrameType, FunctionType
 from typing import Any
 
-# For each function, the values of its variables by their names.
-Closures = dict[FunctionType, dict[str, Any]]
+_FRAMES_MAX = 4  # The loop may call run.step by a comprehension or a helper.
+_FUNCTIONS_MAX = 50  # that are followed from one step
+_WITHIN_TARGET = ("STORE_", "UNPACK_", "EXTENDED_ARG")
+
+# For the code of each function, its variables that belong to a round.
+Rounds = dict[CodeType, frozenset[str]]
 
 
-def _values_of(fn: FunctionType) -> dict[str, Any]:
-    values = {}
-    for name, cell in zip(fn.__code__.co_freevars, fn.__closure__ or ()):
-        with contextlib.suppress(ValueError):  # It has no value yet.
-            values[name] = cell.cell_contents
-    return values
-
-
-def closures_among(given: Iterable[object], caller: CodeType) -> Closures:
-    """Notes the lambdas, and the functions that the caller defines. The
-    variables of other functions are their own state."""
-    found = {}
-    for fn in given:
-        if type(fn) is FunctionType and fn.__closure__ and (
-                fn.__name__ == "<lambda>" or fn.__code__ in caller.co_consts):
-            found[fn] = _values_of(fn)
-    return found
-
-
-@functools.lru_cache(maxsize=256)
-def _nonlocals_of(code: CodeType) -> frozenset[str]:
-    """Returns the variables that the functions within the code assign to, and
-    so share on purpose."""
-    names: set[str] = set()
+def _within(code: CodeType) -> Iterator[CodeType]:
     for inner in code.co_consts:
         if type(inner) is CodeType:
-            names |= _nonlocals_of(inner).union(
-                one.argval for one in dis.get_instructions(inner)
-                if one.opname == "STORE_DEREF").intersection(inner.co_freevars)
-    return frozenset(names)
+            yield inner
+            yield from _within(inner)
 
 
-def _as_noted(fn: Any, closures: Closures, caller: CodeType) -> Any:
-    """Returns a copy of a function whose variables have changed since they were
-    noted. It returns anything else as it is."""
-    if type(fn) is not FunctionType or fn not in closures:
-        return fn
-    now = _values_of(fn)
-    cells = {name: CellType(value) for name, value in closures[fn].items()
-             if (name not in now or now[name] is not value)
-             and name not in _nonlocals_of(caller)}
-    if not cells:
-        return fn
-    copy = FunctionType(
-        fn.__code__, fn.__globals__, fn.__name__, fn.__defaults__,
-        tuple(cells.get(name, cell) for name, cell in zip(
-            fn.__code__.co_freevars, fn.__closure__ or ())))
-    copy.__kwdefaults__ = fn.__kwdefaults__
-    return functools.update_wrapper(copy, fn)
+@lru_cache(maxsize=1024)
+def _rounds_at(code: CodeType, offset: int) -> Rounds:
+    """Looks at the loops around a call. A round has the targets of `for`, and
+    what the loop assigns before the call, unless later code does so too."""
+    ops = list(dis.get_instructions(code))
+    lines = dict(dis.findlinestarts(code))
+    start = min((op.argval for op in ops if "JUMP" in op.opname
+                 and op.offset > offset), default=offset)
+    targets, assigned, last_lines = set[str](), set[str](), dict[str, int]()
+    line = own_line = 0
+    is_target = False
+    for op in ops:
+        line = lines.get(op.offset) or line
+        own_line = line if op.offset <= offset else own_line
+        is_target = op.opname == "FOR_ITER" or (
+            is_target and op.opname.startswith(_WITHIN_TARGET))
+        if op.opname == "STORE_DEREF" and op.argval in code.co_cellvars:
+            last_lines[op.argval] = max(line, last_lines.get(op.argval, 0))
+            if start <= op.offset < offset:
+                (targets if is_target else assigned).add(op.argval)
+    names = targets | {one for one in assigned if last_lines[one] <= own_line}
+    if not names:
+        return {}
+    names -= {op.argval for inner in _within(code)  # These are nonlocal.
+              for op in dis.get_instructions(inner)
+              if op.opname == "STORE_DEREF" and op.argval in inner.co_freevars}
+    return dict.fromkeys(_within(code), frozenset(names))
 
 
-def call_as_noted(fn: Any, args: Sequence[Any], vars: Mapping[str, Any],
-                  closures: Closures, caller: CodeType,
+def _has_variables(fn: Any) -> bool:
+    return type(fn) is partial or (type(fn) is FunctionType
+                                   and fn.__closure__ is not None)
+
+
+class _Copier:
+    """Copies the functions that use variables of a round, and those that wrap
+    them. It returns anything else as it is."""
+
+    def __init__(self, loops: list[Rounds]) -> None:
+        self._loops = loops
+        self._done: dict[object, Any] = {}
+
+    def copy(self, fn: Any) -> Any:
+        if not _has_variables(fn):
+            return fn
+        if fn not in self._done and len(self._done) < _FUNCTIONS_MAX:
+            self._done[fn] = fn
+            (self._partial if type(fn) is partial else self._closure)(fn)
+        return self._done.get(fn, fn)
+
+    def _partial(self, fn: partial[Any]) -> None:
+        if any(self.copy(one) is not one for one in (fn.func, *fn.args)):
+            self._done[fn] = partial(self.copy(fn.func),
+                                     *map(self.copy, fn.args), **fn.keywords)
+            vars(self._done[fn]).update(vars(fn))
+
+    def _closure(self, fn: FunctionType) -> None:
+        code, own = fn.__code__, {}
+        cells = dict(zip(code.co_freevars, fn.__closure__ or ()))
+        names = [one for loop in self._loops for one in loop.get(code, ())]
+        for name, cell in cells.items():
+            with contextlib.suppress(ValueError):  # It has no value yet.
+                value = cell.cell_contents
+                if name in names or self.copy(value) is not value:
+                    own[name] = CellType(value)
+        if not own:
+            return
+        copy = FunctionType(code, fn.__globals__, fn.__name__, fn.__defaults__,
+                            tuple((cells | own).values()))
+        copy.__kwdefaults__ = fn.__kwdefaults__
+        self._done[fn] = update_wrapper(copy, fn)
+        for cell in own.values():  # Only now, because it may call itself.
+            cell.cell_contents = self.copy(cell.cell_contents)
+
+
+def of_this_round(caller: FrameType | None, fn: Any, args: Sequence[Any],
+                  vars: Mapping[str, Any],
                   ) -> tuple[Any, Sequence[Any], Mapping[str, Any]]:
     """An argument may be such a function too, as that of asyncio.to_thread."""
-    return (_as_noted(fn, closures, caller),
-            args and [_as_noted(one, closures, caller) for one in args],
-            vars and {key: _as_noted(one, closures, caller)
-                      for key, one in vars.items()})
+    loops = []
+    if any(map(_has_variables, (fn, *args, *vars.values()))):
+        for _ in range(_FRAMES_MAX):
+            if caller is None:
+                break
+            if caller.f_code.co_cellvars and (
+                    rounds := _rounds_at(caller.f_code, caller.f_lasti)):
+                loops.append(rounds)
+            caller = caller.f_back
+    if not loops:
+        return fn, args, vars
+    copy = _Copier(loops).copy
+    return (copy(fn), tuple(map(copy, args)),
+            {key: copy(one) for key, one in vars.items()})

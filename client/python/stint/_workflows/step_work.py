@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import operator
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextvars import ContextVar
@@ -21,9 +22,8 @@ from .._runs import outcome
 from . import failed_gathers, lost_races
 from .journal import Leaves, Manner, Step, Waits, next_turn
 from .orm_rows import is_loaded, is_unwritten, is_written
-from .step_closures import Closures, call_as_noted
 from .step_inputs import (Input, change_of, has_transaction, inputs_of,
-                          number_among, stream_among, value_of)
+                          number_among, stream_among, value_of, variables_of)
 from .step_names import StepNames
 from .step_retries import NONE, Rules, detail_of, raised_option, rules_of
 from .step_values import codec_at, codec_of, decoded, stored_form
@@ -91,15 +91,23 @@ async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
 
 async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                   vars: Mapping[str, Any], caller: CodeType,
-                  closures: Closures | None, digest: int, manner: Manner,
+                  shared: Sequence[Any], digest: int, manner: Manner,
                   name: str) -> Any:
-    """closures, digest: as they were when run.step was called."""
+    """shared, digest: what `variables_of` and `digest_of` have returned when
+    run.step was called."""
     journal, cause = flow.journal, None
     step = journal.steps.get(name)
     inner = args[0] if args and fn is asyncio.to_thread else fn
     inner = inner.func if type(inner) is partial else inner
     rules = (rules_of(inner)
              if hasattr(inner, "options") or testing_switch.active else NONE)
+    if shared and manner.is_async:
+        given, shared = shared, variables_of(fn, caller)
+        if any(map(operator.is_not, given, shared)):
+            flow.names.warn_once(
+                "a step's function uses a variable that has changed since "
+                "run.step, as in a loop, and so gets its later value. Pass it "
+                "as an argument: run.step(name, function, value).")
     if step is None or step["status"] == "RETRYING":
         if step is not None and step.get("until"):
             await journal.ask(manner, "sleep", name, "retry")
@@ -108,8 +116,6 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                          manner.loop):
             await next_turn()
             journal.check()
-        if closures:
-            fn, args, vars = call_as_noted(fn, args, vars, closures, caller)
         if rules.unused:
             _note_unused(flow, name, rules)
         start = time.monotonic()

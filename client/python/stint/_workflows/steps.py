@@ -8,7 +8,7 @@ import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 from functools import partial
-from types import FrameType
+from types import FrameType, FunctionType
 from typing import Any
 
 from .._base.generated import MAP_CHILDREN_MAX, STEP_NAME_BYTES_MAX, TEN_YEARS_S
@@ -19,7 +19,7 @@ from .._runs.run import Run
 from .children import Call, Callee, Children
 from .journal import Line, Manner
 from .sorted_sets import needs_sorting
-from .step_closures import closures_among
+from .step_closures import of_this_round
 from .step_inputs import digest_of, variables_of
 from .step_work import do_step
 from .workflow import Workflow
@@ -91,13 +91,13 @@ class Steps:
                     if hasattr(fn, "enqueue") else "its result: write "
                     "run.step(name, function, argument, ...)")))
         flow, code = self._flow, caller.f_code
+        if (args or vars or type(fn) is not FunctionType or fn.__closure__
+                ) and asyncio._get_running_loop():
+            fn, args, vars = of_this_round(caller, fn, args, vars)
         shared = variables_of(fn, code)
         digest = (digest_of((*args, *shared), vars) if args or vars or shared
                   else 0)
-        closures = (closures_among((fn, *args, *vars.values()), code)
-                    if (args or vars or getattr(fn, "__closure__", None))
-                    and asyncio._get_running_loop() else None)
-        work = partial(do_step, flow, fn, args, vars, code, closures, digest)
+        work = partial(do_step, flow, fn, args, vars, code, shared, digest)
         return flow.begin("step", name, work, self._is_async,
                           (code, caller.f_lineno))
 
