@@ -57,11 +57,12 @@ export async function audit() {
         '--proxy-role', 'oncall=admin');
     const home = `${await proxy(() => url, {...CLIENT, 'x-user': 'oncall'})}/stint`;
     const page = await open('#/nowhere', home);
+    /* A second load takes the files from the cache, and then they have no sizes. */
+    equal('the dashboard comes compressed', true, await page.evaluate(() =>
+        performance.getEntriesByType('resource').some((r) => r.name.endsWith('/app.js') &&
+            r.encodedBodySize > 0 && r.encodedBodySize < r.decodedBodySize)));
     await page.goto(`${home}#/tasks?group_name=main&tag=audited`); /* without the slash */
     await choose(page.locator('select[name="scope"]'), 'all');
-    equal('the dashboard comes compressed', true, await page.evaluate(() =>
-        performance.getEntriesByType('resource').some((r) =>
-            r.encodedBodySize > 0 && r.encodedBodySize < r.decodedBodySize)));
     await press(page, 'Delete');
     await page.getByLabel('To confirm').fill('1200');
     await press(page.locator('dialog'), 'Delete');
