@@ -39,22 +39,22 @@ void overstay_begin(struct pool_run *e, int64_t now_ms)
                               json_string(e->run->id)) == 0);
     log_warn(e->pool->pools->o.log, log_event("overstay"),
              log_text("id", e->run->id), log_text("function", e->run->function),
-             log_n("hanging", (int64_t)json_object_size(p->written_off)),
              log_text("text", "its function does not return, and may still be "
                               "at work beside its retry or its undo"));
     place_write_off(e);
 }
 
-int overstay_hear(struct place *p, const char *name, int is_last)
+int overstay_hear(struct place *p, const json_t *frame, int is_last)
 {
+    const char *name = json_string_value(json_object_get(frame, "run"));
     const char *id = json_string_value(json_object_get(p->written_off, name));
     if (id == NULL)
         return 0;
-    if (is_last) {
+    if (is_last && !json_is_true(json_object_get(frame, "lingers")))
         log_warn(p->pool->pools->o.log, log_event("return"), log_text("id", id),
                  log_text("text", "its function has returned only now, perhaps "
                                   "behind its retry or its undo"));
+    if (is_last)
         json_object_del(p->written_off, name);
-    }
     return 1;
 }

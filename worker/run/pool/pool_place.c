@@ -589,7 +589,7 @@ static void place_hear(struct place *p, const struct heard *h,
     if (m != NULL)
         e = p->run; /* a call has its process to itself */
     int is_draft = json_is_true(json_object_get(frame, "draft"));
-    if (e == NULL && overstay_hear(p, name, h->is_answer && !is_draft))
+    if (e == NULL && overstay_hear(p, frame, h->is_answer && !is_draft))
         return;
     if (e == NULL || e->answer != NULL) {
         resident_break(&p->resident,

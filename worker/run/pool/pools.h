@@ -326,8 +326,8 @@ void sharing_make_way(struct pool *pool, int64_t now_ms);
 
 /* Reports a run whose grace period in an attached process is over. */
 void overstay_begin(struct pool_run *e, int64_t now_ms);
-/* Returns 1 if a frame names a run that was written off. name may be NULL. */
-int overstay_hear(struct place *p, const char *name, int is_last);
+/* Returns 1 if a frame names a run that was written off. */
+int overstay_hear(struct place *p, const struct json_t *frame, int is_last);
 
 /* ---- pool_disturb.c ------------------------------------------------------ */
 
