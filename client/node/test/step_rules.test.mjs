@@ -61,9 +61,12 @@ scenario('no step begins while another is late', async () => {
 });
 
 scenario('what a step returns after a cancel is not stored', async () => {
-    assert.equal(await resultOf((run) => run.step('a', () =>
+    const job = await queue((run) => run.step('a', () =>
         hang(run, done.length === 0 ? 61 : 1).then(() => 'whole', () => 'cut short')),
-    {retry_failed: 1}), 'whole');
+    {retry_failed: 1});
+    assert.equal(await job.result(), 'whole');
+    assert.match(JSON.stringify((await job.status({runs: true})).runs),
+                 /step a has returned only after its cancel/);
 });
 
 scenario('a Retry without a try left names retry_failed', async () => {

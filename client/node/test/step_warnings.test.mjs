@@ -190,7 +190,23 @@ test('a missing await is named, in a result and behind the return', async (conte
     assert.match(mock.calls[0].arguments[0], /has returned before step mail, which does not run/);
 });
 
-test('a value or a sleep that nothing awaits warns', async () => {
+test('startOver fails after a sleep or a wait that nothing awaits', async (context) => {
+    const t = await testing();
+    context.after(() => t.close());
+    for (const wait of [(run) => run.sleep('month', '30d'), (run) => run.waitFor('month')]) {
+        let nBills = 0;
+        const job = await task(`flow${++nTasks}`, {retry_failed: 3}, async (run) => {
+            wait(run);
+            return await run.step('bill', () => ++nBills) < 3 && run.startOver();
+        }).delay();
+        await assert.rejects(job.result(), /nothing has awaited step month, so startOver/);
+        assert.equal(nBills, 1);
+    }
+});
+
+test('a value, a sleep or a wait that nothing awaits warns', async () => {
+    assert.match(await outputOf((run) => run.waitFor('ok', {timeout: 1}) && run.sleep('week', 7)),
+                 /nothing has awaited step ok/);
     assert.match(await outputOf((run) => run.step('stock', () => false) ? 'ship' : 'wait'),
                  /nothing has awaited step stock/);
     assert.match(await outputOf((run) => run.sleep('day', 1) && run.sleep('week', 7)),

@@ -71,6 +71,8 @@ class Timeouts(Case):
 
         job = self.queue(lambda run: run.step("a", tool), retry_failed=1)
         self.assertEqual(job.get(), "whole")
+        self.assertIn("step a has returned only after its cancel",
+                      self.output(job))
 
     def test_a_retry_without_a_try_left_names_retry_failed(self):
         def retry(*_):

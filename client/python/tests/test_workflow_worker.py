@@ -103,7 +103,7 @@ class Workflows(WithServer):
         self.assertEqual([job.status()["status"] for job in jobs[-2:]],
                          ["QUEUED"] * 2)
         self.assertLess(len(file.read_text()), 17)
-        self.assertIn("Lower --concurrency", jobs[8].status()["output"])
+        self.assertIn("Begin fewer steps", jobs[8].status()["output"])
         self.worker(*flags)
         self.assertEqual([self.result(job) for job in jobs], [None] * 18)
         self.assertEqual(len(file.read_text()), 18)

@@ -148,9 +148,11 @@ class Workflow {
     #failures = new Map();
     /** @type {Map<string, StepPromise> | undefined} the retries and calls that ended after their race */
     #losers;
-    /** @type {Map<string, StepPromise> | undefined} the sleeps, and the steps with a value, that
-     * nothing had awaited at their end */
+    /** @type {Map<string, StepPromise> | undefined} the sleeps, the waits and the steps with a value
+     * that nothing had awaited at their end */
     #unawaited;
+    /** @type {[string, StepPromise][] | undefined} the sleeps and the waits */
+    #pauses;
     #turns = new Turns();
     /** @type {Waits | undefined} */
     #waits;
@@ -254,7 +256,7 @@ class Workflow {
                     if (how === resolve && promise.hasLost &&
                         (kind === 'call' || stored?.status === 'RETRYING' || stored?.attempts > 1))
                         (this.#losers ??= new Map()).set(name, promise);
-                    if (how === resolve && !promise.isAwaited && what !== null)
+                    if (how === resolve && !promise.isAwaited && (what !== null || kind === 'signal'))
                         (this.#unawaited ??= new Map()).set(name, promise);
                     if (stored !== undefined && stored.status !== 'RETRYING')
                         this.names.storedNote(stored, passed);
@@ -326,6 +328,8 @@ class Workflow {
             };
             start();
         });
+        if ((kind === 'sleep' || kind === 'signal') && this.#ending === undefined)
+            (this.#pauses ??= []).push([given, promise]);
         return promise;
     }
 
@@ -547,6 +551,12 @@ class Workflow {
             this.#trouble ??= new Trouble(new StintError('INVALID', 'startOver would forget step ' +
                 `${skipped}, to which this run has not come, and its loop would repeat past ` +
                 'rounds. Start over only behind the stored rounds, and requeue'));
+        const forgotten = this.#ending && this.#ending.again !== LEFT &&
+            this.#pauses?.find(([, one]) => !one.isAwaited);
+        if (forgotten)
+            this.#trouble ??= new Trouble(markFinal(new Error(`nothing has awaited step ${
+                forgotten[0]}, so startOver would repeat the workflow without it. Add the await, ` +
+                'or begin that step only where you await it')));
         if (this.journal.steps.size > 0 && !this.#trouble && this.#ending?.again !== LEFT)
             this.names.endNote(this.journal.steps, this.replay,
                                this.#ending !== undefined || 'value' in (this.#outcome ?? {}));
@@ -633,6 +643,9 @@ class Workflow {
                     rules = {...rules, retryOn: []}; // It has done its work.
                     throw within.stray.error;
                 }
+                if (run.isCancelled && !this.journal.isStopEarly)
+                    warn(run, `step ${name} has returned only after its cancel. Its value is not ` +
+                        'stored, although it may have done its work.');
                 [text, beside] = written;
                 const outlasted = longestFired(timers), filled = this.defaults?.take();
                 completing = this.journal.complete(name, tookMs(), text, outlasted || filled

@@ -20,9 +20,9 @@ if TYPE_CHECKING:
 
 _LOOK_S = 0.25
 _BACKLOG = ("a step waits for a thread past its timeout or in a shutdown, "
-            "because other runs occupy all threads of its pool. If it has "
-            "begun, the end of a shutdown cuts it short, and it runs again. "
-            "Lower --concurrency, or give the pool more threads.")
+            "because other work occupies its pool. If the step has begun, the "
+            "end of a shutdown cuts it short, and it runs again. Begin fewer "
+            "steps at once, or give the pool more threads.")
 TO_THREAD = asyncio.to_thread.__code__
 
 
