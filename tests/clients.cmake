@@ -32,17 +32,19 @@ set(of_testing test_annotations test_children test_event_order test_failed_gathe
   test_generated_defaults test_lost_races test_mocked_tasks test_races
   test_refactoring test_replay_progress test_replay_warnings test_step_errors
   test_step_inputs test_step_names test_step_retries test_step_rules
-  test_step_closures test_step_values test_steps_at_once test_testing test_wait_names
+  test_step_values test_steps_at_once test_testing test_wait_names
   test_workflow_recipes test_workflows)
 # system/test_python_apps runs test_values, test_rows and test_sentry with the built wheel.
 stint_find_tests(names ../client/python/tests/test_*.py
-  ${of_celery} ${of_testing} test_celery_move test_django test_gevent test_trace test_values test_rows test_sentry)
+  ${of_celery} ${of_testing} test_celery_move test_django test_gevent test_trace test_values test_rows test_sentry
+  test_step_closures)
 foreach(name IN LISTS names)
   python_test(${name})
 endforeach()
 foreach(name IN LISTS of_testing)
   python_test(${name} WITH python-testing)
 endforeach()
+python_test(test_step_closures WITH python-testing django-5.2) # for asgiref
 foreach(age old new)
   python_test(redis-py-${age} WITH redis-py-${age} PYTHON ${python}
     MODULES test_client test_waiting)

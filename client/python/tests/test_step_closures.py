@@ -6,6 +6,8 @@ import unittest
 from datetime import date
 from functools import partial
 
+from asgiref.sync import sync_to_async
+
 from workflow_case import Case
 
 
@@ -35,6 +37,13 @@ class Closures(Case):
             "a", "<a>", "a", "a", "a", "a1", "a2",
             "b", "<b>", "b", "b", "b", "b1", "b2"])
         self.assertEqual(self.output(job), "")
+
+    def test_sync_to_async_gets_its_item(self):
+        async def saves(run):
+            return await asyncio.gather(*[
+                run.step(who, sync_to_async(lambda: who)) for who in "ab"])
+
+        self.assertEqual(self.queue(saves).get(), ["a", "b"])
 
     def test_a_nonlocal_variable_stays_shared(self):
         async def sums(run):

@@ -125,7 +125,8 @@ class Registry:
 def _two_named(name: str, one: Handler, other: Handler) -> str:
     first, second = one.origin.module, other.origin.module
     if first == second:
-        return "there are two tasks named %s in %s" % (name, first)
+        return ("there are two tasks named %s in %s. Define each task once, at "
+                "the top of its module" % (name, first))
     return ("there are two tasks named %s, in %s and in %s. Give one another "
             'name=, or call stint.configure(names="module") first; with '
             'Django, add "stint.django" to INSTALLED_APPS'

@@ -56,8 +56,9 @@ def _rounds_at(code: CodeType, offset: int) -> Rounds:
 
 
 def _has_variables(fn: Any) -> bool:
-    return type(fn) is partial or (type(fn) is FunctionType
-                                   and fn.__closure__ is not None)
+    if type(fn) is FunctionType:
+        return fn.__closure__ is not None
+    return type(fn) is partial or type(fn).__name__.endswith("SyncToAsync")
 
 
 class _Copier:
@@ -73,7 +74,13 @@ class _Copier:
             return fn
         if fn not in self._done and len(self._done) < _FUNCTIONS_MAX:
             self._done[fn] = fn
-            (self._partial if type(fn) is partial else self._closure)(fn)
+            if type(fn) is FunctionType:
+                self._closure(fn)
+            elif type(fn) is partial:
+                self._partial(fn)
+            elif (inner := self.copy(fn.func)) is not fn.func:  # sync_to_async
+                self._done[fn] = object.__new__(type(fn))
+                vars(self._done[fn]).update(vars(fn), func=inner)
         return self._done.get(fn, fn)
 
     def _partial(self, fn: partial[Any]) -> None:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import asyncio
 import time
+from asyncio.threads import to_thread  # A tracer may wrap asyncio.to_thread.
 from concurrent.futures import Future
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -23,7 +24,7 @@ _BACKLOG = ("a step waits for a thread past its timeout or in a shutdown, "
             "because other work occupies its pool. If the step has begun, the "
             "end of a shutdown cuts it short, and it runs again. Begin fewer "
             "steps at once, or give the pool more threads.")
-TO_THREAD = asyncio.to_thread.__code__
+TO_THREAD = to_thread.__code__
 
 
 def unless_leaving(run: Run, fn: object, call: Any) -> Any:
@@ -42,7 +43,7 @@ def unless_leaving(run: Run, fn: object, call: Any) -> Any:
             raise Leaves
         return func(*args, **vars)
 
-    return asyncio.to_thread(work)
+    return to_thread(work)
 
 
 def _time_left(run: Run, step: str | None) -> float:
