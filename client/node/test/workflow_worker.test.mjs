@@ -387,6 +387,18 @@ test('steps that hang leave the only slot of an application to their undo', asyn
     assert.equal(await result('lonely'), 'alone');
 });
 
+test('a step that blocks an application leaves its undo to another worker', {timeout: 60000}, async (context) => {
+    task('blocksGuest', (run) => run.step('pay', () => {
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5000);
+    }, {timeout: 0.05}).catch(() => run.step('undo', () => {})));
+    const worker = await startWorker({url: server.url, program: STINT, grace: 0.2, group: 'blocked'});
+    const client = new Client(server.url);
+    context.after(() => Promise.allSettled([worker.close(), client.close()]));
+    await client.queueTask('blocksGuest', [], {group: 'blocked', id: 'blocked'});
+    await assert.rejects(worker.closed, /all slots are lost/);
+    assert.equal((await client.taskStatus('blocked', {group: 'blocked'})).status, 'QUEUED');
+});
+
 test('a worker inside the application queues in its own Redis', async (context) => {
     const half = task('half', {group: 'guest'}, (run, x) => x / 2);
     task('calls', (run) => run.call('c', half, 3));
