@@ -23,6 +23,7 @@ const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
 const {Overlaps, warn} = require('./racing_waits.js');
 const {Turns} = require('./replay.js');
+const {SignalBranches} = require('./signal_branches.js');
 const {plainCall, startOverFrame} = require('./start_over.js');
 const {StepNames} = require('./step_names.js');
 const {StepPromise} = require('./step_promise.js');
@@ -153,6 +154,8 @@ class Workflow {
     #unawaited;
     /** @type {[string, StepPromise][] | undefined} the sleeps and the waits */
     #pauses;
+    /** @type {SignalBranches | undefined} from the first signal on */
+    #signalBranches;
     #turns = new Turns();
     /** @type {Waits | undefined} */
     #waits;
@@ -240,6 +243,7 @@ class Workflow {
             if (this.#stop !== undefined || this.#isOver)
                 return this.#pause.lateNote();
             this.#overlaps.actionNote(name);
+            this.#signalBranches?.begin(kind, name);
             const passed = this.names.turn?.wait;
             const failedAll = this.#seen > 0 && failedAlls.get(this.run);
             const give = (how, what) => {
@@ -272,6 +276,10 @@ class Workflow {
                         this.#pause.timers.delete(name);
                     } else if (how !== undefined && this.#overlaps.isRacing)
                         this.#waits?.overdueCheck(name);
+                    if (how === resolve && kind === 'signal' && what !== null)
+                        (this.#signalBranches ??= new SignalBranches()).end(name, true);
+                    else if (how !== undefined)
+                        this.#signalBranches?.end(name, false);
                     how?.(what);
                 }
                 this.#endSoon();
@@ -469,6 +477,7 @@ class Workflow {
                 this.run.function} calls it as a plain function. Make it a child, with run.call`));
         if (this.#stop === undefined && !this.#isOver) {
             const ending = this.#ending = {again: ''};
+            this.#signalBranches?.startOverNote(this.run);
             this.#nBusy++;
             (async () => {
                 this.journal.check();
@@ -539,6 +548,19 @@ class Workflow {
         }
     }
 
+    // A round may leave a deadline unused. But one that awaits none of its waits would spin.
+    #pausesCheck() {
+        const [name] = this.#pauses?.find(([, one]) => !one.isAwaited) ?? [];
+        if (name === undefined)
+            return;
+        const text = `nothing has awaited step ${name}, so startOver would repeat the workflow ` +
+            'without it. Add the await, or begin that step only where you await it';
+        if (this.#pauses.some(([, one]) => one.isAwaited))
+            warn(this.run, `nothing has awaited step ${name} before startOver. Is an await missing?`);
+        else
+            this.#trouble ??= new Trouble(markFinal(new Error(text)));
+    }
+
     #endNow() {
         if (this.#isOver)
             return;
@@ -551,12 +573,8 @@ class Workflow {
             this.#trouble ??= new Trouble(new StintError('INVALID', 'startOver would forget step ' +
                 `${skipped}, to which this run has not come, and its loop would repeat past ` +
                 'rounds. Start over only behind the stored rounds, and requeue'));
-        const forgotten = this.#ending && this.#ending.again !== LEFT &&
-            this.#pauses?.find(([, one]) => !one.isAwaited);
-        if (forgotten)
-            this.#trouble ??= new Trouble(markFinal(new Error(`nothing has awaited step ${
-                forgotten[0]}, so startOver would repeat the workflow without it. Add the await, ` +
-                'or begin that step only where you await it')));
+        if (this.#ending && this.#ending.again !== LEFT)
+            this.#pausesCheck();
         if (this.journal.steps.size > 0 && !this.#trouble && this.#ending?.again !== LEFT)
             this.names.endNote(this.journal.steps, this.replay,
                                this.#ending !== undefined || 'value' in (this.#outcome ?? {}));

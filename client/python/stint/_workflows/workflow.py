@@ -34,6 +34,7 @@ from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
 from .pause import Pause, Paused
 from .racing_waits import Overlaps, is_raced, warn
 from .replay import SETTLE_TURNS, Replay, Turns
+from .signal_branches import SignalBranches
 from .step_inputs import change_of, defaults_of
 from .step_names import Place, StepNames
 from .step_retries import NONE, rules_of
@@ -88,6 +89,7 @@ def _not_awaited(name: str) -> BaseException:
 
 class Workflow:
     # Few runs change these. An object with 30 attributes or more is slow.
+    _signal_branches: SignalBranches | None = None  # from the first signal on
     _awaits = True  # within an event loop
     _is_loading = False
     _saver: str | None = None  # the step that has saved the state last
@@ -149,6 +151,8 @@ class Workflow:
             name = self.names.count(given, place, self._working, branch)
         if self._overlaps.has_lost:
             self._overlaps.note_action()
+        if self._signal_branches:
+            self._signal_branches.begin(kind, name)
         if hooks.transaction_checks and any(
                 is_open() for is_open in hooks.transaction_checks):
             self.note_transaction(name)
@@ -237,6 +241,12 @@ class Workflow:
                     self._overlaps.end(kind, name, value)
                 elif self._overlaps.level:
                     self.waits.check_overdue(name)
+                if kind == "signal" and value is not None:
+                    self._signal_branches = (self._signal_branches
+                                             or SignalBranches())
+                    self._signal_branches.end(name, is_signal=True)
+                elif self._signal_branches:
+                    self._signal_branches.end(name)
                 return value
             except StepFailed:
                 self._overlaps.forget(name)
@@ -244,6 +254,8 @@ class Workflow:
                 # Its handler may have cancelled and undone a step beside it.
                 if not is_of_first_release(journal.steps.get(name, {})):
                     await self._hold(manner, name)
+                if self._signal_branches:
+                    self._signal_branches.end(name)
                 if self._pause is None and not self.retrying:
                     self._note_outcome(name)
                     if manner.is_async:
@@ -595,6 +607,8 @@ class Workflow:
         if self._pause is not None:  # as in a `finally` at a pause
             self._pause.note_step()
         else:
+            if self._signal_branches:
+                self._signal_branches.note_start_over(self.run)
             try:
                 self._check_worker()
                 self._stop("start_over",
