@@ -391,10 +391,10 @@ test('a step that blocks an application leaves its undo to another worker', {tim
     task('blocksGuest', (run) => run.step('pay', () => {
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5000);
     }, {timeout: 0.05}).catch(() => run.step('undo', () => {})));
-    const worker = await startWorker({url: server.url, program: STINT, grace: 0.2, group: 'blocked'});
     const client = new Client(server.url);
-    context.after(() => Promise.allSettled([worker.close(), client.close()]));
     await client.queueTask('blocksGuest', [], {group: 'blocked', id: 'blocked'});
+    const worker = await startWorker({url: server.url, program: STINT, grace: 0.2, group: 'blocked'});
+    context.after(() => Promise.allSettled([worker.close(), client.close()]));
     await assert.rejects(worker.closed, /all slots are lost/);
     assert.equal((await client.taskStatus('blocked', {group: 'blocked'})).status, 'QUEUED');
 });
