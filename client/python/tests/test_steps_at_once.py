@@ -220,7 +220,8 @@ class AtOnce(Case):
             asyncio.ensure_future(run.wait_for("w", 5))
             while not (run._flow._pause or self.passed()):
                 await asyncio.sleep(0.001)
-            await asyncio.sleep(0.001)
+            while run._flow._pause and run._flow._pause._n_unwinding:
+                await asyncio.sleep(0)
             await run.step("a", note, "a")
 
         async def collects(run):
