@@ -45,6 +45,17 @@ class Closures(Case):
 
         self.assertEqual(self.queue(saves).get(), ["a", "b"])
 
+    def test_a_counter_from_before_the_loop_stays_shared(self):
+        async def pages(run, given=0):
+            total, steps = 0, []
+            for page in "ab":
+                total += 1
+                given += 1
+                steps.append(run.step(page, lambda: f"{page}{total}{given}"))
+            return await asyncio.gather(*steps)
+
+        self.assertEqual(self.queue(pages).get(), ["a22", "b22"])
+
     def test_a_nonlocal_variable_stays_shared(self):
         async def sums(run):
             total, steps = 0, []

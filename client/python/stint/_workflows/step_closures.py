@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import contextlib
 import dis
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from functools import lru_cache, partial, update_wrapper
 from types import CellType, CodeType, FrameType, FunctionType
@@ -29,24 +30,22 @@ def _within(code: CodeType) -> Iterator[CodeType]:
 @lru_cache(maxsize=1024)
 def _rounds_at(code: CodeType, offset: int) -> Rounds:
     """Looks at the loops around a call. A round has the targets of `for`, and
-    what the loop assigns before the call, unless later code does so too."""
+    what the loop assigns before the call, unless other code does so too."""
     ops = list(dis.get_instructions(code))
-    lines = dict(dis.findlinestarts(code))
     start = min((op.argval for op in ops if "JUMP" in op.opname
                  and op.offset > offset), default=offset)
-    targets, assigned, last_lines = set[str](), set[str](), dict[str, int]()
-    line = own_line = 0
+    n_stores = Counter(op.argval for op in ops if op.opname == "STORE_DEREF")
+    n_stores.update(
+        code.co_varnames[:code.co_argcount + code.co_kwonlyargcount])
+    names = set[str]()
     is_target = False
     for op in ops:
-        line = lines.get(op.offset) or line
-        own_line = line if op.offset <= offset else own_line
         is_target = op.opname == "FOR_ITER" or (
             is_target and op.opname.startswith(_WITHIN_TARGET))
-        if op.opname == "STORE_DEREF" and op.argval in code.co_cellvars:
-            last_lines[op.argval] = max(line, last_lines.get(op.argval, 0))
-            if start <= op.offset < offset:
-                (targets if is_target else assigned).add(op.argval)
-    names = targets | {one for one in assigned if last_lines[one] <= own_line}
+        if (op.opname == "STORE_DEREF" and op.argval in code.co_cellvars
+                and start <= op.offset < offset
+                and (is_target or n_stores[op.argval] == 1)):
+            names.add(op.argval)
     if not names:
         return {}
     names -= {op.argval for inner in _within(code)  # These are nonlocal.
