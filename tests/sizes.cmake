@@ -42,10 +42,6 @@ set(long_tests
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
   "python/test_celery_.*_5.3" python/django_6.0
   "install/(.*_all|tutorial_.*|test_bare_root)" "drivers/.*" hiredis-new/build
-  "released/.*-again" # see released/parts
-  # Today's system/test_python_apps and test_nestjs do all this with the same examples.
-  # Remove this line when you change docs/examples/django, fastapi or nestjs.
-  "released/49efee17/.*-frameworks"
   fuzzing
   "[^/]+-[^/]+/script/test_(assign|broadcast|delete_task|depends|expire)"
   "[^/]+-[^/]+/script/test_(recover|refused|report|settings|stop_task)")
