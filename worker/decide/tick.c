@@ -18,6 +18,10 @@
 #define LULL_MS   2 /* see lull_end_ms */
 #define LULL_MIN  8 /* the fewest tasks ahead for a lull */
 
+/* While steps are being sent, an assign waits for the end of a lull, and then
+ * behind those steps. The tasks that are taken ahead have to last that long. */
+#define AHEAD_OF_STEPS_MS 15
+
 /* ---- Heartbeats ---------------------------------------------------------- */
 
 /* Call it when our lease has run out. What we hold may have been given to other
@@ -171,7 +175,9 @@ static void tick_rate(struct worker *w, int64_t now_ms)
     int64_t window = now_ms - s->rate_mono_ms;
     if (window < RATE_WINDOW_MS)
         return;
-    int64_t ahead = s->n_ended * AHEAD_MS / window;
+    int has_steps = w->steps.sent_mono_ms > s->rate_mono_ms;
+    int64_t ahead =
+        s->n_ended * (has_steps ? AHEAD_OF_STEPS_MS : AHEAD_MS) / window;
     s->ahead = w->config->executors[EXECUTOR_PROGRAM] != NULL ? 0
                : ahead > AHEAD_MAX                            ? AHEAD_MAX
                                                               : (int)ahead;
