@@ -216,30 +216,6 @@ test('a round that leaves a deadline unused starts over with a warning', async (
     assert.equal(nRounds, 1);
 });
 
-test('startOver warns if a listener still acts on a signal', async (context) => {
-    const t = await testing();
-    context.after(() => t.close());
-    const account = task('account', async (run, seconds) => {
-        if (seconds === 0)
-            return;
-        (async () => {
-            while (await run.waitFor('order')) {
-                await run.step('charge', () => {});
-                await run.sleep('packing', seconds);
-            }
-        })();
-        await run.sleep('day', 60);
-        return run.startOver(0);
-    });
-    for (const seconds of [30, 90]) {
-        const job = await account.delay(seconds);
-        await t.client.signalTask(job.id, 7, {name: 'order'});
-        await job.result();
-        assert.equal(/ends the branch of step packing/.test(JSON.stringify(await job.status({runs: true}))),
-                     seconds > 60);
-    }
-});
-
 test('a value, a sleep or a wait that nothing awaits warns', async () => {
     assert.match(await outputOf((run) => run.waitFor('ok', {timeout: 1}) && run.sleep('week', 7)),
                  /nothing has awaited step ok/);

@@ -156,26 +156,6 @@ class Races(Case):
             error = self.failure(self.queue(fn, retry_failed=2)).error
             self.assertEqual((error[-8:], done), ("declined", ["declined"]))
 
-    def test_start_over_warns_if_a_listener_still_acts_on_a_signal(self):
-        async def account(run, seconds):
-            async def listen():
-                while await run.wait_for("order"):
-                    await run.step("charge", int)
-                    await run.sleep("packing", seconds)
-
-            if seconds:
-                listener = asyncio.ensure_future(listen())
-                await run.sleep("day", 60)
-                listener.cancel()
-                run.start_over(*run.task["args"][:-1], 0)
-
-        for seconds in 30, 90:
-            job = self.queue(account, seconds)
-            self.t.client.signal_task(job.id, 7, name="order")
-            job.get()
-            self.assertEqual("ends the branch of step packing"
-                             in self.output(job), seconds > 60)
-
     def test_a_deadline_that_overtakes_the_steps_behind_a_signal_warns(self):
         async def order(run):
             async def fulfil():

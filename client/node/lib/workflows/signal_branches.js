@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Knows which steps act on a signal, to warn if startOver ends their branch halfway. The handler
-// gets one outcome at a time, so a new step belongs to the branch of the last outcome.
+// Knows which steps act on a signal. That signal does not come again, so startOver lets their
+// branches go on to their next wait or child. The handler gets one outcome at a time, so a new step
+// belongs to the branch of the last outcome.
 'use strict';
 const {warn} = require('./racing_waits.js');
 
@@ -9,6 +10,9 @@ class SignalBranches {
     #root;
     /** @type {Map<string, {root: string, kind: string}>} the open steps of such branches */
     #open = new Map();
+    #startsOver = false;
+    /** @type {string | undefined} the last step whose outcome has come after startOver */
+    late;
 
     /** @param {string} kind @param {string} name */
     begin(kind, name) {
@@ -20,15 +24,34 @@ class SignalBranches {
     end(name, isSignal) {
         this.#root = this.#open.get(name)?.root ?? (isSignal ? name : undefined);
         this.#open.delete(name);
+        if (this.#startsOver)
+            this.late = name;
     }
 
-    /** @param {import('../worker/run.js').Run} run */
-    startOverNote(run) {
-        const cut = [...this.#open].find(([, {root, kind}]) => root !== this.#root && kind !== 'signal');
-        if (cut !== undefined)
-            warn(run, `startOver ends the branch of step ${cut[0]}, which still acts on a signal ` +
-                `that step ${cut[1].root} has taken. That signal does not come again. Await the ` +
-                'branch first, or handle signals in one loop with run.waitAny.');
+    /** @param {string} name */
+    has(name) {
+        return this.#open.has(name);
+    }
+
+    // The current branch ends here, and leaves its sleeps and children on purpose.
+    startOver() {
+        for (const [name, {root, kind}] of this.#open)
+            if (root === this.#root && kind !== 'step')
+                this.#open.delete(name);
+        this.#root = undefined;
+        this.#startsOver = true;
+    }
+
+    /** Is told that the run ends by starting over.
+     * @param {import('../worker/run.js').Run} run */
+    report(run) {
+        const cut = [...this.#open].find(([, {kind}]) => kind !== 'signal');
+        const text = cut ? `startOver ends the branch of step ${cut[0]}, which still acts on a ` +
+                `signal that step ${cut[1].root} has taken. That signal does not come again.`
+            : this.late && `startOver has waited for step ${this.late}. Its arguments have what that ` +
+                'branch has changed within them, but not what it has assigned to a variable.';
+        if (text)
+            warn(run, `${text} Await the branch first, or handle signals in one loop with run.waitAny.`);
     }
 }
 

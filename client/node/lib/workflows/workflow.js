@@ -136,6 +136,8 @@ class Workflow {
     #trouble;
     /** @type {Outcome | undefined} the run leaves, or starts over */
     #ending;
+    /** @type {unknown[] | undefined} those of startOver */
+    #nextArgs;
     /** @type {import('./replay.js').Replay | undefined} if earlier runs have stored steps */
     replay;
     isSaving = () => false; // a run.save waits for Redis
@@ -154,7 +156,7 @@ class Workflow {
     #unawaited;
     /** @type {[string, StepPromise][] | undefined} the sleeps and the waits */
     #pauses;
-    /** @type {SignalBranches | undefined} from the first signal on */
+    /** @type {SignalBranches | undefined} from the first signal or startOver on */
     #signalBranches;
     #turns = new Turns();
     /** @type {Waits | undefined} */
@@ -227,6 +229,17 @@ class Workflow {
         return this.#trouble ?? this.#ending;
     }
 
+    get #startsOver() {
+        return this.#ending !== undefined && this.#ending.again !== LEFT;
+    }
+
+    /** Tells whether a step may begin, or give its outcome.
+     * @param {string} kind @param {string} name @param {boolean} [isSignal] That is a signal. */
+    #goesOn(kind, name, isSignal = false) {
+        return this.#stop === undefined || (this.#trouble === undefined && this.#startsOver &&
+            (isSignal || (kind === 'step' && this.#signalBranches.has(name))));
+    }
+
     /** Does a step.
      * @param {string} kind @param {string} given its name
      * @param {Work} work
@@ -234,16 +247,16 @@ class Workflow {
     begin(kind, given, work) {
         const promise = new StepPromise((resolve, reject) => {
             const name = this.counted(given);
-            if (this.#ending !== undefined && this.#ending.again !== LEFT && !this.#isOver)
+            this.#signalBranches?.begin(kind, name);
+            if (this.#startsOver && !this.#isOver && !this.#signalBranches.has(name))
                 warn(this.run, `step ${name} comes after startOver, and does not run, not even in ` +
                     'a finally. Call startOver behind that block.');
             if (this.#isOver && this.#stop === undefined && 'value' in (this.#outcome ?? {}))
                 warnOnce(`${this.run.function} has returned before step ${given}, which does not ` +
                          'run. Is an await missing?');
-            if (this.#stop !== undefined || this.#isOver)
+            if (!this.#goesOn(kind, name) || this.#isOver)
                 return this.#pause.lateNote();
             this.#overlaps.actionNote(name);
-            this.#signalBranches?.begin(kind, name);
             const passed = this.names.turn?.wait;
             const failedAll = this.#seen > 0 && failedAlls.get(this.run);
             const give = (how, what) => {
@@ -252,7 +265,8 @@ class Workflow {
                 this.journal.heard.delete(name);
                 if (how !== undefined)
                     this.#outcomeNote(name);
-                if (this.#stop === undefined) {
+                const isSignal = how === resolve && kind === 'signal' && what !== null;
+                if (this.#goesOn(kind, name, isSignal)) {
                     this.replay?.stepNote(name, this.journal.steps, true);
                     const stored = this.journal.steps.get(name);
                     if (stored !== undefined)
@@ -276,7 +290,7 @@ class Workflow {
                         this.#pause.timers.delete(name);
                     } else if (how !== undefined && this.#overlaps.isRacing)
                         this.#waits?.overdueCheck(name);
-                    if (how === resolve && kind === 'signal' && what !== null)
+                    if (isSignal)
                         (this.#signalBranches ??= new SignalBranches()).end(name, true);
                     else if (how !== undefined)
                         this.#signalBranches?.end(name, false);
@@ -309,7 +323,7 @@ class Workflow {
                 if (err === WAITS && kind !== 'step')
                     this.#pause.wait ??= name;
                 else if (err === LEAVES)
-                    this.#ending ??= {again: LEFT};
+                    this.#ending = this.#goesOn(kind, name) ? {again: LEFT} : this.#ending;
                 else if (err instanceof Trouble)
                     this.#trouble ??= err;
                 else if (err instanceof StepFailed) {
@@ -322,7 +336,7 @@ class Workflow {
             const start = () => {
                 if (this.#held.length > 0) // The handler gets those failures first.
                     return this.#following.push(AsyncResource.bind(start));
-                if (this.#stop !== undefined || (this.#withholds && !this.journal.steps.has(name)))
+                if (!this.#goesOn(kind, name) || (this.#withholds && !this.journal.steps.has(name)))
                     return leave(undefined, WAITS);
                 if (failedAll)
                     undoCheck(this.run, failedAll, () => this.#outcome !== undefined);
@@ -476,27 +490,38 @@ class Workflow {
             throw markFinal(new Error(`${inner.name} cannot start over, because ${
                 this.run.function} calls it as a plain function. Make it a child, with run.call`));
         if (this.#stop === undefined && !this.#isOver) {
-            const ending = this.#ending = {again: ''};
-            this.#signalBranches?.startOverNote(this.run);
-            this.#nBusy++;
-            (async () => {
-                this.journal.check();
-                this.workerCheck();
-                ending.again = await startOverFrame(this.run, args);
-            })().catch((err) => {
-                this.#trouble ??= err instanceof Trouble ? err : new Trouble(markFinal(err));
-            }).then(() => {
-                this.#nBusy--;
-                this.#endSoon();
-            });
+            this.#ending = {again: ''};
+            this.#nextArgs = args;
+            (this.#signalBranches ??= new SignalBranches()).startOver();
+            this.#argumentsWrite();
+        } else if (this.#signalBranches?.late) { // The branch that has gone on knows more.
+            this.#nextArgs = args;
+            this.#signalBranches.startOver();
         }
         return new Promise(() => {});
+    }
+
+    #argumentsWrite() {
+        const ending = this.#ending;
+        this.#nBusy++;
+        (async () => {
+            this.journal.check();
+            this.workerCheck();
+            ending.again = await startOverFrame(this.run, this.#nextArgs);
+        })().catch((err) => {
+            this.#trouble ??= err instanceof Trouble ? err : new Trouble(markFinal(err));
+        }).then(() => {
+            this.#nBusy--;
+            this.#endSoon();
+        });
     }
 
     /** Is told that the handler has ended. The steps that are under way are stored first.
      * @param {Outcome} outcome */
     handlerEnded(outcome) {
         this.#outcome = outcome;
+        if (this.#startsOver && this.#signalBranches.late) // That branch has won a race.
+            this.#ending = undefined;
         this.#overlaps.actionNote();
         this.#pause.lateNote();
         if (this.#nBusy === 0)
@@ -564,23 +589,29 @@ class Workflow {
     #endNow() {
         if (this.#isOver)
             return;
+        if (this.#startsOver && this.#signalBranches.late && this.#nextArgs !== undefined) {
+            this.#argumentsWrite(); // That branch may have changed them.
+            this.#nextArgs = undefined;
+            return;
+        }
         this.#isOver = true;
         if (this.#retrying !== undefined)
             this.#retriesPutFirst();
-        const skipped = this.#ending && this.#ending.again !== LEFT &&
-            this.replay?.skipped(this.journal.steps);
+        const skipped = this.#startsOver && this.replay?.skipped(this.journal.steps);
         if (skipped)
             this.#trouble ??= new Trouble(new StintError('INVALID', 'startOver would forget step ' +
                 `${skipped}, to which this run has not come, and its loop would repeat past ` +
                 'rounds. Start over only behind the stored rounds, and requeue'));
-        if (this.#ending && this.#ending.again !== LEFT)
+        if (this.#startsOver)
             this.#pausesCheck();
         if (this.journal.steps.size > 0 && !this.#trouble && this.#ending?.again !== LEFT)
             this.names.endNote(this.journal.steps, this.replay,
                                this.#ending !== undefined || 'value' in (this.#outcome ?? {}));
         this.#overlaps.report();
-        if (!this.#trouble && this.#ending && this.#ending.again !== LEFT)
+        if (!this.#trouble && this.#startsOver) {
             this.#overlaps.startOverNote();
+            this.#signalBranches.report(this.run);
+        }
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});
         const outcome = this.#trouble ?? (this.#ending?.again === LEFT
@@ -751,8 +782,7 @@ class Workflow {
 
     get waits() {
         return this.#waits ??= new Waits(this, this.#turns, this.#overlaps, {
-            hasEnded: () => this.#outcome !== undefined ||
-                (this.#ending !== undefined && this.#ending.again !== LEFT),
+            hasEnded: () => this.#outcome !== undefined || this.#startsOver,
             isWorking: () => this.#working.size > 0,
             rest: (name, onWake) => this.#rest(name, onWake)});
     }

@@ -68,6 +68,9 @@ class Pause:
         self._note_unwinding()
         return Paused(self.name)
 
+    def has_reached_caller(self) -> bool:
+        return _strand() in self._catches or _is_pause(sys.exc_info()[1])
+
     def _note_unwinding(self) -> None:
         """For some turns of the loop, a branch may go on because of the pause
         itself: gather hands the pause on, or a lock gets free."""

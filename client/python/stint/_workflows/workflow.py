@@ -89,7 +89,8 @@ def _not_awaited(name: str) -> BaseException:
 
 class Workflow:
     # Few runs change these. An object with 30 attributes or more is slow.
-    _signal_branches: SignalBranches | None = None  # from the first signal on
+    _signal_branches: SignalBranches | None = None  # once they matter
+    _next_arguments: tuple[Sequence[Any], Mapping[str, Any]]  # of start_over
     _awaits = True  # within an event loop
     _is_loading = False
     _saver: str | None = None  # the step that has saved the state last
@@ -151,7 +152,8 @@ class Workflow:
             name = self.names.count(given, place, self._working, branch)
         if self._overlaps.has_lost:
             self._overlaps.note_action()
-        if self._signal_branches:
+        if self._signal_branches and not (
+                self._pause and self._pause.has_reached_caller()):
             self._signal_branches.begin(kind, name)
         if hooks.transaction_checks and any(
                 is_open() for is_open in hooks.transaction_checks):
@@ -203,13 +205,13 @@ class Workflow:
             self._unbegun.pop(name, None)
         journal = self.journal
         journal.check()
-        if self._pause is None:
+        if self._pause is None or self._goes_on(kind, name):
             journal.seen[name], n_begun = self._seen, self.names.n_begun
             if self._seen:
                 self._has_handled = True
             try:
                 if self._held or self._withholds:
-                    await self._follow_failures(manner, name)
+                    await self._follow_failures(manner, kind, name)
                 if self._gathers and manner.is_async and not self._has_ended:
                     self._check_gathers()
                 if kind == "step":
@@ -254,9 +256,9 @@ class Workflow:
                 # Its handler may have cancelled and undone a step beside it.
                 if not is_of_first_release(journal.steps.get(name, {})):
                     await self._hold(manner, name)
-                if self._signal_branches:
-                    self._signal_branches.end(name)
-                if self._pause is None and not self.retrying:
+                if self._goes_on(kind, name) and not self.retrying:
+                    if self._signal_branches:
+                        self._signal_branches.end(name)
                     self._note_outcome(name)
                     if manner.is_async:
                         self._gathers.update(failed_gathers.gathers_above(
@@ -272,7 +274,8 @@ class Workflow:
                 if kind == "call":
                     self._open_call = name
             except Leaves:
-                self._stop(name, ending={"left": True})
+                if self._goes_on(kind, name) or not self._starts_over():
+                    self._stop(name).ending = {"left": True}
             except Trouble as why:
                 self._stop(name, outcome.final(why.error) if why.is_final
                            else why.error)
@@ -310,6 +313,12 @@ class Workflow:
 
     def _starts_over(self) -> bool:
         return self._pause is not None and "start_over" in self._pause.ending
+
+    def _goes_on(self, kind: str, name: str) -> bool:
+        """Tells whether a step may begin, or give its failure."""
+        return self._pause is None or bool(
+            kind == "step" and self._starts_over() and not self._pause.error
+            and self._signal_branches and self._signal_branches.has(name))
 
     def _note_cancel(self, kind: str, name: str) -> None:
         self._overlaps.forget(name)
@@ -351,14 +360,16 @@ class Workflow:
             if manner.is_async and len(self.journal.seen) > 1:
                 self._turns_here().skip()  # for the steps that follow it
 
-    async def _follow_failures(self, manner: Manner, name: str) -> None:
+    async def _follow_failures(self, manner: Manner, kind: str,
+                               name: str) -> None:
         """Lets a step begin only when the function has got the failures, and
         has had the time to cancel it."""
         while self._held:
             await self._until(manner, lambda: not self._held)
             if manner.is_async:
                 await self._turns_here().take_first()
-        if self._pause or self._withholds and name not in self.journal.steps:
+        if not self._goes_on(kind, name) or (
+                self._withholds and name not in self.journal.steps):
             raise Waits
 
     def _check_gathers(self) -> None:
@@ -604,11 +615,15 @@ class Workflow:
                 " Make it a child, with run.call"
                 % (inner.function, self.run.function)))
         self.journal.check()
+        branches = self._signal_branches = (self._signal_branches
+                                            or SignalBranches())
         if self._pause is not None:  # as in a `finally` at a pause
             self._pause.note_step()
+            if not self._pause.has_reached_caller():  # It knows more.
+                self._next_arguments = args, vars
         else:
-            if self._signal_branches:
-                self._signal_branches.note_start_over(self.run)
+            self._next_arguments = args, vars
+            branches.start_over({*self.journal.seen, *self._unbegun})
             try:
                 self._check_worker()
                 self._stop("start_over",
@@ -620,6 +635,22 @@ class Workflow:
         if asyncio._get_running_loop():
             self._branches.note_pause(Paused("start_over"))
         return self._stop("start_over").exception()
+
+    async def _await_signal_branches(self, manner: Manner,
+                                     branches: SignalBranches) -> None:
+        """Lets them go on after start_over, and change its arguments."""
+        n_ended = -1
+        while manner.is_async and n_ended != self.n_ended:
+            n_ended = self.n_ended
+            for _ in range(SETTLE_TURNS):
+                await asyncio.sleep(0)
+            await self._until(manner, self.is_idle)
+        if branches.late and self._starts_over():
+            try:
+                self._stop("start_over").ending = {
+                    "start_over": self._arguments(*self._next_arguments)}
+            except (TypeError, ValueError) as why:
+                self._stop("start_over", outcome.final(why))
 
     def is_unwinding(self) -> bool:
         """Tells whether the caller goes on after the pause, as a `finally`
@@ -694,6 +725,8 @@ class Workflow:
         if manner.is_async and self._overlaps.level:
             await asyncio.sleep(0)  # The function may just have cancelled them.
         await self._until(manner, self.is_idle)
+        if self._signal_branches and self._starts_over():
+            await self._await_signal_branches(manner, self._signal_branches)
         if self.retrying:
             raised = await self._await_retries(manner, raised)
         if self._defaults and (changed := change_of(self._defaults, None)):
@@ -701,8 +734,9 @@ class Workflow:
                  "object between all calls, so a replay and other tasks begin "
                  "with the change. Let the default be None." % changed[0])
         self._overlaps.report()
-        if self._starts_over():
+        if self._signal_branches and self._starts_over():
             self._overlaps.note_start_over()
+            self._signal_branches.report(self.run)
         if "waits" in vars(self):
             await self.waits.report_cancels(manner, self._starts_over())
         for made in self._unbegun.values():
