@@ -319,6 +319,34 @@ test('a worker that shuts down begins no step', async (context) => {
                      ['QUEUED', 'begun go ']);
 });
 
+test('a step that outlasts the shutdown is stored unless it has seen the cancel', async (context) => {
+    const module = path.join(server.folder, 'outlasts.mjs'), client = new Client(server.url);
+    context.after(() => client.close());
+    writeFileSync(module, `
+        import {once} from 'node:events';
+        import {writeFileSync} from 'node:fs';
+        import {setTimeout as sleep} from 'node:timers/promises';
+        import {task} from '${new URL('../index.js', import.meta.url)}';
+        let tell;
+        const cancelled = new Promise((go) => { tell = go; }).then(() => sleep(200));
+        const ways = {blind: () => cancelled, polls: (run) => cancelled.then(() => run.isCancelled),
+                      listens: (run) => once(run.signal, 'abort').then(tell)};
+        task('long', (run, way) => run.step('a', () => writeFileSync('${module}' + way, '') ?? ways[way](run)));`);
+    const worker = server.worker('--node', module, '--group', 'outlasts', '--concurrency', '3',
+                                 '--processes', '1', '--shutdown', '0.1');
+    const ways = ['blind', 'polls', 'listens'];
+    const ids = await Promise.all(ways.map((way) => client.queueTask('long', [way], {group: 'outlasts'})));
+    while (!ways.every((way) => existsSync(module + way)))
+        await sleep(10);
+    worker.kill('SIGTERM');
+    for (const id of ids) {
+        while ((await client.taskStatus(id)).status === 'RUNNING')
+            await sleep(10);
+        assert.deepEqual((await client.taskSteps(id)).map((step) => step.status),
+                         id === ids[0] ? ['COMPLETED'] : []);
+    }
+});
+
 test('a hook sees that a shutdown is not the last attempt', async (context) => {
     const module = path.join(server.folder, 'hooked.mjs'), client = new Client(server.url);
     const file = `${module}.seen`;

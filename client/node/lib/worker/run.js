@@ -9,7 +9,7 @@ const {stateFrame} = require('../control/state_and_signals.js');
 const {argsRead} = require('../functions/typed_values.js');
 const {DELAY_NOTE} = require('../runs/current.js');
 const {markFinal, markUnrun} = require('../runs/outcome.js');
-const {endNote, restartNote, workflowNote} = require('../workflows/branches.js');
+const {endNote, inside, restartNote, workflowNote} = require('../workflows/branches.js');
 const {Journal, Trouble} = require('../workflows/journal.js');
 const {OVERLAPS, warn} = require('../workflows/racing_waits.js');
 const {Replay} = require('../workflows/replay.js');
@@ -125,11 +125,14 @@ class Run {
                 setMaxListeners(Infinity, this.#abort.signal);
             } catch { /* That of jsdom has no such limit. */ }
         }
+        const journal = this.#steps?.flow.journal;
+        if (journal?.isCancelUnseen && inside.getStore() !== undefined)
+            journal.isCancelUnseen = false;
         return this.#abort.signal;
     }
 
     get isCancelled() {
-        return this.#abort?.signal.aborted ?? false;
+        return this.#abort !== undefined && this.signal.aborted;
     }
 
     // Tells people how far the task is. Of several calls within 100 ms the last
@@ -416,6 +419,8 @@ class Run {
             warn(run, 'this run has timed out between its steps, so the handler gets no ' +
                 'StepFailed. Put slow code into a step. If it waits for a lock or a limiter around ' +
                 'a step, a pause or a retry has not given that back: take it within the step.');
+        if (reason !== 'timeout' && run.#abort === undefined && run.#steps !== undefined)
+            run.#steps.flow.journal.isCancelUnseen = true;
         Run.abort(run, new Cancelled(reason));
     }
 

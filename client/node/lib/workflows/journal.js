@@ -55,6 +55,7 @@ class Journal {
     isChanged = false; // this run has sent a step, and has not only replayed some
     mustLeave = false; // no new step may begin
     isStopEarly = false; // see Run.stopEarly
+    isCancelUnseen = false; // No step can know of the stop or the shutdown, so none is cut short.
     /** Is told that the run's timeout begins anew, with so many ms or else the task's, and returns
      * when it ends. Workers of earlier releases have no such clock.
      * @type {((ms?: number) => number) | undefined} */
@@ -106,6 +107,10 @@ class Journal {
     check() {
         if (this.#end !== undefined)
             throw this.#end;
+    }
+
+    get storesAfterCancel() {
+        return this.isStopEarly || this.isCancelUnseen;
     }
 
     #isOneLate() {
@@ -181,12 +186,12 @@ class Journal {
     }
 
     /** Stores the JSON of a step's result. If the step has that result now, the answer may lack
-     * `step`. Throws if the run is cancelled, because that may have cut the step short.
+     * `step`. Throws if a cancel may have cut the step short.
      * @param {string} name @param {number} ms @param {string} result
      * @param {object} [beside] further members of the step's value
      * @returns {Promise<{step?: Step}>} */
     complete(name, ms, result, beside) {
-        if (!this.isStopEarly)
+        if (!this.storesAfterCancel)
             this.check();
         this.isChanged = true;
         this.open.delete(name);

@@ -692,7 +692,7 @@ class Workflow {
                     rules = {...rules, retryOn: []}; // It has done its work.
                     throw within.stray.error;
                 }
-                if (run.isCancelled && !this.journal.isStopEarly)
+                if (run.isCancelled && !this.journal.storesAfterCancel)
                     warn(run, `step ${name} has returned only after its cancel. Its value is not ` +
                         'stored, although it may have done its work.');
                 [text, beside] = written;
