@@ -216,6 +216,15 @@ test('a round that leaves a deadline unused starts over with a warning', async (
     assert.equal(nRounds, 1);
 });
 
+test('startOver warns of a race or a helper without await', async () => {
+    for (const month of [(run) => Promise.race([run.sleep('month', '30d'), run.waitFor('cancel')]),
+                         async (run) => { await run.sleep('month', '30d'); }]) {
+        assert.match(await outputOf((run, isLast) => isLast || month(run) && run.startOver(true)),
+                     /startOver ends step month, so this round has not paused/);
+        assert.equal(await outputOf((run, isLast) => isLast || month(run).then(() => run.startOver(true))), '');
+    }
+});
+
 test('a value, a sleep or a wait that nothing awaits warns', async () => {
     assert.match(await outputOf((run) => run.waitFor('ok', {timeout: 1}) && run.sleep('week', 7)),
                  /nothing has awaited step ok/);

@@ -66,6 +66,7 @@ class Overlaps {
     /** @type {Map<string, string>} for each signal, its last wait */
     #latest = new Map();
     #hasNotedSharing = false;
+    #hasWaited = false; // A wait or a race has ended.
 
     /** @param {import('../worker/run.js').Run} run */
     constructor(run) {
@@ -111,6 +112,7 @@ class Overlaps {
         this.#nRaces++;
         const end = () => {
             this.#nRaces--;
+            this.#hasWaited = true;
             asksEnd();
             rivals.forEach(([name]) => this.#outrun(name, 'a race'));
             if (nBranches === 0)
@@ -152,6 +154,7 @@ class Overlaps {
         for (const waits of [this.#open, this.#level, this.#losers])
             waits.delete(name);
         this.#nBehind -= isBehind ? 1 : 0;
+        this.#hasWaited = true;
         // Unless the handler has begun another wait since, or a race, it may await that branch.
         this.#isLostActing = Boolean(isBehind) && this.#open.size > this.#nBehind && !this.isRacing;
         if (nActions < this.#nActions && value !== null)
@@ -186,6 +189,10 @@ class Overlaps {
 
     // Is told that the run ends by starting over.
     startOverNote() {
+        const [skipped] = [...this.#open].find(([, {isSignal}]) => !isSignal) ?? [];
+        if (skipped !== undefined && !this.#hasWaited)
+            warn(this.#run, `startOver ends step ${skipped}, so this round has not paused at all. ` +
+                'Is an await missing before a race or an async function?');
         if (this.#heard !== undefined)
             warn(this.#run, `step ${this.#heard} has taken a signal in the background, and ` +
                 'startOver forgets it. Look at what it has set just before you start over.');
