@@ -86,6 +86,12 @@ scenario('a step that skips past its timeout times out', async () => {
         run.step('a', () => t.skip(61)).catch((err) => err.status)), 'TIMEOUT');
 });
 
+scenario('a step that really sleeps past its timeout names t.skip', async () => {
+    const job = await queue((run) => run.step('a', () => sleep(50), {timeout: 0.01}));
+    await job.result();
+    assert.match(await outputOf(job), /let the step call t.skip/);
+});
+
 scenario('the next step begins with its first attempt', async () => {
     assert.equal(await resultOf((run) => run.step('a', () => assert.equal(run.attempt, 2))
         .then(() => run.step('b', () => run.attempt)), {retry_failed: 1}), 1);

@@ -3,6 +3,7 @@
 client/node/test/step_rules.test.mjs has the same cases, and
 test_workflow_worker.py those that need a real worker."""
 import asyncio
+import time
 import unittest
 from unittest import mock
 
@@ -73,6 +74,12 @@ class Timeouts(Case):
         self.assertEqual(job.get(), "whole")
         self.assertIn("step a has returned only after its cancel",
                       self.output(job))
+
+    def test_a_step_that_really_sleeps_past_its_timeout_names_skip(self):
+        job = self.queue(lambda run: run.step("a", time.sleep, 0.05),
+                         timeout=0.01)
+        job.get()
+        self.assertIn("let the step call t.skip", self.output(job))
 
     def test_a_retry_without_a_try_left_names_retry_failed(self):
         def retry(*_):

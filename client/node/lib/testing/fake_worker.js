@@ -13,7 +13,7 @@ const {answerFrame} = require('../worker/invoke.js');
 const {Run} = require('../worker/run.js');
 const {siblingsWatch} = require('../worker/sibling_promises.js');
 const {allsWatch} = require('../workflows/failed_alls.js');
-const {racesWatch} = require('../workflows/racing_waits.js');
+const {racesWatch, warn} = require('../workflows/racing_waits.js');
 
 const STATUSES = {done: 'COMPLETED', failed: 'FAILED', again: 'CONTINUED',
                   timeout: 'TIMEOUT', stopped: 'STOPPED'};
@@ -100,6 +100,9 @@ class Held {
     /** Moves the timeout of the run.
      * @param {Record<string, any>} asked */
     #tick({op, name = '', detail = '', timeout_ms: own = Math.ceil(this.run.timeout * 1000)}) {
+        if (op === 'complete' && parseInt(detail, 10) > this.#timeout * 1000)
+            warn(this.run, `step ${name} has taken longer than its timeout, but real time does not ` +
+                'count in a test. To test a timeout, let the step call t.skip().');
         const [deadline, ms] = this.#call('TICK', this.#name, op, name, detail, own);
         [this.#timeout, this.#deadline] = [ms / 1000, deadline];
     }

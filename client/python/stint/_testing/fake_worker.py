@@ -18,6 +18,7 @@ from .._functions.registry import handlers
 from .._queueing.encryption import keys_load
 from .._runs.outcome import answered, clean
 from .._runs.run import Run
+from .._workflows.racing_waits import warn
 from .._workflows.steps import steps_of
 from .fake_redis import ResponseError, Server
 
@@ -139,6 +140,12 @@ class Held:
 
     def _tick(self, asked: dict[str, Any]) -> None:
         """Moves the timeout of the run."""
+        if asked["op"] == "complete" and (
+                int(asked["detail"].partition(" ")[0] or 0)
+                > self._timeout_s * 1000):
+            warn(self.run, "step %s has taken longer than its timeout, but "
+                 "real time does not count in a test. To test a timeout, let "
+                 "the step call t.skip()." % asked["name"])
         self._deadline_ms, ms = self._server.call(
             "TICK", self._name, asked["op"], asked.get("name", ""),
             asked.get("detail", ""),
