@@ -8,7 +8,17 @@ from functools import partial
 
 from asgiref.sync import sync_to_async
 
+from stint import current_run, task
 from workflow_case import Case
+
+
+async def helper(name, fn):
+    return await current_run().step(name, fn)
+
+
+@task
+async def by_async_helper():
+    await asyncio.gather(*[helper(leg, lambda: leg) for leg in "ab"])
 
 
 class Closures(Case):
@@ -36,6 +46,33 @@ class Closures(Case):
         self.assertEqual(job.get(), [
             "a", "<a>", "a", "a", "a", "a1", "a2",
             "b", "<b>", "b", "b", "b", "b1", "b2"])
+        self.assertEqual(self.output(job), "")
+
+    def test_functions_that_become_steps_after_their_loop_warn(self):
+        def saga(run):
+            undos = []
+            for leg in "ab":
+                undos.append(lambda: leg)
+            while undos:
+                run.step("undo", undos.pop())
+
+        for job in self.queue(saga), by_async_helper.delay():
+            job.get()
+            self.assertIn("several steps get the same leg", self.output(job))
+
+    def test_a_loop_that_repeats_an_item_on_purpose_does_not_warn(self):
+        def polls(run):
+            for leg in "aab":
+                run.step("book", lambda: leg)
+                n = 0
+                while (n := n + 1) < 3:
+                    def poll():
+                        return leg
+
+                    run.step("poll", poll)
+
+        job = self.queue(polls)
+        job.get()
         self.assertEqual(self.output(job), "")
 
     def test_sync_to_async_gets_its_item(self):

@@ -91,6 +91,10 @@ class Steps:
                     if hasattr(fn, "enqueue") else "its result: write "
                     "run.step(name, function, argument, ...)")))
         flow, code = self._flow, caller.f_code
+        inner = args[0] if args and fn is asyncio.to_thread else fn
+        if (type(inner) is FunctionType and inner.__closure__
+                and inner.__code__.co_firstlineno != caller.f_lineno):
+            flow.late_closures.check(inner, code)
         if (args or vars or type(fn) is not FunctionType or fn.__closure__
                 ) and asyncio._get_running_loop():
             fn, args, vars = of_this_round(caller, fn, args, vars)

@@ -31,6 +31,7 @@ from .branches import POLL_S, Branches
 from .generated_values import GeneratedValues, arguments_generate
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
                       Trouble, Waits, deliver, finish)
+from .late_closures import LateClosures
 from .pause import Pause, Paused
 from .racing_waits import Overlaps, is_raced, warn
 from .replay import SETTLE_TURNS, Replay, Turns
@@ -310,6 +311,10 @@ class Workflow:
             self._generated = self._generated or GeneratedValues(
                 self.run, self.journal)
             return self._generated
+
+    @cached_property
+    def late_closures(self) -> LateClosures:
+        return LateClosures(self.run, self.names)
 
     def _starts_over(self) -> bool:
         return self._pause is not None and "start_over" in self._pause.ending
