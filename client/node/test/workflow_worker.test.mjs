@@ -2,6 +2,8 @@
 // Workflows with Redis and a worker of the built program. workflows.test.mjs has their
 // rules. With MANY=1, the large cases have the sizes that are promised.
 import assert from 'node:assert/strict';
+import {spawn} from 'node:child_process';
+import {once} from 'node:events';
 import {existsSync, readFileSync, writeFileSync} from 'node:fs';
 import path from 'node:path';
 import test from 'node:test';
@@ -330,11 +332,17 @@ test('a step that outlasts the shutdown is stored unless it has seen the cancel'
         let tell;
         const cancelled = new Promise((go) => { tell = go; }).then(() => sleep(200));
         const ways = {blind: () => cancelled, polls: (run) => cancelled.then(() => run.isCancelled),
-                      listens: (run) => once(run.signal, 'abort').then(tell)};
-        task('long', (run, way) => run.step('a', () => writeFileSync('${module}' + way, '') ?? ways[way](run)));`);
-    const worker = server.worker('--node', module, '--group', 'outlasts', '--concurrency', '3',
+                      listens: (run) => once(run.signal, 'abort').then(tell),
+                      shares: (run, signal) => once(signal, 'abort').then(() => 1),
+                      saves: async (run) => { while (await run.save(1)); }};
+        task('long', async (run, way) => {
+            const shared = way === 'shares' && run.signal;
+            await run.step('first', ({signal}) => signal.aborted);
+            await run.step('a', () => writeFileSync('${module}' + way, '') ?? ways[way](run, shared));
+        });`);
+    const worker = server.worker('--node', module, '--group', 'outlasts', '--concurrency', '5',
                                  '--processes', '1', '--shutdown', '0.1');
-    const ways = ['blind', 'polls', 'listens'];
+    const ways = ['blind', 'polls', 'listens', 'shares', 'saves'];
     const ids = await Promise.all(ways.map((way) => client.queueTask('long', [way], {group: 'outlasts'})));
     while (!ways.every((way) => existsSync(module + way)))
         await sleep(10);
@@ -342,8 +350,8 @@ test('a step that outlasts the shutdown is stored unless it has seen the cancel'
     for (const id of ids) {
         while ((await client.taskStatus(id)).status === 'RUNNING')
             await sleep(10);
-        assert.deepEqual((await client.taskSteps(id)).map((step) => step.status),
-                         id === ids[0] ? ['COMPLETED'] : []);
+        assert.deepEqual((await client.taskSteps(id)).map((step) => step.name),
+                         id === ids[0] ? ['first', 'a'] : ['first']);
     }
 });
 
@@ -425,6 +433,20 @@ test('a step that blocks an application leaves its undo to another worker', {tim
     context.after(() => Promise.allSettled([worker.close(), client.close()]));
     await assert.rejects(worker.closed, /all slots are lost/);
     assert.equal((await client.taskStatus('blocked', {group: 'blocked'})).status, 'QUEUED');
+});
+
+test('a step whose program a stop has ended within an application is not stored', async (context) => {
+    let program;
+    task('converts', (run) => run.step('a', () => once(program = spawn('/bin/sleep', ['600'], {env: {}}), 'exit')));
+    const options = {group: 'converts'}, client = new Client(server.url);
+    const worker = await startWorker({url: server.url, program: STINT, ...options});
+    context.after(() => Promise.all([worker.close(), client.close()]));
+    const id = await client.queueTask('converts', [], options);
+    while (program === undefined)
+        await sleep(10);
+    await client.stopTask(id);
+    await client.wait(id, {timeout: 60});
+    assert.deepEqual(await client.taskSteps(id), []);
 });
 
 test('a worker inside the application queues in its own Redis', async (context) => {

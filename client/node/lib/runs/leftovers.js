@@ -32,7 +32,7 @@ function isAwaited(program) {
 }
 
 /** Sends SIGTERM to the programs without the mark that a run waits for, and SIGKILL
- * after `ms`.
+ * after `ms`. Returns whether there are any.
  * @param {object} run @param {number} ms */
 function programsEnd(run, ms) {
     const awaited = [...unmarked.get(run) ?? []].filter(isAwaited);
@@ -41,6 +41,7 @@ function programsEnd(run, ms) {
         program.on('exit', () => resolve(clearTimeout(timer)));
         program.kill();
     }))));
+    return awaited.length > 0;
 }
 
 /** Waits for the programs that programsEnd has signalled.

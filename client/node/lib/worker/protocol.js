@@ -258,11 +258,10 @@ class Child {
         }
         if (named?.disturbance) // the callback that its handler waits for may never come
             this.#giveUpAfter(named, named.disturbance.error, this.#host.graceMs / 2);
-        if (named)
-            programsEnd(named.run, this.#host.graceMs / 2);
+        const hasPrograms = named !== undefined && programsEnd(named.run, this.#host.graceMs / 2);
         for (const {run: owner} of named ? [named] : this.#runs.values())
             for (const run of [owner, ...owner.runs].filter((one) => one.runId === runId))
-                current.storage.run(owner, Run.cancel, run, reason);
+                current.storage.run(owner, Run.cancel, run, reason, hasPrograms);
     }
 
     /** @param {Record<string, any>} frame */

@@ -40,6 +40,7 @@ class Run {
     #state;
     /** @type {AbortController | undefined} it is dear, and few handlers ask for it */
     #abort;
+    #hasSharedSignal = false; // Code outside the steps has taken it, so any step may use it.
     #progress = null; // to be sent when the timer fires
     #timer = null;
     #isOver = false;
@@ -125,14 +126,17 @@ class Run {
                 setMaxListeners(Infinity, this.#abort.signal);
             } catch { /* That of jsdom has no such limit. */ }
         }
-        const journal = this.#steps?.flow.journal;
-        if (journal?.isCancelUnseen && inside.getStore() !== undefined)
-            journal.isCancelUnseen = false;
+        const flow = this.#steps?.flow;
+        if (flow !== undefined && inside.getStore() !== undefined)
+            flow.journal.nCancelLooks++;
+        else
+            this.#hasSharedSignal = true;
         return this.#abort.signal;
     }
 
     get isCancelled() {
-        return this.#abort !== undefined && this.signal.aborted;
+        // A step that learns of the cancel here counts as having taken the signal.
+        return this.#abort?.signal.aborted === true && this.signal.aborted;
     }
 
     // Tells people how far the task is. Of several calls within 100 ms the last
@@ -413,14 +417,16 @@ class Run {
             run.#saves.shift().answer(isSaved);
     }
 
-    // For this package: asks the handler to end.
-    static cancel(run, reason) {
+    /** For this package: asks the handler to end.
+     * @param {Run} run @param {string} reason @param {boolean} [hasPrograms] that are being ended */
+    static cancel(run, reason, hasPrograms = false) {
         if (reason === 'timeout' && !run.isCancelled && run.#steps?.flow.journal.seen.size === 0)
             warn(run, 'this run has timed out between its steps, so the handler gets no ' +
                 'StepFailed. Put slow code into a step. If it waits for a lock or a limiter around ' +
                 'a step, a pause or a retry has not given that back: take it within the step.');
-        if (reason !== 'timeout' && run.#abort === undefined && run.#steps !== undefined)
-            run.#steps.flow.journal.isCancelUnseen = true;
+        if (run.#steps !== undefined && !run.isCancelled)
+            run.#steps.flow.journal.isCancelQuiet =
+                reason !== 'timeout' && !hasPrograms && !run.#hasSharedSignal && run.#saves.length === 0;
         Run.abort(run, new Cancelled(reason));
     }
 

@@ -55,7 +55,8 @@ class Journal {
     isChanged = false; // this run has sent a step, and has not only replayed some
     mustLeave = false; // no new step may begin
     isStopEarly = false; // see Run.stopEarly
-    isCancelUnseen = false; // No step can know of the stop or the shutdown, so none is cut short.
+    isCancelQuiet = false; // It cuts short only the steps during which something has looked for it.
+    nCancelLooks = 0;
     /** Is told that the run's timeout begins anew, with so many ms or else the task's, and returns
      * when it ends. Workers of earlier releases have no such clock.
      * @type {((ms?: number) => number) | undefined} */
@@ -109,8 +110,11 @@ class Journal {
             throw this.#end;
     }
 
-    get storesAfterCancel() {
-        return this.isStopEarly || this.isCancelUnseen;
+    /** Tells whether the end of the run may have cut a step short.
+     * @param {number} nCancelLooks at the start of that step */
+    mayHaveCut(nCancelLooks) {
+        return this.#end !== undefined && !this.isStopEarly &&
+            !(this.isCancelQuiet && nCancelLooks === this.nCancelLooks);
     }
 
     #isOneLate() {
@@ -186,13 +190,11 @@ class Journal {
     }
 
     /** Stores the JSON of a step's result. If the step has that result now, the answer may lack
-     * `step`. Throws if a cancel may have cut the step short.
+     * `step`.
      * @param {string} name @param {number} ms @param {string} result
      * @param {object} [beside] further members of the step's value
      * @returns {Promise<{step?: Step}>} */
     complete(name, ms, result, beside) {
-        if (!this.storesAfterCancel)
-            this.check();
         this.isChanged = true;
         this.open.delete(name);
         return this.#exchange(`"op":"complete","brief":true,"name":${JSON.stringify(name)

@@ -681,7 +681,7 @@ class Workflow {
         }
         if (step === undefined || step.status === 'RETRYING') {
             this.journal.begin(name, 'begin', rules.detail, rules.timeoutMs);
-            const startMs = performance.now(), {run} = this;
+            const startMs = performance.now(), {run} = this, {nCancelLooks} = this.journal;
             const within = {flow: this, name, rules, hasEnded: false, hasCompleted: false, onEnd: null};
             const tookMs = () => Math.floor(performance.now() - startMs);
             /** @type {any} */
@@ -692,9 +692,11 @@ class Workflow {
                     rules = {...rules, retryOn: []}; // It has done its work.
                     throw within.stray.error;
                 }
-                if (run.isCancelled && !this.journal.storesAfterCancel)
+                if (this.journal.mayHaveCut(nCancelLooks)) {
                     warn(run, `step ${name} has returned only after its cancel. Its value is not ` +
                         'stored, although it may have done its work.');
+                    this.journal.check();
+                }
                 [text, beside] = written;
                 const outlasted = longestFired(timers), filled = this.defaults?.take();
                 completing = this.journal.complete(name, tookMs(), text, outlasted || filled
