@@ -84,3 +84,24 @@ scenario('neither the caller goes on nor a branch without a signal', async () =>
     await job.result();
     assert.deepEqual(done, [1, 2]);
 });
+
+scenario('a loser does not undo the end of the function', async () => {
+    for (const ms of [0, 100]) {
+        const job = await queue(async (run, isLast) => {
+            if (isLast)
+                return 'all pages';
+            await Promise.race([run.waitFor('cancel'), work(run).then(() => run.startOver(true))]);
+            await run.step('clean', () => sleep(ms));
+            return 'cancelled';
+        });
+        await t.client.signalTask(job.id, true, {name: 'cancel'});
+        assert.equal(await job.result(), 'cancelled');
+    }
+});
+
+scenario('it names the children that it stops', async () => {
+    const job = await queue((run, isLast) => isLast ??
+        Promise.race([run.call('mail', 'nobodyHasThis'), work(run)]).then(() => run.startOver(true)));
+    await job.result();
+    assert.match(await outputOf(job), /stops the children of step mail/);
+});

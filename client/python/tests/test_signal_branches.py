@@ -17,6 +17,11 @@ def work(run):
     return run.step("work", asyncio.sleep, 0.02)
 
 
+def race(*branches):
+    return asyncio.wait(map(asyncio.ensure_future, branches),
+                        return_when=asyncio.FIRST_COMPLETED)
+
+
 class StartingOver(Case):
     def account(self, handle, rest=lambda run: run.sleep("day", 60),
                 cancels=False):
@@ -105,6 +110,54 @@ class StartingOver(Case):
         self.client.signal_task(job.id, name="cancel")
         job.get()
         self.assertEqual(done, [1, 2])
+
+    def test_a_loser_does_not_undo_the_end_of_the_function(self):
+        async def pager(run, seconds):
+            async def pages():
+                await work(run)
+                run.start_over(None)
+
+            if seconds is None:
+                return "all pages"
+            await race(pages(), run.wait_for("cancel"))
+            await run.step("clean", asyncio.sleep, seconds)
+            return "cancelled"
+
+        for seconds in 0, 0.2:
+            job = self.queue(pager, seconds)
+            self.client.signal_task(job.id, name="cancel")
+            self.assertEqual(job.get(), "cancelled")
+
+    def test_no_step_follows_a_wait_that_start_over_has_ended(self):
+        async def pager(run, is_last=False):
+            async def pages():
+                await work(run)
+                run.start_over(True)
+
+            if not is_last:
+                await run.wait_for("go")
+                await race(pages(), run.wait_for("cancel"))
+                await run.step("bye", note, "bye")
+            return is_last
+
+        job = self.queue(pager)
+        self.client.signal_task(job.id, name="go")
+        self.assertEqual((job.get(), done), (True, []))
+
+    def test_it_names_the_steps_and_the_children_that_it_ends(self):
+        async def batch(run, is_last=False):
+            if not is_last:
+                tasks = list(map(asyncio.ensure_future, (
+                    run.step("upload", asyncio.sleep, 60),
+                    run.call("mail", "nobody_has_this"))))
+                await run.step("work", asyncio.sleep, 0.2)
+                tasks[0].cancel()
+                run.start_over(True)
+
+        job = self.queue(batch)
+        job.get()
+        self.assertIn("whose step upload is not done", self.output(job))
+        self.assertIn("stops the children of step mail", self.output(job))
 
 
 if __name__ == "__main__":

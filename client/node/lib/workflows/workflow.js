@@ -489,7 +489,10 @@ class Workflow {
         if (inner?.run === this.run)
             throw markFinal(new Error(`${inner.name} cannot start over, because ${
                 this.run.function} calls it as a plain function. Make it a child, with run.call`));
-        if (this.#stop === undefined && !this.#isOver) {
+        if (this.#outcome !== undefined) {
+            warn(this.run, 'startOver comes after the function has ended, and does nothing. Its ' +
+                'branch has lost a race, or an await is missing.');
+        } else if (this.#stop === undefined && !this.#isOver) {
             this.#ending = {again: ''};
             this.#nextArgs = args;
             (this.#signalBranches ??= new SignalBranches()).startOver();
@@ -611,6 +614,9 @@ class Workflow {
         if (!this.#trouble && this.#startsOver) {
             this.#overlaps.startOverNote();
             this.#signalBranches.report(this.run);
+            if (this.#openCall)
+                this.run.log(`startOver stops the children of step ${this.#openCall} that have ` +
+                    'not ended, unless they are detached.\n');
         }
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});

@@ -185,10 +185,11 @@ class Branches:
             run, now = self._run, time.monotonic()
             if main.done() or not run._is_in_function or run.is_cancelled():
                 return
-            is_due = now >= until or (
+            flow = run._flow
+            is_due = flow and flow.is_idle() and (now >= until or (
                 _waiter(main) is first and not self.waiting
-                and self._outside(main) is None)
-            if is_due and run._flow is not None and not run._flow.has_ended():
+                and self._outside(main) is None))
+            if is_due and flow and not flow.has_ended():
                 main.cancel()
             self._watch(main, first, now + PATIENCE_S if is_due else until)
 

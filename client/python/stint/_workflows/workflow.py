@@ -153,9 +153,11 @@ class Workflow:
             name = self.names.count(given, place, self._working, branch)
         if self._overlaps.has_lost:
             self._overlaps.note_action()
-        if self._signal_branches and not (
-                self._pause and self._pause.has_reached_caller()):
-            self._signal_branches.begin(kind, name)
+        # asyncio.wait returns at start_over, and no step may follow that.
+        if (branches := self._signal_branches) and (
+                self._pause is None or (branches.late or self._has_ended)
+                and not self._pause.has_reached_caller()):
+            branches.begin(kind, name)
         if hooks.transaction_checks and any(
                 is_open() for is_open in hooks.transaction_checks):
             self.note_transaction(name)
@@ -206,7 +208,9 @@ class Workflow:
             self._unbegun.pop(name, None)
         journal = self.journal
         journal.check()
-        if self._pause is None or self._goes_on(kind, name):
+        if self._pause is not None and not self._goes_on(kind, name):
+            self._note_dropped(kind, name)
+        else:
             journal.seen[name], n_begun = self._seen, self.names.n_begun
             if self._seen:
                 self._has_handled = True
@@ -268,6 +272,7 @@ class Workflow:
                 self._withholds = True
             except asyncio.CancelledError:
                 self._note_cancel(kind, name)
+                self._note_dropped(kind, name)
                 if name in self._working and journal.is_loaded:
                     await self._lose(manner, name, n_begun)
                 raise
@@ -324,6 +329,12 @@ class Workflow:
         return self._pause is None or bool(
             kind == "step" and self._starts_over() and not self._pause.error
             and self._signal_branches and self._signal_branches.has(name))
+
+    def _note_dropped(self, kind: str, name: str) -> None:
+        if (kind == "step" and self._starts_over() and not self.retrying
+                and self._pause and not self._pause.has_reached_caller()):
+            warn(self.run, "start_over ends a branch whose step %s is not done."
+                 " Await that branch first, or leave its TaskGroup." % name)
 
     def _note_cancel(self, kind: str, name: str) -> None:
         self._overlaps.forget(name)
@@ -620,6 +631,11 @@ class Workflow:
                 " Make it a child, with run.call"
                 % (inner.function, self.run.function)))
         self.journal.check()
+        if self._has_ended and self._pause is None:
+            warn(self.run, "start_over comes after the function has ended, and "
+                 "does nothing. Its branch has lost a race, or an await is "
+                 "missing.")
+            return asyncio.CancelledError()
         branches = self._signal_branches = (self._signal_branches
                                             or SignalBranches())
         if self._pause is not None:  # as in a `finally` at a pause
@@ -724,6 +740,11 @@ class Workflow:
                 raised, (KeyboardInterrupt, GeneratorExit)):
             return
         self._has_ended = True
+        if (self._pause and self._signal_branches and self._signal_branches.late
+                and self._starts_over() and not self._pause.error
+                and not self._pause.has_reached_caller()
+                and isinstance(raised, (Exception, type(None)))):
+            self._pause = None  # The function itself has acted on a signal.
         self._has_returned = raised is None and self._pause is None
         if self._pause is None:
             self._overlaps.note_action()
@@ -742,6 +763,10 @@ class Workflow:
         if self._signal_branches and self._starts_over():
             self._overlaps.note_start_over()
             self._signal_branches.report(self.run)
+            if self._open_call:
+                self.run.log("start_over stops the children of step %s that "
+                             "have not ended, unless they are detached."
+                             % self._open_call)
         if "waits" in vars(self):
             await self.waits.report_cancels(manner, self._starts_over())
         for made in self._unbegun.values():
