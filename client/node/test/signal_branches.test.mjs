@@ -105,3 +105,16 @@ scenario('it names the children that it stops', async () => {
     await job.result();
     assert.match(await outputOf(job), /stops the children of step mail/);
 });
+
+scenario('a branch with an earlier signal does not overrule a cancel', async () => {
+    for (const end of [() => 'billed', (run) => run.startOver('billed')]) {
+        const job = await queue((run, how) => how ?? Promise.race([
+            run.waitFor('go').then(() => flaky(run)).then(() => end(run)),
+            run.waitFor('cancel').then(() => run.startOver('cancelled'))]));
+        for (const name of ['go', 'cancel']) {
+            await t.client.signalTask(job.id, true, {name});
+            await t.advance(1);
+        }
+        assert.equal(await job.result(), 'cancelled');
+    }
+});

@@ -8,24 +8,33 @@ const {warn} = require('./racing_waits.js');
 class SignalBranches {
     /** @type {string | undefined} the wait at which the current branch took its first signal */
     #root;
-    /** @type {Map<string, {root: string, kind: string}>} the open steps of such branches */
+    #last = 0; // the number of its last signal
+    #nSignals = 0;
+    /** @type {Map<string, {root: string, last: number, kind: string}>} the open steps of such branches */
     #open = new Map();
-    #startsOver = false;
+    #starter = Infinity; // `last` of the branch that starts over
     /** @type {string | undefined} the last step whose outcome has come after startOver */
     late;
 
     /** @param {string} kind @param {string} name */
     begin(kind, name) {
         if (this.#root !== undefined)
-            this.#open.set(name, {root: this.#root, kind});
+            this.#open.set(name, {root: this.#root, last: this.#last, kind});
     }
 
     /** @param {string} name @param {boolean} isSignal Its outcome is a signal. */
     end(name, isSignal) {
         this.#root = this.#open.get(name)?.root ?? (isSignal ? name : undefined);
+        this.#last = isSignal ? ++this.#nSignals : this.#open.get(name)?.last ?? 0;
         this.#open.delete(name);
-        if (this.#startsOver)
+        if (this.#starter < Infinity)
             this.late = name;
+    }
+
+    /** The current branch acts on a later signal than the one that starts over, such as a cancel. So
+     * it decides how the run ends. */
+    get overrules() {
+        return this.#last > this.#starter;
     }
 
     /** @param {string} name */
@@ -39,7 +48,7 @@ class SignalBranches {
             if (root === this.#root && kind !== 'step')
                 this.#open.delete(name);
         this.#root = undefined;
-        this.#startsOver = true;
+        this.#starter = this.#last;
     }
 
     /** Is told that the run ends by starting over.

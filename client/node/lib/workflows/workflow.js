@@ -497,7 +497,7 @@ class Workflow {
             this.#nextArgs = args;
             (this.#signalBranches ??= new SignalBranches()).startOver();
             this.#argumentsWrite();
-        } else if (this.#signalBranches?.late) { // The branch that has gone on knows more.
+        } else if (this.#signalBranches?.overrules) {
             this.#nextArgs = args;
             this.#signalBranches.startOver();
         }
@@ -523,7 +523,7 @@ class Workflow {
      * @param {Outcome} outcome */
     handlerEnded(outcome) {
         this.#outcome = outcome;
-        if (this.#startsOver && this.#signalBranches.late) // That branch has won a race.
+        if (this.#startsOver && this.#signalBranches.overrules)
             this.#ending = undefined;
         this.#overlaps.actionNote();
         this.#pause.lateNote();

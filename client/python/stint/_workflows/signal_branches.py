@@ -6,44 +6,58 @@ outcome."""
 from __future__ import annotations
 
 from collections.abc import Container
+from typing import NamedTuple
 
 from .._runs.run import Run
 from .racing_waits import warn
 
 
+class _Branch(NamedTuple):
+    root: str = ""  # the wait at which it took its first signal
+    last: int = 0  # the number of its last signal
+
+
 class SignalBranches:
     def __init__(self) -> None:
-        # The wait at which the current branch took its first signal, or "".
-        self._root = ""
-        # The open steps of such branches, each with that wait and its own kind.
-        self._open: dict[str, tuple[str, str]] = {}
-        self._starts_over = False
+        self._current, self._n_signals = _Branch(), 0
+        # The open steps of the branches with a signal, each with its kind.
+        self._open: dict[str, tuple[_Branch, str]] = {}
+        self._starter: _Branch | None = None  # It has called start_over.
         #: The last step whose outcome has come after start_over, or "".
         self.late = ""
 
     def begin(self, kind: str, name: str) -> None:
-        if self._root:
-            self._open[name] = self._root, kind
+        if self._current.root:
+            self._open[name] = self._current, kind
 
     def end(self, name: str, *, is_signal: bool = False) -> None:
-        self._root = self._open.pop(name, (name if is_signal else "", ""))[0]
-        if self._starts_over and self._root:
+        self._current = self._open.pop(name, (_Branch(), ""))[0]
+        if is_signal:
+            self._n_signals += 1
+            self._current = _Branch(self._current.root or name, self._n_signals)
+        if self._starter and self._current.root:
             self.late = name
+
+    def overrules(self) -> bool:
+        """Does the current branch act on a later signal than the one that
+        starts over, such as a cancel? Then it decides how the run ends."""
+        return bool(self._starter and self._current.last > self._starter.last)
 
     def has(self, name: str) -> bool:
         return name in self._open
 
     def start_over(self, goes_on: Container[str]) -> None:
         """The current branch leaves its sleeps and children on purpose."""
-        self._starts_over = True
-        self._open = {name: (root, kind)
-                      for name, (root, kind) in list(self._open.items())
-                      if root != self._root
+        self._starter = self._current
+        self._open = {name: (branch, kind)
+                      for name, (branch, kind) in list(self._open.items())
+                      if branch.root != self._current.root
                       or kind == "step" and name in goes_on}
 
     def report(self, run: Run) -> None:
         """Is told that the run ends by starting over."""
-        cut = [(name, root) for name, (root, kind) in list(self._open.items())
+        cut = [(name, branch.root)
+               for name, (branch, kind) in list(self._open.items())
                if kind != "signal"]
         text = ("start_over ends the branch of step %s, which still acts on a "
                 "signal that step %s has taken. That signal does not come "

@@ -640,7 +640,7 @@ class Workflow:
                                             or SignalBranches())
         if self._pause is not None:  # as in a `finally` at a pause
             self._pause.note_step()
-            if not self._pause.has_reached_caller():  # It knows more.
+            if branches.overrules() and not self._pause.has_reached_caller():
                 self._next_arguments = args, vars
         else:
             self._next_arguments = args, vars
@@ -740,11 +740,12 @@ class Workflow:
                 raised, (KeyboardInterrupt, GeneratorExit)):
             return
         self._has_ended = True
-        if (self._pause and self._signal_branches and self._signal_branches.late
+        if (self._pause and self._signal_branches
+                and self._signal_branches.overrules()
                 and self._starts_over() and not self._pause.error
                 and not self._pause.has_reached_caller()
                 and isinstance(raised, (Exception, type(None)))):
-            self._pause = None  # The function itself has acted on a signal.
+            self._pause = None
         self._has_returned = raised is None and self._pause is None
         if self._pause is None:
             self._overlaps.note_action()
