@@ -6,6 +6,7 @@ local payloads = require 'base.payloads'
 local records = require 'base.records'
 local batches = require 'features.batches'
 local breaker = require 'features.breaker'
+local census = require 'features.census'
 local limits = require 'features.limits'
 local steps = require 'features.steps'
 local facts = require 'explaining.facts'
@@ -25,7 +26,8 @@ local causes = {}
 
 local function cause_of_due(t, r)
     local group = facts.of_group(t)
-    local b = facts.active_breaker(t, payloads.function_of(t.task))
+    local fn = payloads.function_of(t.task)
+    local b = facts.active_breaker(t, fn)
     if group.paused_since then
         return 'cause_paused'
     elseif group.resting >= group.workers then
@@ -36,7 +38,7 @@ local function cause_of_due(t, r)
         return 'cause_zone'
     elseif r.parked and r.seal then
         return 'cause_key', r.seal
-    elseif r.parked then
+    elseif r.parked and not census.functions_served(t.base, t.now)[fn] then
         return 'cause_function'
     end
     return limits.line_of(r) and 'cause_limit' or 'cause_worker'

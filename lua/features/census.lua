@@ -71,7 +71,7 @@ end
 
 -- Returns the set of the functions that live workers have named in their offers. A parked task
 -- of such a function only waits for a free process.
-local function functions_served(base, now)
+function census.functions_served(base, now)
     local served, seen, bytes = {}, {}, 0
     for _, worker in ipairs(redis.call('ZRANGE', base .. keys.WORKERS, num(now), '+inf',
                                        'BYSCORE', 'LIMIT', '0', num(WORKERS_READ))) do
@@ -128,7 +128,7 @@ function census.count_tasks(base, now, wants_dormant)
         local b = fn and breakers[fn]
         parked[#parked + 1] = fn and level
         local plain = not b and not wants_dormant and match(level, '%d:([^@]+)$')
-        served = served or plain and functions_served(base, now)
+        served = served or plain and census.functions_served(base, now)
         if b and b.is_over or plain and plain == fn and served[fn] then
             sets[#sets + 1] = base .. keys.QUEUED_OF .. level
         elseif b then

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # Workflows whose children cannot go on: why names the cause in every client, and
 # doctor warns. The commands accept the GROUP/ID by which why names a task.
-# shellcheck disable=SC2317 # functions are called by until_true
+# shellcheck disable=SC2016,SC2317 # until_true calls functions, and evaluates texts
 . "$(dirname "$0")/lib.sh"
 . "$here/workflow_lib.sh"
 with_python_workflows
@@ -101,5 +101,19 @@ s stop-task "$(of circle 'steps["call"]["children"][0]')"
 ends FAILED circle
 exits "doctor" 0 "$STINT" doctor
 [[ $out != *stranded* ]] || fail "nothing is stranded any more: $out"
+
+# One worker of a group is busy, and the other lacks the function.
+printf 'import stint, time\n@stint.task\ndef dawdles(): time.sleep(600)\n' >busy.py
+echo '{}' >none.json
+"$STINT" worker --config none.json --python busy --group mixed --concurrency 1 --shutdown 0.1 >busy.log 2>&1 &
+pids+=("$!")
+until_true 20 "a worker offers the function" \
+    eval 'redis-cli -s "${STINT_URL#unix://}" HVALS "{stint:mixed}:offers" | grep -q dawdles'
+s queue-task dawdles --group mixed --id first
+until_true 20 "and is busy" has_status RUNNING first
+worker idle --group mixed
+strand patient '{"function": "dawdles", "group": "mixed", "start_time": "-2m"}'
+until_true 20 "doctor tells of busy processes" eval '[[ $("$STINT" doctor) == *"for a free process"* ]]'
+[[ $("$STINT" doctor) != *stranded* ]] || fail "a child that waits for a busy worker strands nothing"
 fsck_clean
 passed

@@ -64,7 +64,7 @@ struct trouble_words {
     const char *text, *remedy;
 };
 extern const struct trouble_words trouble_memory_stuck, trouble_beat_unserved,
-    trouble_errors_gone, trouble_flood_of_workflows;
+    trouble_errors_gone, trouble_flood_of_workflows, trouble_function_busy;
 
 /* The facts of one trouble. Texts are borrowed, and NULL or "" if unknown. */
 struct trouble_facts {

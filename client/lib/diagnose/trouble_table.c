@@ -209,6 +209,9 @@ const struct trouble_words trouble_flood_of_workflows = {NULL,
 const struct trouble_words trouble_beat_unserved = {NULL,
     "start your usual worker: each `stint worker --celery APP` serves the group of its schedules. If you have gone back to `celery beat`, "
     "remove them: run `stint worker --celery APP --drain` without broker_transport. Without Celery, name the group with `--group`"};
+const struct trouble_words trouble_function_busy = {
+    "{of} tasks of group {group} have waited for up to {time} for a free process that has their function" MOST,
+    "start more workers with that function. If `stint why ID` says that its processes fail to start, mend that first"};
 const struct trouble_words trouble_errors_gone = {NULL,
     "no task was found that still has one of these errors. A task drops its error when a retry succeeds, and a workflow as soon as it gets past "
     "the step, so some may not have ended: see `stint list --group {group} --function {word}`. If no more runs fail, this trouble ends by itself"};

@@ -143,8 +143,8 @@ static void functions_judge(struct trouble_look *l,
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
     struct stint_err ignored = {0};
     struct keyed k = {.text = ""};
-    /* The tasks wait for a process of the function. */
     if (g->stats.unknown == 0) {
+        f.words = &trouble_function_busy;
         wait_judge(l, f);
         return;
     }
