@@ -12,7 +12,7 @@ from functools import partial
 import branch_shapes
 from stint import NoRetry, task
 from stint._workflows.replay import Turns
-from workflow_case import Case, done, note
+from workflow_case import Case, done, double, note
 
 
 class OrderOfTurns(unittest.TestCase):
@@ -155,6 +155,19 @@ class Races(Case):
             done.clear()
             error = self.failure(self.queue(fn, retry_failed=2)).error
             self.assertEqual((error[-8:], done), ("declined", ["declined"]))
+
+    def test_as_completed_starts_its_branches_in_the_order_of_their_list(self):
+        async def pairs(run):
+            async def one(i):
+                return [i, await run.call("double", double, i)]
+
+            return sorted([await pair for pair in asyncio.as_completed(
+                [one(i) for i in range(12)])])
+
+        job = self.queue(pairs)
+        self.assertEqual(job.get(), [[i, 2 * i] for i in range(12)])
+        self.assertEqual(self.steps(job, "result"),
+                         [str(2 * i) for i in range(12)])
 
     def test_a_deadline_that_overtakes_the_steps_behind_a_signal_warns(self):
         async def order(run):

@@ -32,6 +32,7 @@ from .._runs import hooks, outcome, run as _run
 from .._worker import invoke
 from .._worker.cancel import Gate
 from .._worker.event_loop import Loop
+from .._workflows import branch_order
 from .fake_redis import Server
 from .fake_worker import Held
 
@@ -131,6 +132,7 @@ class Testing:
         self._mocks: dict[int, object] = {}  # that steps have returned
         self._mocked_children: dict[str, Handler] = {}  # by their ids
         self._far_ms = 0  # the latest time that a workflow has named
+        branch_order.install()
         self.skip(now)
 
     @cached_property

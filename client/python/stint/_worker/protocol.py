@@ -36,6 +36,7 @@ from .._functions.registry import Handler, handlers, registry
 from .._runs import leftovers, outcome, run as _run
 from .._runs.outcome import Frame
 from .._runs.run import Run
+from .._workflows import branch_order
 from .._workflows.journal import deliver
 from .._workflows.steps import steps_of
 from . import cancel, cancel_shield, invoke, output
@@ -113,6 +114,7 @@ class Session:
         self._quits = False  # Ctrl-C was pressed
         self._prepare_hello()
         leftovers.install()
+        branch_order.install()
         before_import[:] = [_note_loading]
         cancel_shield.install()
         if not self.is_guest:
