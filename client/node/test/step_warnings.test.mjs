@@ -225,6 +225,13 @@ test('startOver warns of a race or a helper without await', async () => {
     }
 });
 
+test('startOver warns of an argument that does not arrive as the function may expect', async () => {
+    const pager = (...next) => outputOf((run, n, cursor = 'first') => n ? cursor : run.startOver(1, ...next), 0, 'b');
+    assert.match(await pager(), /leaves out argument 2/);
+    assert.match(await pager(undefined, 3), /arrives as null/);
+    assert.equal(await pager(undefined) + await pager('c'), '');
+});
+
 test('a value, a sleep or a wait that nothing awaits warns', async () => {
     assert.match(await outputOf((run) => run.waitFor('ok', {timeout: 1}) && run.sleep('week', 7)),
                  /nothing has awaited step ok/);

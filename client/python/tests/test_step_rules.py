@@ -28,6 +28,11 @@ def picky(kind):
     raise kind(note("picky"))
 
 
+@task
+def pager(n=0, dry_run=False):
+    return n or current_run().start_over(n + 1)
+
+
 class Timeouts(Case):
     def test_each_step_and_each_stretch_has_the_whole_timeout(self):
         def nine(run):
@@ -354,6 +359,13 @@ class Signals(Case):
 
 
 class StartingOver(Case):
+    def test_it_warns_of_an_argument_that_goes_back_to_its_default(self):
+        for dry_run in True, False:
+            job = pager.delay(dry_run=dry_run)
+            job.get()
+            self.assertEqual("leaves out the argument dry_run"
+                             in self.output(job), dry_run)
+
     def test_it_has_new_arguments_and_keys_and_keeps_its_signals(self):
         def counter(run, total):
             run.step("key", lambda: note(run.step_key))

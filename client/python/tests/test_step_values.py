@@ -391,8 +391,10 @@ class Values(Case):
         with mock.patch("sys.stderr", io.StringIO()) as said:
             self.failure(self.queue(lambda run: [run.step("a", int), object()]))
         self.assertIn("annotation of the result", said.getvalue())
-        job = self.queue(lambda run: run.start_over(Decimal()))
-        self.assertIn("annotation of the parameter", self.failure(job).error)
+        for value in Decimal(), {7: 1}:
+            job = self.queue(lambda run, value=value: run.start_over(value))
+            self.assertIn("annotation of the parameter",
+                          self.failure(job).error)
         job = self.queue(lambda run: run.save([date(2000, 1, 1)]))
         self.assertIn("Convert it, as with", self.failure(job).error)
 

@@ -284,7 +284,8 @@ class Codec:
 
     def remedy(self, why: Unfit, what: str) -> str | None:
         """Returns the remedy for a refusal, if that is an annotation."""
-        if self.is_plain and str(why).endswith("JSON cannot represent"):
+        if self.is_plain and (str(why).endswith("JSON cannot represent")
+                              or str(why).startswith("holds a key")):
             return "Convert it, or name its type in the annotation of " + what
         return None
 

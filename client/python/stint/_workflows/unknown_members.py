@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: MIT
 """Carries through start_over those members of the arguments that their
-annotations do not know, as after a rollback."""
+annotations do not know, as after a rollback. Warns of what it drops."""
 from __future__ import annotations
 
 import contextlib
 import json
 from collections.abc import Iterator
+from inspect import Parameter
 from typing import Any
 
 from .._functions.signature import Arguments, Signature, WrongCall
@@ -56,6 +57,15 @@ def _by_parameter(signature: Signature, data: Arguments) -> dict[str, Any]:
     bound = signature._bound(*data)
     return {name: list(one) if type(one) is tuple else one
             for name, one in (bound.arguments if bound else {}).items()}
+
+
+def note_left_out(run: Run, signature: Signature, new: Arguments) -> None:
+    given = _by_parameter(signature, new)
+    for name, value in _by_parameter(signature, (run.args, run.vars)).items():
+        default = signature._own.parameters[name].default
+        if name not in given and default not in (Parameter.empty, value):
+            warn(run, "start_over leaves out the argument %s, which goes back "
+                 "to its default. Pass the value that it is to have." % name)
 
 
 def with_unknown(run: Run, signature: Signature, new: Arguments) -> Arguments:

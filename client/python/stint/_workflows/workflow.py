@@ -42,7 +42,7 @@ from .step_retries import NONE, rules_of
 from .step_values import warn_of_dropped
 from .step_work import check_handlers, inside, is_of_first_release, try_of
 from .thread_waits import ThreadWait
-from .unknown_members import with_unknown
+from .unknown_members import note_left_out, with_unknown
 from .wait_signals import StoredWaits, signal_of
 from .waits import STOP_THEM, Waiting
 
@@ -610,6 +610,7 @@ class Workflow:
             raise RuntimeError("start_over: a schedule cannot start over")
         signature = handlers[self.run.function].signature
         data = with_unknown(self.run, signature, signature.encode(args, vars))
+        note_left_out(self.run, signature, data)
         text = _json.dumps(dict(zip(("args", "vars"), data)))
         if (size := len(text.encode("utf-8"))) > ARGS_BYTES_MAX:
             raise ValueError("start_over: the arguments are too big for a task:"
