@@ -106,8 +106,9 @@ scenario('it names the children that it stops', async () => {
     assert.match(await outputOf(job), /stops the children of step mail/);
 });
 
-scenario('a branch with an earlier signal does not overrule a cancel', async () => {
-    for (const end of [() => 'billed', (run) => run.startOver('billed')]) {
+scenario('a branch with an earlier signal does not go on after a cancel', async () => {
+    for (const end of [() => 'billed', (run) => run.startOver('billed'),
+                       (run) => run.step('ship', () => note('ship'))]) {
         const job = await queue((run, how) => how ?? Promise.race([
             run.waitFor('go').then(() => flaky(run)).then(() => end(run)),
             run.waitFor('cancel').then(() => run.startOver('cancelled'))]));
@@ -116,5 +117,6 @@ scenario('a branch with an earlier signal does not overrule a cancel', async () 
             await t.advance(1);
         }
         assert.equal(await job.result(), 'cancelled');
+        assert.ok(!done.includes('ship'));
     }
 });

@@ -90,15 +90,17 @@ class StartingOver(Case):
 
         self.assertEqual(self.account(handle).get(), ["cancelled"])
 
-    def test_it_does_not_overrule_a_later_signal(self):
+    def test_it_does_not_go_on_after_a_later_signal(self):
         async def handle(run):
             await run.step("charge", flaky)
+            await run.step("ship", note, "ship")
             run.start_over(["billed"], True)
 
         job = self.account(handle, lambda run: run.wait_for("cancel"))
         self.t.advance(1)
         self.client.signal_task(job.id, name="cancel")
-        self.assertEqual(job.get(), [])
+        self.assertEqual((job.get(), done), ([], [1, 2]))
+        self.assertIn("ends the branch of step ship", self.output(job))
 
     def test_neither_the_caller_goes_on_nor_a_branch_without_a_signal(self):
         async def order(run, is_last=False):

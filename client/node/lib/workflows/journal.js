@@ -55,8 +55,8 @@ class Journal {
     isChanged = false; // this run has sent a step, and has not only replayed some
     mustLeave = false; // no new step may begin
     isStopEarly = false; // see Run.stopEarly
-    isCancelQuiet = false; // It cuts short only the steps during which something has looked for it.
-    nCancelLooks = 0;
+    isCancelQuiet = false; // A step learns of the cancel only from run.signal or run.isCancelled.
+    nCancelLooks = 0; // how often steps have taken the signal, or have found the run cancelled
     /** Is told that the run's timeout begins anew, with so many ms or else the task's, and returns
      * when it ends. Workers of earlier releases have no such clock.
      * @type {((ms?: number) => number) | undefined} */

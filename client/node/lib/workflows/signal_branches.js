@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Knows which steps act on a signal. That signal does not come again, so startOver lets their
-// branches go on to their next wait or child. The handler gets one outcome at a time, so a new step
-// belongs to the branch of the last outcome.
+// Knows which steps act on a signal. That signal does not come again, so a branch with a later
+// signal than the caller of startOver goes on to its next wait or child. The handler gets one outcome
+// at a time, so a new step belongs to the branch of the last outcome.
 'use strict';
 const {warn} = require('./racing_waits.js');
 
@@ -40,6 +40,12 @@ class SignalBranches {
     /** @param {string} name */
     has(name) {
         return this.#open.has(name);
+    }
+
+    /** Tells the same of the branch of an open step, which then goes on.
+     * @param {string} name */
+    goesOn(name) {
+        return this.#open.get(name)?.last > this.#starter;
     }
 
     // The current branch ends here, and leaves its sleeps and children on purpose.

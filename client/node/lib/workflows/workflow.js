@@ -237,7 +237,7 @@ class Workflow {
      * @param {string} kind @param {string} name @param {boolean} [isSignal] That is a signal. */
     #goesOn(kind, name, isSignal = false) {
         return this.#stop === undefined || (this.#trouble === undefined && this.#startsOver &&
-            (isSignal || (kind === 'step' && this.#signalBranches.has(name))));
+            (isSignal || (kind === 'step' && this.#signalBranches.goesOn(name))));
     }
 
     /** Does a step.

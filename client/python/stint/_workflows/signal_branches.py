@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Knows which steps act on a signal. That signal does not come again, so
-start_over lets their branches go on to their next wait or child. The function
-gets one outcome at a time, so a new step belongs to the branch of the last
-outcome."""
+a branch with a later signal than the caller of start_over goes on to its next
+wait or child. The function gets one outcome at a time, so a new step belongs to
+the branch of the last outcome."""
 from __future__ import annotations
 
 from collections.abc import Container
@@ -43,16 +43,18 @@ class SignalBranches:
         starts over, such as a cancel? Then it decides how the run ends."""
         return bool(self._starter and self._current.last > self._starter.last)
 
-    def has(self, name: str) -> bool:
-        return name in self._open
+    def goes_on(self, name: str) -> bool:
+        """Tells the same of the branch of an open step."""
+        return bool(self._starter and name in self._open
+                    and self._open[name][0].last > self._starter.last)
 
-    def start_over(self, goes_on: Container[str]) -> None:
+    def start_over(self, working: Container[str]) -> None:
         """The current branch leaves its sleeps and children on purpose."""
         self._starter = self._current
         self._open = {name: (branch, kind)
                       for name, (branch, kind) in list(self._open.items())
                       if branch.root != self._current.root
-                      or kind == "step" and name in goes_on}
+                      or kind == "step" and name in working}
 
     def report(self, run: Run) -> None:
         """Is told that the run ends by starting over."""

@@ -153,11 +153,9 @@ class Workflow:
             name = self.names.count(given, place, self._working, branch)
         if self._overlaps.has_lost:
             self._overlaps.note_action()
-        # asyncio.wait returns at start_over, and no step may follow that.
-        if (branches := self._signal_branches) and (
-                self._pause is None or (branches.late or self._has_ended)
-                and not self._pause.has_reached_caller()):
-            branches.begin(kind, name)
+        if self._signal_branches and not (
+                self._pause and self._pause.has_reached_caller()):
+            self._signal_branches.begin(kind, name)
         if hooks.transaction_checks and any(
                 is_open() for is_open in hooks.transaction_checks):
             self.note_transaction(name)
@@ -328,7 +326,7 @@ class Workflow:
         """Tells whether a step may begin, or give its failure."""
         return self._pause is None or bool(
             kind == "step" and self._starts_over() and not self._pause.error
-            and self._signal_branches and self._signal_branches.has(name))
+            and self._signal_branches and self._signal_branches.goes_on(name))
 
     def _note_dropped(self, kind: str, name: str) -> None:
         if (kind == "step" and self._starts_over() and not self.retrying
