@@ -69,7 +69,7 @@ TEST(test_filters)
     queue("{\"function\":\"g\",\"id\":\"b2\",\"start_time\":\"+2h\","
           "\"repeats\":0}");
     queue("{\"function\":\"g\",\"id\":\"b3\",\"cronline\":\"0 3 1 1 *\","
-          "\"group_name\":\"other\",\"tags\":[\"xx\"]}");
+          "\"start_time\":\"+3h\",\"group_name\":\"other\",\"tags\":[\"xx\"]}");
     FINDS("a b1 b2 b3", .limit = 1);
     FINDS("a", .function = "f");
     FINDS("b3", .group = "other");

@@ -19,7 +19,7 @@ finds() {
 
 queue hello --id a --tag x --tag y/z --task-name 'Büro' --args '["Grüße \"du\"", 7]'
 queue bye --id b --start-time +1h --tag X --vars '{"Größe": "\u001b[31m"}'
-queue bye --id c --cronline '0 3 1 1 *' --group-name other
+queue bye --id c --cronline '0 3 1 1 *' --start-time +2h --group-name other
 exits "a wrong tag" 2 "$STINT" queue-task hello --tag 'a b'
 contains "what it may be" "tags: must be an array of up to 16 words" "$errout"
 exits "a tag in JSON" 2 "$STINT" queue-task hello --tag "$(printf 'a%.0s' {1..65})" --json

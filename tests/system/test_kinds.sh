@@ -120,7 +120,7 @@ equal "without a kind, all go" "" "$(ids)"
 late() { "$STINT" backlog --group "$1" | awk 'NR > 1 { print $3, $4 }' | xargs; }
 many 200 '"function":"few","group_name":"small"'
 equal "200 tasks are no flood" "(all) 200" "$(late small)"
-S queue-task flood --id weekly --cronline '0 8 1 1 *'
+S queue-task flood --id weekly --cronline '0 8 1 1 *' --start-time +1h
 many 18000 '"function":"flood"'
 many 6000 '"function":"other"'
 equal "the backlog names the functions" "(all) 24000 flood 18000 other 6000" "$(late main)"

@@ -44,7 +44,7 @@ test('groups, workers and why', async () => {
         await client.setParts(parts, {group: 'wide'});
     const ids = await client.queueTasks([
         {id: 'a', function: 'fail', start_time: '+1h', tags: ['Red']},
-        {id: 'ab', cronline: '0 3 1 1 *', args: [{Deep: 'Needle'}]},
+        {id: 'ab', cronline: '0 3 1 1 *', start_time: '+2h', args: [{Deep: 'Needle'}]},
         {id: 'b', function: 'sleep'}, {id: 'c', depends_on: ['ab'], disabled: true},
         ...['w1', 'w2', 'w3'].map((id) => ({id, group: 'wide'})),
     ].map((one) => ({function: 'f', ...one})));
