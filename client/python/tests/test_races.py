@@ -7,6 +7,7 @@ import logging
 import tempfile
 import unittest
 import warnings
+from asyncio import as_completed as by_name
 from functools import partial
 
 import branch_shapes
@@ -157,17 +158,19 @@ class Races(Case):
             self.assertEqual((error[-8:], done), ("declined", ["declined"]))
 
     def test_as_completed_starts_its_branches_in_the_order_of_their_list(self):
-        async def pairs(run):
+        async def pairs(run, is_by_name):
             async def one(i):
                 return [i, await run.call("double", double, i)]
 
-            return sorted([await pair for pair in asyncio.as_completed(
+            as_completed = by_name if is_by_name else asyncio.as_completed
+            return sorted([await pair for pair in as_completed(
                 [one(i) for i in range(12)])])
 
-        job = self.queue(pairs)
-        self.assertEqual(job.get(), [[i, 2 * i] for i in range(12)])
-        self.assertEqual(self.steps(job, "result"),
-                         [str(2 * i) for i in range(12)])
+        for is_by_name in False, True:
+            job = self.queue(pairs, is_by_name)
+            self.assertEqual(job.get(), [[i, 2 * i] for i in range(12)])
+            self.assertEqual(self.steps(job, "result"),
+                             [str(2 * i) for i in range(12)])
 
     def test_a_deadline_that_overtakes_the_steps_behind_a_signal_warns(self):
         async def order(run):

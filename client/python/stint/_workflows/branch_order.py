@@ -6,7 +6,9 @@ from __future__ import annotations
 
 import asyncio
 import functools
+import sys
 from collections.abc import Iterable
+from types import ModuleType
 from typing import Any
 
 from .._runs.run import own
@@ -24,4 +26,9 @@ def install() -> None:
             fs = map(asyncio.ensure_future, dict.fromkeys(fs))
         return plain(fs, **named)
 
-    vars(asyncio)["as_completed"] = as_completed
+    for module in list(sys.modules.values()):  # Any may have imported it.
+        if issubclass(type(module), ModuleType):
+            # `vars` would load a lazy module.
+            names = object.__getattribute__(module, "__dict__")
+            names.update((name, as_completed)
+                         for name, one in names.copy().items() if one is plain)
