@@ -223,6 +223,23 @@ class Workflows(WithServer):
         self.assertEqual(sorted(path.read_text().split()),
                          ["charge0", "charge1", "quote", "quote"])
 
+    def test_a_step_that_outlasts_a_shutdown_is_stored_unless_it_knows(self):
+        for function, way in [
+                ("outlasts", "blind"), ("outlasts", "catches"),
+                ("outlasts_polling", "blind"), ("outlasts_polling", "asks"),
+                ("outlasts_polling", "saves"), ("outlasts_async", "blind"),
+                ("outlasts_async", "catches")]:
+            worker = self.worker("--shutdown", "0.1")
+            path = self.folder / (function + way)
+            job = self.job(function, str(path), way)
+            self.until(path.exists)
+            worker.terminate()
+            worker.wait()
+            self.assertEqual(
+                [step["status"] for step in self.client.task_steps(job.id)],
+                ["COMPLETED"] * (way == "blind"), path.name)
+            self.client.stop_task(job.id)
+
     def test_each_stretch_of_a_replay_has_the_whole_timeout(self):
         self.worker()
         for function in "paces", "paces_async":

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The functions of test_workflow_worker.py."""
 import asyncio
+import contextlib
 import os
 import signal
 import sys
@@ -445,3 +446,38 @@ async def falls_back():
         value = await run.step("second", str, "fallback")
     await run.sleep("nap", 0.1)
     return value
+
+
+def outlast(path, way):
+    """Returns after the cancel of its run."""
+    run = current_run()
+    goes_on = {"asks": lambda: not run.is_cancelled(),
+               "saves": lambda: run.save(1)}.get(way, lambda: not run._reason)
+    with contextlib.suppress(stint.Cancelled):
+        note(path, way)
+        while goes_on() or way == "catches":
+            time.sleep(0.01)
+        time.sleep(0.1)
+
+
+@task
+def outlasts(path, way):
+    if way == "catches":
+        return current_run().step("a", outlast, path, way)
+    with ThreadPoolExecutor() as pool:
+        return pool.submit(current_run().step, "a", outlast, path, way).result()
+
+
+@task(cancel="poll")
+def outlasts_polling(path, way):
+    current_run().step("a", outlast, path, way)
+
+
+@task
+async def outlasts_async(path, way):
+    async def catch():
+        with contextlib.suppress(asyncio.CancelledError):
+            await asyncio.sleep(600 * note(path, way))
+
+    await (current_run().step("a", catch) if way == "catches"
+           else current_run().step("a", outlast, path, way))

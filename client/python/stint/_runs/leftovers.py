@@ -134,6 +134,7 @@ def _wait_for_program(plain: Callable[..., Any], popen: Any, /, *args: Any,
 def kill_awaited(run: Run) -> None:
     """Kills the programs without STINT_RUN that a guest's run is blocked on."""
     for popen in run._awaited.copy():
+        run._knows_cancel = True
         with contextlib.suppress(OSError):  # it may be another user's
             popen.kill()
 
@@ -145,7 +146,7 @@ async def _await_program(plain: Callable[..., Any], program: Any, /,
         return await plain(program, *args, **named)
     except asyncio.CancelledError:
         run = _run.own.get()
-        if run and run._is_guest and run.is_cancelled() and not run._is_over:
+        if run and run._is_guest and run._reason and not run._is_over:
             with contextlib.suppress(ProcessLookupError):
                 program.kill()
             while program.returncode is None:  # `wait` needs its pipes closed
@@ -219,7 +220,7 @@ def _goes_on(started: object, run: Run) -> bool:
     if isinstance(started, threading.Thread):
         # Daemons are mostly the services of libraries. A mere failure is too
         # common to replace the process for them.
-        return started.is_alive() and (run.is_cancelled() or not started.daemon)
+        return started.is_alive() and bool(run._reason or not started.daemon)
     if isinstance(started, Future):
         if not run._overlaps:  # else another run may wait for it
             started.cancel()

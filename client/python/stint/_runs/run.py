@@ -89,9 +89,9 @@ class Run:
     __slots__ = ("__dict__", "__weakref__", "_awaited", "_began", "_deadline",
                  "_error", "_has_step_clock", "_has_steps", "_has_workflows",
                  "_is_guest", "_is_in_function", "_is_last", "_is_over",
-                 "_must_leave", "_overlaps", "_read_last_at", "_saved",
-                 "_saving", "_send", "_started", "_steps_of", "_timeout_s",
-                 "_until")
+                 "_must_leave", "_overlaps", "_read_last_at", "_reason",
+                 "_saved", "_saving", "_send", "_started", "_steps_of",
+                 "_timeout_s", "_until")
 
     _flow: Workflow | None = None  # from its first step on
     # What its function has got, if annotations have converted that.
@@ -99,6 +99,8 @@ class Run:
     _outer: Run | None = None  # for a plain call, the run that makes it
     _n_unawaited = 0  # saves that _workflows/replay.py has sent
     _has_read_state = _is_state_old = False
+    _knows_cancel = False  # Any of the task's code may have learnt of it.
+    _interrupted: int | None = None  # the thread that the cancel has reached
     # The asyncio task that awaits its function.
     _main: weakref.ref[asyncio.Task[Any]] | None = None
     # Returns the client for its children, unless that is the default one.
@@ -147,8 +149,7 @@ class Run:
         self._saving = threading.Lock()
         # True for each state that Redis has; False: no answer will come.
         self._saved: queue.SimpleQueue[bool] = queue.SimpleQueue()
-        #: "timeout", "stopped" or "shutdown", once the run has to end.
-        self.cancel_reason: str | None = None
+        self._reason: str | None = None  # cancel_reason, for our own code
         self._began = time.monotonic()
         self._until: float | None = None
         self._timeout_s: float = 0
@@ -232,6 +233,21 @@ class Run:
     def is_last_attempt(self, is_last: bool) -> None:
         self._is_last = is_last
 
+    @property
+    def cancel_reason(self) -> str | None:
+        """Is "timeout", "stopped" or "shutdown", once the run has to end."""
+        if reason := self._reason:
+            self._knows_cancel = True
+        return reason
+
+    @cancel_reason.setter
+    def cancel_reason(self, reason: str | None) -> None:
+        self._reason = reason
+
+    @cancel_reason.deleter
+    def cancel_reason(self) -> None:  # as mock.patch.object does
+        self._reason = None
+
     def is_cancelled(self) -> bool:
         """Returns True once the run has to end."""
         return self.cancel_reason is not None
@@ -312,6 +328,7 @@ class Run:
                     self._saved.get() for _ in range(n_answers)):
                 return True
             self._saved.put(False)  # for the next call
+            self._knows_cancel = True
             return False
 
     async def asave(self, state: Any) -> bool:

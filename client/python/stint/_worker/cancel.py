@@ -34,16 +34,21 @@ class Gate:
         self.run = run
         self.way: Way = None  # None: it is closed
         self.is_spent = polls
+        self._thread = 0  # It has opened the gate.
         self._lock = threading.RLock()
 
     def is_due(self) -> bool:
         return (self.way is not None and not self.is_spent
-                and self.run.is_cancelled())
+                and self.run._reason is not None)
+
+    def spend(self) -> None:
+        """Is told that the run is interrupted now."""
+        self.run._interrupted, self.is_spent = self._thread, True
 
     def open(self, way: Way) -> None:
         """Raises Cancelled if the run is cancelled already."""
         with self._lock:
-            self.way = way
+            self._thread, self.way = threading.get_ident(), way
             self.raise_if_due()
 
     def close(self) -> Way:
@@ -56,8 +61,8 @@ class Gate:
 
     def raise_if_due(self) -> None:
         if self.is_due():
-            self.is_spent = True
-            raise Cancelled(str(self.run.cancel_reason))
+            self.spend()
+            raise Cancelled(str(self.run._reason))
 
     def catch_up(self) -> None:
         """Raises Cancelled in the run's own thread, unless a knock has."""
@@ -75,7 +80,7 @@ class Gate:
 
     def own_error(self, e: asyncio.CancelledError) -> BaseException:
         """Returns Cancelled in place of asyncio's error, if we caused that."""
-        reason = self.run.cancel_reason
+        reason = self.run._reason
         return e if reason is None else Cancelled(reason).with_traceback(
             e.__traceback__)
 
@@ -96,8 +101,8 @@ def _in_this_greenlet() -> Way:
 
     def throw(gate: Gate) -> None:
         if gate.way is interrupt and gate.is_due():
-            gate.is_spent = True
-            greenlet.throw(Cancelled(str(gate.run.cancel_reason)))
+            gate.spend()
+            greenlet.throw(Cancelled(str(gate.run._reason)))
 
     def interrupt(gate: Gate) -> None:
         loop.run_callback(throw, gate)
@@ -121,14 +126,14 @@ def in_this_thread() -> Way:
         import ctypes  # few processes need it
 
         def init(e: Cancelled, *_: object) -> None:
-            Cancelled.__init__(e, str(gate.run.cancel_reason))
+            Cancelled.__init__(e, str(gate.run._reason))
 
         # Python takes only a class, and calls it without arguments.
         kind = type("Cancelled", (Cancelled,),
                     {"__init__": init, "__module__": Cancelled.__module__})
         shield.put_off = gate.catch_up  # which waits until this knock is over
         if not shield.depth:
-            gate.is_spent = True
+            gate.spend()
             ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(ident),
                                                        ctypes.py_object(kind))
 
@@ -142,7 +147,7 @@ def in_this_task(run: Run) -> Way:
     # If this named `interrupt`, only a collection would free the run.
     def cancel(gate: Gate, way: Way) -> None:
         if gate.way is way and gate.is_due() and task is not None:
-            gate.is_spent = True
+            gate.spend()
             task.cancel()
 
     def interrupt(gate: Gate) -> None:

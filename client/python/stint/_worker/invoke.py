@@ -108,9 +108,9 @@ def _swallowed(run: Run) -> Frame:
 def _note_ending(run: Run, handler: Handler, _kind: object,
                  error: BaseException | None, _traceback: object) -> None:
     """Lets is_last_attempt tell the hooks whether an error ends the task."""
-    if run.cancel_reason == "shutdown" or run._flow and run._flow.retrying:
+    if run._reason == "shutdown" or run._flow and run._flow.retrying:
         run.is_last_attempt = False
-    elif isinstance(error, Exception) and not run.is_cancelled() and (
+    elif isinstance(error, Exception) and not run._reason and (
             outcome.failed(error, handler.retry_on).get("retry") == "never"):
         run.is_last_attempt = True
 

@@ -262,7 +262,7 @@ class Session:
             try:
                 self._set_watched(False)
                 self._send_data(asked, run)
-                if run.cancel_reason or run._is_over or self._frames.rest:
+                if run._reason or run._is_over or self._frames.rest:
                     return None
                 try:
                     # Linux wakes a thread that waits in recv whenever the
@@ -311,7 +311,7 @@ class Session:
 
     def _cancel(self, active: _Active, reason: str) -> None:
         for one in (active.run, *active.run.runs):
-            one.cancel_reason = one.cancel_reason or reason
+            one._reason = one._reason or reason
         active.gate.knock()
         active.run._hang_up()
         leftovers.kill_awaited(active.run)
@@ -450,7 +450,7 @@ class Session:
         if active := self._active.get(o["run"]):
             self._cancel(active, reason)
         if member := self._members.get(o["run"]):
-            member.cancel_reason = reason
+            member._reason = reason
 
     def _on_leave(self, o: Frame) -> None:
         if active := self._active.get(o["run"]):
@@ -503,18 +503,18 @@ class Session:
         if os.getpid() != self._pid:  # a fork that came back from the task
             _leave(0 if out["type"] == "done" else 1)
         run = active.run
-        if (run.cancel_reason == "timeout" and active.handler.is_async
+        if (run._reason == "timeout" and active.handler.is_async
                 and leftovers.is_one_broken(run)):
             self._send({"type": "retire", "broken": True, "reason":
                         "a run has timed out after an asyncio task has died"})
-        return (out["type"] == "failed" or run.is_cancelled()) and bool(
-            leftovers.of(run))
+        return bool((out["type"] == "failed" or run._reason)
+                    and leftovers.of(run))
 
     async def _clear_up(self, active: _Active, out: Frame) -> Frame:
         run = active.run
         grace = active.handler.settings.get("grace", self._grace)
         seconds = min(SETTLE_S, grace / 4)
-        if self.is_guest and run._flow and run.cancel_reason == "timeout":
+        if self.is_guest and run._flow and run._reason == "timeout":
             # An undo may follow. After the grace, the worker logs an overstay.
             seconds = grace + SETTLE_S
         for task in filter(leftovers.is_gathered, leftovers.tasks_of(run)):

@@ -183,7 +183,7 @@ class Branches:
 
         def look() -> None:
             run, now = self._run, time.monotonic()
-            if main.done() or not run._is_in_function or run.is_cancelled():
+            if main.done() or not run._is_in_function or run._reason:
                 return
             flow = run._flow
             is_due = flow and flow.is_idle() and (now >= until or (

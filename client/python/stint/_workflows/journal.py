@@ -11,6 +11,7 @@ import asyncio
 import itertools
 import math
 import queue
+import threading
 import time
 import types
 from collections.abc import (Awaitable, Callable, Coroutine, Generator,
@@ -215,8 +216,16 @@ class Journal:
 
     def check(self) -> None:
         """Raises Cancelled if the run is cancelled or over."""
-        if self._run.cancel_reason or self._run._is_over:
-            raise Cancelled(self._run.cancel_reason or "stopped")
+        if self._run._reason or self._run._is_over:
+            raise Cancelled(self._run._reason or "stopped")
+
+    def may_have_cut(self) -> bool:
+        """Tells whether the end of the run may have cut the caller's step
+        short. The worker itself knows if it has ended a program."""
+        run = self._run
+        return not self.is_stop_early and (
+            run._is_over or run._reason == "timeout" or run._knows_cancel
+            or run._interrupted == threading.get_ident())
 
     def note_retry(self, until_ms: int) -> None:
         """Is told that a step is tried again at that time of Redis's clock."""
@@ -238,7 +247,7 @@ class Journal:
         which the frame is written together with those of other runs."""
         run = self._run
         now = time.monotonic()
-        if (run.cancel_reason or run._is_over or run._must_leave
+        if (run._reason or run._is_over or run._must_leave
                 or now >= (min(self.open.values()) if self.open
                            else self._retry_due)) and is_new:
             self.check()
@@ -261,7 +270,7 @@ class Journal:
         """Tells the worker that an open step has ended without an outcome."""
         run = self._run
         self.open.pop(name, None)
-        if run.is_cancelled():  # The next run retries it, or gets its failure.
+        if run._reason:  # The next run retries it, or gets its failure.
             run.is_last_attempt = False
         else:
             self._line.tell_step(run, (
@@ -287,7 +296,7 @@ class Journal:
             # A cancelled run still stores its children, but does not wait.
             answer = self._line.ask_step(run, f"{self._head}{n},{members}}}", n,
                                          loop, is_urgent, len(self.seen) == 1)
-            if answer is None and not (run.cancel_reason or run._is_over):
+            if answer is None and not (run._reason or run._is_over):
                 answer = box.get() if blocks else await box
             elif answer is not None and not blocks:
                 if "step" in answer:
@@ -296,7 +305,7 @@ class Journal:
         finally:
             del self.asked[n]
         if answer is None:
-            raise Cancelled(run.cancel_reason or "stopped")
+            raise Cancelled(run._reason or "stopped")
         if run._has_step_clock and not self.open:
             run._restart_clock()
         if "code" in answer:
@@ -329,12 +338,7 @@ class Journal:
                  found: dict[str, Any]) -> Awaitable[dict[str, Any]]:
         """Stores the JSON of a step's result, and beside it the members of
         `found` that are true. The answer has "stored" if the step has that
-        result now. Otherwise pass the answer to `step_of`.
-        Raises Cancelled if the run is cancelled, because that may have cut the
-        step short."""
-        run = self._run
-        if (run.cancel_reason or run._is_over) and not self.is_stop_early:
-            self.check()
+        result now. Otherwise pass the answer to `step_of`."""
         self.is_changed = True
         self.open.pop(name, None)
         for key, value in found.items():

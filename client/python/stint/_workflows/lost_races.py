@@ -104,7 +104,7 @@ class LostRaces:
             self._timeout, self._follower = timeout, follower
 
     async def _add(self, manner: Manner, value: dict[str, Any]) -> None:
-        if not self._run.is_cancelled():
+        if not self._run._reason:
             self._n_stored += 1
             n = len(self._journal.cancels) + self._n_stored
             # It undoes nothing, so it must not make a requeue keep a failure.

@@ -168,10 +168,11 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                                            n_ended))
             if outlasted:
                 found["outlasted"] = outlasted
-            if flow.run.cancel_reason and not journal.is_stop_early:
+            if flow.run._reason and journal.may_have_cut():
                 flow.names.warn_once(
                     "step %s has returned only after its cancel. Its value is "
                     "not stored, although it may have done its work." % name)
+                journal.check()
             answer = await journal.complete(manner, name, ms, text, found)
             if "stored" in answer:
                 return value

@@ -50,7 +50,7 @@ def _time_left(run: Run, step: str | None) -> float:
     """Returns that of a step, or of a run that is no workflow. It is negative
     for all that is late, cancelled or over."""
     flow = run._flow
-    if run.is_cancelled() or run._is_over:
+    if run._reason or run._is_over:
         return -1
     until = flow.journal.open.get(step or "") if flow else run._until
     return (until or 0) - time.monotonic()

@@ -336,7 +336,7 @@ class Workflow:
 
     def _note_cancel(self, kind: str, name: str) -> None:
         self._overlaps.forget(name)
-        if not self.run.is_cancelled() and (not self._pause
+        if not self.run._reason and (not self._pause
                                             or self._starts_over()):
             self.waits.note_cancel(kind, name)
 
@@ -362,7 +362,7 @@ class Workflow:
                 if manner.is_async:
                     await self._turns_here().take_first()
         except asyncio.CancelledError:
-            if self._working and not self.run.is_cancelled():
+            if self._working and not self.run._reason:
                 warn(self.run, "step %s has failed, and was cancelled while "
                      "that failure waited for the steps beside it. Give it a "
                      "timeout of its own instead of a timer." % name)
@@ -494,7 +494,7 @@ class Workflow:
                     await asyncio.sleep(0)
                 if not self.is_idle():
                     continue
-                if (self._pause or self._has_ended or self.run.is_cancelled()
+                if (self._pause or self._has_ended or self.run._reason
                         or self.journal.is_retry_due()):
                     return None
                 self._note_timer(name)
@@ -735,7 +735,7 @@ class Workflow:
         under way, and raises what counts instead of the function's outcome."""
         forgotten = [name for name, made in self._unbegun.items()
                      if _is_unbegun(made)]
-        if self.run.is_cancelled() or isinstance(
+        if self.run._reason or isinstance(
                 raised, (KeyboardInterrupt, GeneratorExit)):
             return
         self._has_ended = True
