@@ -192,7 +192,7 @@ class Held {
                    this.#encode({result, cause, error, output: this.#output || null,
                                  ...frame.error_class && {error_class: frame.error_class}}),
                    error ?? '', retry ?? after ?? '',
-                   given ? 'over' : frame.workflow ? 'flow' : signal ? 'signal' : '',
+                   given ? 'over' : frame.left ? 'next' : frame.workflow ? 'flow' : signal ? 'signal' : '',
                    type === 'timeout' ? this.#encode({error, timeout: true})
                    : given ? this.#payloadWith(given)
                    : state === undefined ? '' : this.#encode({state}));

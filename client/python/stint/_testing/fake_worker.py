@@ -227,5 +227,6 @@ class Held:
                          error=frame.get("error"), output=self._output or None,
                          **evidence),
             frame.get("error", ""), frame.get("retry", frame.get("after", "")),
-            "over" if "start_over" in frame else "flow" if frame.get("workflow")
+            "over" if "start_over" in frame else "next" if frame.get("left")
+            else "flow" if frame.get("workflow")
             else "signal" if frame.get("signal") else "", state)
