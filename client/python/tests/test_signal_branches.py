@@ -2,10 +2,11 @@
 """What start_over does with a branch that acts on a signal.
 client/node/test/signal_branches.test.mjs has the same cases."""
 import asyncio
+import random
 import unittest
 
 from stint import StepFailed, current_run, task
-from workflow_case import Case, done, fail, note
+from workflow_case import Case, done, double, fail, note
 
 
 @task(retry_failed=1, retry_delay=90)
@@ -24,17 +25,19 @@ def race(*branches):
 
 class StartingOver(Case):
     def account(self, handle, rest=lambda run: run.sleep("day", 60),
-                cancels=False):
+                ends=None):
         """Queues two rounds with a listener, and sends it an order."""
         async def rounds(run, shipped, is_last=False):
             async def listen():
+                nonlocal shipped
                 while order := await run.wait_for("order"):
                     await handle(run)
-                    shipped.append(await run.step("ship", note, order))
+                    shipped = [*shipped, await run.step("ship", note, order)]
 
             listener = asyncio.ensure_future(listen())
-            await (run.sleep("week", 600) if is_last else rest(run))
-            if cancels:
+            wait = run.sleep("week", 600) if is_last else rest(run)
+            await (race(wait, listener) if ends == "race" else wait)
+            if ends == "cancel":
                 listener.cancel()
             return shipped if is_last else run.start_over(shipped, True)
 
@@ -46,7 +49,7 @@ class StartingOver(Case):
         job = self.account(lambda run: asyncio.gather(*(
             run.step(name, asyncio.sleep, 0.06) for name in "ab")), work)
         self.assertEqual((job.get(), done), (["desk"], ["desk"]))
-        self.assertIn("start_over has waited for step ship", self.output(job))
+        self.assertNotIn("stint:", self.output(job))
 
     def test_it_goes_on_after_a_retry_and_leaves_the_next_signal(self):
         job = self.account(lambda run: run.step("charge", flaky))
@@ -75,13 +78,95 @@ class StartingOver(Case):
         job = self.account(lambda run: run.step("charge", charge), work)
         self.assertEqual((job.get(), done), (["desk"], ["desk"]))
 
-    def test_it_ends_at_a_sleep_with_a_warning(self):
-        for seconds, cancels in (30, True), (90, True), (90, False):
+    def test_the_status_shows_that_it_waits_for_a_sleep(self):
+        job = self.account(lambda run: run.sleep("packing", 90))
+        self.t.advance(70)
+        self.assertIn("start over waits#1 COMPLETED", self.steps(job))
+        self.assertIn("start_over waits for step packing", self.output(job))
+        self.assertEqual((job.get(), self.passed()), (["desk"], 690))
+
+    def test_it_waits_for_a_further_signal_only_with_a_timeout(self):
+        for timeout in 90, None:
+            job = self.account(lambda run, s=timeout: run.wait_for("paid", s))
+            self.assertEqual(job.get(), ["desk"] if timeout else [])
+            self.assertEqual("ends the branch of step paid" in self.output(job),
+                             not timeout)
+
+    def test_a_listener_that_polls_is_done_at_its_own_signal(self):
+        job = self.account(lambda run: run.wait_for("order", 90))
+        job.get()
+        self.assertEqual(self.passed(), 660)
+
+    def test_a_race_or_a_cancel_ends_it_at_a_sleep_with_a_warning(self):
+        for seconds, ends in (30, "cancel"), (90, "cancel"), (90, "race"):
             job = self.account(lambda run, s=seconds: run.sleep("packing", s),
-                               cancels=cancels)
+                               ends=ends)
             self.assertEqual(job.get(), [] if seconds > 60 else ["desk"])
             self.assertEqual("ends the branch of step packing"
                              in self.output(job), seconds > 60)
+
+    def test_a_deadline_from_before_the_signal_still_ends_a_child(self):
+        async def deploy(run, is_late=False):
+            if not is_late:
+                deadline = asyncio.ensure_future(run.sleep("deadline", 60))
+                await race(run.wait_for("go"), deadline)
+                await race(asyncio.gather(run.call("a", "nobody")), deadline)
+                run.start_over(True)
+
+        job = self.queue(deploy)
+        self.client.signal_task(job.id, name="go")
+        self.assertEqual((job.get(), self.passed()), (None, 60))
+
+    def test_it_names_a_handler_that_its_caller_has_not_awaited(self):
+        async def spawns(run, is_last=False):
+            if not is_last:
+                await run.wait_for("order")
+                asyncio.gather(run.sleep("packing", 90))
+                await run.sleep("day", 60)
+                run.start_over(True)
+
+        job = self.queue(spawns)
+        self.client.signal_task(job.id, name="order")
+        job.get()
+        self.assertIn("ends the branch of step packing", self.output(job))
+
+    def test_listeners_handle_and_count_each_order_once(self):
+        stages = [lambda run, name: run.sleep(name, 45),
+                  lambda run, name: run.call(name, double, 0),
+                  lambda run, name: run.step(name, flaky),
+                  lambda run, name: run.step(name, asyncio.sleep, 0.002)]
+
+        async def rounds(run, n_left, last, count):
+            async def listen(name):
+                nonlocal count
+                while order := await run.wait_for(name):
+                    for i in order["stages"]:
+                        await stages[i](run, "%s-%d" % (name, i))
+                    await run.step("ship-" + name, note, order["id"])
+                    count += 1
+
+            listeners = [asyncio.ensure_future(listen(name)) for name in "ab"]
+            try:
+                await run.sleep("day", 60 if n_left else 9000)
+                await stages[last](run, "last")
+                if n_left:
+                    run.start_over(n_left - 1, last, count)
+                return count
+            finally:
+                for listener in listeners:
+                    listener.cancel()
+
+        for seed in range(12):
+            draw, ids = random.Random(seed), list("uvwxyz")
+            done.clear()
+            job = self.queue(rounds, 3, seed % 4, 0)
+            for id in ids:
+                order = {"id": id, "stages": draw.choices(range(4), k=2)}
+                self.client.signal_task(job.id, order, name=draw.choice("ab"))
+                self.t.advance(draw.choice([0, 30, 60, 100]))
+            self.assertEqual(job.get(), len(ids), seed)
+            self.assertEqual(sorted(one for one in done if one in ids), ids)
+            self.assertNotIn("start_over ends", self.output(job))
 
     def test_it_can_start_over_by_itself(self):
         async def handle(run):

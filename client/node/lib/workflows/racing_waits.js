@@ -56,6 +56,7 @@ class Overlaps {
     #losers = new Map();
     #nBehind = 0;
     #nRaces = 0; // that go on
+    nRacedBranches = 0; // the members of races that are no steps, and have not ended
     #nActions = 0; // how often the handler has begun a step, or ended
     #isLostActing = false; // The handler acts on an outcome in a branch that has lost a race.
     #hasNotedLost = false;
@@ -107,7 +108,12 @@ class Overlaps {
         const rivals = [...this.#level].filter(([, wait]) => wait.isSignal);
         const branches = members.filter((one) => one instanceof Promise && !(one instanceof StepPromise));
         let nBranches = branches.length;
-        branches.forEach((one) => one.then(() => nBranches--, () => nBranches--));
+        this.nRacedBranches += nBranches;
+        const branchEnd = () => {
+            nBranches--;
+            this.nRacedBranches--;
+        };
+        branches.forEach((one) => one.then(branchEnd, branchEnd));
         rivals.forEach(([, wait]) => { wait.isRaced = true; });
         this.#nRaces++;
         const end = () => {

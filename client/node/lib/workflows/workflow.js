@@ -136,8 +136,6 @@ class Workflow {
     #trouble;
     /** @type {Outcome | undefined} the run leaves, or starts over */
     #ending;
-    /** @type {unknown[] | undefined} those of startOver */
-    #nextArgs;
     /** @type {import('./replay.js').Replay | undefined} if earlier runs have stored steps */
     replay;
     isSaving = () => false; // a run.save waits for Redis
@@ -156,7 +154,7 @@ class Workflow {
     #unawaited;
     /** @type {[string, StepPromise][] | undefined} the sleeps and the waits */
     #pauses;
-    /** @type {SignalBranches | undefined} from the first signal or startOver on */
+    /** @type {SignalBranches | undefined} from the first wait for a signal on */
     #signalBranches;
     #turns = new Turns();
     /** @type {Waits | undefined} */
@@ -233,40 +231,41 @@ class Workflow {
         return this.#ending !== undefined && this.#ending.again !== LEFT;
     }
 
-    /** Tells whether a step may begin, or give its outcome.
-     * @param {string} kind @param {string} name @param {boolean} [isSignal] That is a signal. */
-    #goesOn(kind, name, isSignal = false) {
-        return this.#stop === undefined || (this.#trouble === undefined && this.#startsOver &&
-            (isSignal || (kind === 'step' && this.#signalBranches.goesOn(name))));
+    /** @param {number} n */
+    #busyAdd(n) {
+        this.#nBusy += n;
+        this.#endSoon();
     }
 
     /** Does a step.
      * @param {string} kind @param {string} given its name
-     * @param {Work} work
+     * @param {Work} work @param {boolean} hasTimeout of a wait for a signal
      * @returns {Promise<unknown>} */
-    begin(kind, given, work) {
+    begin(kind, given, work, hasTimeout = false) {
+        let name;
         const promise = new StepPromise((resolve, reject) => {
-            const name = this.counted(given);
-            this.#signalBranches?.begin(kind, name);
-            if (this.#startsOver && !this.#isOver && !this.#signalBranches.has(name))
+            name = this.counted(given);
+            if (this.#startsOver && !this.#isOver)
                 warn(this.run, `step ${name} comes after startOver, and does not run, not even in ` +
                     'a finally. Call startOver behind that block.');
             if (this.#isOver && this.#stop === undefined && 'value' in (this.#outcome ?? {}))
                 warnOnce(`${this.run.function} has returned before step ${given}, which does not ` +
                          'run. Is an await missing?');
-            if (!this.#goesOn(kind, name) || this.#isOver)
+            if (this.#stop !== undefined || this.#isOver)
                 return this.#pause.lateNote();
             this.#overlaps.actionNote(name);
             const passed = this.names.turn?.wait;
             const failedAll = this.#seen > 0 && failedAlls.get(this.run);
             const give = (how, what) => {
+                const isSignal = how === resolve && kind === 'signal' && what !== null;
+                if (how && this.#signalBranches?.holds(name, isSignal, () => give(how, what)))
+                    return;
                 this.#nBusy--;
                 this.journal.seen.delete(name);
                 this.journal.heard.delete(name);
                 if (how !== undefined)
                     this.#outcomeNote(name);
-                const isSignal = how === resolve && kind === 'signal' && what !== null;
-                if (this.#goesOn(kind, name, isSignal)) {
+                if (this.#stop === undefined) {
                     this.replay?.stepNote(name, this.journal.steps, true);
                     const stored = this.journal.steps.get(name);
                     if (stored !== undefined)
@@ -290,12 +289,11 @@ class Workflow {
                         this.#pause.timers.delete(name);
                     } else if (how !== undefined && this.#overlaps.isRacing)
                         this.#waits?.overdueCheck(name);
-                    if (isSignal)
-                        (this.#signalBranches ??= new SignalBranches()).end(name, true);
-                    else if (how !== undefined)
-                        this.#signalBranches?.end(name, false);
+                    if (how !== undefined)
+                        this.#signalBranches?.end(name, isSignal);
                     how?.(what);
-                }
+                } else if (isSignal)
+                    this.#signalBranches.lateNote(name);
                 this.#endSoon();
             };
             const leave = (how, what) => {
@@ -323,7 +321,7 @@ class Workflow {
                 if (err === WAITS && kind !== 'step')
                     this.#pause.wait ??= name;
                 else if (err === LEAVES)
-                    this.#ending = this.#goesOn(kind, name) ? {again: LEFT} : this.#ending;
+                    this.#ending ??= {again: LEFT};
                 else if (err instanceof Trouble)
                     this.#trouble ??= err;
                 else if (err instanceof StepFailed) {
@@ -336,7 +334,7 @@ class Workflow {
             const start = () => {
                 if (this.#held.length > 0) // The handler gets those failures first.
                     return this.#following.push(AsyncResource.bind(start));
-                if (!this.#goesOn(kind, name) || (this.#withholds && !this.journal.steps.has(name)))
+                if (this.#stop !== undefined || (this.#withholds && !this.journal.steps.has(name)))
                     return leave(undefined, WAITS);
                 if (failedAll)
                     undoCheck(this.run, failedAll, () => this.#outcome !== undefined);
@@ -350,7 +348,12 @@ class Workflow {
             };
             start();
         });
-        if ((kind === 'sleep' || kind === 'signal') && this.#ending === undefined)
+        if (name === undefined || this.#ending !== undefined)
+            return promise;
+        if (kind === 'signal')
+            this.#signalBranches ??= new SignalBranches(this, this.#turns, (n) => this.#busyAdd(n));
+        this.#signalBranches?.begin(kind, name, promise, hasTimeout);
+        if (kind === 'sleep' || kind === 'signal')
             (this.#pauses ??= []).push([given, promise]);
         return promise;
     }
@@ -493,38 +496,29 @@ class Workflow {
             warn(this.run, 'startOver comes after the function has ended, and does nothing. Its ' +
                 'branch has lost a race, or an await is missing.');
         } else if (this.#stop === undefined && !this.#isOver) {
-            this.#ending = {again: ''};
-            this.#nextArgs = args;
-            (this.#signalBranches ??= new SignalBranches()).startOver();
-            this.#argumentsWrite();
-        } else if (this.#signalBranches?.overrules) {
-            this.#nextArgs = args;
-            this.#signalBranches.startOver();
+            const ending = this.#ending = {again: ''};
+            this.#signalBranches?.startOver();
+            this.#beforeEnd(async () => {
+                this.journal.check();
+                this.workerCheck();
+                ending.again = await startOverFrame(this.run, args);
+            });
         }
         return new Promise(() => {});
     }
 
-    #argumentsWrite() {
-        const ending = this.#ending;
+    /** @param {() => Promise<unknown>} work what the end of the run has to wait for */
+    #beforeEnd(work) {
         this.#nBusy++;
-        (async () => {
-            this.journal.check();
-            this.workerCheck();
-            ending.again = await startOverFrame(this.run, this.#nextArgs);
-        })().catch((err) => {
+        work().catch((err) => {
             this.#trouble ??= err instanceof Trouble ? err : new Trouble(markFinal(err));
-        }).then(() => {
-            this.#nBusy--;
-            this.#endSoon();
-        });
+        }).then(() => this.#busyAdd(-1));
     }
 
     /** Is told that the handler has ended. The steps that are under way are stored first.
      * @param {Outcome} outcome */
     handlerEnded(outcome) {
         this.#outcome = outcome;
-        if (this.#startsOver && this.#signalBranches.overrules)
-            this.#ending = undefined;
         this.#overlaps.actionNote();
         this.#pause.lateNote();
         if (this.#nBusy === 0)
@@ -592,9 +586,10 @@ class Workflow {
     #endNow() {
         if (this.#isOver)
             return;
-        if (this.#startsOver && this.#signalBranches.late && this.#nextArgs !== undefined) {
-            this.#argumentsWrite(); // That branch may have changed them.
-            this.#nextArgs = undefined;
+        if (this.#signalBranches?.mustHold && !this.#trouble && !this.run.isCancelled) {
+            if (![...this.#retrying?.values() ?? []].some(Boolean)) // Otherwise the run fails.
+                this.#ending = {again: LEFT};
+            this.#beforeEnd(() => this.#signalBranches.holdStore());
             return;
         }
         this.#isOver = true;
@@ -611,9 +606,9 @@ class Workflow {
             this.names.endNote(this.journal.steps, this.replay,
                                this.#ending !== undefined || 'value' in (this.#outcome ?? {}));
         this.#overlaps.report();
+        this.#signalBranches?.report(!this.#trouble && this.#startsOver);
         if (!this.#trouble && this.#startsOver) {
             this.#overlaps.startOverNote();
-            this.#signalBranches.report(this.run);
             if (this.#openCall)
                 this.run.log(`startOver stops the children of step ${this.#openCall} that have ` +
                     'not ended, unless they are detached.\n');
@@ -808,8 +803,7 @@ class Workflow {
                 this.#nBusy++;
                 go();
             });
-            this.#nBusy--;
-            this.#endSoon();
+            this.#busyAdd(-1);
         });
     }
 
@@ -832,7 +826,7 @@ class Workflow {
                 return null;
             const signal = signalOf(name, step, signals);
             return isAny ? {name: signal, data: step.result} : step.result;
-        });
+        }, detail !== '');
         return promise;
     }
 }

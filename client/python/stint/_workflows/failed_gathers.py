@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Finds a `gather` that has raised an error while its other branches go on. An
 undo may then miss their work. asyncio has no public names for any of this, so
-only a warning or a bounded wait may depend on it."""
+only a warning or a wait may depend on it."""
 from __future__ import annotations
 
 import asyncio
@@ -24,8 +24,8 @@ def _waiting_with(callback: Any) -> Any:
     return getattr(callback, "__self__", None)
 
 
-def gathers_above(task: Any) -> set[Any]:
-    """Returns the gathers that an exception of the task may reach."""
+def futures_above(task: Any) -> set[Any]:
+    """Returns the task, and the gathers and tasks that wait for it."""
     found, left = {task}, [task]
     while left:
         for fn, _ in waiters(left.pop()):
@@ -33,10 +33,15 @@ def gathers_above(task: Any) -> set[Any]:
             if asyncio.isfuture(one) and one not in found:
                 found.add(one)
                 left.append(one)
-    return {one for one in found if hasattr(one, "_children")}
+    return found
 
 
-def _goes_on(branch: Any) -> bool:
+def gathers_above(task: Any) -> set[Any]:
+    """Returns the gathers that an exception of the task may reach."""
+    return {one for one in futures_above(task) if hasattr(one, "_children")}
+
+
+def goes_on(branch: Any) -> bool:
     awaited = getattr(branch, "_fut_waiter", None)
     return not (branch.done() or getattr(branch, "_must_cancel", False)
                 or awaited is not None and awaited.cancelled()
@@ -60,7 +65,7 @@ def has_left_branches(gathers: set[Any]) -> bool:
     gathers. Removes those that are over."""
     task = asyncio.current_task()
     for one in [one for one in gathers if one.done()]:
-        if not any(map(_goes_on, one._children)):
+        if not any(map(goes_on, one._children)):
             gathers.remove(one)
         elif task not in one._children:
             return True

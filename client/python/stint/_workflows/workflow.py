@@ -8,7 +8,6 @@ import asyncio
 import contextlib
 import hashlib
 import inspect
-import json
 import queue
 import re
 import sys
@@ -20,12 +19,11 @@ from concurrent.futures import Future
 from functools import cached_property, lru_cache, partial
 from typing import Any
 
-from .._base import json as _json
 from .._base.errors import Error, StepFailed
-from .._base.generated import ARGS_BYTES_MAX, STEP_NAME_BYTES_MAX
+from .._base.generated import STEP_NAME_BYTES_MAX
 from .._functions.registry import handlers
 from .._runs import hooks, outcome
-from .._runs.run import Again, Run, plain
+from .._runs.run import Again, Run
 from . import failed_gathers, lost_races
 from .branches import POLL_S, Branches
 from .generated_values import GeneratedValues, arguments_generate
@@ -36,13 +34,12 @@ from .pause import Pause, Paused
 from .racing_waits import Overlaps, is_raced, warn
 from .replay import SETTLE_TURNS, Replay, Turns
 from .signal_branches import SignalBranches
+from .start_over import next_arguments
 from .step_inputs import change_of, defaults_of
 from .step_names import Place, StepNames
 from .step_retries import NONE, rules_of
-from .step_values import warn_of_dropped
 from .step_work import check_handlers, inside, is_of_first_release, try_of
 from .thread_waits import ThreadWait
-from .unknown_members import note_left_out, with_unknown
 from .wait_signals import StoredWaits, signal_of
 from .waits import STOP_THEM, Waiting
 
@@ -91,7 +88,7 @@ def _not_awaited(name: str) -> BaseException:
 class Workflow:
     # Few runs change these. An object with 30 attributes or more is slow.
     _signal_branches: SignalBranches | None = None  # once they matter
-    _next_arguments: tuple[Sequence[Any], Mapping[str, Any]]  # of start_over
+    _dropped = ""  # a step of another branch that the pause has ended
     _awaits = True  # within an event loop
     _is_loading = False
     _saver: str | None = None  # the step that has saved the state last
@@ -153,9 +150,6 @@ class Workflow:
             name = self.names.count(given, place, self._working, branch)
         if self._overlaps.has_lost:
             self._overlaps.note_action()
-        if self._signal_branches and not (
-                self._pause and self._pause.has_reached_caller()):
-            self._signal_branches.begin(kind, name)
         if hooks.transaction_checks and any(
                 is_open() for is_open in hooks.transaction_checks):
             self.note_transaction(name)
@@ -206,7 +200,10 @@ class Workflow:
             self._unbegun.pop(name, None)
         journal = self.journal
         journal.check()
-        if self._pause is not None and not self._goes_on(kind, name):
+        if self._signal_branches and not (
+                self._pause and self._pause.has_reached_caller()):
+            self._signal_branches.begin(manner, kind, name)
+        if self._pause is not None:
             self._note_dropped(kind, name)
         else:
             journal.seen[name], n_begun = self._seen, self.names.n_begun
@@ -214,7 +211,7 @@ class Workflow:
                 self._has_handled = True
             try:
                 if self._held or self._withholds:
-                    await self._follow_failures(manner, kind, name)
+                    await self._follow_failures(manner, name)
                 if self._gathers and manner.is_async and not self._has_ended:
                     self._check_gathers()
                 if kind == "step":
@@ -231,10 +228,12 @@ class Workflow:
                     await self._races.store(manner)
                 if self.replay.goes_on:
                     work = partial(self._replayed, work)
+                if journal.holds and name in journal.holds and manner.is_async:
+                    work = partial(self._listeners().hold, self, work)
                 if manner.is_async and not (self._is_fresh and kind == "step"):
                     value = await self._in_turn(name, work)
                 elif manner.is_async:
-                    turns = self._turns_here()
+                    turns = self.turns_here()
                     value = await turns.give_new(work(turns.manner, name))
                 else:
                     value = await work(manner, name)
@@ -246,12 +245,9 @@ class Workflow:
                     self._overlaps.end(kind, name, value)
                 elif self._overlaps.level:
                     self.waits.check_overdue(name)
-                if kind == "signal" and value is not None:
-                    self._signal_branches = (self._signal_branches
-                                             or SignalBranches())
-                    self._signal_branches.end(name, is_signal=True)
-                elif self._signal_branches:
-                    self._signal_branches.end(name)
+                if self._signal_branches:
+                    self._signal_branches.end(
+                        name, is_signal=kind == "signal" and value is not None)
                 return value
             except StepFailed:
                 self._overlaps.forget(name)
@@ -259,7 +255,7 @@ class Workflow:
                 # Its handler may have cancelled and undone a step beside it.
                 if not is_of_first_release(journal.steps.get(name, {})):
                     await self._hold(manner, name)
-                if self._goes_on(kind, name) and not self.retrying:
+                if self._pause is None and not self.retrying:
                     if self._signal_branches:
                         self._signal_branches.end(name)
                     self._note_outcome(name)
@@ -278,7 +274,7 @@ class Workflow:
                 if kind == "call":
                     self._open_call = name
             except Leaves:
-                if self._goes_on(kind, name) or not self._starts_over():
+                if not self._starts_over():
                     self._stop(name).ending = {"left": True}
             except Trouble as why:
                 self._stop(name, outcome.final(why.error) if why.is_final
@@ -291,7 +287,11 @@ class Workflow:
                 del journal.seen[name]
                 self.n_ended += 1
                 self._working.discard(name)
-                if self._held or self._watchers and self.is_idle():
+                if self._signal_branches and self._signal_branches.held:
+                    for turns in self._turns.values():
+                        turns.skip()  # A held outcome comes before a new wait.
+                    self._tell()
+                elif self._held or self._watchers and self.is_idle():
                     self._tell()
         try:
             await self._settle(manner, name)
@@ -319,25 +319,24 @@ class Workflow:
     def late_closures(self) -> LateClosures:
         return LateClosures(self.run, self.names)
 
+    def _listeners(self) -> SignalBranches:
+        self._signal_branches = self._signal_branches or SignalBranches(self)
+        return self._signal_branches
+
     def _starts_over(self) -> bool:
         return self._pause is not None and "start_over" in self._pause.ending
 
-    def _goes_on(self, kind: str, name: str) -> bool:
-        """Tells whether a step may begin, or give its failure."""
-        return self._pause is None or bool(
-            kind == "step" and self._starts_over() and not self._pause.error
-            and self._signal_branches and self._signal_branches.goes_on(name))
-
     def _note_dropped(self, kind: str, name: str) -> None:
-        if (kind == "step" and self._starts_over() and not self.retrying
-                and self._pause and not self._pause.has_reached_caller()):
-            warn(self.run, "start_over ends a branch whose step %s is not done."
-                 " Await that branch first, or leave its TaskGroup." % name)
+        if (kind == "step" and self._pause
+                and not self._pause.has_reached_caller()):
+            self._dropped = self._dropped or name
 
     def _note_cancel(self, kind: str, name: str) -> None:
         self._overlaps.forget(name)
-        if not self.run._reason and (not self._pause
-                                            or self._starts_over()):
+        if self._signal_branches:
+            self._signal_branches.cancel(name)
+        if not self.run._reason and (
+                not self._pause or self._starts_over() and kind != "step"):
             self.waits.note_cancel(kind, name)
 
     async def _hold(self, manner: Manner, name: str) -> None:
@@ -360,7 +359,7 @@ class Workflow:
             while not is_due():
                 await self._until(manner, is_due, watchers)
                 if manner.is_async:
-                    await self._turns_here().take_first()
+                    await self.turns_here().take_first()
         except asyncio.CancelledError:
             if self._working and not self.run._reason:
                 warn(self.run, "step %s has failed, and was cancelled while "
@@ -372,18 +371,16 @@ class Workflow:
                 del self._held[name]
             self._tell()
             if manner.is_async and len(self.journal.seen) > 1:
-                self._turns_here().skip()  # for the steps that follow it
+                self.turns_here().skip()  # for the steps that follow it
 
-    async def _follow_failures(self, manner: Manner, kind: str,
-                               name: str) -> None:
+    async def _follow_failures(self, manner: Manner, name: str) -> None:
         """Lets a step begin only when the function has got the failures, and
         has had the time to cancel it."""
         while self._held:
             await self._until(manner, lambda: not self._held)
             if manner.is_async:
-                await self._turns_here().take_first()
-        if not self._goes_on(kind, name) or (
-                self._withholds and name not in self.journal.steps):
+                await self.turns_here().take_first()
+        if self._pause or self._withholds and name not in self.journal.steps:
             raise Waits
 
     def _check_gathers(self) -> None:
@@ -420,13 +417,13 @@ class Workflow:
             self._seen = max(0 if self._has_ended else self._seen,
                              self.journal.failed.get(name, -1) + 1)
 
-    def _turns_here(self) -> Turns:
+    def turns_here(self) -> Turns:
         loop = asyncio.get_running_loop()
         return self._turns.get(loop) or self._turns.setdefault(
             loop, Turns(loop, self._is_fresh))
 
     async def _in_turn(self, name: str, work: Work) -> Any:
-        turns, stored = self._turns_here(), self.journal.steps.get(name)
+        turns, stored = self.turns_here(), self.journal.steps.get(name)
         if self.journal.cancels or stored and "outlasted" in stored:
             await self._lost_races().wait(turns, name)
         if stored and stored["status"] in ("COMPLETED", "FAILED"):
@@ -567,6 +564,15 @@ class Workflow:
             if not holds():
                 box.get() if isinstance(box, queue.SimpleQueue) else await box
 
+    async def await_next_end(self, manner: Manner) -> None:
+        n_ended = self.n_ended
+        await self._until(manner, lambda: self.n_ended != n_ended)
+
+    def note_rest(self, name: str) -> None:
+        """Lets no failure wait for a step whose outcome is held back."""
+        self._working.discard(name)
+        self._tell()
+
     def _tell(self) -> None:
         if self._watchers or self._held:
             with self._lock:
@@ -601,53 +607,25 @@ class Workflow:
                 (e for e in list(self.retrying.values()) if e is not None),
                 None)
 
-    def _arguments(self, args: Sequence[Any],
-                   vars: Mapping[str, Any]) -> dict[str, Any]:
-        """Returns those of start_over as they travel."""
-        if "scheduled_time" in self.run.task:
-            raise RuntimeError("start_over: a schedule cannot start over")
-        signature = handlers[self.run.function].signature
-        data = with_unknown(self.run, signature, signature.encode(args, vars))
-        note_left_out(self.run, signature, data)
-        text = _json.dumps(dict(zip(("args", "vars"), data)))
-        if (size := len(text.encode("utf-8"))) > ARGS_BYTES_MAX:
-            raise ValueError("start_over: the arguments are too big for a task:"
-                             " %d bytes, more than %d" % (size, ARGS_BYTES_MAX))
-        warn_of_dropped(self.run, (args, vars), signature.decode(*data),
-                        "the arguments of start_over")
-        given: dict[str, Any] = json.loads(text)
-        return given
-
     def start_over(self, args: Sequence[Any],
                    vars: Mapping[str, Any]) -> BaseException:
         """Returns the exception that ends the run."""
         self._check_outside("start_over")
-        inner = plain.get()
-        if inner and inner._outer is self.run and (
-                inner.function != self.run.function):
-            return outcome.final(RuntimeError(
-                "%s cannot start over, because %s calls it as a plain function."
-                " Make it a child, with run.call"
-                % (inner.function, self.run.function)))
         self.journal.check()
         if self._has_ended and self._pause is None:
             warn(self.run, "start_over comes after the function has ended, and "
                  "does nothing. Its branch has lost a race, or an await is "
                  "missing.")
             return asyncio.CancelledError()
-        branches = self._signal_branches = (self._signal_branches
-                                            or SignalBranches())
         if self._pause is not None:  # as in a `finally` at a pause
             self._pause.note_step()
-            if branches.overrules() and not self._pause.has_reached_caller():
-                self._next_arguments = args, vars
         else:
-            self._next_arguments = args, vars
-            branches.start_over({*self.journal.seen, *self._unbegun})
             try:
                 self._check_worker()
-                self._stop("start_over",
-                           ending={"start_over": self._arguments(args, vars)})
+                self._stop("start_over", ending={
+                    "start_over": next_arguments(self.run, args, vars)})
+                if self._signal_branches:
+                    self._signal_branches.start_over()
             except Trouble as why:
                 self._stop("start_over", why.error)
             except (RuntimeError, TypeError, ValueError) as why:
@@ -656,21 +634,29 @@ class Workflow:
             self._branches.note_pause(Paused("start_over"))
         return self._stop("start_over").exception()
 
-    async def _await_signal_branches(self, manner: Manner,
-                                     branches: SignalBranches) -> None:
-        """Lets them go on after start_over, and change its arguments."""
-        n_ended = -1
-        while manner.is_async and n_ended != self.n_ended:
-            n_ended = self.n_ended
-            for _ in range(SETTLE_TURNS):
-                await asyncio.sleep(0)
-            await self._until(manner, self.is_idle)
-        if branches.late and self._starts_over():
-            try:
-                self._stop("start_over").ending = {
-                    "start_over": self._arguments(*self._next_arguments)}
-            except (TypeError, ValueError) as why:
-                self._stop("start_over", outcome.final(why))
+    async def _put_off_start(self, manner: Manner) -> bool:
+        """Ends the run for a replay, if start_over has to wait for a branch."""
+        try:
+            if not (self._signal_branches
+                    and await self._signal_branches.store_hold(manner)):
+                return False
+            if not any(self.retrying.values()):  # Otherwise the run fails.
+                self._stop("start_over").ending = {"left": True}
+        except Trouble as why:
+            self._stop("start_over", why.error)
+        return True
+
+    def _report_start_over(self) -> None:
+        self._overlaps.note_start_over()
+        reported = self._signal_branches and self._signal_branches.report()
+        if self._dropped and self._dropped != reported:
+            warn(self.run, "start_over ends a branch whose step %s is not done."
+                 " Await that branch first, or leave its TaskGroup."
+                 % self._dropped)
+        if self._open_call:
+            self.run.log("start_over stops the children of step %s that have "
+                         "not ended, unless they are detached."
+                         % self._open_call)
 
     def is_unwinding(self) -> bool:
         """Tells whether the caller goes on after the pause, as a `finally`
@@ -739,20 +725,19 @@ class Workflow:
                 raised, (KeyboardInterrupt, GeneratorExit)):
             return
         self._has_ended = True
-        if (self._pause and self._signal_branches
-                and self._signal_branches.overrules()
-                and self._starts_over() and not self._pause.error
-                and not self._pause.has_reached_caller()
-                and isinstance(raised, (Exception, type(None)))):
-            self._pause = None
         self._has_returned = raised is None and self._pause is None
         if self._pause is None:
             self._overlaps.note_action()
         if manner.is_async and self._overlaps.level:
             await asyncio.sleep(0)  # The function may just have cancelled them.
         await self._until(manner, self.is_idle)
-        if self._signal_branches and self._starts_over():
-            await self._await_signal_branches(manner, self._signal_branches)
+        if manner.is_async and self._starts_over():
+            for _ in range(SETTLE_TURNS):  # to hear of the steps that it drops
+                await asyncio.sleep(0)
+        if "waits" in vars(self):
+            await self.waits.catch_up(manner)
+        if is_put_off := self._pause and await self._put_off_start(manner):
+            raised = Paused("start_over")
         if self.retrying:
             raised = await self._await_retries(manner, raised)
         if self._defaults and (changed := change_of(self._defaults, None)):
@@ -760,15 +745,10 @@ class Workflow:
                  "object between all calls, so a replay and other tasks begin "
                  "with the change. Let the default be None." % changed[0])
         self._overlaps.report()
-        if self._signal_branches and self._starts_over():
-            self._overlaps.note_start_over()
-            self._signal_branches.report(self.run)
-            if self._open_call:
-                self.run.log("start_over stops the children of step %s that "
-                             "have not ended, unless they are detached."
-                             % self._open_call)
-        if "waits" in vars(self):
-            await self.waits.report_cancels(manner, self._starts_over())
+        if self._starts_over():
+            self._report_start_over()
+        if "waits" in vars(self) and not is_put_off:
+            self.waits.report_cancels(self._starts_over())
         for made in self._unbegun.values():
             made.close()
         pause = self._pause
@@ -898,7 +878,8 @@ class Workflow:
         listed, is_listed = "|".join(signals), is_any or own is not None
         if not _is_name(listed):
             raise _wrong_name(listed)
+        given = listed if own is None else own
+        self._listeners().has_timeout[str(given)] = bool(detail)
         if is_listed:
             detail += " any=%s#" % listed
-        return self.begin("signal", listed if own is None else own, work,
-                          is_async)
+        return self.begin("signal", given, work, is_async)
