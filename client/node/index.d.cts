@@ -91,7 +91,7 @@ export interface Run {
     ): Promise<{name: Name; data: any} | null>;
     /** Ends the run, so the promise never settles. The workflow begins again under the same
      * id, with these arguments, and without steps or a saved state. It keeps its `vars`, and
-     * the signals that it has not read. */
+     * the signals that it has not read. The task fails if another branch is still open. */
     startOver(...args: unknown[]): Promise<never>;
     /** Queues one task, waits without occupying a worker, and resolves to its result.
      * Throws ChildFailed if it does not complete. `task` is what task() or its options()

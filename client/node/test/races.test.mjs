@@ -72,9 +72,7 @@ scenario('a loser that only tags its value takes no signal either', async () => 
 scenario('a signal that comes behind a due sleep stays for the next round', async () => {
     const helper = async (run) => await run.waitFor('go');
     const rounds = async (run, n = 1) => {
-        let isCancelled = false;
-        run.waitFor('go').then(() => { isCancelled = true; });
-        await run.sleep('t', 10);
+        const isCancelled = await Promise.race([run.waitFor('go'), run.sleep('t', 10)]);
         return isCancelled ? n : run.startOver(n + 1);
     };
     const loop = async (run) => {

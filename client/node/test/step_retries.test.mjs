@@ -152,8 +152,7 @@ scenario('a step that loses a race is still retried', async () => {
 });
 
 scenario('a workflow starts over only after the retry', async () => {
-    await resultOf((run, isSecond) => isSecond || Promise.all([
-        run.step('crm', work('crm', 1), SLOW),
-        run.sleep('nap', 30).then(() => run.startOver(true))]));
+    await resultOf((run, isSecond) => isSecond || Promise.race([
+        run.step('crm', work('crm', 1), SLOW), run.sleep('nap', 30)]).then(() => run.startOver(true)));
     assert.deepEqual(times.crm, [0, 3600]);
 });

@@ -216,11 +216,11 @@ test('a round that leaves a deadline unused starts over with a warning', async (
     assert.equal(nRounds, 1);
 });
 
-test('startOver warns of a race or a helper without await', async () => {
+test('startOver refuses a race or a helper without await', async () => {
     for (const month of [(run) => Promise.race([run.sleep('month', '30d'), run.waitFor('cancel')]),
                          async (run) => { await run.sleep('month', '30d'); }]) {
         assert.match(await outputOf((run, isLast) => isLast || month(run) && run.startOver(true)),
-                     /startOver ends step month, so this round has not paused/);
+                     /Error: startOver would end (a race|the branch of step month)/);
         assert.equal(await outputOf((run, isLast) => isLast || month(run).then(() => run.startOver(true))), '');
     }
 });

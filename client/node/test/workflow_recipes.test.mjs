@@ -89,6 +89,19 @@ scenario('a subscription without end', async () => {
     assert.deepEqual([await job.result(), calls.bill], [3, [1, 2, 3]]);
 });
 
+scenario('an account', async () => {
+    const job = await recipes.account.delay('ann', t.now.getTime() + 30 * DAY * 1000);
+    const amounts = [...Array(40).keys()];
+    for (let i = 0; i < 3; i++) {
+        for (const amount of amounts)
+            await signal(job, 'deposit', amount);
+        await t.advance(25 * DAY);
+    }
+    await signal(job, 'close');
+    assert.deepEqual([await job.result(), calls],
+                     [2340, {book: [...amounts, ...amounts, ...amounts], send: [1560, 2340]}]);
+});
+
 scenario('an agent', async () => {
     const replies = [null, {text: 'which?', isFinal: false}, {text: 'done', isFinal: true}];
     own.askModel = () => replies.shift() ?? Promise.reject(new Error('busy'));

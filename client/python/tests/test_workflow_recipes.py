@@ -3,7 +3,7 @@
 import asyncio
 import re
 import unittest
-from datetime import timedelta
+from datetime import datetime, timedelta
 from pathlib import Path
 from unittest import mock
 
@@ -16,7 +16,7 @@ OWN = ("book", "cancel", "send", "export_url", "bill", "ask_model",
        "create_machine", "delete_machine")
 own = mock.Mock()  # the functions that the recipes leave to their reader
 recipes = {"__name__": __name__, "stint": stint, "task": stint.task,
-           "timedelta": timedelta, "asyncio": asyncio,
+           "timedelta": timedelta, "datetime": datetime, "asyncio": asyncio,
            **{name: lambda *args, name=name: getattr(own, name)(*args)
               for name in OWN}}
 exec("\n".join(re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.S)),
@@ -91,6 +91,17 @@ class Recipes(unittest.TestCase):
         self.signal(job.id, {}, name="cancel")
         self.assertEqual(job.get(), 3)
         self.assertEqual(self.last_arguments(own.bill), [1, 2, 3])
+
+    def test_an_account(self):
+        job = recipes["account"].delay("ann", self.t.now + timedelta(days=30))
+        for _ in range(3):
+            for amount in range(40):
+                self.signal(job.id, amount, name="deposit")
+            self.t.advance(25 * DAY)
+        self.signal(job.id, name="close")
+        self.assertEqual(job.get(), 2340)
+        self.assertEqual(self.last_arguments(own.book), [*range(40)] * 3)
+        self.assertEqual(self.last_arguments(own.send), [1560, 2340])
 
     def test_an_agent(self):
         own.ask_model.side_effect = [

@@ -27,14 +27,9 @@ const WAITS = Symbol('the step waits');
 
 const REPLAY_TICK_MS = 10; // A replay tells the worker of one step in this time.
 
-const HOLD = 'start over waits'; // see signal_branches.js
-
 class Journal {
     /** @type {Map<string, Step>} the steps that earlier runs have stored */
     steps = new Map();
-    /** @type {Map<string, Step> | undefined} those of the name HOLD, by the step that each holds */
-    holds;
-    nHolds = 0;
     /** For each call of this run, the option `caller` of its children.
      * @type {Map<string, string>} */
     callers = new Map();
@@ -192,10 +187,6 @@ class Journal {
             }
             from = next;
         }
-        for (let hold; (hold = this.steps.get(`${HOLD}#${this.nHolds + 1}`)); this.nHolds++) {
-            this.steps.delete(hold.name);
-            (this.holds ??= new Map()).set(hold.result, hold);
-        }
     }
 
     /** Stores the JSON of a step's result. If the step has that result now, the answer may lack
@@ -230,4 +221,4 @@ class Journal {
     }
 }
 
-module.exports = {HOLD, Journal, LEAVES, Trouble, WAITS};
+module.exports = {Journal, LEAVES, Trouble, WAITS};

@@ -8,6 +8,7 @@ const {warnOnce} = require('../base/warn.js');
 const {memory} = require('../connection/testing_switch.js');
 const {currentRun} = require('../runs/current.js');
 const {inside} = require('./branches.js');
+const {OpenBranches} = require('./open_branches.js');
 const {StepPromise, raceOf} = require('./step_promise.js');
 
 // Under this key, a run that has begun a step gives its Overlaps. A WeakMap would keep each run until
@@ -47,6 +48,7 @@ const givenOf = (name) => name.split('#')[0];
  * @property {boolean} [yields] It has lost, and a later wait that wants its signal asks first. */
 
 class Overlaps {
+    branches = new OpenBranches();
     #run;
     /** @type {Map<string, Open>} */
     #open = new Map();
@@ -56,7 +58,6 @@ class Overlaps {
     #losers = new Map();
     #nBehind = 0;
     #nRaces = 0; // that go on
-    nRacedBranches = 0; // the members of races that are no steps, and have not ended
     #nActions = 0; // how often the handler has begun a step, or ended
     #isLostActing = false; // The handler acts on an outcome in a branch that has lost a race.
     #hasNotedLost = false;
@@ -67,7 +68,6 @@ class Overlaps {
     /** @type {Map<string, string>} for each signal, its last wait */
     #latest = new Map();
     #hasNotedSharing = false;
-    #hasWaited = false; // A wait or a race has ended.
 
     /** @param {import('../worker/run.js').Run} run */
     constructor(run) {
@@ -104,22 +104,17 @@ class Overlaps {
      * have lost it.
      * @param {any[]} members @param {() => Promise<unknown>} begin */
     race(members, begin) {
-        const {race, asksEnd} = raceOf(members, begin);
         const rivals = [...this.#level].filter(([, wait]) => wait.isSignal);
         const branches = members.filter((one) => one instanceof Promise && !(one instanceof StepPromise));
+        const branchesEnd = this.branches.race(branches), {race, asksEnd} = raceOf(members, begin);
         let nBranches = branches.length;
-        this.nRacedBranches += nBranches;
-        const branchEnd = () => {
-            nBranches--;
-            this.nRacedBranches--;
-        };
-        branches.forEach((one) => one.then(branchEnd, branchEnd));
+        branches.forEach((one) => one.then(() => nBranches--, () => nBranches--));
         rivals.forEach(([, wait]) => { wait.isRaced = true; });
         this.#nRaces++;
         const end = () => {
             this.#nRaces--;
-            this.#hasWaited = true;
             asksEnd();
+            branchesEnd();
             rivals.forEach(([name]) => this.#outrun(name, 'a race'));
             if (nBranches === 0)
                 return;
@@ -160,7 +155,6 @@ class Overlaps {
         for (const waits of [this.#open, this.#level, this.#losers])
             waits.delete(name);
         this.#nBehind -= isBehind ? 1 : 0;
-        this.#hasWaited = true;
         // Unless the handler has begun another wait since, or a race, it may await that branch.
         this.#isLostActing = Boolean(isBehind) && this.#open.size > this.#nBehind && !this.isRacing;
         if (nActions < this.#nActions && value !== null)
@@ -195,10 +189,6 @@ class Overlaps {
 
     // Is told that the run ends by starting over.
     startOverNote() {
-        const [skipped] = [...this.#open].find(([, {isSignal}]) => !isSignal) ?? [];
-        if (skipped !== undefined && !this.#hasWaited)
-            warn(this.#run, `startOver ends step ${skipped}, so this round has not paused at all. ` +
-                'Is an await missing before a race or an async function?');
         if (this.#heard !== undefined)
             warn(this.#run, `step ${this.#heard} has taken a signal in the background, and ` +
                 'startOver forgets it. Look at what it has set just before you start over.');

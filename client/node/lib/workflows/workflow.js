@@ -23,7 +23,6 @@ const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
 const {Overlaps, warn} = require('./racing_waits.js');
 const {Turns} = require('./replay.js');
-const {SignalBranches} = require('./signal_branches.js');
 const {plainCall, startOverFrame} = require('./start_over.js');
 const {StepNames} = require('./step_names.js');
 const {StepPromise} = require('./step_promise.js');
@@ -154,8 +153,6 @@ class Workflow {
     #unawaited;
     /** @type {[string, StepPromise][] | undefined} the sleeps and the waits */
     #pauses;
-    /** @type {SignalBranches | undefined} from the first wait for a signal on */
-    #signalBranches;
     #turns = new Turns();
     /** @type {Waits | undefined} */
     #waits;
@@ -231,17 +228,11 @@ class Workflow {
         return this.#ending !== undefined && this.#ending.again !== LEFT;
     }
 
-    /** @param {number} n */
-    #busyAdd(n) {
-        this.#nBusy += n;
-        this.#endSoon();
-    }
-
     /** Does a step.
      * @param {string} kind @param {string} given its name
-     * @param {Work} work @param {boolean} hasTimeout of a wait for a signal
+     * @param {Work} work
      * @returns {Promise<unknown>} */
-    begin(kind, given, work, hasTimeout = false) {
+    begin(kind, given, work) {
         let name;
         const promise = new StepPromise((resolve, reject) => {
             name = this.counted(given);
@@ -257,9 +248,6 @@ class Workflow {
             const passed = this.names.turn?.wait;
             const failedAll = this.#seen > 0 && failedAlls.get(this.run);
             const give = (how, what) => {
-                const isSignal = how === resolve && kind === 'signal' && what !== null;
-                if (how && this.#signalBranches?.holds(name, isSignal, () => give(how, what)))
-                    return;
                 this.#nBusy--;
                 this.journal.seen.delete(name);
                 this.journal.heard.delete(name);
@@ -290,10 +278,9 @@ class Workflow {
                     } else if (how !== undefined && this.#overlaps.isRacing)
                         this.#waits?.overdueCheck(name);
                     if (how !== undefined)
-                        this.#signalBranches?.end(name, isSignal);
+                        this.#overlaps.branches.end(name);
                     how?.(what);
-                } else if (isSignal)
-                    this.#signalBranches.lateNote(name);
+                }
                 this.#endSoon();
             };
             const leave = (how, what) => {
@@ -350,9 +337,7 @@ class Workflow {
         });
         if (name === undefined || this.#ending !== undefined)
             return promise;
-        if (kind === 'signal')
-            this.#signalBranches ??= new SignalBranches(this, this.#turns, (n) => this.#busyAdd(n));
-        this.#signalBranches?.begin(kind, name, promise, hasTimeout);
+        this.#overlaps.branches.begin(kind, name, promise);
         if (kind === 'sleep' || kind === 'signal')
             (this.#pauses ??= []).push([given, promise]);
         return promise;
@@ -497,22 +482,22 @@ class Workflow {
                 'branch has lost a race, or an await is missing.');
         } else if (this.#stop === undefined && !this.#isOver) {
             const ending = this.#ending = {again: ''};
-            this.#signalBranches?.startOver();
-            this.#beforeEnd(async () => {
+            this.#nBusy++;
+            (async () => {
                 this.journal.check();
                 this.workerCheck();
+                const refusal = this.#overlaps.branches.refusal(this.#seen > 0, this.#overlaps.isRacing);
+                if (refusal !== undefined)
+                    throw new Error(refusal);
                 ending.again = await startOverFrame(this.run, args);
+            })().catch((err) => {
+                this.#trouble ??= err instanceof Trouble ? err : new Trouble(markFinal(err));
+            }).then(() => {
+                this.#nBusy--;
+                this.#endSoon();
             });
         }
         return new Promise(() => {});
-    }
-
-    /** @param {() => Promise<unknown>} work what the end of the run has to wait for */
-    #beforeEnd(work) {
-        this.#nBusy++;
-        work().catch((err) => {
-            this.#trouble ??= err instanceof Trouble ? err : new Trouble(markFinal(err));
-        }).then(() => this.#busyAdd(-1));
     }
 
     /** Is told that the handler has ended. The steps that are under way are stored first.
@@ -586,12 +571,6 @@ class Workflow {
     #endNow() {
         if (this.#isOver)
             return;
-        if (this.#signalBranches?.mustHold && !this.#trouble && !this.run.isCancelled) {
-            if (![...this.#retrying?.values() ?? []].some(Boolean)) // Otherwise the run fails.
-                this.#ending = {again: LEFT};
-            this.#beforeEnd(() => this.#signalBranches.holdStore());
-            return;
-        }
         this.#isOver = true;
         if (this.#retrying !== undefined)
             this.#retriesPutFirst();
@@ -606,7 +585,6 @@ class Workflow {
             this.names.endNote(this.journal.steps, this.replay,
                                this.#ending !== undefined || 'value' in (this.#outcome ?? {}));
         this.#overlaps.report();
-        this.#signalBranches?.report(!this.#trouble && this.#startsOver);
         if (!this.#trouble && this.#startsOver) {
             this.#overlaps.startOverNote();
             if (this.#openCall)
@@ -803,7 +781,8 @@ class Workflow {
                 this.#nBusy++;
                 go();
             });
-            this.#busyAdd(-1);
+            this.#nBusy--;
+            this.#endSoon();
         });
     }
 
@@ -826,7 +805,7 @@ class Workflow {
                 return null;
             const signal = signalOf(name, step, signals);
             return isAny ? {name: signal, data: step.result} : step.result;
-        }, detail !== '');
+        });
         return promise;
     }
 }

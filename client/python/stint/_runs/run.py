@@ -454,7 +454,7 @@ class Run:
     def start_over(self, /, *args: Any, **vars: Any) -> NoReturn:
         """Ends the run. The workflow begins again under the same id, with these
         arguments, and without steps or a saved state. It keeps the signals that
-        it has not read."""
+        it has not read. The task fails if another branch is still open."""
         raise self._steps._flow.start_over(args, vars)
 
 

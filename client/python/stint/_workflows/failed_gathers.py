@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Finds a `gather` that has raised an error while its other branches go on. An
 undo may then miss their work. asyncio has no public names for any of this, so
-only a warning or a wait may depend on it."""
+only a warning, a refusal or a bounded wait may depend on it."""
 from __future__ import annotations
 
 import asyncio

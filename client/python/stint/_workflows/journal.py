@@ -32,7 +32,6 @@ if TYPE_CHECKING:
 
 REPLAY_TICK_S = 0.01  # A replay tells the worker of one step in this time.
 CANCEL = "cancelled by asyncio"  # see lost_races.py
-HOLD = "start over waits"  # see signal_branches.py
 
 T = TypeVar("T")
 Step = dict[str, Any]
@@ -169,9 +168,6 @@ class Journal:
         self.steps: dict[str, Step] = {}
         #: Those of the name CANCEL, which are no steps of the function.
         self.cancels: list[Step] = []
-        #: The same for the name HOLD, by the step that each holds.
-        self.holds: dict[str, Step] = {}
-        self.n_holds = 0
         self.is_loaded = not run.task.get("workflow", {}).get("steps")
         #: For each call of this run, the option `caller` of its children.
         self.callers: dict[str, str] = {}
@@ -328,9 +324,6 @@ class Journal:
         while cancel := self.steps.pop(
                 "%s#%d" % (CANCEL, len(self.cancels) + 1), None):
             self.cancels.append(cancel)
-        while hold := self.steps.pop(f"{HOLD}#{self.n_holds + 1}", None):
-            self.holds[hold["result"]] = hold
-            self.n_holds += 1
         self.failed.update((name, step["index"])
                            for name, step in self.steps.items()
                            if step["status"] == "FAILED")

@@ -15,7 +15,7 @@ from types import FrameType
 from typing import Any, NoReturn
 
 from .._base.errors import StepFailed
-from .._runs.run import Again, Run
+from .._runs.run import Again, Cancelled, Run
 from .racing_waits import warn
 from .replay import SETTLE_TURNS
 
@@ -38,7 +38,8 @@ def _is_pause(e: BaseException | None) -> bool:
 
 def _is_no_pause(record: logging.LogRecord) -> bool:
     """asyncio logs the exception of each future that nobody has awaited."""
-    return not (record.exc_info and _is_pause(record.exc_info[1]))
+    error = record.exc_info[1] if record.exc_info else None
+    return not (_is_pause(error) or isinstance(error, Cancelled))
 
 
 def _strand() -> object:

@@ -32,9 +32,9 @@ def _given(name: str) -> str:
     return name.partition("#")[0]
 
 
-def is_raced(task: object = None) -> bool:
-    """Does asyncio.wait or as_completed wait for this or the caller's task?"""
-    task = task or asyncio._get_running_loop() and asyncio.current_task()
+def is_raced() -> bool:
+    """Does asyncio.wait or as_completed wait for the caller's task?"""
+    task = asyncio.current_task() if asyncio._get_running_loop() else None
     return any(getattr(fn, "__name__", "").endswith("_completion")
                for fn, _ in getattr(task, "_callbacks", None) or ())
 

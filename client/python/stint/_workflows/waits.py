@@ -182,14 +182,11 @@ class Waiting:
                  " the deadline. Instead of a race, give the wait a timeout."
                  % (name, self._taker[1]))
 
-    async def catch_up(self, manner: Manner) -> None:
-        """Learns which of the cancelled waits have taken a signal."""
+    async def report_cancels(self, manner: Manner, starts_over: bool) -> None:
+        """Is told that the run ends."""
         if self._has_missed_answer:
             with contextlib.suppress(Trouble):
                 await self._journal.catch_up(manner)
-
-    def report_cancels(self, starts_over: bool) -> None:
-        """Is told that the run ends."""
         for name in filter(self._journal.has_signal, self._cancelled_waits):
             warn(self._run, "step %s has taken a signal, and was cancelled. So "
                  "that signal is lost. Instead of a race, use run.wait_any."

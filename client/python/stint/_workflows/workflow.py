@@ -30,10 +30,10 @@ from .generated_values import GeneratedValues, arguments_generate
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
                       Trouble, Waits, deliver, finish)
 from .late_closures import LateClosures
+from .open_branches import OpenBranches
 from .pause import Pause, Paused
 from .racing_waits import Overlaps, is_raced, warn
 from .replay import SETTLE_TURNS, Replay, Turns
-from .signal_branches import SignalBranches
 from .start_over import next_arguments
 from .step_inputs import change_of, defaults_of
 from .step_names import Place, StepNames
@@ -87,7 +87,7 @@ def _not_awaited(name: str) -> BaseException:
 
 class Workflow:
     # Few runs change these. An object with 30 attributes or more is slow.
-    _signal_branches: SignalBranches | None = None  # once they matter
+    _open: OpenBranches | None = None  # once there may be several
     _dropped = ""  # a step of another branch that the pause has ended
     _awaits = True  # within an event loop
     _is_loading = False
@@ -150,6 +150,9 @@ class Workflow:
             name = self.names.count(given, place, self._working, branch)
         if self._overlaps.has_lost:
             self._overlaps.note_action()
+        if branch and (self.run._started or kind == "signal"):
+            self._open = self._open or OpenBranches(self.run)
+            self._open.begin(branch, kind, name)
         if hooks.transaction_checks and any(
                 is_open() for is_open in hooks.transaction_checks):
             self.note_transaction(name)
@@ -200,9 +203,6 @@ class Workflow:
             self._unbegun.pop(name, None)
         journal = self.journal
         journal.check()
-        if self._signal_branches and not (
-                self._pause and self._pause.has_reached_caller()):
-            self._signal_branches.begin(manner, kind, name)
         if self._pause is not None:
             self._note_dropped(kind, name)
         else:
@@ -228,12 +228,10 @@ class Workflow:
                     await self._races.store(manner)
                 if self.replay.goes_on:
                     work = partial(self._replayed, work)
-                if journal.holds and name in journal.holds and manner.is_async:
-                    work = partial(self._listeners().hold, self, work)
                 if manner.is_async and not (self._is_fresh and kind == "step"):
                     value = await self._in_turn(name, work)
                 elif manner.is_async:
-                    turns = self.turns_here()
+                    turns = self._turns_here()
                     value = await turns.give_new(work(turns.manner, name))
                 else:
                     value = await work(manner, name)
@@ -245,9 +243,8 @@ class Workflow:
                     self._overlaps.end(kind, name, value)
                 elif self._overlaps.level:
                     self.waits.check_overdue(name)
-                if self._signal_branches:
-                    self._signal_branches.end(
-                        name, is_signal=kind == "signal" and value is not None)
+                if self._open is not None and manner.is_async:
+                    self._open.note_outcome()
                 return value
             except StepFailed:
                 self._overlaps.forget(name)
@@ -256,8 +253,6 @@ class Workflow:
                 if not is_of_first_release(journal.steps.get(name, {})):
                     await self._hold(manner, name)
                 if self._pause is None and not self.retrying:
-                    if self._signal_branches:
-                        self._signal_branches.end(name)
                     self._note_outcome(name)
                     if manner.is_async:
                         self._gathers.update(failed_gathers.gathers_above(
@@ -287,11 +282,7 @@ class Workflow:
                 del journal.seen[name]
                 self.n_ended += 1
                 self._working.discard(name)
-                if self._signal_branches and self._signal_branches.held:
-                    for turns in self._turns.values():
-                        turns.skip()  # A held outcome comes before a new wait.
-                    self._tell()
-                elif self._held or self._watchers and self.is_idle():
+                if self._held or self._watchers and self.is_idle():
                     self._tell()
         try:
             await self._settle(manner, name)
@@ -319,10 +310,6 @@ class Workflow:
     def late_closures(self) -> LateClosures:
         return LateClosures(self.run, self.names)
 
-    def _listeners(self) -> SignalBranches:
-        self._signal_branches = self._signal_branches or SignalBranches(self)
-        return self._signal_branches
-
     def _starts_over(self) -> bool:
         return self._pause is not None and "start_over" in self._pause.ending
 
@@ -333,8 +320,6 @@ class Workflow:
 
     def _note_cancel(self, kind: str, name: str) -> None:
         self._overlaps.forget(name)
-        if self._signal_branches:
-            self._signal_branches.cancel(name)
         if not self.run._reason and (
                 not self._pause or self._starts_over() and kind != "step"):
             self.waits.note_cancel(kind, name)
@@ -359,7 +344,7 @@ class Workflow:
             while not is_due():
                 await self._until(manner, is_due, watchers)
                 if manner.is_async:
-                    await self.turns_here().take_first()
+                    await self._turns_here().take_first()
         except asyncio.CancelledError:
             if self._working and not self.run._reason:
                 warn(self.run, "step %s has failed, and was cancelled while "
@@ -371,7 +356,7 @@ class Workflow:
                 del self._held[name]
             self._tell()
             if manner.is_async and len(self.journal.seen) > 1:
-                self.turns_here().skip()  # for the steps that follow it
+                self._turns_here().skip()  # for the steps that follow it
 
     async def _follow_failures(self, manner: Manner, name: str) -> None:
         """Lets a step begin only when the function has got the failures, and
@@ -379,7 +364,7 @@ class Workflow:
         while self._held:
             await self._until(manner, lambda: not self._held)
             if manner.is_async:
-                await self.turns_here().take_first()
+                await self._turns_here().take_first()
         if self._pause or self._withholds and name not in self.journal.steps:
             raise Waits
 
@@ -417,13 +402,13 @@ class Workflow:
             self._seen = max(0 if self._has_ended else self._seen,
                              self.journal.failed.get(name, -1) + 1)
 
-    def turns_here(self) -> Turns:
+    def _turns_here(self) -> Turns:
         loop = asyncio.get_running_loop()
         return self._turns.get(loop) or self._turns.setdefault(
             loop, Turns(loop, self._is_fresh))
 
     async def _in_turn(self, name: str, work: Work) -> Any:
-        turns, stored = self.turns_here(), self.journal.steps.get(name)
+        turns, stored = self._turns_here(), self.journal.steps.get(name)
         if self.journal.cancels or stored and "outlasted" in stored:
             await self._lost_races().wait(turns, name)
         if stored and stored["status"] in ("COMPLETED", "FAILED"):
@@ -564,15 +549,6 @@ class Workflow:
             if not holds():
                 box.get() if isinstance(box, queue.SimpleQueue) else await box
 
-    async def await_next_end(self, manner: Manner) -> None:
-        n_ended = self.n_ended
-        await self._until(manner, lambda: self.n_ended != n_ended)
-
-    def note_rest(self, name: str) -> None:
-        """Lets no failure wait for a step whose outcome is held back."""
-        self._working.discard(name)
-        self._tell()
-
     def _tell(self) -> None:
         if self._watchers or self._held:
             with self._lock:
@@ -622,10 +598,11 @@ class Workflow:
         else:
             try:
                 self._check_worker()
+                if refusal := (self._open or OpenBranches(self.run)).refusal(
+                        has_failure=bool(self._seen)):
+                    raise Trouble(outcome.final(RuntimeError(refusal)))
                 self._stop("start_over", ending={
                     "start_over": next_arguments(self.run, args, vars)})
-                if self._signal_branches:
-                    self._signal_branches.start_over()
             except Trouble as why:
                 self._stop("start_over", why.error)
             except (RuntimeError, TypeError, ValueError) as why:
@@ -634,22 +611,9 @@ class Workflow:
             self._branches.note_pause(Paused("start_over"))
         return self._stop("start_over").exception()
 
-    async def _put_off_start(self, manner: Manner) -> bool:
-        """Ends the run for a replay, if start_over has to wait for a branch."""
-        try:
-            if not (self._signal_branches
-                    and await self._signal_branches.store_hold(manner)):
-                return False
-            if not any(self.retrying.values()):  # Otherwise the run fails.
-                self._stop("start_over").ending = {"left": True}
-        except Trouble as why:
-            self._stop("start_over", why.error)
-        return True
-
     def _report_start_over(self) -> None:
         self._overlaps.note_start_over()
-        reported = self._signal_branches and self._signal_branches.report()
-        if self._dropped and self._dropped != reported:
+        if self._dropped:
             warn(self.run, "start_over ends a branch whose step %s is not done."
                  " Await that branch first, or leave its TaskGroup."
                  % self._dropped)
@@ -734,10 +698,6 @@ class Workflow:
         if manner.is_async and self._starts_over():
             for _ in range(SETTLE_TURNS):  # to hear of the steps that it drops
                 await asyncio.sleep(0)
-        if "waits" in vars(self):
-            await self.waits.catch_up(manner)
-        if is_put_off := self._pause and await self._put_off_start(manner):
-            raised = Paused("start_over")
         if self.retrying:
             raised = await self._await_retries(manner, raised)
         if self._defaults and (changed := change_of(self._defaults, None)):
@@ -747,8 +707,10 @@ class Workflow:
         self._overlaps.report()
         if self._starts_over():
             self._report_start_over()
-        if "waits" in vars(self) and not is_put_off:
-            self.waits.report_cancels(self._starts_over())
+        if self._open is not None:
+            self._open.report()
+        if "waits" in vars(self):
+            await self.waits.report_cancels(manner, self._starts_over())
         for made in self._unbegun.values():
             made.close()
         pause = self._pause
@@ -878,8 +840,7 @@ class Workflow:
         listed, is_listed = "|".join(signals), is_any or own is not None
         if not _is_name(listed):
             raise _wrong_name(listed)
-        given = listed if own is None else own
-        self._listeners().has_timeout[str(given)] = bool(detail)
         if is_listed:
             detail += " any=%s#" % listed
-        return self.begin("signal", given, work, is_async)
+        return self.begin("signal", listed if own is None else own, work,
+                          is_async)

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: MIT
+// Tells whether startOver would end another branch. Only the handler knows if that work may be
+// dropped, so it has to say so, by a race. A branch with signals may never be.
+//
+// This goes by the shape of the handler, and not by what is under way at the moment. So a workflow
+// fails in its first test, and not on an unlucky day.
+'use strict';
+
+/** @typedef {import('./step_promise.js').StepPromise} StepPromise */
+
+class OpenBranches {
+    /** @type {Map<string, StepPromise>} the steps whose outcomes the handler has not got */
+    #steps = new Map();
+    /** @type {Map<string, StepPromise> | undefined} those that wait for signals */
+    #waits;
+    /** @type {string | undefined} a wait for a signal within a branch of a race */
+    #racedWait;
+    #nRaces = 0; // that go on, and have branches
+    #nLosers = 0; // the branches that races have left behind, and that have not ended
+
+    /** @param {string} kind @param {string} name @param {StepPromise} promise */
+    begin(kind, name, promise) {
+        this.#steps.set(name, promise);
+        if (kind !== 'signal')
+            return;
+        (this.#waits ??= new Map()).set(name, promise);
+        if (this.#nRaces > 0)
+            this.#racedWait ??= name;
+    }
+
+    /** @param {string} name */
+    end(name) {
+        this.#steps.delete(name);
+        this.#waits?.delete(name);
+    }
+
+    /** Is told that a race is about to begin. Returns what to call at its end.
+     * @param {Promise<unknown>[]} branches its members that are no steps */
+    race(branches) {
+        if (branches.length === 0)
+            return () => {};
+        this.#racedWait ??= firstAwaited(this.#waits);
+        this.#nRaces++;
+        return () => {
+            const end = () => this.#nLosers--;
+            this.#nRaces--;
+            this.#nLosers += branches.length;
+            branches.forEach((one) => one.then(end, end));
+        };
+    }
+
+    /** Returns why the calling branch cannot start over.
+     * @param {boolean} hasFailure The handler has got a StepFailed, which may have left branches
+     *     behind.
+     * @param {boolean} isRacing */
+    refusal(hasFailure, isRacing) {
+        const hasGivenUp = hasFailure || this.#nLosers > 0;
+        if (isRacing && !hasGivenUp && this.#racedWait === undefined)
+            return 'startOver would end a race that nothing has won. Await the race, and start over ' +
+                'behind it';
+        const wait = this.#racedWait ?? firstAwaited(this.#waits);
+        if (wait !== undefined)
+            return `startOver could lose a signal, because step ${wait} waits in a branch of its own. ` +
+                'Read all signals in one loop with run.waitAny and its timeout, and start over there, ' +
+                'as the recipe for an account does';
+        const step = hasGivenUp ? undefined : firstAwaited(this.#steps);
+        return step && `startOver would end the branch of step ${step}. Await it first, or let it ` +
+            'lose a Promise.race';
+    }
+}
+
+/** @param {Map<string, StepPromise> | undefined} steps */
+function firstAwaited(steps) {
+    return [...steps ?? []].find(([, promise]) => promise.isAwaited && !promise.hasLost)?.[0];
+}
+
+module.exports = {OpenBranches};

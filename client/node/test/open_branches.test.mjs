@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MIT
+// What startOver does beside other branches.
+// client/python/tests/test_open_branches.py has the same cases.
+import assert from 'node:assert/strict';
+import {setTimeout as sleep} from 'node:timers/promises';
+
+import {done, failureOf, note, outputOf, queue, scenario, t} from './scenario.mjs';
+
+const day = (run) => run.sleep('day', 60);
+const pack = (run) => run.sleep('packing', 90).then(() => run.step('ship', () => note('ship')));
+const approve = async (run, name = 'order') => await run.waitFor(name, {timeout: 70});
+
+async function listen(run) {
+    while (await run.waitFor('order'))
+        await pack(run);
+}
+
+// Starts over behind each function, with an order and without.
+async function* jobs(...firsts) {
+    for (const first of firsts) {
+        for (const hasOrder of [false, true]) {
+            const job = await queue((run, how) => how ?? first(run).then(() => run.startOver('again')),
+                                    {retry_failed: 1, retry_delay: 10});
+            if (hasOrder)
+                await t.client.signalTask(job.id, true, {name: 'order'});
+            yield job;
+        }
+    }
+}
+
+scenario('it refuses a listener, whether that is busy or not', async () => {
+    for await (const job of jobs((run) => listen(run) && day(run),
+                                 (run) => Promise.race([listen(run), day(run)]),
+                                 (run) => Promise.race([approve(run), day(run)]),
+                                 (run) => Promise.race([run.sleep('a', 1).then(() => listen(run)), day(run)]))) {
+        assert.match((await failureOf(job)).error, /order waits in a branch|the branch of step packing/);
+        assert.equal((await job.status()).times_failed, 1);
+    }
+});
+
+scenario('it refuses a branch that nothing has given up', async () => {
+    for await (const job of jobs((run) => pack(run) && day(run), async (run) => { pack(run); }))
+        assert.match((await failureOf(job)).error, /the branch of step packing. Await it first/);
+});
+
+scenario('it refuses a caller within a race', async () => {
+    for await (const job of jobs(
+        (run) => Promise.race([day(run).then(() => run.startOver('again')), run.sleep('end', 99)])))
+        assert.match((await failureOf(job)).error, /Await the race, and start over behind it/);
+});
+
+scenario('a refusal keeps the steps for a requeue', async () => {
+    const {value: job} = await jobs(async (run) => {
+        const packed = pack(run);
+        await run.step('bill', () => note('bill'));
+        return done.includes('mended') && packed;
+    }).next();
+    await failureOf(job);
+    note('mended');
+    await t.client.requeueTask(job.id);
+    assert.deepEqual([await job.result(), done], ['again', ['bill', 'mended', 'ship']]);
+});
+
+scenario('it ends what the function has given up', async () => {
+    const racesLate = async (run) => {
+        const packed = pack(run);
+        await run.sleep('first', 1);
+        await Promise.race([packed, run.waitFor('order', {timeout: 60})]);
+    };
+    for await (const job of jobs(
+        (run) => Promise.race([pack(run), run.waitFor('order', {timeout: 60}).then(() => 'tag')]),
+        (run) => Promise.race([run.waitFor('order'), day(run)]), racesLate,
+        (run) => Promise.all([pack(run), run.step('charge', () => assert.fail())]).catch(() => {})))
+        assert.deepEqual([await job.result(), done], ['again', []]);
+});
+
+scenario('branches that it has awaited may read signals', async () => {
+    for await (const job of jobs((run) => Promise.all([approve(run), approve(run, 'boss')])))
+        assert.deepEqual([await job.result(), await outputOf(job)], ['again', '']);
+});
+
+scenario('a loser does not undo the end of the function', async () => {
+    const job = await queue((run, how) => how ?? Promise.race([
+        run.waitFor('cancel'), run.step('work', () => sleep(50)).then(() => run.startOver('again'))]));
+    await t.client.signalTask(job.id, 'cancelled', {name: 'cancel'});
+    assert.equal(await job.result(), 'cancelled');
+});
+
+scenario('it names the children that it stops', async () => {
+    for await (const job of jobs((run) => Promise.race([run.call('mail', 'nobodyHasThis'), day(run)]))) {
+        await job.result();
+        assert.match(await outputOf(job), /stops the children of step mail/);
+    }
+});

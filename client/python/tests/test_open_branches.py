@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: MIT
+"""What start_over does beside other branches.
+client/node/test/open_branches.test.mjs has the same cases."""
+import asyncio
+import contextlib
+import unittest
+from asyncio import ensure_future
+
+from stint import StepFailed
+from workflow_case import Case, done, fail, note
+
+
+def race(*branches):
+    return asyncio.wait(map(ensure_future, branches),
+                        return_when=asyncio.FIRST_COMPLETED)
+
+
+async def pack(run):
+    await run.sleep("packing", 90)
+    await run.step("ship", note, "ship")
+
+
+async def listen(run):
+    while await run.wait_for("order"):
+        await pack(run)
+
+
+async def approve(run, name="order"):
+    return await run.wait_for(name, timeout=70)
+
+
+async def beside(run, branch, cancels=False):
+    task = ensure_future(branch)
+    await run.sleep("day", 60)
+    if cancels:
+        task.cancel()
+
+
+class StartingOver(Case):
+    def jobs(self, *firsts):
+        """Starts over behind each function, with an order and without."""
+        for first in firsts:
+            async def rounds(run, is_last=False, first=first):
+                if not is_last:
+                    await first(run)
+                    run.start_over(True)
+                return "again"
+
+            for has_order in False, True:
+                job = self.queue(rounds, retry_failed=1)
+                if has_order:
+                    self.client.signal_task(job.id, name="order")
+                yield job
+
+    def test_it_refuses_a_listener_whether_that_is_busy_or_not(self):
+        for job in self.jobs(
+                lambda run: beside(run, listen(run)),
+                lambda run: beside(run, listen(run), cancels=True),
+                lambda run: race(listen(run), run.sleep("day", 60)),
+                lambda run: race(approve(run), run.sleep("day", 60))):
+            self.assertIn("step order waits in a branch of its own",
+                          self.failure(job).error)
+            self.assertEqual(job.status()["times_failed"], 1)
+
+    def test_it_refuses_a_branch_that_nothing_has_given_up(self):
+        async def spawn(run):
+            return ensure_future(pack(run))
+
+        for job in self.jobs(lambda run: beside(run, pack(run)), spawn):
+            self.assertIn("Await or cancel it first", self.failure(job).error)
+
+    def test_it_refuses_a_caller_within_a_race(self):
+        async def bill(run):
+            await run.sleep("day", 60)
+            run.start_over(True)
+
+        for job in self.jobs(lambda run: race(bill(run), run.sleep("end", 99))):
+            self.assertIn("start over behind the race", self.failure(job).error)
+
+    def test_a_refusal_keeps_the_steps_for_a_requeue(self):
+        async def first(run):
+            task = ensure_future(pack(run))
+            await run.step("bill", note, "bill")
+            if "mended" in done:
+                await task
+
+        job = next(self.jobs(first))
+        self.failure(job)
+        note("mended")
+        self.client.requeue_task(job.id)
+        self.assertEqual((job.get(), done),
+                         ("again", ["bill", "mended", "ship"]))
+
+    def test_it_ends_what_the_function_has_given_up(self):
+        async def races_late(run):
+            task = ensure_future(pack(run))
+            await run.sleep("first", 1)
+            await race(task, run.wait_for("order", timeout=60))
+
+        async def fails(run):
+            with contextlib.suppress(StepFailed):
+                await asyncio.gather(pack(run), run.step("charge", fail))
+
+        for job in self.jobs(
+                lambda run: race(pack(run), run.wait_for("order", timeout=60)),
+                lambda run: race(run.wait_for("order"), run.sleep("day", 60)),
+                lambda run: beside(run, pack(run), cancels=True),
+                races_late, fails):
+            self.assertEqual(job.get(), "again")
+            self.assertNotIn("ship", done)
+
+    def test_branches_that_it_has_awaited_may_read_signals(self):
+        for job in self.jobs(
+                lambda run: asyncio.gather(approve(run), approve(run, "boss")),
+                lambda run: asyncio.wait([ensure_future(approve(run))])):
+            self.assertEqual((job.get(), self.output(job)), ("again", ""))
+
+    def test_a_loser_does_not_undo_the_end_of_the_function(self):
+        async def pager(run, is_last=False):
+            async def pages():
+                await run.step("work", asyncio.sleep, 0.05)
+                run.start_over(True)
+
+            if not is_last:
+                await race(pages(), run.wait_for("cancel"))
+            return is_last
+
+        job = self.queue(pager)
+        self.client.signal_task(job.id, name="cancel")
+        self.assertIs(job.get(), False)
+
+    def test_it_names_the_steps_and_the_children_that_it_ends(self):
+        async def batch(run):
+            tasks = list(map(ensure_future, (
+                run.step("upload", asyncio.sleep, 60),
+                run.call("mail", "nobody_has_this"))))
+            await run.step("work", asyncio.sleep, 0.2)
+            tasks[0].cancel()
+
+        job = next(self.jobs(batch))
+        job.get()
+        self.assertIn("whose step upload is not done", self.output(job))
+        self.assertIn("stops the children of step mail", self.output(job))
+
+    def test_the_output_has_the_error_of_a_branch_that_nothing_awaits(self):
+        async def broken(run):
+            fail(await run.step("read", str, "no price"))
+
+        async def cart(run):
+            await beside(run, broken(run))
+
+        job = self.queue(cart)
+        job.get()
+        self.assertRegex(self.output(job),
+                         "(?s)branch of step read has failed.*no price.*broken")
+
+
+if __name__ == "__main__":
+    unittest.main()
