@@ -28,7 +28,9 @@ const WAITS = Symbol('the step waits');
 const REPLAY_TICK_MS = 10; // A replay tells the worker of one step in this time.
 
 class Journal {
-    /** @type {Map<string, Step>} the steps that earlier runs have stored */
+    /** The steps that earlier runs have stored. A wait whose list has changed is also there under
+     * its new name.
+     * @type {Map<string, Step>} */
     steps = new Map();
     /** For each call of this run, the option `caller` of its children.
      * @type {Map<string, string>} */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A wait is named after its signals, unless it has a name of its own. This refuses the deployments
-// that a stored wait does not fit. A retry may find a worker with the other version.
+// A wait is named after its signals, unless it has a name of its own. This finds a stored wait after
+// a deployment, or refuses one that it does not fit. A retry may find a worker with the other version.
 'use strict';
 const {StintError} = require('../base/errors.js');
 const {Trouble} = require('./journal.js');
@@ -9,6 +9,9 @@ const {Trouble} = require('./journal.js');
 
 /** @param {string[]} some @param {string[]} all */
 const isPart = (some, all) => some.length < all.length && some.every((one) => all.includes(one));
+
+/** @param {string} name */
+const countOf = (name) => Number(name.split('#')[1] ?? 1);
 
 /** Returns the name that the next step gets, with its count.
  * @param {string} given @param {Map<string, number>} counts */
@@ -51,6 +54,36 @@ class StoredWaits {
         return given === '' || (counts.get(given) ?? 0) >= Number(count);
     }
 
+    /** Returns the wait `old` with the count of `name`, if it is stored and ahead. In a loop, the count
+     * goes on when a list changes.
+     * @param {string} old @param {string} name @param {Map<string, number>} counts */
+    #ofRound(old, name, counts) {
+        const count = countOf(name), stored = count > 1 ? `${old}#${count}` : old;
+        return (counts.get(old) ?? 0) < count && this.#before.has(stored) ? stored : undefined;
+    }
+
+    /** @param {string[]} signals */
+    #sharing(signals) {
+        return signals.flatMap((one) => [...this.#names.get(one) ?? []]);
+    }
+
+    /** Returns the next stored step if that is this wait, and its list of signals has only grown or
+     * shrunk since.
+     * @param {string} name @param {string} listed @param {Map<string, number>} counts */
+    formerName(name, listed, counts) {
+        const signals = listed.split('|');
+        for (const old of this.#sharing(signals)) {
+            const [fewer, more] = [old.split('|'), signals].sort((a, b) => a.length - b.length);
+            const stored = this.#ofRound(old, name, counts);
+            if (stored && fewer.length > 1 && fewer.every((one) => more.includes(one)) &&
+                this.#isNext(stored, counts)) {
+                counts.set(old, countOf(name));
+                return stored;
+            }
+        }
+        return undefined;
+    }
+
     /** Returns the name for a wait that is not stored as `name`. That is the next stored step if it
      * is named after just these signals. Throws Trouble if another stored wait may have been this
      * one.
@@ -64,8 +97,9 @@ class StoredWaits {
             counts.set(listed, (counts.get(listed) ?? 0) + 1);
             return same;
         }
-        for (const old of signals.flatMap((one) => [...this.#names.get(one) ?? []])) {
-            const stored = nextOf(old, counts), theirs = old.split('|');
+        for (const old of this.#sharing(signals)) {
+            const next = nextOf(old, counts), theirs = old.split('|');
+            const stored = this.#before.has(next) ? next : this.#ofRound(old, name, counts);
             if (old !== listed && old !== own && this.#before.has(stored) &&
                 (this.#isNext(stored, counts) ||
                  (!own && (isPart(theirs, signals) || isPart(signals, theirs)))))

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """A wait is named after its signals, unless it has a name of its own. This
-refuses the deployments that a stored wait does not fit."""
+finds a stored wait after a deployment, or refuses one that it does not fit."""
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
@@ -48,6 +48,32 @@ class StoredWaits:
         given, _, count = self._before[name].partition("#")
         return not given or counts.get(given, 0) >= int(count or 1)
 
+    def _of_round(self, old: str, name: str, counts: Mapping[str, int]) -> str:
+        """Returns the wait `old` with the count of `name`, if it is stored and
+        ahead, or else "". In a loop, the count goes on when a list changes."""
+        _, mark, count = name.partition("#")
+        stored = old + mark + count
+        is_ahead = counts.get(old, 0) < int(count or 1)
+        return stored if is_ahead and stored in self._before else ""
+
+    def _sharing(self, signals: set[str]) -> list[str]:
+        return sorted({old for one in signals
+                       for old in self._names.get(one, ())})
+
+    def former_name(self, name: str, listed: str,
+                    counts: dict[str, int]) -> str | None:
+        """Returns the next stored step if that is this wait, and its list of
+        signals has only grown or shrunk since."""
+        signals = set(listed.split("|"))
+        for old in self._sharing(signals):
+            fewer, more = sorted([set(old.split("|")), signals], key=len)
+            stored = self._of_round(old, name, counts)
+            if (stored and len(fewer) > 1 and fewer <= more
+                    and self._is_next(stored, counts)):
+                counts[old] = int(name.partition("#")[2] or 1)
+                return stored
+        return None
+
     def name_of(self, name: str, listed: str, own: str | None,
                 counts: dict[str, int]) -> str:
         """Returns the name for a wait that is not stored as `name`. That is the
@@ -59,8 +85,10 @@ class StoredWaits:
         if own and stored in self._before and self._is_next(stored, counts):
             counts[listed] = counts.get(listed, 0) + 1
             return stored
-        for old in {old for one in signals for old in self._names.get(one, ())}:
+        for old in self._sharing(signals):
             stored, theirs = _next_of(old, counts), set(old.split("|"))
+            if stored not in self._before:
+                stored = self._of_round(old, name, counts)
             if old not in (listed, own) and stored in self._before and (
                     self._is_next(stored, counts)
                     or not own and (theirs < signals or theirs > signals)):
