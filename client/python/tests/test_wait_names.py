@@ -49,6 +49,13 @@ class Deployments(Case):
             self.assertEqual((job.get(), done), ([*range(6)], [*range(6)]))
             self.assertRegex(self.output(job), "^(.*as the stored wait.*\n)+$")
 
+    def test_a_signal_that_a_deployment_has_added_wakes_the_wait(self):
+        job = self.queue(lambda run: run.wait_any(*names, timeout=60))
+        for names, name in ("ab", "x"), ("ab", "y"), ("abc", "c"):  # noqa: B007
+            self.assertEqual(self.client.signal_task(job.id, name=name), "KEPT")
+            self.t.run()
+        self.assertEqual((job.get(), self.passed()), (["c", True], 0))
+
     def test_a_list_that_has_grown_keeps_the_race_that_it_has_won(self):
         async def order(run):
             wait = asyncio.ensure_future(run.wait_any(*names))

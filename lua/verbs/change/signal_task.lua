@@ -1,6 +1,7 @@
 -- signal_task: sends a signal to a task (features/steps.lua). A task that waits for a signal is
 -- due now. Any other task that has not ended keeps the signal for its next wait. A signal with
--- a name ends only the wait of a workflow's step with that name (features/signals.lua).
+-- a name ends only the wait of a workflow's step with that name (features/signals.lua). A wait with
+-- a list is replayed for any name.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
@@ -95,7 +96,9 @@ return function(KEYS, ARGV)
     local step = workflows.wakable_step(base, id, r, now)
     local is_awaited = name and step and signals.names_for(step)[name]
         or not name and r.awaits == steps.SIGNAL and not r.waits_at
-    local wakes = is_awaited or name and step and r.has_branches
+    local is_expected = is_awaited or name and step and r.has_branches
+    -- A deployment may have added the name to the list of the wait. Only a replay can tell.
+    local wakes = is_expected or name and step and step.mark
     if not has_room(base, id, r, name, is_awaited) then
         return redis.error_reply('STATE it keeps ' .. num(steps.SIGNALS_MAX) .. ' signals already')
     end
@@ -106,7 +109,7 @@ return function(KEYS, ARGV)
     if name then
         signals.keep(w, id, r, name, data, now)
         workflows.note_signal(w, id, r, now)
-        r.awaits = wakes and steps.TIME or r.awaits
+        r.awaits = is_expected and steps.TIME or r.awaits
     else
         add_unnamed(w, id, r, data, wakes)
     end
@@ -128,6 +131,6 @@ return function(KEYS, ARGV)
         events.tell(w, id, r, payloads.function_of(task))
     end
     writer.flush(w, now)
-    return {num(now_us), wakes and 'WOKEN' or 'KEPT',
-            not wakes and step and signals.name_for(step) or nil}
+    return {num(now_us), is_expected and 'WOKEN' or 'KEPT',
+            not is_expected and step and signals.name_for(step) or nil}
 end
