@@ -138,6 +138,15 @@ scenario('a loop does not start over before its stored rounds', async () => {
     assert.deepEqual(done, [1, 2, 3, 4, 5]);
 });
 
+scenario('nor if its steps are named after their items', async () => {
+    const mail = (run, to) => run.step(`mail-${to}`, () => note(to));
+    const job = await queue(async (run) => [await mail(run, 'eu'), await mail(run, 'asia'),
+                                            await run.sleep('nap', 10)]);
+    await t.run();
+    deploy((run) => mail(run, 'eu').then(() => run.startOver()));
+    assert.match((await failureOf(job)).message, /would forget step mail-asia/);
+});
+
 scenario('the steps before startOver can be removed', async () => {
     const job = await queue((run) => run.step('a', () => 1).then(() => run.step('b', () => 1))
         .then(() => run.sleep('s', 1)));

@@ -75,6 +75,13 @@ class Refactoring(Case):
         self.t.advance(15)
         self.assertEqual(done, [1, 2, 3, 4, 5])
 
+    def test_nor_if_its_steps_are_named_after_their_items(self):
+        job = self.paused(lambda run: [run.step("mail-" + to, note, to)
+                                       for to in ("eu", "asia")])
+        body.side_effect = lambda run: [run.step("mail-eu", note, "eu"),
+                                        run.start_over()]
+        self.assertIn("would forget step mail-asia", self.failure(job).error)
+
     def test_a_loop_of_waits_does_not_forget_its_signals(self):
         job = self.queue(lambda run: [run.wait_for("add") for _ in range(9)])
         for _ in range(3):

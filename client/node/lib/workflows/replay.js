@@ -17,7 +17,7 @@ const hasEnded = (step) => ['COMPLETED', 'FAILED'].includes(step?.status);
 
 /** Returns the name of a step without what differs between the rounds of a loop.
  * @param {Step} step */
-const stemOf = (step) => step.name?.replace(/[#\d]/g, '');
+const stemOf = (step) => step.name?.replace(/[#\d]|[-: ].*/g, '');
 
 /** Returns the step that the earlier runs have dealt with last.
  * @param {Map<string, Step>} steps */

@@ -22,7 +22,7 @@ from .racing_waits import warn
 SETTLE_TURNS = 8  # of the loop, for an outcome to pass through gather and such
 _LOOK_S = 0.005
 _ENDED = "COMPLETED", "FAILED"
-_ROUND = re.compile(r"[#\d]")  # what differs between the rounds of a loop
+_ROUND = re.compile(r"[#\d]|[-: ].*")  # what differs between a loop's rounds
 _OPEN = 10**15  # later than any step has ended, in ms
 
 
