@@ -39,7 +39,11 @@ scenario('it refuses a listener, whether that is busy or not', async () => {
 });
 
 scenario('it refuses a branch that nothing has given up', async () => {
-    for await (const job of jobs((run) => pack(run) && day(run), async (run) => { pack(run); }))
+    for await (const job of jobs(
+        (run) => pack(run) && day(run), async (run) => { pack(run); },
+        (run) => run.call('packing', 'nobody') && day(run),
+        (run) => Promise.all([run.call('packing', 'nobody'), run.step('charge', () => assert.fail())])
+            .catch(() => {})))
         assert.match((await failureOf(job)).error, /the branch of step packing. Await it first/);
 });
 
@@ -70,7 +74,7 @@ scenario('it ends what the function has given up', async () => {
     for await (const job of jobs(
         (run) => Promise.race([pack(run), run.waitFor('order', {timeout: 60}).then(() => 'tag')]),
         (run) => Promise.race([run.waitFor('order'), day(run)]), racesLate,
-        (run) => Promise.all([pack(run), run.step('charge', () => assert.fail())]).catch(() => {})))
+        (run) => run.call('a', {function: 'nobody', detached: true}) && day(run)))
         assert.deepEqual([await job.result(), done], ['again', []]);
 });
 

@@ -7,7 +7,7 @@ import unittest
 from asyncio import ensure_future
 
 from stint import StepFailed
-from workflow_case import Case, done, fail, note
+from workflow_case import Case, done, double, fail, note
 
 
 def race(*branches):
@@ -63,11 +63,27 @@ class StartingOver(Case):
             self.assertEqual(job.status()["times_failed"], 1)
 
     def test_it_refuses_a_branch_that_nothing_has_given_up(self):
-        async def spawn(run):
-            return ensure_future(pack(run))
+        async def spawn(branch):
+            return ensure_future(branch)
 
-        for job in self.jobs(lambda run: beside(run, pack(run)), spawn):
+        async def fails(run):
+            with contextlib.suppress(StepFailed):
+                await asyncio.gather(run.call("a", "nobody"),
+                                     run.step("charge", fail))
+
+        for job in self.jobs(lambda run: beside(run, pack(run)),
+                             lambda run: beside(run, run.call("a", "nobody")),
+                             lambda run: spawn(pack(run)),
+                             lambda run: spawn(run.call("a", "nobody")), fails):
             self.assertIn("Await or cancel it first", self.failure(job).error)
+
+    def test_it_refuses_to_spin_if_a_sleep_lacks_its_await(self):
+        async def forgets(run):
+            run.sleep("month", 60)
+
+        with self.assertWarnsRegex(RuntimeWarning, "never awaited"):
+            error = self.failure(next(self.jobs(forgets))).error
+        self.assertIn("step month has not run", error)
 
     def test_it_refuses_a_caller_within_a_race(self):
         async def bill(run):
@@ -93,19 +109,18 @@ class StartingOver(Case):
 
     def test_it_ends_what_the_function_has_given_up(self):
         async def races_late(run):
+            await race(run.call("early", double, 1))
             task = ensure_future(pack(run))
             await run.sleep("first", 1)
             await race(task, run.wait_for("order", timeout=60))
-
-        async def fails(run):
-            with contextlib.suppress(StepFailed):
-                await asyncio.gather(pack(run), run.step("charge", fail))
 
         for job in self.jobs(
                 lambda run: race(pack(run), run.wait_for("order", timeout=60)),
                 lambda run: race(run.wait_for("order"), run.sleep("day", 60)),
                 lambda run: beside(run, pack(run), cancels=True),
-                races_late, fails):
+                lambda run: beside(run, run.call(
+                    "a", {"function": "nobody", "detached": True})),
+                races_late):
             self.assertEqual(job.get(), "again")
             self.assertNotIn("ship", done)
 
@@ -135,7 +150,8 @@ class StartingOver(Case):
                 run.step("upload", asyncio.sleep, 60),
                 run.call("mail", "nobody_has_this"))))
             await run.step("work", asyncio.sleep, 0.2)
-            tasks[0].cancel()
+            for task in tasks:
+                task.cancel()
 
         job = next(self.jobs(batch))
         job.get()

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 """What the tests of workflows within stint.testing() share: a workflow whose
 body each test gives, some steps and children, and the base class."""
-import asyncio
 import contextlib
+import inspect
 import unittest
 from unittest import mock
 
@@ -59,7 +59,7 @@ class Case(unittest.TestCase):
 
     def queue(self, fn, *args, **options):
         body.side_effect = lambda *given: fn(*given)
-        kind = aflow if asyncio.iscoroutinefunction(fn) else flow
+        kind = aflow if inspect.iscoroutinefunction(fn) else flow
         return kind.options(**options).delay(*args)
 
     def failure(self, job):

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Tells whether startOver would end another branch. Only the handler knows if that work may be
-// dropped, so it has to say so, by a race. A branch with signals may never be.
+// dropped, so it has to say so, by a race.
 //
-// This goes by the shape of the handler, and not by what is under way at the moment. So a workflow
-// fails in its first test, and not on an unlucky day.
+// A listener is refused even while it is idle, and even after a race. So such a workflow fails in its
+// first test, and not on an unlucky day.
 'use strict';
 
 /** @typedef {import('./step_promise.js').StepPromise} StepPromise */
@@ -50,19 +50,17 @@ class OpenBranches {
     }
 
     /** Returns why the calling branch cannot start over.
-     * @param {boolean} hasFailure The handler has got a StepFailed, which may have left branches
-     *     behind.
      * @param {boolean} isRacing */
-    refusal(hasFailure, isRacing) {
-        const hasGivenUp = hasFailure || this.#nLosers > 0;
+    refusal(isRacing) {
+        const hasGivenUp = this.#nLosers > 0; // Any open step may be one of theirs.
         if (isRacing && !hasGivenUp && this.#racedWait === undefined)
             return 'startOver would end a race that nothing has won. Await the race, and start over ' +
                 'behind it';
         const wait = this.#racedWait ?? firstAwaited(this.#waits);
         if (wait !== undefined)
-            return `startOver could lose a signal, because step ${wait} waits in a branch of its own. ` +
-                'Read all signals in one loop with run.waitAny and its timeout, and start over there, ' +
-                'as the recipe for an account does';
+            return `startOver could lose a signal, because step ${wait} waits in a branch of its own, ` +
+                'such as a then or an async function. Race only the wait itself, or read all signals in ' +
+                'one loop with run.waitAny and its timeout, as the recipe for an account does';
         const step = hasGivenUp ? undefined : firstAwaited(this.#steps);
         return step && `startOver would end the branch of step ${step}. Await it first, or let it ` +
             'lose a Promise.race';
@@ -71,7 +69,8 @@ class OpenBranches {
 
 /** @param {Map<string, StepPromise> | undefined} steps */
 function firstAwaited(steps) {
-    return [...steps ?? []].find(([, promise]) => promise.isAwaited && !promise.hasLost)?.[0];
+    return [...steps ?? []].find(
+        ([, promise]) => (promise.isAwaited || promise.hasChildren) && !promise.hasLost)?.[0];
 }
 
 module.exports = {OpenBranches};

@@ -9,6 +9,7 @@ const ONLY_RETURNS = /^\(?\w*\)?\s*=>\s*(\(\{[\w\s.,:'"]*\}\)|\[[\w\s.,'"]*\]|'[
 // two more promises.
 class StepPromise extends Promise {
     isAwaited = false;
+    hasChildren = false; // that startOver would stop
     /** How often it was asked, without the races that are over. */
     nAsks = 0;
     /** @type {(() => void) | undefined} */

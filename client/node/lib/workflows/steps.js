@@ -158,8 +158,9 @@ class Steps {
         if (calls.length > MAP_CHILDREN_MAX)
             throw new RangeError(
                 `a map has at most ${MAP_CHILDREN_MAX} items, not ${calls.length}`);
-        return this.flow.begin('call', name,
-                               (counted) => this.childrenDo(counted, callee, calls, isMap));
+        return Object.assign(
+            this.flow.begin('call', name, (counted) => this.childrenDo(counted, callee, calls, isMap)),
+            {hasChildren: !callee.options.detached});
     }
 
     /** @param {string} name @param {unknown} task @param {unknown[]} args */

@@ -486,9 +486,10 @@ class Workflow {
             (async () => {
                 this.journal.check();
                 this.workerCheck();
-                const refusal = this.#overlaps.branches.refusal(this.#seen > 0, this.#overlaps.isRacing);
+                const refusal = this.#overlaps.branches.refusal(this.#overlaps.isRacing);
                 if (refusal !== undefined)
-                    throw new Error(refusal);
+                    throw new Error(this.#seen === 0 ? refusal
+                        : `${refusal}. If a Promise.all has failed, use Promise.allSettled`);
                 ending.again = await startOverFrame(this.run, args);
             })().catch((err) => {
                 this.#trouble ??= err instanceof Trouble ? err : new Trouble(markFinal(err));
@@ -588,8 +589,8 @@ class Workflow {
         if (!this.#trouble && this.#startsOver) {
             this.#overlaps.startOverNote();
             if (this.#openCall)
-                this.run.log(`startOver stops the children of step ${this.#openCall} that have ` +
-                    'not ended, unless they are detached.\n');
+                this.run.log(`startOver stops the children of step ${this.#openCall} and of any ` +
+                    'other open call, unless they are detached.\n');
         }
         for (const [failure, cause] of this.#outcome ? this.#thrown : []) // for the stack
             Object.defineProperty(failure, 'cause', {value: cause});

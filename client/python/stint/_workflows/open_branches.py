@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: MIT
 """Tells whether start_over would end another branch, which is an asyncio task
-that has called a step. Only the function knows if that work may be dropped, so
-it has to say so, by a race or a cancel. A branch with signals may never be.
+that has called a step or waits for children. Only the function knows if that
+work may be dropped, so it has to say so, by a race or a cancel.
 
-This goes by the shape of the function, and not by what is under way at the
-moment. So a workflow fails in its first test, and not on an unlucky day."""
+A listener is refused even while it is idle, and even after a race or a cancel.
+So such a workflow fails in its first test, and not on an unlucky day."""
 from __future__ import annotations
 
 import asyncio
@@ -33,9 +33,12 @@ def _is_in_race(task: object) -> bool:
 
 
 def _is_unbegun(task: Any) -> bool:
+    """A mere sleep or wait does not count, because it has no work to lose."""
     work = isinstance(task, asyncio.Task) and task.get_coro()
-    return (inspect.iscoroutine(work) and work.cr_code.co_name != "_do"
-            and inspect.getcoroutinestate(work) == inspect.CORO_CREATED)
+    return (inspect.iscoroutine(work)
+            and inspect.getcoroutinestate(work) == inspect.CORO_CREATED
+            and (work.cr_code.co_name != "_do" or inspect.getcoroutinelocals(
+                work).get("kind") in ("step", "call")))
 
 
 def _has_died(task: asyncio.Task[Any]) -> bool:
@@ -51,23 +54,30 @@ class OpenBranches:
         self._steps: dict[asyncio.Task[Any], str] = {}
         self._waits: dict[asyncio.Task[Any], str] = {}
         self._raced: set[asyncio.Task[Any]] = set()
+        self._unraced: list[asyncio.Task[Any]] = []
 
     def begin(self, branch: asyncio.Task[Any], kind: str, name: str) -> None:
         if kind == "signal":
             self._waits[branch] = name
-        if branch not in self._steps and _is_in_race(branch):
-            self._raced.add(branch)
+        if branch not in self._steps:
+            self._sort(branch)
         self._steps[branch] = name
+
+    def _sort(self, branch: asyncio.Task[Any]) -> None:
+        if _is_in_race(branch):
+            self._raced.add(branch)
+        elif not branch.done():
+            self._unraced.append(branch)
 
     def note_outcome(self) -> None:
         """A branch may have joined a race after its first step."""
-        if not self._raced and _is_in_race(asyncio.current_task()):
-            self._raced.update(one for one in self._steps
-                               if not one.done() and _is_in_race(one))
+        if _is_in_race(asyncio.current_task()):
+            branches, self._unraced = self._unraced, []
+            for branch in branches:
+                self._sort(branch)
 
-    def refusal(self, *, has_failure: bool) -> str | None:
-        """Returns why the calling branch cannot start over. has_failure: the
-        function has got a StepFailed, which may have left branches behind."""
+    def refusal(self) -> str | None:
+        """Returns why the calling branch cannot start over."""
         caller = asyncio._get_running_loop() and asyncio.current_task()
         for task, name in self._waits.items():
             if task in self._raced or task is not caller and (
@@ -80,17 +90,19 @@ class OpenBranches:
         if caller in self._raced or _is_in_race(caller):
             return ("start_over is called in a branch of a race. Let this "
                     "branch return, and start over behind the race")
-        others: dict[Any, str] = {
-            task: "the branch of step " + name
-            for task, name in self._steps.items() if not task.done()}
-        others.update((task, "a task that has not begun") for task in (
-            one() for one in self._run._started.copy()) if _is_unbegun(task))
+        if any(_is_unbegun(task) and goes_on(task) for task in (
+                one() for one in self._run._started.copy())):
+            return ("start_over would end an asyncio task that has not begun. "
+                    "Await or cancel it first. To queue a task that outlives "
+                    "this round, write run.step(name, task.delay)")
+        others = [task for task in self._steps
+                  if not task.done() and task not in own]
         # What the function has given up may have started further tasks.
-        if has_failure or any(task in self._raced or not goes_on(task)
-                              for task in others):
+        if not others or any(task in self._raced or not goes_on(task)
+                             for task in others):
             return None
-        return next(("start_over would end %s. Await or cancel it first" % what
-                     for task, what in others.items() if task not in own), None)
+        return ("start_over would end the branch of step %s. Await or cancel "
+                "it first" % self._steps[others[0]])
 
     def report(self) -> None:
         """asyncio would log these errors later, perhaps in another run."""

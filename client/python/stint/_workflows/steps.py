@@ -143,6 +143,8 @@ class Steps:
                                  % (MAP_CHILDREN_MAX, len(calls)))
         except (TypeError, ValueError) as why:
             raise outcome.final(why) from None
+        if callee.options.get("detached"):
+            self._flow.detached.add(str(name))
         return self._flow.begin(
             "call", name, lambda manner, counted: self._call(
                 manner, counted, callee, calls, is_map, is_set), self._is_async)

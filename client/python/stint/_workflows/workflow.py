@@ -152,8 +152,7 @@ class Workflow:
         if self._overlaps.has_lost:
             self._overlaps.note_action()
         if branch and (self.run._started or kind == "signal"):
-            self._open = self._open or OpenBranches(self.run)
-            self._open.begin(branch, kind, name)
+            self._note_branch(branch, kind, name)
         if hooks.transaction_checks and any(
                 is_open() for is_open in hooks.transaction_checks):
             self.note_transaction(name)
@@ -167,6 +166,10 @@ class Workflow:
         made = self._unbegun[name] = self._do(AWAITING, kind, name, work,
                                               listed)
         return made
+
+    def _note_branch(self, task: Any, kind: str, name: str) -> None:
+        self._open = self._open or OpenBranches(self.run)
+        self._open.begin(task, kind, name)
 
     def _stop_if_dropped(self, name: str) -> None:
         """Lets no step follow one that nobody can await any more, as after
@@ -203,6 +206,8 @@ class Workflow:
                   work: Work, listed: str) -> Any:
         if manner.is_async:
             self._unbegun.pop(name, None)
+            if kind == "call" and name.partition("#")[0] not in self.detached:
+                self._note_branch(asyncio.current_task(), kind, name)
         journal = self.journal
         journal.check()
         if self._pause is not None:
@@ -311,6 +316,11 @@ class Workflow:
     @cached_property
     def late_closures(self) -> LateClosures:
         return LateClosures(self.run, self.names)
+
+    @cached_property
+    def detached(self) -> set[str]:
+        """The names of the calls whose children outlive start_over."""
+        return set()
 
     def _starts_over(self) -> bool:
         return self._pause is not None and "start_over" in self._pause.ending
@@ -603,13 +613,16 @@ class Workflow:
                  "does nothing. Its branch has lost a race, or an await is "
                  "missing.")
             return asyncio.CancelledError()
+        self._stop_if_dropped(self._latest)
         if self._pause is not None:  # as in a `finally` at a pause
             self._pause.note_step()
         else:
             try:
                 self._check_worker()
-                if refusal := (self._open or OpenBranches(self.run)).refusal(
-                        has_failure=bool(self._seen)):
+                if refusal := (self._open or OpenBranches(self.run)).refusal():
+                    if self._seen:
+                        refusal += (". If a gather has failed, give it "
+                                    "return_exceptions=True")
                     raise Trouble(outcome.final(RuntimeError(refusal)))
                 self._stop("start_over", ending={
                     "start_over": next_arguments(self.run, args, vars)})
@@ -628,8 +641,8 @@ class Workflow:
                  " Await that branch first, or leave its TaskGroup."
                  % self._dropped)
         if self._open_call:
-            self.run.log("start_over stops the children of step %s that have "
-                         "not ended, unless they are detached."
+            self.run.log("start_over stops the children of step %s and of any "
+                         "other open call, unless they are detached."
                          % self._open_call)
 
     def is_unwinding(self) -> bool:
