@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {done, failureOf, note, outputOf, queue, scenario, t} from './scenario.mjs';
+import {done, double, failureOf, note, outputOf, queue, scenario, t} from './scenario.mjs';
 
 const day = (run) => run.sleep('day', 60);
 const pack = (run) => run.sleep('packing', 90).then(() => run.step('ship', () => note('ship')));
@@ -42,6 +42,8 @@ scenario('it refuses a branch that nothing has given up', async () => {
     for await (const job of jobs(
         (run) => pack(run) && day(run), async (run) => { pack(run); },
         (run) => run.call('packing', 'nobody') && day(run),
+        (run) => Promise.race([run.call('packing', 'nobody'), run.call('b', double, 1)]),
+        (run) => Promise.race([run.call('packing', 'nobody').then(note), run.call('b', double, 1)]),
         (run) => Promise.all([run.call('packing', 'nobody'), run.step('charge', () => assert.fail())])
             .catch(() => {})))
         assert.match((await failureOf(job)).error, /the branch of step packing. Await it first/);
@@ -74,6 +76,7 @@ scenario('it ends what the function has given up', async () => {
     for await (const job of jobs(
         (run) => Promise.race([pack(run), run.waitFor('order', {timeout: 60}).then(() => 'tag')]),
         (run) => Promise.race([run.waitFor('order'), day(run)]), racesLate,
+        (run) => Promise.race(new Set([pack(run), run.step('a', Date.now)])),
         (run) => run.call('a', {function: 'nobody', detached: true}) && day(run)))
         assert.deepEqual([await job.result(), done], ['again', []]);
 });

@@ -74,7 +74,9 @@ class StartingOver(Case):
         for job in self.jobs(lambda run: beside(run, pack(run)),
                              lambda run: beside(run, run.call("a", "nobody")),
                              lambda run: spawn(pack(run)),
-                             lambda run: spawn(run.call("a", "nobody")), fails):
+                             lambda run: spawn(run.call("a", "nobody")), fails,
+                             lambda run: race(run.call("a", "nobody"),
+                                              run.call("b", double, 1))):
             self.assertIn("Await or cancel it first", self.failure(job).error)
 
     def test_it_refuses_to_spin_if_a_sleep_lacks_its_await(self):
@@ -120,6 +122,8 @@ class StartingOver(Case):
                 lambda run: beside(run, pack(run), cancels=True),
                 lambda run: beside(run, run.call(
                     "a", {"function": "nobody", "detached": True})),
+                lambda run: race(pack(run), run.call("a", double, 1)),
+                lambda run: race(run.call("a", "nobody"), run.sleep("s", 1)),
                 races_late):
             self.assertEqual(job.get(), "again")
             self.assertNotIn("ship", done)

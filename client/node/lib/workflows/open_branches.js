@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tells whether startOver would end another branch. Only the handler knows if that work may be
-// dropped, so it has to say so, by a race.
+// dropped, so it has to say so, by a race that a sleep or a wait wins. The other winners may just have
+// made room in a pool.
 //
 // A listener is refused even while it is idle, and even after a race. So such a workflow fails in its
 // first test, and not on an unlucky day.
@@ -9,7 +10,7 @@
 /** @typedef {import('./step_promise.js').StepPromise} StepPromise */
 
 class OpenBranches {
-    /** @type {Map<string, StepPromise>} the steps whose outcomes the handler has not got */
+    /** @type {Map<string, {kind: string, promise: StepPromise}>} the steps whose outcomes the handler has not got */
     #steps = new Map();
     /** @type {Map<string, StepPromise> | undefined} those that wait for signals */
     #waits;
@@ -17,10 +18,11 @@ class OpenBranches {
     #racedWait;
     #nRaces = 0; // that go on, and have branches
     #nLosers = 0; // the branches that races have left behind, and that have not ended
+    #hasWaitWon = false; // the last race
 
     /** @param {string} kind @param {string} name @param {StepPromise} promise */
     begin(kind, name, promise) {
-        this.#steps.set(name, promise);
+        this.#steps.set(name, {kind, promise});
         if (kind !== 'signal')
             return;
         (this.#waits ??= new Map()).set(name, promise);
@@ -28,8 +30,11 @@ class OpenBranches {
             this.#racedWait ??= name;
     }
 
-    /** @param {string} name */
-    end(name) {
+    /** @param {string} name @param {boolean} isRacing */
+    end(name, isRacing) {
+        const {kind, promise} = this.#steps.get(name), isWait = kind === 'sleep' || kind === 'signal';
+        if (isRacing || (isWait && promise.hasLost)) // Such a wait wins its next race.
+            this.#hasWaitWon = isWait;
         this.#steps.delete(name);
         this.#waits?.delete(name);
     }
@@ -61,16 +66,19 @@ class OpenBranches {
             return `startOver could lose a signal, because step ${wait} waits in a branch of its own, ` +
                 'such as a then or an async function. Race only the wait itself, or read all signals in ' +
                 'one loop with run.waitAny and its timeout, as the recipe for an account does';
-        const step = hasGivenUp ? undefined : firstAwaited(this.#steps);
-        return step && `startOver would end the branch of step ${step}. Await it first, or let it ` +
-            'lose a Promise.race';
+        for (const [name, {kind, promise}] of this.#steps) {
+            const hasWork = promise.hasChildren || (promise.isAwaited && !promise.hasLost);
+            if (hasWork && !((hasGivenUp || promise.hasLost) && (this.#hasWaitWon || kind === 'sleep')))
+                return `startOver would end the branch of step ${name}. Await it first, or to drop it, let ` +
+                    'it lose a Promise.race against run.sleep. A child that is to go on must be detached';
+        }
+        return undefined;
     }
 }
 
 /** @param {Map<string, StepPromise> | undefined} steps */
 function firstAwaited(steps) {
-    return [...steps ?? []].find(
-        ([, promise]) => (promise.isAwaited || promise.hasChildren) && !promise.hasLost)?.[0];
+    return [...steps ?? []].find(([, promise]) => promise.isAwaited && !promise.hasLost)?.[0];
 }
 
 module.exports = {OpenBranches};

@@ -23,8 +23,10 @@ function racesWatch() {
     isWrapped = true;
     Promise.race = new Proxy(Promise.race, {apply(plain, self, args) {
         const overlaps = inside.getStore() === undefined && currentRun()?.[OVERLAPS];
-        const begin = () => Reflect.apply(plain, self, args);
-        return overlaps ? overlaps.race(Array.isArray(args[0]) ? args[0] : [], begin) : begin();
+        if (!overlaps || typeof args[0]?.[Symbol.iterator] !== 'function')
+            return Reflect.apply(plain, self, args);
+        const members = [...args[0]];
+        return overlaps.race(members, () => Reflect.apply(plain, self, [members]));
     }});
 }
 

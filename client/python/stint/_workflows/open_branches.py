@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Tells whether start_over would end another branch, which is an asyncio task
 that has called a step or waits for children. Only the function knows if that
-work may be dropped, so it has to say so, by a race or a cancel.
+work may be dropped, so it has to say so, by a cancel, or by a race that a sleep
+or a wait wins. The other winners may just have made room in a pool.
 
 A listener is refused even while it is idle, and even after a race or a cancel.
 So such a workflow fails in its first test, and not on an unlucky day."""
@@ -55,13 +56,15 @@ class OpenBranches:
         self._waits: dict[asyncio.Task[Any], str] = {}
         self._raced: set[asyncio.Task[Any]] = set()
         self._unraced: list[asyncio.Task[Any]] = []
+        self._is_asleep: dict[asyncio.Task[Any], bool] = {}
+        self._has_wait_won = False  # the last race
 
     def begin(self, branch: asyncio.Task[Any], kind: str, name: str) -> None:
         if kind == "signal":
             self._waits[branch] = name
         if branch not in self._steps:
             self._sort(branch)
-        self._steps[branch] = name
+        self._steps[branch], self._is_asleep[branch] = name, kind == "sleep"
 
     def _sort(self, branch: asyncio.Task[Any]) -> None:
         if _is_in_race(branch):
@@ -69,9 +72,13 @@ class OpenBranches:
         elif not branch.done():
             self._unraced.append(branch)
 
-    def note_outcome(self) -> None:
-        """A branch may have joined a race after its first step."""
-        if _is_in_race(asyncio.current_task()):
+    def note_outcome(self, kind: str) -> None:
+        task, is_wait = asyncio.current_task(), kind in ("sleep", "signal")
+        if is_wait and task not in self._steps:  # It wins its next race.
+            self._has_wait_won = True
+        if _is_in_race(task):
+            self._has_wait_won = is_wait
+            # A branch may have joined the race after its first step.
             branches, self._unraced = self._unraced, []
             for branch in branches:
                 self._sort(branch)
@@ -98,8 +105,10 @@ class OpenBranches:
         others = [task for task in self._steps
                   if not task.done() and task not in own]
         # What the function has given up may have started further tasks.
-        if not others or any(task in self._raced or not goes_on(task)
-                             for task in others):
+        if self._raced.intersection(others):
+            others = [task for task in others
+                      if not (self._has_wait_won or self._is_asleep[task])]
+        if not (others and all(map(goes_on, others))):
             return None
         return ("start_over would end the branch of step %s. Await or cancel "
                 "it first" % self._steps[others[0]])

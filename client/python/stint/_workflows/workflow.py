@@ -251,7 +251,7 @@ class Workflow:
                 elif self._overlaps.level:
                     self.waits.check_overdue(name)
                 if self._open is not None and manner.is_async:
-                    self._open.note_outcome()
+                    self._open.note_outcome(kind)
                 return value
             except StepFailed:
                 self._overlaps.forget(name)
@@ -718,7 +718,7 @@ class Workflow:
         if manner.is_async and self._overlaps.level:
             await asyncio.sleep(0)  # The function may just have cancelled them.
         await self._until(manner, self.is_idle)
-        if manner.is_async and self._starts_over():
+        if manner.is_async and self._pause and self._pause.name == "start_over":
             for _ in range(SETTLE_TURNS):  # to hear of the steps that it drops
                 await asyncio.sleep(0)
         if self.retrying:
