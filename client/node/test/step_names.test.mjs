@@ -84,10 +84,26 @@ scenario('the list of a wait can grow and shrink, but not change', async () => {
     assert.match((await failureOf(await lived('ab abc abd'))).error, /pass \{step: 'a\|b\|c'/);
 });
 
+scenario('a list takes over neither a passed wait nor two waits', async () => {
+    const order = (checks, isFirst) => async (run) => {
+        for (const name of checks)
+            await run.waitFor(name, {timeout: 0});
+        await (isFirst || run.sleep('night', 60));
+        return run.waitAny(['a', 'b'], {timeout: 5});
+    };
+    for (const old of ['a', 'ab']) {
+        const job = await queue(order(old));
+        await t.run();
+        deploy(order('', old === 'ab'));
+        assert.match((await failureOf(job)).error, /step a\|b is new/);
+    }
+});
+
 scenario('a list that has grown keeps the race that it has won', async () => {
     const order = (names) => async (run) => [
         (await Promise.race([run.waitAny([...names]), run.sleep('s', 5)]))?.name, await run.sleep('later', 60)];
-    const job = await queue(order('ab'));
+    const job = await queue(order('a'));
+    await t.advance(1);
     await t.client.signalTask(job.id, 1, {name: 'a'});
     await t.advance(9);
     deploy(order('abc'));

@@ -63,12 +63,28 @@ class Deployments(Case):
                                return_when=asyncio.FIRST_COMPLETED)
             return [wait.done(), await run.sleep("later", 60)]
 
-        names = "ab"
+        names = "a"
         job = self.queue(order)
+        self.t.advance(1)
         self.client.signal_task(job.id, name="a")
         self.t.advance(9)
         names = "abc"
         self.assertEqual(job.get(), [True, None])
+
+    def test_a_list_takes_over_neither_a_passed_wait_nor_two_waits(self):
+        def order(run):
+            for name in checks:
+                run.wait_for(name, 0)
+            if not is_first:
+                run.sleep("night", 60)
+            return run.wait_any("a", "b", timeout=5)
+
+        for old in "a", "ab":
+            checks, is_first = old, False
+            job = self.queue(order)
+            self.t.run()
+            checks, is_first = "", old == "ab"
+            self.assertIn("step a|b is new", self.failure(job).error)
 
     def test_a_signal_that_replaces_an_added_one_is_refused(self):
         job = self.queue(lambda run: [run.wait_any(*names) for _ in range(9)])

@@ -13,6 +13,9 @@ const isPart = (some, all) => some.length < all.length && some.every((one) => al
 /** @param {string} name */
 const countOf = (name) => Number(name.split('#')[1] ?? 1);
 
+/** @param {string} name @param {Map<string, number>} counts */
+const hasBegun = (name, counts) => (counts.get(name.split('#')[0]) ?? 0) >= countOf(name);
+
 /** Returns the name that the next step gets, with its count.
  * @param {string} given @param {Map<string, number>} counts */
 const nextOf = (given, counts) => counts.has(given) ? `${given}#${counts.get(given) + 1}` : given;
@@ -33,11 +36,15 @@ class StoredWaits {
     #names = new Map();
     /** @type {Map<string, string>} the step before each stored wait */
     #before = new Map();
+    /** @type {Map<string, string>} the one that has followed its end */
+    #after = new Map();
 
     /** @param {Map<string, Step>} steps */
     constructor(steps) {
         let last = '';
-        for (const [name, {kind = 'part'}] of steps) {
+        for (const [name, {kind = 'part', start}] of steps) {
+            if (this.#before.has(last) && kind !== 'part' && (steps.get(last).stop || Infinity) <= start)
+                this.#after.set(last, name);
             const [given] = name.split('#');
             if (kind === 'signal')
                 this.#before.set(name, last);
@@ -50,8 +57,7 @@ class StoredWaits {
     /** Returns true if the run has come to the step before this stored wait.
      * @param {string} name @param {Map<string, number>} counts */
     #isNext(name, counts) {
-        const [given, count = 1] = this.#before.get(name).split('#');
-        return given === '' || (counts.get(given) ?? 0) >= Number(count);
+        return this.#before.get(name) === '' || hasBegun(this.#before.get(name), counts);
     }
 
     /** Returns the wait `old` with the count of `name`, if it is stored and ahead. In a loop, the count
@@ -59,7 +65,7 @@ class StoredWaits {
      * @param {string} old @param {string} name @param {Map<string, number>} counts */
     #ofRound(old, name, counts) {
         const count = countOf(name), stored = count > 1 ? `${old}#${count}` : old;
-        return (counts.get(old) ?? 0) < count && this.#before.has(stored) ? stored : undefined;
+        return !hasBegun(stored, counts) && this.#before.has(stored) ? stored : undefined;
     }
 
     /** @param {string[]} signals */
@@ -72,16 +78,18 @@ class StoredWaits {
      * @param {string} name @param {string} listed @param {Map<string, number>} counts */
     formerName(name, listed, counts) {
         const signals = listed.split('|');
-        for (const old of this.#sharing(signals)) {
-            const [fewer, more] = [old.split('|'), signals].sort((a, b) => a.length - b.length);
-            const stored = this.#ofRound(old, name, counts);
-            if (stored && fewer.length > 1 && fewer.every((one) => more.includes(one)) &&
-                this.#isNext(stored, counts)) {
-                counts.set(old, countOf(name));
-                return stored;
-            }
-        }
-        return undefined;
+        const found = this.#sharing(signals).flatMap((old) => this.#ofRound(old, name, counts) ?? []);
+        const stored = found.find(
+            (one) => this.#isNext(one, counts) && !hasBegun(this.#after.get(one) ?? '', counts));
+        if (stored === undefined || signals.length === 1)
+            return undefined;
+        const [old] = stored.split('#'), theirs = old.split('|');
+        // A single signal may be a part of a race, or the own name of a wait.
+        const isClear = theirs.length > 1 || (found.length === 1 && name.split('#')[0] === listed);
+        if (!isClear || !(old === listed || isPart(theirs, signals) || isPart(signals, theirs)))
+            return undefined;
+        counts.set(old, countOf(name));
+        return stored;
     }
 
     /** Returns the name for a wait that is not stored as `name`. That is the next stored step if it
