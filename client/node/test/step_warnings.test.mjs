@@ -124,6 +124,16 @@ test('a step that changes only its own variables, or those of its module, does n
     }, 0), '');
 });
 
+test('a finally with a step warns if its block awaits startOver', async () => {
+    assert.match(await outputOf(async (run, isLast) => {
+        try { return isLast || await run.startOver(true); } finally { await run.step('unlock', Date.now); }
+    }), /a finally around startOver/);
+    assert.equal(await outputOf(async (run, isLast) => {
+        try { await run.sleep('s', 1); } finally { await run.step('unlock', Date.now); }
+        return isLast || await run.startOver(true);
+    }), '');
+});
+
 test('a finally that a pause leaves out warns, unless it has a step or lies within one', async () => {
     const free = () => nCalls++, nap = (run) => run.sleep('s', 1);
     const warns = async (handler) => /a finally around steps/.test(await outputOf(handler));

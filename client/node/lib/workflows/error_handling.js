@@ -8,8 +8,8 @@ const {codeOf} = require('./step_changes.js');
 
 const STEP = '\\.(?:step|sleep|waitFor|waitAny|call|map|startOver)\\b';
 
-/** For each handler, its source, its code outside the steps, and whether it has such a `finally`.
- * @type {WeakMap<Function, {source: string, code: string, hasFinally: boolean}>} */
+/** For each handler, its source, its code outside the steps, and its kinds of `finally`.
+ * @type {WeakMap<Function, {source: string, code: string, finallies: string[]}>} */
 const handlers = new WeakMap();
 
 /** Returns the place behind the bracket that closes the one before `at`.
@@ -32,18 +32,22 @@ function withoutSteps(code) {
     return rest + code.slice(from);
 }
 
-/** Tells whether a `try` with steps has a `finally` without any.
+/** Returns 'plain' for each `finally` without steps behind a `try` with some, and 'skipped' for one
+ * with steps behind a `try` that awaits startOver.
  * @param {string} code */
-function hasFinally(code) {
+function finalliesOf(code) {
     const [, run] = /^(?:async\b\s*)?(?:[^(=]*\()?\s*(\w+)/.exec(code) ?? [];
     const step = new RegExp(`\\b${run}(?:${STEP}|\\s*[,)])`);
-    return [...code.matchAll(/\btry\s*\{/g)].some(({index, 0: head}) => {
+    return [...code.matchAll(/\btry\s*\{/g)].flatMap(({index, 0: head}) => {
         let end = endOf(code, index + head.length);
         const caught = /^\s*catch\s*(?:\([^)]*\))?\s*\{/.exec(code.slice(end));
         end = caught ? endOf(code, end + caught[0].length) : end;
         const last = /^\s*finally\s*\{/.exec(code.slice(end));
-        return last && step.test(code.slice(index, end)) &&
-            !step.test(code.slice(end, endOf(code, end + last[0].length)));
+        const block = code.slice(index, end);
+        if (!last || !step.test(block))
+            return [];
+        return !step.test(code.slice(end, endOf(code, end + last[0].length))) ? ['plain']
+            : /\bawait\s+\w+\.startOver\(/.test(block) ? ['skipped'] : [];
     });
 }
 
@@ -54,15 +58,18 @@ function handlerOf(run) {
         return undefined;
     if (!handlers.has(handler)) {
         const source = String(handler), code = withoutSteps(codeOf(source));
-        handlers.set(handler, {source, code, hasFinally: hasFinally(code)});
+        handlers.set(handler, {source, code, finallies: finalliesOf(code)});
     }
     return handlers.get(handler);
 }
 
 /** Is told that a run ends before its handler.
- * @param {import('../worker/run.js').Run} run */
-function finallyCheck(run) {
-    if (handlerOf(run)?.hasFinally)
+ * @param {import('../worker/run.js').Run} run @param {boolean} startsOver */
+function finallyCheck(run, startsOver) {
+    const {finallies = []} = handlerOf(run) ?? {};
+    if (startsOver && finallies.includes('skipped'))
+        warn(run, 'the steps of a finally around startOver do not run. Call startOver behind that block.');
+    if (finallies.includes('plain'))
         warn(run, 'a finally around steps does not run at a pause, a retry or a shutdown, so the ' +
             'process keeps what it frees, such as a connection of a pool. Get and free that ' +
             'within one step. Put other work of the finally into a step.');

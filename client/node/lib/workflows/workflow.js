@@ -599,7 +599,7 @@ class Workflow {
         if (this.#trouble || !('error' in (outcome ?? {}))) // Otherwise the run's stack has them.
             this.#thrownShow();
         if (this.#outcome === undefined && !this.run.isCancelled)
-            finallyCheck(this.run);
+            finallyCheck(this.run, this.#startsOver);
         if (this.#failures.size > 0 && this.#outcome?.error instanceof TypeError)
             copyNote(this.run);
         for (const [name, promise] of this.#outcome && this.#losers || [])
