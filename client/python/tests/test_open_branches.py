@@ -66,6 +66,10 @@ class StartingOver(Case):
         async def spawn(branch):
             return ensure_future(branch)
 
+        async def cancels_another(run):
+            await spawn(run.call("a", "nobody"))
+            await beside(run, pack(run), cancels=True)
+
         async def fails(run):
             with contextlib.suppress(StepFailed):
                 await asyncio.gather(run.call("a", "nobody"),
@@ -75,6 +79,7 @@ class StartingOver(Case):
                              lambda run: beside(run, run.call("a", "nobody")),
                              lambda run: spawn(pack(run)),
                              lambda run: spawn(run.call("a", "nobody")), fails,
+                             cancels_another,
                              lambda run: race(run.call("a", "nobody"),
                                               run.call("b", double, 1))):
             self.assertIn("Await or cancel it first", self.failure(job).error)

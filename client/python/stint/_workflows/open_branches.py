@@ -21,11 +21,12 @@ from .racing_waits import warn
 
 def _ends_early(callback: Any) -> bool:
     """Is it that of an asyncio.wait which need not wait for all its tasks?"""
-    if not getattr(callback, "__qualname__", "").startswith("_wait.<locals>"):
+    if getattr(callback, "__qualname__", "") != "_wait.<locals>._on_completion":
         return False
     cells = dict(zip(callback.__code__.co_freevars, callback.__closure__))
-    return bool(cells["return_when"].cell_contents == asyncio.FIRST_COMPLETED
-                or cells["timeout_handle"].cell_contents)
+    when, timer = (getattr(cells.get(name), "cell_contents", None)
+                   for name in ("return_when", "timeout_handle"))
+    return when == asyncio.FIRST_COMPLETED or timer is not None
 
 
 def _is_in_race(task: object) -> bool:
@@ -103,7 +104,8 @@ class OpenBranches:
                     "Await or cancel it first. To queue a task that outlives "
                     "this round, write run.step(name, task.delay)")
         others = [task for task in self._steps
-                  if not task.done() and task not in own]
+                  if not task.done() and task not in own
+                  and (goes_on(task) or not self._is_asleep[task])]
         # What the function has given up may have started further tasks.
         if self._raced.intersection(others):
             others = [task for task in others
@@ -119,5 +121,5 @@ class OpenBranches:
             if _has_died(task) and (error := task.exception()):
                 frame = outcome.failed(error)
                 warn(self._run, "the branch of step %s has failed, and nothing "
-                     "has awaited it: %s" % (name, frame["error"]))
+                     "has awaited it yet: %s" % (name, frame["error"]))
                 self._run.log(frame.get("traceback", "").rstrip())
