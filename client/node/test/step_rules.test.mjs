@@ -6,6 +6,7 @@ import {once} from 'node:events';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {NoRetry, Retry, task, testing} from '../index.js';
+import {Run} from '../lib/worker/run.js';
 import {deploy, done, double, failureOf, flow, hang, note, outputOf, queue, resultOf, runsOf, scenario,
         t} from './scenario.mjs';
 
@@ -118,6 +119,14 @@ scenario('a step has a timeout and retries of its own', async () => {
     const beforeMs = +t.now;
     await tries({retry_failed: 2, retry_delay: '1m', retry_max_delay: '2m'});
     assert.equal(t.now - beforeMs, 120000);
+});
+
+scenario('a run that leaves beside a sleep goes on at once', async () => {
+    const start = t.now;
+    assert.deepEqual(await resultOf((run) => Promise.all([
+        run.sleep('nap', 60),
+        run.step('a', () => sleep(10).then(() => Run.leave(run))).then(() => run.step('b', () => t.now - start))])),
+    [null, 0]);
 });
 
 scenario('a loop does not start over before its stored rounds', async () => {

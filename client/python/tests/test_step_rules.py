@@ -67,6 +67,15 @@ class Timeouts(Case):
                          ("TIMEOUT", "step hotel failed: timeout after 60 s"))
         self.assertEqual(self.steps(job, "status", "attempts"), ["FAILED 2"])
 
+    def test_a_run_that_leaves_beside_a_sleep_goes_on_at_once(self):
+        async def leaves(run):
+            nap = asyncio.ensure_future(run.sleep("nap", 60))
+            await run.step("a", asyncio.sleep, 0.01)
+            await run.step("b", lambda: setattr(run, "_must_leave", True))
+            return [await run.step("c", self.passed), await nap]
+
+        self.assertEqual(self.queue(leaves).get(), [0, None])
+
     def test_what_a_step_returns_after_a_cancel_is_not_stored(self):
         def tool():
             try:
