@@ -93,6 +93,19 @@ scenario('a loser does not undo the end of the function', async () => {
     assert.equal(await job.result(), 'cancelled');
 });
 
+scenario('nor does it overrule a cancel while the function cleans up', async () => {
+    const job = await queue((run, how) => how ?? Promise.race([
+        run.waitFor('cancel'), day(run).then(() => run.startOver('again'))])
+        .then(() => run.step('confirm', Date.now)).then(() => pack(run)));
+    await t.client.signalTask(job.id, true, {name: 'cancel'});
+    assert.match((await failureOf(job)).error, /the branch of step packing/);
+});
+
+scenario('a race gives up no child that stands outside it', async () => {
+    for await (const job of jobs((run) => run.call('mail', 'nobody') && Promise.race([pack(run), day(run)])))
+        assert.match((await failureOf(job)).error, /the branch of step mail/);
+});
+
 scenario('it names the children that it stops', async () => {
     for await (const job of jobs((run) => Promise.race([run.call('mail', 'nobodyHasThis'), day(run)]))) {
         await job.result();

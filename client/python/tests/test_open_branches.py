@@ -153,6 +153,27 @@ class StartingOver(Case):
         self.client.signal_task(job.id, name="cancel")
         self.assertIs(job.get(), False)
 
+    def test_nor_does_it_overrule_a_cancel_while_the_function_cleans_up(self):
+        async def cancelled(run):
+            async def bill():
+                await run.sleep("day", 60)
+                run.start_over(True)
+
+            await race(bill(), run.wait_for("order", timeout=1))
+            await pack(run)
+
+        for job in self.jobs(cancelled):
+            self.assertIn("could lose a signal", self.failure(job).error)
+
+    def test_a_race_or_a_cancel_gives_up_no_other_child(self):
+        async def mails(run, rest):
+            return ensure_future(run.call("mail", "nobody")), await rest
+
+        for job in self.jobs(
+                lambda run: mails(run, race(pack(run), run.sleep("day", 60))),
+                lambda run: mails(run, beside(run, run.call("a", "b"), True))):
+            self.assertIn("the branch of step mail", self.failure(job).error)
+
     def test_it_names_the_steps_and_the_children_that_it_ends(self):
         async def batch(run):
             tasks = list(map(ensure_future, (

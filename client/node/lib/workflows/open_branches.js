@@ -10,7 +10,8 @@
 /** @typedef {import('./step_promise.js').StepPromise} StepPromise */
 
 class OpenBranches {
-    /** @type {Map<string, {kind: string, promise: StepPromise}>} the steps whose outcomes the handler has not got */
+    /** The steps whose outcomes the handler has not got. isBehind: it may belong to a loser of a race.
+     * @type {Map<string, {kind: string, promise: StepPromise, isBehind: boolean}>} */
     #steps = new Map();
     /** @type {Map<string, StepPromise> | undefined} those that wait for signals */
     #waits;
@@ -19,10 +20,11 @@ class OpenBranches {
     #nRaces = 0; // that go on, and have branches
     #nLosers = 0; // the branches that races have left behind, and that have not ended
     #hasWaitWon = false; // the last race
+    #isBehind = false; // as for the last outcome, whose branch begins the next steps
 
     /** @param {string} kind @param {string} name @param {StepPromise} promise */
     begin(kind, name, promise) {
-        this.#steps.set(name, {kind, promise});
+        this.#steps.set(name, {kind, promise, isBehind: this.#isBehind});
         if (kind !== 'signal')
             return;
         (this.#waits ??= new Map()).set(name, promise);
@@ -32,7 +34,9 @@ class OpenBranches {
 
     /** @param {string} name @param {boolean} isRacing */
     end(name, isRacing) {
-        const {kind, promise} = this.#steps.get(name), isWait = kind === 'sleep' || kind === 'signal';
+        const {kind, promise, isBehind} = this.#steps.get(name);
+        const isWait = kind === 'sleep' || kind === 'signal';
+        this.#isBehind = isBehind;
         if (isRacing || (isWait && promise.hasLost)) // Such a wait wins its next race.
             this.#hasWaitWon = isWait;
         this.#steps.delete(name);
@@ -49,6 +53,8 @@ class OpenBranches {
         return () => {
             const end = () => this.#nLosers--;
             this.#nRaces--;
+            this.#isBehind = false;
+            this.#steps.forEach((step) => { step.isBehind = step.promise.isAwaited; });
             this.#nLosers += branches.length;
             branches.forEach((one) => one.then(end, end));
         };
@@ -57,7 +63,7 @@ class OpenBranches {
     /** Returns why the calling branch cannot start over.
      * @param {boolean} isRacing */
     refusal(isRacing) {
-        const hasGivenUp = this.#nLosers > 0; // Any open step may be one of theirs.
+        const hasGivenUp = this.#nLosers > 0;
         if (isRacing && !hasGivenUp && this.#racedWait === undefined)
             return 'startOver would end a race that nothing has won. Await the race, and start over ' +
                 'behind it';
@@ -66,9 +72,10 @@ class OpenBranches {
             return `startOver could lose a signal, because step ${wait} waits in a branch of its own, ` +
                 'such as a then or an async function. Race only the wait itself, or read all signals in ' +
                 'one loop with run.waitAny and its timeout, as the recipe for an account does';
-        for (const [name, {kind, promise}] of this.#steps) {
+        for (const [name, {kind, promise, isBehind}] of this.#steps) {
             const hasWork = promise.hasChildren || (promise.isAwaited && !promise.hasLost);
-            if (hasWork && !((hasGivenUp || promise.hasLost) && (this.#hasWaitWon || kind === 'sleep')))
+            const hasLost = promise.hasLost || (hasGivenUp && isBehind);
+            if (hasWork && !(hasLost && (this.#hasWaitWon || kind === 'sleep')))
                 return `startOver would end the branch of step ${name}. Await it first, or to drop it, let ` +
                     'it lose a Promise.race against run.sleep. A child that is to go on must be detached';
         }

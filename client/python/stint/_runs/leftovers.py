@@ -206,14 +206,18 @@ def is_watched(loop: asyncio.AbstractEventLoop) -> bool:
     return loop in _loops
 
 
+def has_died(task: asyncio.Task[Any]) -> bool:
+    """Tells if the task has failed, and nobody has fetched its exception."""
+    return getattr(task, "_log_traceback", False) and isinstance(
+        getattr(task, "_exception", None), Exception)
+
+
 def is_one_broken(run: Run) -> bool:
     """Tells if an asyncio task that may serve the run has died of an exception
     that nobody has fetched. A cancel or a pause is no such death. Call it on
     the loop, or while that stands still."""
     own = () if run._overlaps else [one() for one in run._started.copy()]
-    return any(getattr(task, "_log_traceback", False) and task not in own
-               and isinstance(getattr(task, "_exception", None), Exception)
-               for task in list(_tasks))
+    return any(has_died(task) and task not in own for task in list(_tasks))
 
 
 def _goes_on(started: object, run: Run) -> bool:

@@ -13,6 +13,7 @@ import inspect
 from typing import Any
 
 from .._runs import outcome
+from .._runs.leftovers import has_died
 from .._runs.run import Run
 from .failed_gathers import futures_above, goes_on
 from .lost_races import waiters
@@ -41,12 +42,6 @@ def _is_unbegun(task: Any) -> bool:
             and inspect.getcoroutinestate(work) == inspect.CORO_CREATED
             and (work.cr_code.co_name != "_do" or inspect.getcoroutinelocals(
                 work).get("kind") in ("step", "call")))
-
-
-def _has_died(task: asyncio.Task[Any]) -> bool:
-    """Has it failed, without anybody having asked for its exception?"""
-    return getattr(task, "_log_traceback", False) and isinstance(
-        getattr(task, "_exception", None), Exception)
 
 
 class OpenBranches:
@@ -89,7 +84,7 @@ class OpenBranches:
         caller = asyncio._get_running_loop() and asyncio.current_task()
         for task, name in self._waits.items():
             if task in self._raced or task is not caller and (
-                    not task.done() or task.cancelled() or _has_died(task)):
+                    not task.done() or task.cancelled() or has_died(task)):
                 return ("start_over could lose a signal, because step %s waits "
                         "in a branch of its own. Read all signals in one loop "
                         "with run.wait_any and its timeout, and start over "
@@ -103,22 +98,18 @@ class OpenBranches:
             return ("start_over would end an asyncio task that has not begun. "
                     "Await or cancel it first. To queue a task that outlives "
                     "this round, write run.step(name, task.delay)")
-        others = [task for task in self._steps
-                  if not task.done() and task not in own
-                  and (goes_on(task) or not self._is_asleep[task])]
-        # What the function has given up may have started further tasks.
-        if self._raced.intersection(others):
-            others = [task for task in others
-                      if not (self._has_wait_won or self._is_asleep[task])]
-        if not (others and all(map(goes_on, others))):
-            return None
-        return ("start_over would end the branch of step %s. Await or cancel "
-                "it first" % self._steps[others[0]])
+        for task, name in self._steps.items():
+            has_lost = (self._has_wait_won or self._is_asleep[task]) and (
+                self._raced & futures_above(task))
+            if task not in own and goes_on(task) and not has_lost:
+                return ("start_over would end the branch of step %s. Await or "
+                        "cancel it first" % name)
+        return None
 
     def report(self) -> None:
         """asyncio would log these errors later, perhaps in another run."""
         for task, name in list(self._steps.items()):
-            if _has_died(task) and (error := task.exception()):
+            if has_died(task) and (error := task.exception()):
                 frame = outcome.failed(error)
                 warn(self._run, "the branch of step %s has failed, and nothing "
                      "has awaited it yet: %s" % (name, frame["error"]))
