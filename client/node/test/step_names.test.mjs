@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {deploy, done, double, failureOf, note, outputOf, queue, runsOf, scenario, t} from './scenario.mjs';
+import {deploy, double, failureOf, outputOf, queue, runsOf, scenario, t} from './scenario.mjs';
 
 scenario('steps with one name at once are warned of, unless they begin together', async () => {
     const job = await queue((run) => Promise.all([0, 5].map(async (ms) => {
@@ -57,64 +57,12 @@ scenario('deployments can change the signals of a wait with a name', async () =>
     }
 });
 
-scenario('the list of a wait can grow and shrink, but not change', async () => {
-    const account = (names, step) => async (run, total) => {
-        const got = [];
-        while (!total && got.length < 6) {
-            const {data} = await run.waitAny([...names], {step});
-            got.push(await run.step('book', () => note(data)));
-        }
-        return total ?? run.startOver(got);
-    };
-    const lived = async (versions) => {
-        done.length = 0;
-        const job = await queue(account('ab'));
-        for (const [n, names] of versions.split(' ').entries()) {
-            deploy(account(names, n === 5 ? 'mine' : undefined));
-            await t.client.signalTask(job.id, n, {name: 'a'});
-            await t.advance(1);
-        }
-        return job;
-    };
-    for (const versions of ['ab abc abcd ab abc abc', 'abcd ab abc abcd ab abc']) {
-        const job = await lived(versions), all = [0, 1, 2, 3, 4, 5];
-        assert.deepEqual([await job.result(), done], [all, all]);
-        assert.match(await outputOf(job), /^(.*as the stored wait.*\n)+$/);
-    }
-    assert.match((await failureOf(await lived('ab abc abd'))).error, /pass \{step: 'a\|b\|c'/);
-});
-
-scenario('a list takes over neither a passed wait nor two waits', async () => {
-    const order = (checks, isFirst) => async (run) => {
-        for (const name of checks)
-            await run.waitFor(name, {timeout: 0});
-        await (isFirst || run.sleep('night', 60));
-        return run.waitAny(['a', 'b'], {timeout: 5});
-    };
-    for (const old of ['a', 'ab']) {
-        const job = await queue(order(old));
-        await t.run();
-        deploy(order('', old === 'ab'));
-        assert.match((await failureOf(job)).error, /step a\|b is new/);
-    }
-});
-
-scenario('a list that has grown keeps the race that it has won', async () => {
-    const order = (names) => async (run) => [
-        (await Promise.race([run.waitAny([...names]), run.sleep('s', 5)]))?.name, await run.sleep('later', 60)];
-    const job = await queue(order('a'));
-    await t.advance(1);
-    await t.client.signalTask(job.id, 1, {name: 'a'});
-    await t.advance(9);
-    deploy(order('abc'));
-    assert.deepEqual(await job.result(), ['a', null]);
-});
-
 scenario('a wait that does not fit what is stored fails until it does', async () => {
     const order = (names, step) => async (run) => [
         await (names.length > 1 ? run.waitAny(names, {step}) : run.waitFor(names[0], {step})),
         await run.waitFor('shipped')];
     for (const [changed, error] of [[order(['void']), /pass \{step: 'paid\|void'/],
+                                    [order(['late', 'void', 'paid']), /pass \{step: 'paid\|void'/],
                                     [order(['late', 'void']), /pass \{step: 'paid\|void'/],
                                     [order(['late', 'paid']), /pass \{step: 'paid\|void'/],
                                     [order(['late', 'paid'], 'mine'), /pass \{step: 'paid\|void'/],

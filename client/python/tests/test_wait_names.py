@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: MIT
 """The names of waits, and the deployments that change them.
 client/node/test/step_names.test.mjs has the same cases."""
-import asyncio
 import itertools
 
-from workflow_case import Case, done, note
+from workflow_case import Case
 
 
 class Deployments(Case):
@@ -31,67 +30,12 @@ class Deployments(Case):
             self.assertEqual(job.get(),
                              [["paid", 1], ["paid", 2], None, ["void", 3]])
 
-    def test_the_list_of_a_wait_can_grow_and_shrink(self):
-        def account(run, total=None):
-            got = []
-            while total is None and len(got) < 6:
-                _, n = run.wait_any(*names, step=own)
-                got.append(run.step("book", note, n))
-            return total or run.start_over(got)
-
-        for versions in itertools.permutations(["ab", "abc", "abcd"]):
-            done.clear()
-            job = self.queue(account)
-            for n, names in enumerate(versions * 2):  # noqa: B007
-                own = "mine" if n == 5 else None
-                self.client.signal_task(job.id, n, name="a")
-                self.t.advance(1)
-            self.assertEqual((job.get(), done), ([*range(6)], [*range(6)]))
-            self.assertRegex(self.output(job), "^(.*as the stored wait.*\n)+$")
-
     def test_a_signal_that_a_deployment_has_added_wakes_the_wait(self):
-        job = self.queue(lambda run: run.wait_any(*names, timeout=60))
+        job = self.queue(lambda run: run.wait_any(*names, timeout=60, step="s"))
         for names, name in ("ab", "x"), ("ab", "y"), ("abc", "c"):  # noqa: B007
             self.assertEqual(self.client.signal_task(job.id, name=name), "KEPT")
             self.t.run()
         self.assertEqual((job.get(), self.passed()), (["c", True], 0))
-
-    def test_a_list_that_has_grown_keeps_the_race_that_it_has_won(self):
-        async def order(run):
-            wait = asyncio.ensure_future(run.wait_any(*names))
-            await asyncio.wait([wait, asyncio.ensure_future(run.sleep("s", 5))],
-                               return_when=asyncio.FIRST_COMPLETED)
-            return [wait.done(), await run.sleep("later", 60)]
-
-        names = "a"
-        job = self.queue(order)
-        self.t.advance(1)
-        self.client.signal_task(job.id, name="a")
-        self.t.advance(9)
-        names = "abc"
-        self.assertEqual(job.get(), [True, None])
-
-    def test_a_list_takes_over_neither_a_passed_wait_nor_two_waits(self):
-        def order(run):
-            for name in checks:
-                run.wait_for(name, 0)
-            if not is_first:
-                run.sleep("night", 60)
-            return run.wait_any("a", "b", timeout=5)
-
-        for old in "a", "ab":
-            checks, is_first = old, False
-            job = self.queue(order)
-            self.t.run()
-            checks, is_first = "", old == "ab"
-            self.assertIn("step a|b is new", self.failure(job).error)
-
-    def test_a_signal_that_replaces_an_added_one_is_refused(self):
-        job = self.queue(lambda run: [run.wait_any(*names) for _ in range(9)])
-        for names in "ab", "abc", "abd":  # noqa: B007
-            self.client.signal_task(job.id, name="a")
-            self.t.advance(1)
-        self.assertIn('pass step="a|b|c"', self.failure(job).error)
 
     def test_a_wait_that_does_not_fit_what_is_stored_fails_until_it_does(self):
         def order(run):
@@ -100,9 +44,10 @@ class Deployments(Case):
 
         for changed, own, error in [
                 (["void"], None, 'pass step="paid|void"'),
+                (["late", "void", "paid"], None, 'pass step="paid|void"'),
                 (["late", "void"], None, 'pass step="paid|void"'),
                 (["late", "paid"], None, 'pass step="paid|void"'),
-                (["late", "paid"], "mine", 'pass step="paid|void"'),
+                (["late", "paid", "void"], "mine", 'pass step="paid|void"'),
                 (["paid"], "paid|void", "has got the signal void")]:
             names, step = ["void", "paid"], None
             job = self.queue(order)

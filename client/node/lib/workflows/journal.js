@@ -28,9 +28,7 @@ const WAITS = Symbol('the step waits');
 const REPLAY_TICK_MS = 10; // A replay tells the worker of one step in this time.
 
 class Journal {
-    /** The steps that earlier runs have stored. A wait whose list has changed is also there under
-     * its new name.
-     * @type {Map<string, Step>} */
+    /** @type {Map<string, Step>} the steps that earlier runs have stored */
     steps = new Map();
     /** For each call of this run, the option `caller` of its children.
      * @type {Map<string, string>} */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A wait is named after its signals, unless it has a name of its own. This finds a stored wait after
-// a deployment, or refuses one that it does not fit. A retry may find a worker with the other version.
+// A wait is named after its signals, unless it has a name of its own. This refuses the deployments
+// that a stored wait does not fit. A retry may find a worker with the other version.
 'use strict';
 const {StintError} = require('../base/errors.js');
 const {Trouble} = require('./journal.js');
@@ -9,12 +9,6 @@ const {Trouble} = require('./journal.js');
 
 /** @param {string[]} some @param {string[]} all */
 const isPart = (some, all) => some.length < all.length && some.every((one) => all.includes(one));
-
-/** @param {string} name */
-const countOf = (name) => Number(name.split('#')[1] ?? 1);
-
-/** @param {string} name @param {Map<string, number>} counts */
-const hasBegun = (name, counts) => (counts.get(name.split('#')[0]) ?? 0) >= countOf(name);
 
 /** Returns the name that the next step gets, with its count.
  * @param {string} given @param {Map<string, number>} counts */
@@ -36,15 +30,11 @@ class StoredWaits {
     #names = new Map();
     /** @type {Map<string, string>} the step before each stored wait */
     #before = new Map();
-    /** @type {Map<string, string>} the one that has followed its end */
-    #after = new Map();
 
     /** @param {Map<string, Step>} steps */
     constructor(steps) {
         let last = '';
-        for (const [name, {kind = 'part', start}] of steps) {
-            if (this.#before.has(last) && kind !== 'part' && (steps.get(last).stop || Infinity) <= start)
-                this.#after.set(last, name);
+        for (const [name, {kind = 'part'}] of steps) {
             const [given] = name.split('#');
             if (kind === 'signal')
                 this.#before.set(name, last);
@@ -57,39 +47,8 @@ class StoredWaits {
     /** Returns true if the run has come to the step before this stored wait.
      * @param {string} name @param {Map<string, number>} counts */
     #isNext(name, counts) {
-        return this.#before.get(name) === '' || hasBegun(this.#before.get(name), counts);
-    }
-
-    /** Returns the wait `old` with the count of `name`, if it is stored and ahead. In a loop, the count
-     * goes on when a list changes.
-     * @param {string} old @param {string} name @param {Map<string, number>} counts */
-    #ofRound(old, name, counts) {
-        const count = countOf(name), stored = count > 1 ? `${old}#${count}` : old;
-        return !hasBegun(stored, counts) && this.#before.has(stored) ? stored : undefined;
-    }
-
-    /** @param {string[]} signals */
-    #sharing(signals) {
-        return signals.flatMap((one) => [...this.#names.get(one) ?? []]);
-    }
-
-    /** Returns the next stored step if that is this wait, and its list of signals has only grown or
-     * shrunk since.
-     * @param {string} name @param {string} listed @param {Map<string, number>} counts */
-    formerName(name, listed, counts) {
-        const signals = listed.split('|');
-        const found = this.#sharing(signals).flatMap((old) => this.#ofRound(old, name, counts) ?? []);
-        const stored = found.find(
-            (one) => this.#isNext(one, counts) && !hasBegun(this.#after.get(one) ?? '', counts));
-        if (stored === undefined || signals.length === 1)
-            return undefined;
-        const [old] = stored.split('#'), theirs = old.split('|');
-        // A single signal may be a part of a race, or the own name of a wait.
-        const isClear = theirs.length > 1 || (found.length === 1 && name.split('#')[0] === listed);
-        if (!isClear || !(old === listed || isPart(theirs, signals) || isPart(signals, theirs)))
-            return undefined;
-        counts.set(old, countOf(name));
-        return stored;
+        const [given, count = 1] = this.#before.get(name).split('#');
+        return given === '' || (counts.get(given) ?? 0) >= Number(count);
     }
 
     /** Returns the name for a wait that is not stored as `name`. That is the next stored step if it
@@ -105,9 +64,8 @@ class StoredWaits {
             counts.set(listed, (counts.get(listed) ?? 0) + 1);
             return same;
         }
-        for (const old of this.#sharing(signals)) {
-            const next = nextOf(old, counts), theirs = old.split('|');
-            const stored = this.#before.has(next) ? next : this.#ofRound(old, name, counts);
+        for (const old of signals.flatMap((one) => [...this.#names.get(one) ?? []])) {
+            const stored = nextOf(old, counts), theirs = old.split('|');
             if (old !== listed && old !== own && this.#before.has(stored) &&
                 (this.#isNext(stored, counts) ||
                  (!own && (isPart(theirs, signals) || isPart(signals, theirs)))))

@@ -30,7 +30,6 @@ class Waits {
     #asking;
     /** @type {StoredWaits | undefined} */
     #stored;
-    #hasNotedList = false;
     #flow;
     #journal;
     #turns;
@@ -88,19 +87,12 @@ class Waits {
      * @param {string | undefined} own the user's name for the step @param {string} detail
      * @param {() => StepPromise | undefined} promiseGet */
     async signal(name, listed, own, detail, promiseGet) {
-        const {steps} = this.#journal, {counts} = this.#flow.names;
+        const {steps} = this.#journal;
         if (steps.size > 0 && !steps.has(name)) {
-            this.#stored ??= new StoredWaits(steps);
-            const old = own !== listed && this.#stored.formerName(name, listed, counts);
-            if (old && !this.#hasNotedList)
-                warn(this.#flow.run, `the wait for ${listed} goes on as the stored wait ${
-                    old.split('#')[0]}. If it is another one, pass {step: '${listed}'}.`);
-            this.#hasNotedList ||= Boolean(old);
-            if (old)
-                steps.set(name, steps.get(old));
-            else // The other branches come to their stored waits first.
-                await (this.#hasDated ? this.#turns.beforeOpen() : this.#turns.next());
-            name = old || this.#stored.nameOf(name, listed, own, counts);
+            // The other branches come to their stored waits first.
+            await (this.#hasDated ? this.#turns.beforeOpen() : this.#turns.next());
+            name = (this.#stored ??= new StoredWaits(steps))
+                .nameOf(name, listed, own, this.#flow.names.counts);
         }
         return {name, step: await this.#waited(name, 'signal', detail, promiseGet)};
     }

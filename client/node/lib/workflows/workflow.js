@@ -428,7 +428,7 @@ class Workflow {
      * had their turns, because that step may be in another branch.
      * @param {string} name of the first new step */
     #passNote(name) {
-        if (this.#hasNotedPass || this.journal.steps.has(name))
+        if (this.#hasNotedPass)
             return;
         this.#hasNotedPass = true;
         const last = this.replay?.last;

@@ -64,7 +64,7 @@ class PlainWorkflow(Workflow):
         raise _needs_worker("start_over", "start over").error
 
     async def _do(self, manner: Manner, kind: str, name: str,
-                  work: Work, listed: str) -> Any:
+                  work: Work) -> Any:
         self._unbegun.pop(name, None)
         try:
             return await work(manner, name)

@@ -164,8 +164,7 @@ def _has_ended(answer: dict[str, Any]) -> bool:
 class Journal:
     def __init__(self, run: Run, line: Line) -> None:
         self._run, self._line = run, line
-        #: The steps that earlier runs have stored, by their names. A wait whose
-        #: list has changed is also there under its new name.
+        #: The steps that earlier runs have stored, by their names.
         self.steps: dict[str, Step] = {}
         #: Those of the name CANCEL, which are no steps of the function.
         self.cancels: list[Step] = []

@@ -189,8 +189,8 @@ class Turns:
 
 def _last_of(steps: Mapping[str, Step]) -> str:
     """Returns the name of the step that earlier runs have dealt with last."""
-    return max(((step["stop"] or step["start"], step["index"], step["name"])
-                for step in steps.values()
+    return max(((step["stop"] or step["start"], step["index"], name)
+                for name, step in steps.items()
                 if step.get("kind", "part") != "part"), default=(0, 0, ""))[2]
 
 
@@ -236,7 +236,7 @@ class Replay:
         if self.last is None:
             self.last = _last_of(steps)
             self._is_past = not self.last
-            self._ahead = {step["name"] for step in steps.values()
+            self._ahead = {one for one, step in steps.items()
                            if step.get("kind", "part") != "part"
                            and step["status"] in _ENDED}
         if name in steps and self._repeated:
@@ -245,7 +245,6 @@ class Replay:
                  "deploy the function under another name." % self._repeated)
             self._repeated = None
         if name in steps:
-            name = steps[name]["name"]
             self._ahead.discard(name)
             if name == self.last or steps[name]["status"] not in _ENDED:
                 self._is_past = True

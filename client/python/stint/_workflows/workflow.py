@@ -135,10 +135,9 @@ class Workflow:
     # ---- What all kinds of steps share --------------------------------------
 
     def begin(self, kind: str, given: str, work: Work,
-              is_async: bool | None, place: Place | None = None,
-              listed: str = "") -> Any:
+              is_async: bool | None, place: Place | None = None) -> Any:
         """Does a step, or returns its coroutine. is_async None: as it suits the
-        caller. listed: the signals of a wait, if they may have changed."""
+        caller."""
         if self._pause is not None:
             self._pause.note_step()
         if not (isinstance(given, str) and _is_name(given)):
@@ -157,14 +156,13 @@ class Workflow:
                 is_open() for is_open in hooks.transaction_checks):
             self.note_transaction(name)
         if not (is_async or loop and self._awaits):
-            return finish(self._do(BLOCKING, kind, name, work, listed))
+            return finish(self._do(BLOCKING, kind, name, work))
         if sys.exc_info()[0] and (timeout := lost_races.handled_timeout()):
             self._lost_races().note_timeout(timeout, name)
         if self._unbegun:
             self._stop_if_dropped(self._latest)
         self._latest = name
-        made = self._unbegun[name] = self._do(AWAITING, kind, name, work,
-                                              listed)
+        made = self._unbegun[name] = self._do(AWAITING, kind, name, work)
         return made
 
     def _note_branch(self, task: Any, kind: str, name: str) -> None:
@@ -203,7 +201,7 @@ class Workflow:
                 % (name, step[1])))
 
     async def _do(self, manner: Manner, kind: str, name: str,
-                  work: Work, listed: str) -> Any:
+                  work: Work) -> Any:
         if manner.is_async:
             self._unbegun.pop(name, None)
             if kind == "call" and name.partition("#")[0] not in self.detached:
@@ -226,7 +224,7 @@ class Workflow:
                 else:
                     self._overlaps.begin(kind, name)
                 if not self._is_fresh:
-                    await self._prepare(manner, kind, name, listed)
+                    await self._prepare(manner, kind, name)
                 if self._generated is not None and journal.steps.get(
                         name, {}).get("status") not in ("COMPLETED", "FAILED"):
                     await self._generated.store(manner)
@@ -519,8 +517,7 @@ class Workflow:
         if not self.run._has_step_clock:
             raise self._too_old()
 
-    async def _prepare(self, manner: Manner, kind: str, name: str,
-                       listed: str) -> None:
+    async def _prepare(self, manner: Manner, kind: str, name: str) -> None:
         if not self.run._has_workflows:
             raise self._too_old()
         while not self.journal.is_loaded:
@@ -535,13 +532,6 @@ class Workflow:
                 self._is_loading = False
                 self._tell()
         stored = self.journal.steps.get(name)
-        if stored is None and listed and (old := self._stored_waits.former_name(
-                name, listed, self.names.counts)):
-            stored = self.journal.steps[name] = self.journal.steps[old]
-            self.names.warn_once(
-                "the wait for %s goes on as the stored wait %s. If it is "
-                'another one, pass step="%s".'
-                % (listed, old.partition("#")[0], listed))
         if stored is None:
             return
         if stored["kind"] != kind:
@@ -848,9 +838,7 @@ class Workflow:
         async def work(manner: Manner, name: str) -> Any:
             if is_listed:
                 self._check_worker()
-            if name in self.journal.steps:
-                name = self.journal.steps[name]["name"]
-            else:
+            if name not in self.journal.steps:
                 name = self._stored_waits.name_of(name, listed, own,
                                                   self.names.counts)
             step = await self.waits.end_of(manner, name, "signal", detail)
@@ -868,4 +856,4 @@ class Workflow:
         if is_listed:
             detail += " any=%s#" % listed
         return self.begin("signal", listed if own is None else own, work,
-                          is_async, listed=listed if own != listed else "")
+                          is_async)
