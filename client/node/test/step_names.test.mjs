@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {deploy, double, failureOf, outputOf, queue, runsOf, scenario, t} from './scenario.mjs';
+import {deploy, done, double, failureOf, note, outputOf, queue, runsOf, scenario, t} from './scenario.mjs';
 
 scenario('steps with one name at once are warned of, unless they begin together', async () => {
     const job = await queue((run) => Promise.all([0, 5].map(async (ms) => {
@@ -61,8 +61,7 @@ scenario('a wait that does not fit what is stored fails until it does', async ()
     const order = (names, step) => async (run) => [
         await (names.length > 1 ? run.waitAny(names, {step}) : run.waitFor(names[0], {step})),
         await run.waitFor('shipped')];
-    for (const [changed, error] of [[order(['void']), /pass \{step: 'paid\|void'/],
-                                    [order(['late', 'void', 'paid']), /pass \{step: 'paid\|void'/],
+    for (const [changed, error] of [[order(['paid']), /has got the signal void/],
                                     [order(['late', 'void']), /pass \{step: 'paid\|void'/],
                                     [order(['late', 'paid']), /pass \{step: 'paid\|void'/],
                                     [order(['late', 'paid'], 'mine'), /pass \{step: 'paid\|void'/],
@@ -237,4 +236,120 @@ scenario('an added step, a moved step and a slow branch do not warn of names', a
         sleep(ms).then(() => run.step('a', () => 1)),
         sleep(20 - ms).then(() => run.waitFor('go')).then(() => run.step('b', () => sleep(30)))]);
     assert.equal(await deployed(slow(0), slow(20)), '');
+});
+
+const waitOn = (run, names, options = {}) =>
+    names.length > 1 ? run.waitAny([...names], options) : run.waitFor(names, options);
+const stepsOf = async (job) => (await t.client.taskSteps(job.id)).map(({name, status}) => `${name} ${status}`);
+
+async function send(job, name, data = true) {
+    await t.client.signalTask(job.id, data, {name});
+    await t.advance(1);
+}
+
+scenario('deployments add and remove signals in any order', async () => {
+    const account = (names, step) => async (run, all) => {
+        const got = [];
+        while (!all && got.length < 4) {
+            const first = await waitOn(run, names, {step});
+            got.push(await run.step('book', () => note(first.data ?? first)));
+        }
+        return all ?? run.startOver(got);
+    };
+    for (const versions of ['b ab abc abcd', 'abcd abc ab b', 'ab abcd b abc', 'b abc b abc']) {
+        done.length = 0;
+        const job = await queue();
+        for (const [n, names] of versions.split(' ').entries()) {
+            deploy(account(names, n === 3 ? 'mine' : undefined));
+            await send(job, 'b', n);
+        }
+        assert.deepEqual([await job.result(), done, await outputOf(job)], [[0, 1, 2, 3], [0, 1, 2, 3], '']);
+    }
+});
+
+scenario('an open wait keeps its deadline, and hears the new signal', async () => {
+    const order = (names) => (run) => waitOn(run, names, {timeout: 60});
+    for (const old of ['a', 'ab']) {
+        const start = t.now, first = await queue(order(old)), second = await queue(order(old));
+        await t.advance(10);
+        deploy(order('abc'));
+        await send(first, 'c');
+        assert.deepEqual([await first.result(), t.now - start, await second.result(), t.now - start],
+                         [{name: 'c', data: true}, 11000, null, 60000]);
+    }
+});
+
+scenario('the races of a changed wait keep their winners', async () => {
+    const rounds = (names) => async (run) => {
+        const won = [];
+        while (won.length < 4)
+            won.push(Boolean(await Promise.race([waitOn(run, names), run.sleep('s', 5)])));
+        return won;
+    };
+    const job = await queue(rounds('a'));
+    await t.advance(6);
+    await send(job, 'a');
+    await t.advance(5);
+    deploy(rounds('abc'));
+    await send(job, 'c');
+    assert.deepEqual(await job.result(), [false, true, false, true]);
+});
+
+scenario('a new stage does not act on the answer of an old one', async () => {
+    const order = (stage, step) => async (run) => {
+        if (stage && await run.waitAny(['no', 'ok'], {step}) && await stage(run))
+            return 'early';
+        const answer = await run.waitFor('ok');
+        return [await run.step('pay', () => answer), await run.waitFor('shipped')];
+    };
+    for (const stage of [(run) => run.step('sign', () => note(0)), (run) => run.sleep('cool', 1), () => {},
+                         Boolean]) {
+        done.length = 0;
+        const job = await queue(order());
+        await send(job, 'ok', 1);
+        const before = await stepsOf(job);
+        deploy(order(stage));
+        await send(job, 'shipped');
+        assert.match((await failureOf(job)).error, /pass \{step: 'no\|ok'/);
+        assert.deepEqual([done, await stepsOf(job)], [[], before]);
+        deploy(order(stage, 'no|ok'));
+        await t.client.requeueTask(job.id);
+        await send(job, 'ok', 2);
+        assert.deepEqual(await job.result(), stage === Boolean ? 'early' : [1, true]);
+    }
+});
+
+scenario('a new wait before an open one fails', async () => {
+    const order = (names, timeout) => async (run) => {
+        await (names && waitOn(run, names, {timeout}));
+        return waitOn(run, 'ab');
+    };
+    for (const [changed, error] of [[order('a', 0), /has not come to that/], [order('abc'), /still has/],
+                                    [order('a'), /has got the signal b/]]) {
+        const job = await queue(order());
+        await t.run();
+        deploy(changed);
+        await send(job, 'b');
+        assert.match((await failureOf(job)).error, error);
+        deploy(order());
+        await t.client.requeueTask(job.id);
+        assert.deepEqual(await job.result(), {name: 'b', data: true});
+    }
+});
+
+scenario('one wait does not take the place of two', async () => {
+    const job = await queue((run) => Promise.race([run.waitFor('a'), run.waitFor('b')]));
+    await t.run();
+    deploy((run) => waitOn(run, 'ab'));
+    await send(job, 'b');
+    assert.match((await failureOf(job)).error, /step b behind that/);
+    assert.deepEqual(await stepsOf(job), ['a WAITING', 'b WAITING']);
+});
+
+scenario('the loser of a race takes no later wait', async () => {
+    const job = await queue((run) => Promise.race([run.waitFor('x'), run.waitFor('a')])
+        .then(() => waitOn(run, 'ab')));
+    await send(job, 'x');
+    await send(job, 'a');
+    assert.deepEqual(await job.result(), {name: 'a', data: true});
 });

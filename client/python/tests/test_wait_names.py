@@ -1,9 +1,15 @@
 # SPDX-License-Identifier: MIT
 """The names of waits, and the deployments that change them.
 client/node/test/step_names.test.mjs has the same cases."""
+import asyncio
 import itertools
 
-from workflow_case import Case
+from workflow_case import Case, done, note
+
+
+def wait_on(run, names, **options):
+    wait = run.wait_any if len(names) > 1 else run.wait_for
+    return wait(*names, **options)
 
 
 class Deployments(Case):
@@ -39,15 +45,13 @@ class Deployments(Case):
 
     def test_a_wait_that_does_not_fit_what_is_stored_fails_until_it_does(self):
         def order(run):
-            wait = run.wait_any if len(names) > 1 else run.wait_for
-            return [wait(*names, step=step), run.wait_for("shipped")]
+            return [wait_on(run, names, step=step), run.wait_for("shipped")]
 
         for changed, own, error in [
-                (["void"], None, 'pass step="paid|void"'),
-                (["late", "void", "paid"], None, 'pass step="paid|void"'),
+                (["paid"], None, "has got the signal void"),
                 (["late", "void"], None, 'pass step="paid|void"'),
                 (["late", "paid"], None, 'pass step="paid|void"'),
-                (["late", "paid", "void"], "mine", 'pass step="paid|void"'),
+                (["late", "void"], "mine", 'pass step="paid|void"'),
                 (["paid"], "paid|void", "has got the signal void")]:
             names, step = ["void", "paid"], None
             job = self.queue(order)
@@ -103,3 +107,122 @@ class Deployments(Case):
         self.t.advance(1)
         is_new = True
         self.assertEqual(job.get(), [None, 1, None])
+
+
+class ChangedSignals(Case):
+    def send(self, job, name, data=True):
+        self.client.signal_task(job.id, data, name=name)
+        self.t.advance(1)
+
+    def test_deployments_add_and_remove_signals_in_any_order(self):
+        def account(run, got=()):
+            if len(got) == 4:
+                return got
+            for _ in range(4):
+                data = wait_on(run, names, step=step)
+                got += (run.step("book", note, data[-1]),)
+            return run.start_over(got)
+
+        for versions in itertools.permutations(["b", "ab", "abc", "abcd"]):
+            done.clear()
+            job = self.queue(account)
+            for n, names in enumerate(versions):  # noqa: B007
+                step = "mine" if n == 3 else None
+                self.send(job, "b", str(n))
+            self.assertEqual((job.get(), done, self.output(job)),
+                             (list("0123"), list("0123"), ""))
+
+    def test_an_open_wait_keeps_its_deadline_and_hears_the_new_signal(self):
+        for old in "a", "ab":
+            names, start = old, self.passed()
+            jobs = [self.queue(lambda run: wait_on(run, names, timeout=60))  # noqa: B023
+                    for _ in range(2)]
+            self.t.advance(10)
+            names = "abc"
+            self.send(jobs[0], "c")
+            self.assertEqual([(job.get(), self.passed() - start) for job in jobs
+                              ], [(["c", True], 11), (None, 60)])
+
+    def test_its_races_keep_their_winners(self):
+        async def rounds(run):
+            won = []
+            for _ in range(4):
+                both = list(map(asyncio.ensure_future, (
+                    wait_on(run, names), run.sleep("s", 5))))
+                await asyncio.wait(both, return_when=asyncio.FIRST_COMPLETED)
+                won.append(not both[0].cancel())
+            return won
+
+        names = "a"
+        job = self.queue(rounds)
+        self.t.advance(6)
+        self.send(job, "a")
+        self.t.advance(5)
+        names = "abc"
+        self.send(job, "c")
+        self.assertEqual(job.get(), [False, True, False, True])
+
+    def test_a_new_stage_does_not_act_on_the_answer_of_an_old_one(self):
+        def order(run):
+            if stage and run.wait_any("no", "ok", step=step) and stage(run):
+                return "early"
+            answer = run.wait_for("ok")
+            return [run.step("pay", int, answer), run.wait_for("shipped")]
+
+        for new, result in [(lambda run: run.step("sign", note, 0), [1, True]),
+                            (lambda run: run.sleep("cool", 1), [1, True]),
+                            (lambda run: None, [1, True]), (bool, "early")]:
+            done.clear()
+            stage = step = None
+            job = self.queue(order)
+            self.send(job, "ok", 1)
+            stage, before = new, self.steps(job)
+            self.send(job, "shipped")
+            self.assertIn('pass step="no|ok"', self.failure(job).error)
+            self.assertEqual((done, self.steps(job)), ([], before))
+            step = "no|ok"
+            self.client.requeue_task(job.id)
+            self.send(job, "ok", 2)
+            self.assertEqual(job.get(), result)
+
+    def test_a_new_wait_before_an_open_one_fails(self):
+        def order(run):
+            return [names and wait_on(run, names, timeout=timeout),
+                    wait_on(run, "ab")]
+
+        for new, timeout, error in [  # noqa: B007
+                ("a", 0, "has not come to that"), ("abc", None, "still has"),
+                ("a", None, "has got the signal b")]:
+            names = ""
+            job = self.queue(order)
+            self.t.run()
+            names = new
+            self.send(job, "b")
+            self.assertIn(error, self.failure(job).error)
+            names = ""
+            self.client.requeue_task(job.id)
+            self.assertEqual(job.get(), ["", ["b", True]])
+
+    def test_one_wait_does_not_take_the_place_of_two(self):
+        async def order(run):
+            return await asyncio.gather(*(wait_on(run, one) for one in lists))
+
+        lists = ["a", "b"]
+        job = self.queue(order)
+        self.t.run()
+        lists = ["ab"]
+        self.send(job, "b")
+        self.assertIn("step b behind that", self.failure(job).error)
+        self.assertEqual(self.steps(job), ["a WAITING", "b WAITING"])
+
+    def test_the_loser_of_a_race_takes_no_later_wait(self):
+        async def order(run):
+            both = [asyncio.ensure_future(run.wait_for(one)) for one in "xa"]
+            await asyncio.wait(both, return_when=asyncio.FIRST_COMPLETED)
+            both[1].cancel()
+            return await wait_on(run, "ab")
+
+        job = self.queue(order)
+        self.send(job, "x")
+        self.send(job, "a")
+        self.assertEqual(job.get(), ["a", True])

@@ -217,6 +217,12 @@ class Turns {
                                                  : this.#add(Infinity, this.place(), give));
     }
 
+    /** Waits until the outcomes have had their turns that came before the start of a stored step.
+     * @param {Step} step @returns {Promise<void>} */
+    atStartOf(step) {
+        return new Promise((give) => this.#add(step.start, step.index, give));
+    }
+
     /** Waits only until the stored outcomes have had their turns.
      * @returns {Promise<void>} */
     beforeOpen() {

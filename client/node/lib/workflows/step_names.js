@@ -102,6 +102,11 @@ class StepNames {
             }));
     }
 
+    /** @param {string} given */
+    nextOf(given) {
+        return counted(given, (this.counts.get(given) ?? 0) + 1);
+    }
+
     /** Returns true if this run has come to the step.
      * @param {string} name with its count */
     hasComeTo(name) {

@@ -12,6 +12,7 @@ const {StoredWaits} = require('./wait_signals.js');
 
 /** @typedef {import('./journal.js').Step} Step */
 /** @typedef {import('./step_promise.js').StepPromise} StepPromise */
+/** @typedef {import('./wait_signals.js').Wait} Wait */
 
 const NEVER = 1e14; // the date of a stored wait without one, beside dated waits
 
@@ -28,8 +29,8 @@ class Waits {
     #isOneDated;
     /** @type {Promise<unknown> | undefined} settles when the new waits have asked for their signals */
     #asking;
-    /** @type {StoredWaits | undefined} */
-    #stored;
+    /** @type {StoredWaits | undefined} once a replay has a new wait */
+    stored;
     #flow;
     #journal;
     #turns;
@@ -82,36 +83,54 @@ class Waits {
         await this.#waited(name, 'sleep', detail);
     }
 
-    /** Returns the name under which the wait is stored, and its step.
-     * @param {string} name @param {string} listed its signals
-     * @param {string | undefined} own the user's name for the step @param {string} detail
-     * @param {() => StepPromise | undefined} promiseGet */
-    async signal(name, listed, own, detail, promiseGet) {
-        const {steps} = this.#journal;
-        if (steps.size > 0 && !steps.has(name)) {
-            // The other branches come to their stored waits first.
+    /** Returns the name under which a wait goes on that is not stored.
+     * @param {Wait} wait */
+    async nameOf(wait) {
+        const {steps, seen} = this.#journal;
+        const step = (this.stored ??= new StoredWaits(steps, this.#flow.names)).atPlaceOf(wait);
+        if (step !== undefined)
+            await this.#turns.atStartOf(step);
+        const kept = this.stored.keptName(wait, step);
+        if (kept !== undefined)
+            seen.set(kept, seen.get(wait.key)).delete(wait.key);
+        return kept ?? wait.key;
+    }
+
+    // Lets a step begin only if the replay bears out the waits that have changed.
+    async prove() {
+        await this.#turns.beforeOpen();
+        const trouble = this.stored.disproof();
+        if (trouble !== undefined)
+            throw trouble;
+    }
+
+    /** @param {Wait} wait @param {string} name */
+    async signal(wait, name) {
+        const {steps} = this.#journal, listed = wait.listFor(name);
+        if (listed !== undefined)
+            this.#flow.workerCheck();
+        if (steps.size > 0 && !steps.has(name)) // The other branches come to their stored waits first.
             await (this.#hasDated ? this.#turns.beforeOpen() : this.#turns.next());
-            name = (this.#stored ??= new StoredWaits(steps))
-                .nameOf(name, listed, own, this.#flow.names.counts);
-        }
-        return {name, step: await this.#waited(name, 'signal', detail, promiseGet)};
+        this.stored?.check(wait, name);
+        return wait.resultOf(name, await this.#waited(
+            name, 'signal', listed ? `${wait.deadline} any=${listed}#` : wait.deadline, wait));
     }
 
     /** @param {string} name @param {string} op @param {string} detail
-     * @param {() => StepPromise | undefined} [promiseGet] for a wait for a signal */
-    async #waited(name, op, detail, promiseGet) {
+     * @param {Wait} [wait] if it waits for a signal */
+    async #waited(name, op, detail, wait) {
         const step = this.#journal.steps.get(name), isNewWait = !step && op === 'signal';
         if (step?.status === 'COMPLETED')
             return step;
         // A signal that nobody can use any more stays for a later wait.
-        const hasLost = () => op === 'signal' && (this.#host.hasEnded() || promiseGet()?.hasLost ||
-            (this.#host.isWorking() && this.#overlaps.open(name)?.isBehind));
+        const hasLost = () => op === 'signal' && (this.#host.hasEnded() || wait.promise?.hasLost ||
+            (this.#host.isWorking() && this.#overlaps.open(wait.key)?.isBehind));
         let answered = isNewWait && this.#hasDated && await this.#beforeRivals(name, detail, hasLost);
         const until = step && (step.until || (this.#hasDated ? NEVER : 0));
         // The stored outcomes tell which waits have lost.
         if (!answered && this.#journal.steps.size > 0 && (!isNewWait || this.#hasDated))
             await this.#turns.next({until, index: step?.index});
-        const yields = this.#overlaps.open(name)?.yields;
+        const yields = wait && this.#overlaps.open(wait.key)?.yields;
         if (!answered && yields)
             await this.#turns.next();
         const ask = () => {
@@ -123,7 +142,7 @@ class Waits {
             if (this.#host.hasEnded())
                 throw WAITS;
             if (hasLost())
-                await this.#host.rest(name, (wake) => this.#wakeLater(promiseGet(), wake));
+                await this.#host.rest(name, (wake) => this.#wakeLater(wait.promise, wake));
         }
         if (answered.status === 'COMPLETED') {
             this.#ended.set(name, answered);

@@ -29,7 +29,7 @@ const {StepPromise} = require('./step_promise.js');
 const {detailOf, raisedOption} = require('./step_retries.js');
 const {decoded, plainText, responseNote, typedText} = require('./step_values.js');
 const {transactionTake} = require('./transactions.js');
-const {signalOf} = require('./wait_signals.js');
+const {Wait} = require('./wait_signals.js');
 const {Waits} = require('./waits.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
@@ -230,12 +230,12 @@ class Workflow {
 
     /** Does a step.
      * @param {string} kind @param {string} given its name
-     * @param {Work} work
+     * @param {Work} work @param {Wait} [wait] if it waits for a signal
      * @returns {Promise<unknown>} */
-    begin(kind, given, work) {
-        let name;
+    begin(kind, given, work, wait) {
+        let name, key; // They differ if a wait keeps an old name.
         const promise = new StepPromise((resolve, reject) => {
-            name = this.counted(given);
+            name = key = this.counted(given);
             if (this.#startsOver && !this.#isOver)
                 warn(this.run, `step ${name} comes after startOver, and does not run, not even in ` +
                     'a finally. Call startOver behind that block.');
@@ -273,12 +273,12 @@ class Workflow {
                     if (how !== undefined && kind !== 'step') {
                         if (this.#working.size > 0 && this.#overlaps.isRacing)
                             this.waits.overtakingCheck(name, [...this.#working.keys()][0]);
-                        this.#overlaps.end(kind, name, what);
-                        this.#pause.timers.delete(name);
+                        this.#overlaps.end(kind, key, what);
+                        this.#pause.timers.delete(key);
                     } else if (how !== undefined && this.#overlaps.isRacing)
                         this.#waits?.overdueCheck(name);
                     if (how !== undefined)
-                        this.#overlaps.branches.end(name, this.#overlaps.isRacing);
+                        this.#overlaps.branches.end(key, this.#overlaps.isRacing);
                     how?.(what);
                 }
                 this.#endSoon();
@@ -306,7 +306,7 @@ class Workflow {
                 if (err === WAITS && kind === 'call')
                     this.#openCall = name;
                 if (err === WAITS && kind !== 'step')
-                    this.#pause.wait ??= name;
+                    this.#pause.wait ??= key;
                 else if (err === LEAVES)
                     this.#ending ??= {again: LEFT};
                 else if (err instanceof Trouble)
@@ -331,7 +331,10 @@ class Workflow {
                     this.#overlaps.begin(kind, name);
                 if (kind === 'signal' || kind === 'call')
                     this.#pause.timers.set(name, timers);
-                return this.#do(kind, name, work, timers).then((value) => leave(resolve, value), fail);
+                if (wait !== undefined)
+                    wait.key = key;
+                const rename = wait && (async () => name = await this.waits.nameOf(wait));
+                return this.#do(kind, name, work, timers, rename).then((value) => leave(resolve, value), fail);
             };
             start();
         });
@@ -393,22 +396,28 @@ class Workflow {
     }
 
     /** Each promise costs much, so a run that has nothing to replay only does the work.
-     * @param {string} kind @param {string} name @param {Work} work @param {any[]} timers */
-    #do(kind, name, work, timers) {
+     * @param {string} kind @param {string} name @param {Work} work @param {any[]} timers
+     * @param {() => Promise<string>} [rename] for a wait that a replay does not find */
+    #do(kind, name, work, timers, rename) {
         return this.replay === undefined && kind === 'step' && this.defaults?.isReady(kind) !== false
-            ? work(name, timers) : this.#doChecked(kind, name, work, timers);
+            ? work(name, timers) : this.#doChecked(kind, name, work, timers, rename);
     }
 
     load() {
         return this.#loading ??= this.journal.load();
     }
 
-    /** @param {string} kind @param {string} name @param {Work} work @param {any[]} timers */
-    async #doChecked(kind, name, work, timers) {
+    /** @param {string} kind @param {string} name @param {Work} work @param {any[]} timers
+     * @param {() => Promise<string>} [rename] */
+    async #doChecked(kind, name, work, timers, rename) {
         if (this.replay !== undefined)
             await this.load();
-        const stored = this.journal.steps.get(name);
-        if (this.defaults?.isReady(kind) === false && !['COMPLETED', 'FAILED'].includes(stored?.status))
+        if (this.replay !== undefined && rename !== undefined && !this.journal.steps.has(name))
+            name = await rename();
+        const stored = this.journal.steps.get(name), hasWork = !['COMPLETED', 'FAILED'].includes(stored?.status);
+        if (hasWork && this.#waits?.stored?.unproven)
+            await this.#waits.prove();
+        if (hasWork && this.defaults?.isReady(kind) === false)
             await inside.run({flow: this, name}, () => this.defaults.store(this.journal, kind));
         this.journal.check();
         if (stored !== undefined && stored.kind !== kind)
@@ -582,6 +591,8 @@ class Workflow {
                 'rounds. Start over only behind the stored rounds, and requeue'));
         if (this.#startsOver)
             this.#pausesCheck();
+        if (this.#ending?.again !== LEFT && !('error' in (this.#outcome ?? {})))
+            this.#trouble ??= this.#waits?.stored?.disproof();
         if (this.journal.steps.size > 0 && !this.#trouble && this.#ending?.again !== LEFT)
             this.names.endNote(this.journal.steps, this.replay,
                                this.#ending !== undefined || 'value' in (this.#outcome ?? {}));
@@ -787,27 +798,13 @@ class Workflow {
         });
     }
 
-    /** Waits for a signal. With isAny, the name of the signal comes with its data.
-     * @param {string[]} signals @param {string | undefined} own the user's name for the step
-     * @param {string} detail @param {boolean} isAny */
-    wait(signals, own, detail, isAny) {
-        const listed = isAny ? signals.join('|') : signals[0];
-        const isListed = isAny || own !== undefined;
-        if (isListed)
-            nameCheck(listed);
-        /** @type {any} It is missing while the wait begins. */
-        let promise = undefined;
-        promise = this.begin('signal', own ?? listed, async (counted) => {
-            if (isListed)
-                this.workerCheck();
-            const {name, step} = await this.waits.signal(
-                counted, listed, own, isListed ? `${detail} any=${listed}#` : detail, () => promise);
-            if (!('result' in step))
-                return null;
-            const signal = signalOf(name, step, signals);
-            return isAny ? {name: signal, data: step.result} : step.result;
-        });
-        return promise;
+    /** @param {ConstructorParameters<typeof Wait>} given */
+    wait(...given) {
+        const wait = new Wait(...given);
+        if (wait.isAny || wait.own !== undefined)
+            nameCheck(wait.listed);
+        return wait.promise = /** @type {StepPromise} */ (
+            this.begin('signal', wait.given, (name) => this.waits.signal(wait, name), wait));
     }
 }
 

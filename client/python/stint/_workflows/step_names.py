@@ -78,6 +78,9 @@ class StepNames:
                 "values. Give each step a name of its own." % given)
         return _counted(given, count)
 
+    def next_of(self, given: str) -> str:
+        return _counted(given, self.counts.get(given, 0) + 1)
+
     def has_begun(self, name: str) -> bool:
         given, _, count = name.partition("#")
         return self.counts.get(given, 0) >= int(count or 1)

@@ -40,7 +40,7 @@ from .step_names import Place, StepNames
 from .step_retries import NONE, rules_of
 from .step_work import check_handlers, inside, is_of_first_release, try_of
 from .thread_waits import ThreadWait
-from .wait_signals import StoredWaits, signal_of
+from .wait_signals import StoredWaits, Wait
 from .waits import STOP_THEM, Waiting
 
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
@@ -88,6 +88,7 @@ def _not_awaited(name: str) -> BaseException:
 class Workflow:
     # Few runs change these. An object with 30 attributes or more is slow.
     _open: OpenBranches | None = None  # once there may be several
+    _stored_waits: StoredWaits | None = None  # once a replay has a new wait
     _dropped = ""  # a step of another branch that the pause has ended
     _awaits = True  # within an event loop
     _is_loading = False
@@ -225,6 +226,10 @@ class Workflow:
                     self._overlaps.begin(kind, name)
                 if not self._is_fresh:
                     await self._prepare(manner, kind, name)
+                    if isinstance(work, Wait) and name not in journal.steps:
+                        name = await self._name_of(manner, work, name)
+                    if self._stored_waits and self._stored_waits.unproven:
+                        work = partial(self._proven, self._stored_waits, work)
                 if self._generated is not None and journal.steps.get(
                         name, {}).get("status") not in ("COMPLETED", "FAILED"):
                     await self._generated.store(manner)
@@ -735,6 +740,9 @@ class Workflow:
                 "behind the stored rounds, and requeue" % skipped, "INVALID")
         if self.journal.steps and not (
                 pause and (pause.error or "left" in pause.ending)):
+            if self._stored_waits and not isinstance(raised, Exception) and (
+                    why := self._stored_waits.disproof()):
+                raise why.error
             self.names.note_end(self.journal.steps, self.replay, (
                 "start_over" in pause.ending if pause else raised is None))
         for failure, cause in self.raised:  # for the traceback
@@ -826,34 +834,42 @@ class Workflow:
     async def sleep(self, detail: str, manner: Manner, name: str) -> None:
         await self.waits.end_of(manner, name, "sleep", detail)
 
-    @cached_property
-    def _stored_waits(self) -> StoredWaits:
-        return StoredWaits(self.journal.steps)
-
-    def wait(self, signals: Sequence[str], own: str | None, detail: str,
+    def wait(self, signals: Sequence[str], own: str | None, deadline: str,
              is_async: bool | None, *, is_any: bool) -> Any:
-        """Waits for a signal. `own` is the name that the user has given to the
-        step. With is_any, the name of the signal comes with its data."""
-
-        async def work(manner: Manner, name: str) -> Any:
-            if is_listed:
-                self._check_worker()
-            if name not in self.journal.steps:
-                name = self._stored_waits.name_of(name, listed, own,
-                                                  self.names.counts)
-            step = await self.waits.end_of(manner, name, "signal", detail)
-            if "result" not in step:
-                return None
-            signal = signal_of(name, step, signals)
-            return (signal, step["result"]) if is_any else step["result"]
-
         for one in signals:
             if not isinstance(one, str):
                 raise _wrong_name(one)
-        listed, is_listed = "|".join(signals), is_any or own is not None
-        if not _is_name(listed):
+        if not _is_name(listed := "|".join(signals)):
             raise _wrong_name(listed)
-        if is_listed:
+        wait = Wait(self._wait, signals, listed, own, deadline, is_any)
+        return self.begin("signal", wait.given, wait, is_async)
+
+    async def _wait(self, wait: Wait, manner: Manner, name: str) -> Any:
+        detail = wait.deadline
+        if listed := wait.list_for(name):
+            self._check_worker()
             detail += " any=%s#" % listed
-        return self.begin("signal", listed if own is None else own, work,
-                          is_async)
+        if self._stored_waits is not None:
+            self._stored_waits.check(wait, name)
+        return wait.value_of(
+            name, await self.waits.end_of(manner, name, "signal", detail))
+
+    async def _name_of(self, manner: Manner, wait: Wait, name: str) -> str:
+        """Returns the name under which a wait goes on that is not stored."""
+        waits = self._stored_waits = self._stored_waits or StoredWaits(
+            self.journal.steps, self.names)
+        if (step := waits.at_place_of(wait)) and manner.is_async:
+            await self._turns_here().take_after({**step, "stop": step["start"]})
+        if (kept := waits.kept_name(wait, step)) is None:
+            return name
+        self.journal.seen[kept] = self.journal.seen.pop(name)
+        self._overlaps.forget(name)
+        self._overlaps.begin("signal", kept)
+        return kept
+
+    async def _proven(self, waits: StoredWaits, work: Work, manner: Manner,
+                      name: str) -> Any:
+        status = self.journal.steps.get(name, {}).get("status")
+        if status not in ("COMPLETED", "FAILED") and (why := waits.disproof()):
+            raise why
+        return await work(manner, name)
