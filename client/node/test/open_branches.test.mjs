@@ -42,6 +42,8 @@ scenario('it refuses a branch that nothing has given up', async () => {
     for await (const job of jobs(
         (run) => pack(run) && day(run), async (run) => { pack(run); },
         (run) => run.call('packing', 'nobody') && day(run),
+        (run) => Promise.race([pack(run), run.call('b', double, 1)]),
+        (run) => Promise.race([pack(run), day(run).then(note)]),
         (run) => Promise.race([run.call('packing', 'nobody'), run.call('b', double, 1)]),
         (run) => Promise.race([run.call('packing', 'nobody').then(note), run.call('b', double, 1)]),
         (run) => Promise.all([run.call('packing', 'nobody'), run.step('charge', () => assert.fail())])
@@ -76,7 +78,13 @@ scenario('it ends what the function has given up', async () => {
     for await (const job of jobs(
         (run) => Promise.race([pack(run), run.waitFor('order', {timeout: 60}).then(() => 'tag')]),
         (run) => Promise.race([run.waitFor('order'), day(run)]), racesLate,
-        (run) => Promise.race(new Set([pack(run), run.step('a', Date.now)])),
+        (run) => Promise.race(new Set([pack(run), day(run)])),
+        (run) => Promise.race([Promise.all([pack(run), Promise.allSettled([pack(run), pack(run)])]), day(run)]),
+        (run) => Promise.race([Promise.race([pack(run), run.call('a', 'nobody')]), day(run)]),
+        (run) => Promise.race([run.step('a', Date.now), day(run).then(() => { throw new Error('late'); })]),
+        (run) => Promise.race([pack(run), run.waitFor('order', {timeout: 60}).then(() => {
+            throw new Error('cancelled');
+        })]).catch(() => {}),
         (run) => run.call('a', {function: 'nobody', detached: true}) && day(run)))
         assert.deepEqual([await job.result(), done], ['again', []]);
 });
@@ -101,8 +109,13 @@ scenario('nor does it overrule a cancel while the function cleans up', async () 
     assert.match((await failureOf(job)).error, /the branch of step packing/);
 });
 
-scenario('a race gives up no child that stands outside it', async () => {
-    for await (const job of jobs((run) => run.call('mail', 'nobody') && Promise.race([pack(run), day(run)])))
+scenario('a race gives up nothing that stands outside it', async () => {
+    const mail = async (run) => note(await run.call('mail', 'nobody'));
+    const timed = (run) => Promise.race([Promise.all([pack(run), pack(run)]), day(run)]);
+    for await (const job of jobs(
+        (run) => run.call('mail', 'nobody') && timed(run), (run) => mail(run) && timed(run),
+        (run) => Promise.race([mail(run), run.call('b', double, 1)]).then(() => timed(run)),
+        (run) => Promise.race([run.call('mail', 'nobody'), run.call('b', double, 1)]).then(() => timed(run))))
         assert.match((await failureOf(job)).error, /the branch of step mail/);
 });
 

@@ -66,6 +66,9 @@ class StartingOver(Case):
         async def spawn(branch):
             return ensure_future(branch)
 
+        async def paced(run):
+            await run.sleep("pace", 1)
+
         async def cancels_another(run):
             await spawn(run.call("a", "nobody"))
             await beside(run, pack(run), cancels=True)
@@ -80,6 +83,8 @@ class StartingOver(Case):
                              lambda run: spawn(pack(run)),
                              lambda run: spawn(run.call("a", "nobody")), fails,
                              cancels_another,
+                             lambda run: race(pack(run), paced(run)),
+                             lambda run: race(pack(run), run.step("a", int)),
                              lambda run: race(run.call("a", "nobody"),
                                               run.call("b", double, 1))):
             self.assertIn("Await or cancel it first", self.failure(job).error)
@@ -127,11 +132,34 @@ class StartingOver(Case):
                 lambda run: beside(run, pack(run), cancels=True),
                 lambda run: beside(run, run.call(
                     "a", {"function": "nobody", "detached": True})),
-                lambda run: race(pack(run), run.call("a", double, 1)),
                 lambda run: race(run.call("a", "nobody"), run.sleep("s", 1)),
                 races_late):
             self.assertEqual(job.get(), "again")
             self.assertNotIn("ship", done)
+
+    def test_a_wait_that_has_ended_wins_its_next_race(self):
+        async def late(run):
+            end = ensure_future(run.sleep("end", 5))
+            first = ensure_future(pack(run))
+            await race(first, end, run.call("a", double, 1))
+            await run.sleep("day", 60)
+            await race(first, end, run.call("b", "nobody"))
+
+        self.assertEqual(next(self.jobs(late)).get(), "again")
+
+    def test_a_branch_is_given_up_with_the_branches_within_it(self):
+        async def gathered(run):
+            await asyncio.gather(pack(run), run.call("a", "nobody"))
+
+        async def grouped(run):
+            async with asyncio.TaskGroup() as group:
+                group.create_task(gathered(run))
+
+        for fn in [gathered, grouped][:1 + hasattr(asyncio, "TaskGroup")]:
+            for job in self.jobs(
+                    lambda run, fn=fn: race(fn(run), run.sleep("day", 60)),
+                    lambda run, fn=fn: beside(run, fn(run), cancels=True)):
+                self.assertEqual((job.get(), done), ("again", []))
 
     def test_branches_that_it_has_awaited_may_read_signals(self):
         for job in self.jobs(
@@ -169,7 +197,17 @@ class StartingOver(Case):
         async def mails(run, rest):
             return ensure_future(run.call("mail", "nobody")), await rest
 
+        async def pool(run):
+            await race(run.call("mail", "nobody"), run.call("b", double, 1))
+            await race(pack(run), run.sleep("day", 60))
+
+        async def failing_pool(run):
+            await race(pack(run), run.sleep("day", 60))
+            ended, _ = await race(run.call("mail", "x"), run.step("b", fail))
+            ended.pop().exception()
+
         for job in self.jobs(
+                pool, failing_pool,
                 lambda run: mails(run, race(pack(run), run.sleep("day", 60))),
                 lambda run: mails(run, beside(run, run.call("a", "b"), True))):
             self.assertIn("the branch of step mail", self.failure(job).error)

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Finds a Promise.all that has failed while its other branches go on. An undo may then miss their
-// work. Only Promise.all itself tells which promises belong together.
+// work. Only Promise.all itself tells which promises belong together, so this also counts them for
+// open_branches.js.
 'use strict';
 const {clearTimeout, nextTick, setTimeout} = require('../base/real_timers.js');
 const {currentRun} = require('../runs/current.js');
 const {inside, isWatched} = require('./branches.js');
-const {warn} = require('./racing_waits.js');
+const {OVERLAPS, warn} = require('./racing_waits.js');
 
 /** For each run, the Promise.all that has failed since its handler last got an outcome.
  * @type {WeakMap<object, {nOpen: number}>} */
@@ -13,20 +14,22 @@ const failedAlls = new WeakMap();
 const REST_MS = 5000;
 let isWrapped = false;
 
-/** @param {object} run @param {any[]} given */
-function branchesCount(run, given) {
-    const all = {nOpen: 0};
+/** @param {any} run @param {any[]} given @param {boolean} canFail */
+function branchesCount(run, given, canFail) {
+    const all = {nOpen: 0}, joins = run[OVERLAPS]?.branches.joins;
     let hasFailed = false;
-    const ended = () => all.nOpen--;
+    const ended = () => --all.nOpen || joins?.delete(all);
     const failed = () => {
-        if (ended() > 1 && !hasFailed)
+        if (--all.nOpen > 0 && !hasFailed)
             failedAlls.set(run, all);
         hasFailed = true;
+        joins?.delete(all);
     };
     // The `then` of anything else may start work, as that of a query does.
     for (const branch of given.filter((one) => one instanceof Promise)) {
         all.nOpen++;
-        branch.then(ended, failed);
+        joins?.add(all);
+        branch.then(ended, canFail ? failed : ended);
     }
 }
 
@@ -50,12 +53,13 @@ function allsWatch() {
     if (isWrapped)
         return;
     isWrapped = true;
-    Promise.all = new Proxy(Promise.all, {apply(plain, self, args) {
-        const run = currentRun();
-        if (isWatched(run) && inside.getStore() === undefined && Array.isArray(args[0]))
-            branchesCount(run, args[0]);
-        return Reflect.apply(plain, self, args);
-    }});
+    for (const name of ['all', 'allSettled'])
+        Promise[name] = new Proxy(Promise[name], {apply(plain, self, args) {
+            const run = currentRun();
+            if (isWatched(run) && inside.getStore() === undefined && Array.isArray(args[0]))
+                branchesCount(run, args[0], name === 'all');
+            return Reflect.apply(plain, self, args);
+        }});
 }
 
 /** Is told that a step begins which the handler has asked for when `all` had failed.

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Tells whether startOver would end another branch. Only the handler knows if that work may be
-// dropped, so it has to say so, by a race that a sleep or a wait wins. The other winners may just have
-// made room in a pool.
+// dropped, so it has to say so, by a race that a sleep or a wait itself wins. The other winners may
+// just have made room in a pool.
+//
+// JavaScript does not tell to which branch a step belongs. But each branch awaits one step, or several
+// with Promise.all or the like. So if more steps are awaited, one of them belongs to no loser.
 //
 // A listener is refused even while it is idle, and even after a race. So such a workflow fails in its
 // first test, and not on an unlucky day.
@@ -18,8 +21,10 @@ class OpenBranches {
     /** @type {string | undefined} a wait for a signal within a branch of a race */
     #racedWait;
     #nRaces = 0; // that go on, and have branches
-    #nLosers = 0; // the branches that races have left behind, and that have not ended
-    #hasWaitWon = false; // the last race
+    /** @type {Set<Promise<unknown>> | undefined} the branches that are given up, and have not ended */
+    #losers;
+    /** @type {Set<{nOpen: number}> | undefined} each Promise.all or the like that goes on */
+    #joins;
     #isBehind = false; // as for the last outcome, whose branch begins the next steps
 
     /** @param {string} kind @param {string} name @param {StepPromise} promise */
@@ -32,38 +37,52 @@ class OpenBranches {
             this.#racedWait ??= name;
     }
 
-    /** @param {string} name @param {boolean} isRacing */
-    end(name, isRacing) {
+    /** @param {string} name */
+    end(name) {
         const {kind, promise, isBehind} = this.#steps.get(name);
-        const isWait = kind === 'sleep' || kind === 'signal';
         this.#isBehind = isBehind;
-        if (isRacing || (isWait && promise.hasLost)) // Such a wait wins its next race.
-            this.#hasWaitWon = isWait;
+        promise.hasWaited = kind === 'sleep' || kind === 'signal';
         this.#steps.delete(name);
         this.#waits?.delete(name);
     }
 
+    get joins() {
+        return this.#joins ??= new Set();
+    }
+
     /** Is told that a race is about to begin. Returns what to call at its end.
-     * @param {Promise<unknown>[]} branches its members that are no steps */
-    race(branches) {
-        if (branches.length === 0)
-            return () => {};
-        this.#racedWait ??= firstAwaited(this.#waits);
-        this.#nRaces++;
+     * @param {StepPromise[]} steps @param {Promise<unknown>[]} branches its other members */
+    race(steps, branches) {
+        const join = {nOpen: steps.length + branches.length}, losers = this.#losers ??= new Set();
+        this.joins.add(join);
+        if (branches.length > 0) {
+            this.#racedWait ??= firstAwaited(this.#waits);
+            this.#nRaces++;
+        }
         return () => {
-            const end = () => this.#nLosers--;
+            const hasWaitWon = steps.some((one) => one.hasWaited);
+            this.joins.delete(join);
+            steps.forEach((one) => { one.isGivenUp = hasWaitWon; });
+            if (branches.length === 0)
+                return;
             this.#nRaces--;
             this.#isBehind = false;
             this.#steps.forEach((step) => { step.isBehind = step.promise.isAwaited; });
-            this.#nLosers += branches.length;
-            branches.forEach((one) => one.then(end, end));
+            for (const one of branches) {
+                const drop = () => losers.delete(one);
+                drop();
+                if (hasWaitWon) {
+                    losers.add(one);
+                    one.then(drop, drop);
+                }
+            }
         };
     }
 
     /** Returns why the calling branch cannot start over.
      * @param {boolean} isRacing */
     refusal(isRacing) {
-        const hasGivenUp = this.#nLosers > 0;
+        const hasGivenUp = this.#losers?.size > 0;
         if (isRacing && !hasGivenUp && this.#racedWait === undefined)
             return 'startOver would end a race that nothing has won. Await the race, and start over ' +
                 'behind it';
@@ -72,14 +91,13 @@ class OpenBranches {
             return `startOver could lose a signal, because step ${wait} waits in a branch of its own, ` +
                 'such as a then or an async function. Race only the wait itself, or read all signals in ' +
                 'one loop with run.waitAny and its timeout, as the recipe for an account does';
-        for (const [name, {kind, promise, isBehind}] of this.#steps) {
-            const hasWork = promise.hasChildren || (promise.isAwaited && !promise.hasLost);
-            const hasLost = promise.hasLost || (hasGivenUp && isBehind);
-            if (hasWork && !(hasLost && (this.#hasWaitWon || kind === 'sleep')))
-                return `startOver would end the branch of step ${name}. Await it first, or to drop it, let ` +
-                    'it lose a Promise.race against run.sleep. A child that is to go on must be detached';
-        }
-        return undefined;
+        const open = [...this.#steps].filter(([, {promise}]) => promise.hasLost
+            ? promise.hasChildren && !promise.isGivenUp : promise.hasChildren || promise.isAwaited);
+        const nGivenUp = hasGivenUp ? [...this.joins].reduce((n, one) => n + one.nOpen - 1, this.#losers.size) : 0;
+        const left = open.find(([, {promise, isBehind}]) => promise.hasLost || !isBehind) ??
+            (open.length > nGivenUp ? open[0] : undefined);
+        return left && `startOver would end the branch of step ${left[0]}. Await it first, or to drop it, ` +
+            "write await Promise.race([branch, run.sleep('drop', 0)]). A child that is to go on must be detached";
     }
 }
 

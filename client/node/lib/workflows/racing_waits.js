@@ -9,7 +9,7 @@ const {memory} = require('../connection/testing_switch.js');
 const {currentRun} = require('../runs/current.js');
 const {inside} = require('./branches.js');
 const {OpenBranches} = require('./open_branches.js');
-const {StepPromise, raceOf} = require('./step_promise.js');
+const {StepPromise, raceOf, stepsIn} = require('./step_promise.js');
 
 // Under this key, a run that has begun a step gives its Overlaps. A WeakMap would keep each run until
 // a full collection.
@@ -108,7 +108,8 @@ class Overlaps {
     race(members, begin) {
         const rivals = [...this.#level].filter(([, wait]) => wait.isSignal);
         const branches = members.filter((one) => one instanceof Promise && !(one instanceof StepPromise));
-        const branchesEnd = this.branches.race(branches), {race, asksEnd} = raceOf(members, begin);
+        const steps = stepsIn(members), branchesEnd = this.branches.race(steps, branches);
+        const {race, asksEnd} = raceOf(steps, begin);
         let nBranches = branches.length;
         branches.forEach((one) => one.then(() => nBranches--, () => nBranches--));
         rivals.forEach(([, wait]) => { wait.isRaced = true; });

@@ -4,12 +4,16 @@
 
 // An arrow function that can only return a value, such as `() => 'cancel'` or `(data) => ({data})`.
 const ONLY_RETURNS = /^\(?\w*\)?\s*=>\s*(\(\{[\w\s.,:'"]*\}\)|\[[\w\s.,'"]*\]|'[^']*'|"[^"]*"|!?[\w.]+)$/;
+// One that can only throw, such as `() => { throw new Error('late'); }`.
+const ONLY_THROWS = /^\(?\w*\)?\s*=>\s*\{\s*throw new [\w.]+\([^()]*\);?\s*\}$/;
 
 // Both `await` and `then` ask a promise for its constructor. The answer Promise also spares `await`
 // two more promises.
 class StepPromise extends Promise {
     isAwaited = false;
     hasChildren = false; // that startOver would stop
+    hasWaited = false; // It is a sleep or a wait that has ended.
+    isGivenUp = false; // Such a one has won its last race.
     /** How often it was asked, without the races that are over. */
     nAsks = 0;
     /** @type {(() => void) | undefined} */
@@ -33,7 +37,8 @@ class StepPromise extends Promise {
     /** A function that only tags the value for a race does not await the step by itself.
      * @param {any} onValue @param {any} [onError] @returns {Promise<any>} */
     then(onValue, onError) {
-        if (onError !== undefined || typeof onValue !== 'function' || !ONLY_RETURNS.test(onValue))
+        if (onError !== undefined || typeof onValue !== 'function' ||
+            !(ONLY_RETURNS.test(onValue) || ONLY_THROWS.test(onValue)))
             return super.then(onValue, onError);
         const {source} = this, {nAsks} = source;
         const tagged = new StepPromise((resolve, reject) => super.then(onValue).then(resolve, reject));
@@ -55,13 +60,15 @@ class StepPromise extends Promise {
     }
 }
 
+/** @param {unknown[]} members of a race */
+const stepsIn = (members) => [...new Set(members.flatMap((one) => one instanceof StepPromise ? [one.source] : []))];
+
 /** Returns the race that `begin` makes. It counts as awaiting its steps until `asksEnd` is called.
- * @param {unknown[]} members @param {() => Promise<unknown>} begin */
-function raceOf(members, begin) {
-    const steps = [...new Set(members.flatMap((one) => one instanceof StepPromise ? [one.source] : []))];
+ * @param {StepPromise[]} steps @param {() => Promise<unknown>} begin */
+function raceOf(steps, begin) {
     const before = steps.map((one) => one.nAsks), race = begin();
     const own = steps.map((one, i) => one.nAsks - before[i]);
     return {race, asksEnd: () => steps.forEach((one, i) => { one.nAsks -= own[i]; })};
 }
 
-module.exports = {StepPromise, raceOf};
+module.exports = {StepPromise, raceOf, stepsIn};

@@ -278,7 +278,7 @@ class Workflow {
                     } else if (how !== undefined && this.#overlaps.isRacing)
                         this.#waits?.overdueCheck(name);
                     if (how !== undefined)
-                        this.#overlaps.branches.end(key, this.#overlaps.isRacing);
+                        this.#overlaps.branches.end(key);
                     how?.(what);
                 }
                 this.#endSoon();

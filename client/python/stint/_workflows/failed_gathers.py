@@ -21,7 +21,8 @@ def _waiting_with(callback: Any) -> Any:
     if getattr(callback, "__qualname__", "").startswith("gather.<locals>"):
         cells = dict(zip(callback.__code__.co_freevars, callback.__closure__))
         return getattr(cells.get("outer"), "cell_contents", None)
-    return getattr(callback, "__self__", None)
+    owner = getattr(callback, "__self__", None)
+    return getattr(owner, "_parent_task", owner)  # that of a TaskGroup
 
 
 def futures_above(task: Any) -> set[Any]:

@@ -2,7 +2,7 @@
 """Tells whether start_over would end another branch, which is an asyncio task
 that has called a step or waits for children. Only the function knows if that
 work may be dropped, so it has to say so, by a cancel, or by a race that a sleep
-or a wait wins. The other winners may just have made room in a pool.
+or a wait itself wins. The other winners may just have made room in a pool.
 
 A listener is refused even while it is idle, and even after a race or a cancel.
 So such a workflow fails in its first test, and not on an unlucky day."""
@@ -51,33 +51,34 @@ class OpenBranches:
         self._steps: dict[asyncio.Task[Any], str] = {}
         self._waits: dict[asyncio.Task[Any], str] = {}
         self._raced: set[asyncio.Task[Any]] = set()
-        self._unraced: list[asyncio.Task[Any]] = []
-        self._is_asleep: dict[asyncio.Task[Any], bool] = {}
+        self._live: list[asyncio.Task[Any]] = []
+        self._racers: set[asyncio.Task[Any]] = set()  # those of the last race
+        self._given_up: set[asyncio.Task[Any]] = set()
         self._has_wait_won = False  # the last race
 
     def begin(self, branch: asyncio.Task[Any], kind: str, name: str) -> None:
         if kind == "signal":
             self._waits[branch] = name
         if branch not in self._steps:
-            self._sort(branch)
-        self._steps[branch], self._is_asleep[branch] = name, kind == "sleep"
-
-    def _sort(self, branch: asyncio.Task[Any]) -> None:
-        if _is_in_race(branch):
-            self._raced.add(branch)
-        elif not branch.done():
-            self._unraced.append(branch)
+            self._live.append(branch)
+            if _is_in_race(branch):
+                self._raced.add(branch)
+                if self._has_wait_won:
+                    self._given_up.add(branch)
+        self._steps[branch] = name
 
     def note_outcome(self, kind: str) -> None:
-        task, is_wait = asyncio.current_task(), kind in ("sleep", "signal")
-        if is_wait and task not in self._steps:  # It wins its next race.
-            self._has_wait_won = True
+        task = asyncio.current_task()
+        is_wait = kind in ("sleep", "signal") and task not in self._steps
         if _is_in_race(task):
-            self._has_wait_won = is_wait
-            # A branch may have joined the race after its first step.
-            branches, self._unraced = self._unraced, []
-            for branch in branches:
-                self._sort(branch)
+            self._live = [one for one in self._live if not one.done()]
+            self._racers = set(filter(_is_in_race, self._live))
+            self._raced |= self._racers
+            self._given_up -= self._racers
+            self._has_wait_won = False
+        if is_wait:  # Outside a race, it wins its next one.
+            self._given_up |= self._racers
+            self._has_wait_won = True
 
     def refusal(self) -> str | None:
         """Returns why the calling branch cannot start over."""
@@ -99,9 +100,9 @@ class OpenBranches:
                     "Await or cancel it first. To queue a task that outlives "
                     "this round, write run.step(name, task.delay)")
         for task, name in self._steps.items():
-            has_lost = (self._has_wait_won or self._is_asleep[task]) and (
-                self._raced & futures_above(task))
-            if task not in own and goes_on(task) and not has_lost:
+            if task not in own and goes_on(task) and not any(
+                    one in self._given_up or not (one.done() or goes_on(one))
+                    for one in futures_above(task) - own):
                 return ("start_over would end the branch of step %s. Await or "
                         "cancel it first" % name)
         return None

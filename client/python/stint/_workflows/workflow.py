@@ -267,6 +267,8 @@ class Workflow:
                     if manner.is_async:
                         self._gathers.update(failed_gathers.gathers_above(
                             asyncio.current_task()))
+                        if self._open is not None:
+                            self._open.note_outcome(kind)
                     raise
                 self._withholds = True
             except asyncio.CancelledError:
