@@ -29,25 +29,58 @@ async function* jobs(...firsts) {
 }
 
 scenario('it refuses a listener, whether that is busy or not', async () => {
-    for await (const job of jobs((run) => listen(run) && day(run),
-                                 (run) => Promise.race([listen(run), day(run)]),
-                                 (run) => Promise.race([approve(run), day(run)]),
-                                 (run) => Promise.race([run.sleep('a', 1).then(() => listen(run)), day(run)]))) {
+    for await (const job of jobs((run) => listen(run) && day(run))) {
         assert.match((await failureOf(job)).error, /order waits in a branch|the branch of step packing/);
         assert.equal((await job.status()).times_failed, 1);
     }
+});
+
+scenario('a race gives up a listener until that reads a signal', async () => {
+    const dropsLate = async (run) => {
+        const listener = listen(run);
+        await day(run);
+        await Promise.race([listener, run.sleep('drop', 0)]);
+    };
+    for (const first of [
+        (run) => Promise.race([listen(run), day(run)]), dropsLate,
+        (run) => Promise.race([run.sleep('a', 1).then(() => listen(run)), day(run)]),
+        (run) => Promise.race([run.sleep('a', 70).then(() => approve(run)), day(run)]).then(() => day(run))]) {
+        const both = jobs(first);
+        assert.equal(await (await both.next()).value.result(), 'again');
+        assert.match((await failureOf((await both.next()).value)).error, /order waits in a branch/);
+    }
+});
+
+scenario('it waits for the rest of a failed Promise.all', async () => {
+    const {value: job} = await jobs((run) => Promise.all([
+        run.call('a', double, 7).then(note), pack(run), run.step('charge', () => assert.fail())])
+        .catch(() => {})).next();
+    assert.deepEqual([await job.result(), done.slice(-2)], ['again', [14, 'ship']]);
+    assert.doesNotMatch(await outputOf(job), /stint:/);
+});
+
+scenario('a timer and a cancel may be any function', async () => {
+    const timer = async (run) => assert.fail(await day(run));
+    const rounds = (child) => async (run) => {
+        for (let i = 0; i < 3; i++) {
+            await approve(run);
+            await Promise.race([run.call('c', child, 1).then(String), timer(run), approve(run, 'cancel')])
+                .catch(() => {});
+        }
+    };
+    for await (const job of jobs(rounds(double), rounds('nobody'),
+                                 (run) => Promise.race([rounds(double)(run), run.waitFor('end').then(String)])))
+        assert.equal(await job.result(), 'again');
 });
 
 scenario('it refuses a branch that nothing has given up', async () => {
     for await (const job of jobs(
         (run) => pack(run) && day(run), async (run) => { pack(run); },
         (run) => run.call('packing', 'nobody') && day(run),
-        (run) => Promise.race([pack(run), run.call('b', double, 1)]),
-        (run) => Promise.race([pack(run), day(run).then(note)]),
+        (run) => Promise.race([pack(run), pack(run), run.call('b', double, 1)]),
+        (run) => Promise.race([pack(run), pack(run), run.step('a', Date.now).then(() => day(run))]),
         (run) => Promise.race([run.call('packing', 'nobody'), run.call('b', double, 1)]),
-        (run) => Promise.race([run.call('packing', 'nobody').then(note), run.call('b', double, 1)]),
-        (run) => Promise.all([run.call('packing', 'nobody'), run.step('charge', () => assert.fail())])
-            .catch(() => {})))
+        (run) => Promise.race([run.call('packing', 'nobody').then(note), run.call('b', double, 1)])))
         assert.match((await failureOf(job)).error, /the branch of step packing. Await it first/);
 });
 
@@ -90,7 +123,8 @@ scenario('it ends what the function has given up', async () => {
 });
 
 scenario('branches that it has awaited may read signals', async () => {
-    for await (const job of jobs((run) => Promise.all([approve(run), approve(run, 'boss')])))
+    for await (const job of jobs((run) => Promise.all([approve(run), approve(run, 'boss')]),
+                                 (run) => Promise.race([approve(run), run.waitFor('cancel')])))
         assert.deepEqual([await job.result(), await outputOf(job)], ['again', '']);
 });
 

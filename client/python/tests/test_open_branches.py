@@ -55,12 +55,43 @@ class StartingOver(Case):
     def test_it_refuses_a_listener_whether_that_is_busy_or_not(self):
         for job in self.jobs(
                 lambda run: beside(run, listen(run)),
-                lambda run: beside(run, listen(run), cancels=True),
-                lambda run: race(listen(run), run.sleep("day", 60)),
-                lambda run: race(approve(run), run.sleep("day", 60))):
+                lambda run: beside(run, listen(run), cancels=True)):
             self.assertIn("step order waits in a branch of its own",
                           self.failure(job).error)
             self.assertEqual(job.status()["times_failed"], 1)
+
+    def test_a_race_gives_up_a_listener_until_that_reads_a_signal(self):
+        async def nested(run):
+            await asyncio.gather(approve(run))
+            await pack(run)
+
+        for fn in listen, nested:
+            jobs = self.jobs(
+                lambda run, fn=fn: race(fn(run), run.sleep("day", 60)))
+            self.assertEqual(next(jobs).get(), "again")
+            self.assertIn("step order waits in a branch of its own",
+                          self.failure(next(jobs)).error)
+
+    def test_a_loser_must_not_read_a_signal_later_either(self):
+        async def first(run):
+            await race(approve(run), run.sleep("day", 60))
+            await run.sleep("night", 60)
+
+        job = next(self.jobs(first))
+        self.t.advance(65)
+        self.client.signal_task(job.id, name="order")
+        self.assertIn("could lose a signal", self.failure(job).error)
+
+    def test_it_waits_for_the_rest_of_a_failed_gather(self):
+        async def fails(run):
+            with contextlib.suppress(StepFailed):
+                await asyncio.gather(run.call("a", double, 7), pack(run),
+                                     run.step("charge", fail))
+
+        job = next(self.jobs(fails))
+        self.assertEqual((job.get(), done),
+                         ("again", ["boom", 7, "boom", "ship"]))
+        self.assertNotIn("stint:", self.output(job))
 
     def test_it_refuses_a_branch_that_nothing_has_given_up(self):
         async def spawn(branch):
@@ -73,15 +104,10 @@ class StartingOver(Case):
             await spawn(run.call("a", "nobody"))
             await beside(run, pack(run), cancels=True)
 
-        async def fails(run):
-            with contextlib.suppress(StepFailed):
-                await asyncio.gather(run.call("a", "nobody"),
-                                     run.step("charge", fail))
-
         for job in self.jobs(lambda run: beside(run, pack(run)),
                              lambda run: beside(run, run.call("a", "nobody")),
                              lambda run: spawn(pack(run)),
-                             lambda run: spawn(run.call("a", "nobody")), fails,
+                             lambda run: spawn(run.call("a", "nobody")),
                              cancels_another,
                              lambda run: race(pack(run), paced(run)),
                              lambda run: race(pack(run), run.step("a", int)),
@@ -164,6 +190,7 @@ class StartingOver(Case):
     def test_branches_that_it_has_awaited_may_read_signals(self):
         for job in self.jobs(
                 lambda run: asyncio.gather(approve(run), approve(run, "boss")),
+                lambda run: race(approve(run), run.wait_for("cancel")),
                 lambda run: asyncio.wait([ensure_future(approve(run))])):
             self.assertEqual((job.get(), self.output(job)), ("again", ""))
 

@@ -16,19 +16,21 @@ let isWrapped = false;
 
 /** @param {any} run @param {any[]} given @param {boolean} canFail */
 function branchesCount(run, given, canFail) {
-    const all = {nOpen: 0}, joins = run[OVERLAPS]?.branches.joins;
-    let hasFailed = false;
-    const ended = () => --all.nOpen || joins?.delete(all);
-    const failed = () => {
-        if (--all.nOpen > 0 && !hasFailed)
-            failedAlls.set(run, all);
-        hasFailed = true;
-        joins?.delete(all);
-    };
     // The `then` of anything else may start work, as that of a query does.
-    for (const branch of given.filter((one) => one instanceof Promise)) {
-        all.nOpen++;
-        joins?.add(all);
+    const members = given.filter((one) => one instanceof Promise);
+    const all = {nOpen: members.length}, open = run[OVERLAPS]?.branches;
+    let hasFailed = false;
+    const ended = () => --all.nOpen || open?.joins.delete(all);
+    const failed = () => {
+        if (--all.nOpen > 0 && !hasFailed) {
+            failedAlls.set(run, all);
+            members.forEach((one) => open?.rest.push(one));
+        }
+        hasFailed = true;
+        open?.joins.delete(all);
+    };
+    for (const branch of members) {
+        open?.joins.add(all);
         branch.then(ended, canFail ? failed : ended);
     }
 }

@@ -107,11 +107,10 @@ class Overlaps {
      * @param {any[]} members @param {() => Promise<unknown>} begin */
     race(members, begin) {
         const rivals = [...this.#level].filter(([, wait]) => wait.isSignal);
-        const branches = members.filter((one) => one instanceof Promise && !(one instanceof StepPromise));
+        const branches = new Set(members.filter((one) => one instanceof Promise && !(one instanceof StepPromise)));
         const steps = stepsIn(members), branchesEnd = this.branches.race(steps, branches);
         const {race, asksEnd} = raceOf(steps, begin);
-        let nBranches = branches.length;
-        branches.forEach((one) => one.then(() => nBranches--, () => nBranches--));
+        branches.forEach((one) => one.then(() => branches.delete(one), () => branches.delete(one)));
         rivals.forEach(([, wait]) => { wait.isRaced = true; });
         this.#nRaces++;
         const end = () => {
@@ -119,7 +118,7 @@ class Overlaps {
             asksEnd();
             branchesEnd();
             rivals.forEach(([name]) => this.#outrun(name, 'a race'));
-            if (nBranches === 0)
+            if (branches.size === 0)
                 return;
             this.#open.forEach((wait) => { wait.isBehind = true; });
             this.#nBehind = this.#open.size;

@@ -4,8 +4,6 @@
 
 // An arrow function that can only return a value, such as `() => 'cancel'` or `(data) => ({data})`.
 const ONLY_RETURNS = /^\(?\w*\)?\s*=>\s*(\(\{[\w\s.,:'"]*\}\)|\[[\w\s.,'"]*\]|'[^']*'|"[^"]*"|!?[\w.]+)$/;
-// One that can only throw, such as `() => { throw new Error('late'); }`.
-const ONLY_THROWS = /^\(?\w*\)?\s*=>\s*\{\s*throw new [\w.]+\([^()]*\);?\s*\}$/;
 
 // Both `await` and `then` ask a promise for its constructor. The answer Promise also spares `await`
 // two more promises.
@@ -37,8 +35,7 @@ class StepPromise extends Promise {
     /** A function that only tags the value for a race does not await the step by itself.
      * @param {any} onValue @param {any} [onError] @returns {Promise<any>} */
     then(onValue, onError) {
-        if (onError !== undefined || typeof onValue !== 'function' ||
-            !(ONLY_RETURNS.test(onValue) || ONLY_THROWS.test(onValue)))
+        if (onError !== undefined || typeof onValue !== 'function' || !ONLY_RETURNS.test(onValue))
             return super.then(onValue, onError);
         const {source} = this, {nAsks} = source;
         const tagged = new StepPromise((resolve, reject) => super.then(onValue).then(resolve, reject));

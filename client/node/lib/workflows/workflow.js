@@ -278,7 +278,7 @@ class Workflow {
                     } else if (how !== undefined && this.#overlaps.isRacing)
                         this.#waits?.overdueCheck(name);
                     if (how !== undefined)
-                        this.#overlaps.branches.end(key);
+                        this.#overlaps.branches.end(key, what);
                     how?.(what);
                 }
                 this.#endSoon();
@@ -490,15 +490,16 @@ class Workflow {
             warn(this.run, 'startOver comes after the function has ended, and does nothing. Its ' +
                 'branch has lost a race, or an await is missing.');
         } else if (this.#stop === undefined && !this.#isOver) {
+            const {branches, isRacing} = this.#overlaps, refusal = branches.refusal(isRacing);
+            if (refusal !== undefined && branches.rest.length > 0)
+                return Promise.allSettled(branches.rest.splice(0)).then(() => this.startOver(args));
             const ending = this.#ending = {again: ''};
             this.#nBusy++;
             (async () => {
                 this.journal.check();
                 this.workerCheck();
-                const refusal = this.#overlaps.branches.refusal(this.#overlaps.isRacing);
                 if (refusal !== undefined)
-                    throw new Error(this.#seen === 0 ? refusal
-                        : `${refusal}. If a Promise.all has failed, use Promise.allSettled`);
+                    throw new Error(refusal);
                 ending.again = await startOverFrame(this.run, args);
             })().catch((err) => {
                 this.#trouble ??= err instanceof Trouble ? err : new Trouble(markFinal(err));

@@ -4,8 +4,8 @@ that has called a step or waits for children. Only the function knows if that
 work may be dropped, so it has to say so, by a cancel, or by a race that a sleep
 or a wait itself wins. The other winners may just have made room in a pool.
 
-A listener is refused even while it is idle, and even after a race or a cancel.
-So such a workflow fails in its first test, and not on an unlucky day."""
+A branch that waits for signals can only lose a race, and only while it has read
+none. So a listener fails in its first test, and not on an unlucky day."""
 from __future__ import annotations
 
 import asyncio
@@ -15,7 +15,7 @@ from typing import Any
 from .._runs import outcome
 from .._runs.leftovers import has_died
 from .._runs.run import Run
-from .failed_gathers import futures_above, goes_on
+from .failed_gathers import futures_above, gathers_above, goes_on
 from .lost_races import waiters
 from .racing_waits import warn
 
@@ -47,9 +47,10 @@ def _is_unbegun(task: Any) -> bool:
 class OpenBranches:
     def __init__(self, run: Run) -> None:
         self._run = run
-        # For each branch, its last step and its last wait for a signal.
-        self._steps: dict[asyncio.Task[Any], str] = {}
-        self._waits: dict[asyncio.Task[Any], str] = {}
+        self._steps: dict[asyncio.Task[Any], str] = {}  # the last of each
+        self._waits: dict[str, asyncio.Task[Any]] = {}  # for signals
+        self._readers: dict[Any, str] = {}  # with the branches above them
+        self._late: set[Any] = set()  # those that were given up by then
         self._raced: set[asyncio.Task[Any]] = set()
         self._live: list[asyncio.Task[Any]] = []
         self._racers: set[asyncio.Task[Any]] = set()  # those of the last race
@@ -58,7 +59,7 @@ class OpenBranches:
 
     def begin(self, branch: asyncio.Task[Any], kind: str, name: str) -> None:
         if kind == "signal":
-            self._waits[branch] = name
+            self._waits[name] = branch
         if branch not in self._steps:
             self._live.append(branch)
             if _is_in_race(branch):
@@ -67,8 +68,13 @@ class OpenBranches:
                     self._given_up.add(branch)
         self._steps[branch] = name
 
-    def note_outcome(self, kind: str) -> None:
+    def note_outcome(self, kind: str, name: str, value: object) -> None:
         task = asyncio.current_task()
+        if value is not None and name in self._waits:
+            above = futures_above(self._waits[name])
+            self._readers.update(dict.fromkeys(above, name))
+            if above <= self._given_up and not _is_in_race(task):
+                self._late |= above
         is_wait = kind in ("sleep", "signal") and task not in self._steps
         if _is_in_race(task):
             self._live = [one for one in self._live if not one.done()]
@@ -80,17 +86,27 @@ class OpenBranches:
             self._given_up |= self._racers
             self._has_wait_won = True
 
+    def rest(self) -> set[asyncio.Future[Any]]:
+        """Returns what goes on of the gathers that have failed."""
+        gathers = {one for task in (one() for one in self._run._started.copy())
+                   for one in gathers_above(task) if one.done()}
+        return {one for gather in gathers for one in gather._children
+                if goes_on(one)}
+
     def refusal(self) -> str | None:
         """Returns why the calling branch cannot start over."""
         caller = asyncio._get_running_loop() and asyncio.current_task()
-        for task, name in self._waits.items():
-            if task in self._raced or task is not caller and (
-                    not task.done() or task.cancelled() or has_died(task)):
+        own = futures_above(caller)
+        listeners = {task: name for name, task in self._waits.items()
+                     if task not in self._raced}
+        for task, name in {**listeners, **self._readers}.items():
+            if isinstance(task, asyncio.Task) and task not in own and (
+                    not task.done() or task.cancelled() or has_died(task)
+                    or task in self._late):
                 return ("start_over could lose a signal, because step %s waits "
                         "in a branch of its own. Read all signals in one loop "
                         "with run.wait_any and its timeout, and start over "
                         "there, as the recipe for an account does" % name)
-        own = futures_above(caller)
         if caller in self._raced or _is_in_race(caller):
             return ("start_over is called in a branch of a race. Let this "
                     "branch return, and start over behind the race")

@@ -89,6 +89,7 @@ class Workflow:
     # Few runs change these. An object with 30 attributes or more is slow.
     _open: OpenBranches | None = None  # once there may be several
     _stored_waits: StoredWaits | None = None  # once a replay has a new wait
+    _next: dict[str, Any] | None = None  # the arguments of start_over
     _dropped = ""  # a step of another branch that the pause has ended
     _awaits = True  # within an event loop
     _is_loading = False
@@ -207,7 +208,7 @@ class Workflow:
             self._unbegun.pop(name, None)
             if kind == "call" and name.partition("#")[0] not in self.detached:
                 self._note_branch(asyncio.current_task(), kind, name)
-        journal = self.journal
+        journal, key = self.journal, name  # A wait may keep an old name.
         journal.check()
         if self._pause is not None:
             self._note_dropped(kind, name)
@@ -254,7 +255,7 @@ class Workflow:
                 elif self._overlaps.level:
                     self.waits.check_overdue(name)
                 if self._open is not None and manner.is_async:
-                    self._open.note_outcome(kind)
+                    self._open.note_outcome(kind, key, value)
                 return value
             except StepFailed:
                 self._overlaps.forget(name)
@@ -268,7 +269,7 @@ class Workflow:
                         self._gathers.update(failed_gathers.gathers_above(
                             asyncio.current_task()))
                         if self._open is not None:
-                            self._open.note_outcome(kind)
+                            self._open.note_outcome(kind, key, None)
                     raise
                 self._withholds = True
             except asyncio.CancelledError:
@@ -616,13 +617,11 @@ class Workflow:
         else:
             try:
                 self._check_worker()
-                if refusal := (self._open or OpenBranches(self.run)).refusal():
-                    if self._seen:
-                        refusal += (". If a gather has failed, give it "
-                                    "return_exceptions=True")
-                    raise Trouble(outcome.final(RuntimeError(refusal)))
-                self._stop("start_over", ending={
-                    "start_over": next_arguments(self.run, args, vars)})
+                self._next = next_arguments(self.run, args, vars)
+                if (self._open and self._open.rest() and self.run._main
+                        and self.run._main() is asyncio.current_task()):
+                    return Paused("start_over")  # `end` goes on with it.
+                self._decide_start_over()
             except Trouble as why:
                 self._stop("start_over", why.error)
             except (RuntimeError, TypeError, ValueError) as why:
@@ -630,6 +629,12 @@ class Workflow:
         if asyncio._get_running_loop():
             self._branches.note_pause(Paused("start_over"))
         return self._stop("start_over").exception()
+
+    def _decide_start_over(self) -> None:
+        if refusal := (self._open or OpenBranches(self.run)).refusal():
+            self._stop("start_over", outcome.final(RuntimeError(refusal)))
+        else:
+            self._stop("start_over", ending={"start_over": self._next})
 
     def _report_start_over(self) -> None:
         self._overlaps.note_start_over()
@@ -703,6 +708,12 @@ class Workflow:
     async def end(self, manner: Manner, raised: BaseException | None) -> None:
         """Is told that the function has ended. Waits for the steps that are
         under way, and raises what counts instead of the function's outcome."""
+        while self._next and self._open and not (
+                self._pause or self.run._reason):
+            if rest := self._open.rest():
+                await asyncio.wait(rest)
+            else:
+                self._decide_start_over()
         forgotten = [name for name, made in self._unbegun.items()
                      if _is_unbegun(made)]
         if self.run._reason or isinstance(
