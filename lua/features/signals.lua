@@ -38,6 +38,13 @@ function signals.names_for(step)
     return names
 end
 
+-- Returns the value of a WAITING step, with its list as the member `signals` unless that is its name.
+-- Code that does not give the wait that name, as after a rollback, knows it by the list.
+function signals.with_list(step, value)
+    local is_named = step.mark and step.mark ~= string.match(step.name, '^[^#]*')
+    return is_named and payloads.with_member(value or '{}', 'signals', step.mark) or value
+end
+
 local function read_lines(base, id, r)
     local lines = r.named_kept and redis.pcall('HGET', steps.key(base, id), 'named')
     return type(lines) == 'string' and lines or ''

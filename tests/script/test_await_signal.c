@@ -294,7 +294,8 @@ TEST(test_the_first_of_several_names)
     EXPECT("KEPT", "signal_task", "a", "3", "{\"signal\":3}", "no");
     TAKES("a");
     STEP_IS("0 signal COMPLETED 1 +0 +0 0 s "
-            "{\"signal\":2,\"signal_name\":\"\\\"ok\"}",
+            "{\"signal\":2,\"signal_name\":\"\\\"ok\","
+            "\"signals\":\"no|\\\"ok\"}",
             "await_signal", "s", " any=no|\"ok#", "");
     /* Without a list, the bar is a part of the name. */
     STEP_IS("1 signal COMPLETED 1 +0 +0 0 no|\"ok#2 {\"signal\":1}",

@@ -80,6 +80,7 @@ int64_t sim_steps_value(const char *json)
     json_t *o = json_loads(json, 0, NULL);
     check(seal_open(NULL, "", o, why) == 0);
     json_object_del(o, "signal_name");
+    json_object_del(o, "signals");
     int64_t n = json_integer_value(json_object_iter_value(json_object_iter(o)));
     json_decref(o);
     return n;

@@ -320,12 +320,11 @@ scenario('a new stage does not act on the answer of an old one', async () => {
 });
 
 scenario('a new wait before an open one fails', async () => {
-    const order = (names, timeout) => async (run) => {
-        await (names && waitOn(run, names, {timeout}));
+    const order = (names) => async (run) => {
+        await (names && waitOn(run, names));
         return waitOn(run, 'ab');
     };
-    for (const [changed, error] of [[order('a', 0), /has not come to that/], [order('abc'), /still has/],
-                                    [order('a'), /has got the signal b/]]) {
+    for (const [changed, error] of [[order('abc'), /still has/], [order('a'), /has got the signal b/]]) {
         const job = await queue(order());
         await t.run();
         deploy(changed);
@@ -352,4 +351,40 @@ scenario('the loser of a race takes no later wait', async () => {
     await send(job, 'x');
     await send(job, 'a');
     assert.deepEqual(await job.result(), {name: 'a', data: true});
+});
+
+scenario('a look for a signal can be added before a wait', async () => {
+    const order = (isNew) => async (run) => [
+        isNew && await run.waitFor('a', {timeout: 0}), (await waitOn(run, 'ab')).name, await run.waitFor('c')];
+    for (const [first, second] of ['bc', 'cb']) {
+        const job = await queue(order(false));
+        await send(job, first);
+        deploy(order(true));
+        await send(job, second);
+        assert.deepEqual(await job.result(), [null, 'b', true]);
+    }
+});
+
+scenario('workers with and without the name of a wait take turns', async () => {
+    const order = (names, step) => async (run) => {
+        const wait = () => waitOn(run, names, {timeout: 5, step}).then((got) => got?.data ?? got);
+        return [await wait(), await wait(), await wait()];
+    };
+    for (const [names, versions] of [['a', 'n-n-'], ['ab', 'nnn-'], ['ab', 'n--n'], ['ab', '-n-n']]) {
+        const job = await queue();
+        for (const [i, data] of [0, 1, 0, 2].entries()) {
+            deploy(order(names, versions[i] === 'n' ? 'next' : undefined));
+            await (data ? send(job, 'a', data) : t.advance(4));
+        }
+        assert.deepEqual(await job.result(), [1, null, 2]);
+    }
+});
+
+scenario('a step can go together with a signal', async () => {
+    const job = await queue((run) => waitOn(run, 'ab').then(() => run.step('receipt', Date.now))
+        .then(() => run.waitFor('c')));
+    await send(job, 'a');
+    deploy((run) => run.waitFor('a').then(() => run.waitFor('c')));
+    await send(job, 'c');
+    assert.equal(await job.result(), true);
 });

@@ -187,12 +187,9 @@ class ChangedSignals(Case):
 
     def test_a_new_wait_before_an_open_one_fails(self):
         def order(run):
-            return [names and wait_on(run, names, timeout=timeout),
-                    wait_on(run, "ab")]
+            return [names and wait_on(run, names), wait_on(run, "ab")]
 
-        for new, timeout, error in [  # noqa: B007
-                ("a", 0, "has not come to that"), ("abc", None, "still has"),
-                ("a", None, "has got the signal b")]:
+        for new, error in ("abc", "still has"), ("a", "has got the signal b"):
             names = ""
             job = self.queue(order)
             self.t.run()
@@ -226,3 +223,45 @@ class ChangedSignals(Case):
         self.send(job, "x")
         self.send(job, "a")
         self.assertEqual(job.get(), ["a", True])
+
+    def test_a_look_for_a_signal_can_be_added_before_a_wait(self):
+        def order(run):
+            return [is_new and run.wait_for("a", timeout=0), wait_on(run, "ab"),
+                    run.wait_for("c")]
+
+        for first, second in "bc", "cb":
+            is_new = False
+            job = self.queue(order)
+            self.send(job, first)
+            is_new = True
+            self.send(job, second)
+            self.assertEqual(job.get(), [None, ["b", True], True])
+
+    def test_workers_with_and_without_the_name_of_a_wait_take_turns(self):
+        def order(run):
+            return [wait_on(run, names, timeout=5, step=step) for _ in "123"]
+
+        for names, steps in itertools.product(
+                ["a", "ab"], itertools.product([None, "next"], repeat=4)):
+            job = self.queue(order)
+            for step, data in zip(steps, [0, 1, 0, 2]):  # noqa: B007
+                if data:
+                    self.send(job, "a", data)
+                else:
+                    self.t.advance(4)
+            self.assertEqual(job.get(), [1, None, 2] if names == "a"
+                             else [["a", 1], None, ["a", 2]])
+
+    def test_a_step_can_go_together_with_a_signal(self):
+        def order(run):
+            wait_on(run, names)
+            if "b" in names:
+                run.step("receipt", int)
+            return run.wait_for("c")
+
+        names = "ab"
+        job = self.queue(order)
+        self.send(job, "a")
+        names = "a"
+        self.send(job, "c")
+        self.assertIs(job.get(), True)

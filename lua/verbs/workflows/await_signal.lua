@@ -11,10 +11,11 @@
 --   ARGV[6] detail  The deadline, as for `sleep_step`. Empty means that there is none. The first
 --                   one that a call gives stays, and counts from the start of the step. If `
 --                   any=NAMES#` follows, the step waits for these signals, which have `|` between
---                   them, and its value gets the member `signal_name`. If ` rival=INDEX` follows,
---                   and that wait has ended before the signal came, the step stays WAITING. If
---                   the signal came by its START, UNTIL is when it came, and the run has to ask
---                   again. Otherwise the next run is due at once.
+--                   them, and its value gets the member `signal_name`, and `signals` unless the
+--                   list is its name. If ` rival=INDEX` follows, and that wait has ended before
+--                   the signal came, the step stays WAITING. If the signal came by its START,
+--                   UNTIL is when it came, and the run has to ask again. Otherwise the next run
+--                   is due at once.
 --   ARGV[7] value   Empty.
 -- Reply: <now_us> OK <head> <stored> <children> <caller>
 --    or: <now_us> STALE
@@ -76,7 +77,7 @@ function verb.apply(c)
     end
     local due = step.deadline > 0 and step.deadline or c.now + workflows.NO_DEADLINE_MS
     if data or due <= c.now then
-        step_verbs.finish(c, 'COMPLETED', data or '')
+        step_verbs.finish(c, 'COMPLETED', signals.with_list(step, data) or '')
         return
     elseif is_changed then
         journal.save(c.w, c.id, step)

@@ -48,6 +48,8 @@ return function(KEYS, ARGV)
     for i, step in ipairs(page) do
         if step.status == 'RETRYING' and ticket ~= '-' then
             step.attempts, step.deadline = journal.tries(r, step), journal.retry_time(r, step, now)
+        elseif step.kind == 'signal' and step.status == 'WAITING' and ticket ~= '-' then
+            step.value = signals.with_list(step)
         end
         reply[3 * i + 1], reply[3 * i + 2] = journal.head(step), step.value or ''
         reply[3 * i + 3] = step.children or ''

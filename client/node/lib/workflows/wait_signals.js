@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A wait is named after its signals, unless it has a name of its own. If a deployment adds or removes
 // signals, it keeps the name of the stored wait at its place. But it may also be a new wait before that
-// one. So the run does nothing new until it has come to all later stored steps, and it fails if it meets
+// one. So the run does nothing new until it has come to the last stored step, and it fails if it meets
 // the old wait as well. A retry may find a worker with the other version.
 'use strict';
 const {StintError} = require('../base/errors.js');
@@ -31,16 +31,14 @@ class Wait {
         this.isAny = isAny;
         this.listed = isAny ? signals.join('|') : signals[0];
         this.given = own ?? this.listed;
+        // The list for Redis. If it keeps an old name, it stays open to the signals of that wait.
+        this.heard = isAny || own !== undefined ? this.listed : undefined;
     }
 
-    /** Returns the signals for Redis, unless the step's name is the signal. A wait that has kept an
-     * old name stays open to the signals in that.
-     * @param {string} name */
-    listFor(name) {
-        const old = givenOf(name);
-        if (old !== this.given)
-            return old.length > this.listed.length ? old : this.listed;
-        return this.isAny || this.own !== undefined ? this.listed : undefined;
+    /** A wait with a timeout of 0 cannot be one that had more time.
+     * @param {Step} step */
+    mayBe(step) {
+        return this.deadline !== '+0' || (step.status !== 'WAITING' && step.until === step.start);
     }
 
     /** @param {string} name @param {Step} step */
@@ -71,63 +69,66 @@ class StoredWaits {
     #names = new Map();
     /** @type {Map<string, string>} the step before each stored wait */
     #before = new Map();
-    /** @type {Map<string, string>} the old name for each new one */
+    /** @type {Map<string, {old: string, listed: string}>} the stored wait for each new name */
     #kept = new Map();
     /** @type {Map<string, Wait>} by their old names */
     #changed = new Map();
-    /** @type {[Wait, Step] | undefined} the first of those with its step, until the replay has borne it out */
-    unproven;
+    #last = '';
 
     /** @param {Map<string, Step>} steps @param {import('./step_names.js').StepNames} names */
     constructor(steps, names) {
         this.#steps = steps;
         this.#counted = names;
-        let last = '';
-        for (const [name, {kind = 'part'}] of steps) {
+        for (const [name, {kind = 'part', signals = ''}] of steps) {
             const given = givenOf(name);
             if (kind === 'signal')
-                this.#before.set(name, last);
-            for (const signal of kind === 'signal' ? given.split('|') : [])
+                this.#before.set(name, this.#last);
+            for (const signal of kind === 'signal' ? `${given}|${signals}`.split('|') : [])
                 this.#names.set(signal, (this.#names.get(signal) ?? new Set()).add(given));
-            last = kind === 'part' ? last : name;
+            if (kind !== 'part')
+                this.#last = name;
         }
     }
 
-    /** Returns the stored waits that may have been this one. isNext: the run has come to the step
-     * before it. isAlike: one of the two waits has all signals of the other.
+    /** Returns the stored waits that may have been this one. Two waits with names of their own are
+     * never the same. isNext: the run has come to the step before it. isAlike: one of the two has all
+     * signals of the other.
      * @param {Wait} wait */
     #ahead(wait) {
         if (wait.own === wait.listed) // The user says that it is another wait.
             return [];
-        const mine = wait.listed.split('|');
+        const mine = wait.listed.split('|'), shares = (listed) => listed.split('|').some((one) => mine.includes(one));
         return mine.flatMap((one) => [...this.#names.get(one) ?? []]).flatMap((old) => {
-            const name = this.#counted.nextOf(old), before = this.#before.get(name), theirs = old.split('|');
-            return old === wait.given || before === undefined ? [] : [{
-                step: this.#steps.get(name), isNext: before === '' || this.#counted.hasComeTo(before),
-                isAlike: isWithin(theirs, mine) || isWithin(mine, theirs)}];
+            const name = this.#counted.nextOf(old), before = this.#before.get(name), step = this.#steps.get(name);
+            if (old === wait.given || before === undefined)
+                return [];
+            const listed = wait.own || shares(old) ? old : step.signals ?? old, theirs = listed.split('|');
+            return shares(listed) && wait.mayBe(step) ? [{
+                step, old, listed, isNext: before === '' || this.#counted.hasComeTo(before),
+                isAlike: isWithin(theirs, mine) || isWithin(mine, theirs)}] : [];
         }).sort((a, b) => a.step.index - b.step.index);
     }
 
-    /** A wait with a timeout of 0 cannot be one that has stayed open.
-     * @param {Wait} wait */
+    /** @param {Wait} wait */
     atPlaceOf(wait) {
-        return this.#ahead(wait).find(({step, isNext, isAlike}) =>
-            isNext && isAlike && !(wait.deadline === '+0' && step.status === 'WAITING'))?.step;
+        return this.#ahead(wait).find(({isNext, isAlike}) => isNext && isAlike);
     }
 
     /** Counts and returns the old name of a wait, if it has one.
      * @param {Wait} wait
      * @param {Step | undefined} step was at its place before the other branches could come to it */
     keptName(wait, step) {
-        if (step !== undefined && step === this.atPlaceOf(wait)) {
-            this.#kept.set(wait.given, givenOf(step.name));
-            if (givenOf(step.name) !== wait.listed) {
-                this.#changed.set(givenOf(step.name), wait);
-                this.unproven ??= [wait, step];
-            }
+        const found = step && this.atPlaceOf(wait);
+        if (found && found.step === step) {
+            this.#kept.set(wait.given, found);
+            if (found.old !== wait.listed)
+                this.#changed.set(found.old, wait);
         }
-        const old = this.#kept.get(wait.given);
-        return old && this.#counted.count(old, new Map(), false);
+        const kept = this.#kept.get(wait.given);
+        if (kept === undefined)
+            return undefined;
+        wait.heard = kept.listed.length > wait.listed.length ? kept.listed : wait.listed;
+        return this.#counted.count(kept.old, new Map(), false);
     }
 
     /** Throws Trouble unless the wait may go on under this name.
@@ -137,19 +138,21 @@ class StoredWaits {
             throw this.#changed.get(wait.given).misfit(wait.given, 'the function still has such a wait');
         if (this.#steps.has(name) || this.#kept.has(wait.given))
             return;
-        for (const {step, isNext, isAlike} of this.#ahead(wait))
+        for (const {old, isNext, isAlike} of this.#ahead(wait))
             if (isNext || (isAlike && !wait.own))
-                throw wait.misfit(givenOf(step.name), 'the run has not come to that');
+                throw wait.misfit(old, 'the run has not come to that');
+    }
+
+    get isUnproven() {
+        return this.#changed.size > 0 && !this.#counted.hasComeTo(this.#last);
     }
 
     // Is told that the stored outcomes have had their turns.
     disproof() {
-        const [wait, first] = this.unproven ?? [];
-        for (const [name, {kind = 'part', index}] of wait ? this.#steps : [])
-            if (kind !== 'part' && index > first.index && !this.#counted.hasComeTo(name))
-                return wait.misfit(givenOf(first.name), `the run has not come to step ${name} behind that`);
-        this.unproven = undefined;
-        return undefined;
+        if (!this.isUnproven)
+            return undefined;
+        const [[old, wait]] = this.#changed;
+        return wait.misfit(old, `the run has not come to step ${this.#last} behind that`);
     }
 }
 

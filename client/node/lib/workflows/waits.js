@@ -87,7 +87,7 @@ class Waits {
      * @param {Wait} wait */
     async nameOf(wait) {
         const {steps, seen} = this.#journal;
-        const step = (this.stored ??= new StoredWaits(steps, this.#flow.names)).atPlaceOf(wait);
+        const step = (this.stored ??= new StoredWaits(steps, this.#flow.names)).atPlaceOf(wait)?.step;
         if (step !== undefined)
             await this.#turns.atStartOf(step);
         const kept = this.stored.keptName(wait, step);
@@ -106,7 +106,7 @@ class Waits {
 
     /** @param {Wait} wait @param {string} name */
     async signal(wait, name) {
-        const {steps} = this.#journal, listed = wait.listFor(name);
+        const {steps} = this.#journal, listed = wait.heard;
         if (listed !== undefined)
             this.#flow.workerCheck();
         if (steps.size > 0 && !steps.has(name)) // The other branches come to their stored waits first.

@@ -415,7 +415,7 @@ class Workflow {
         if (this.replay !== undefined && rename !== undefined && !this.journal.steps.has(name))
             name = await rename();
         const stored = this.journal.steps.get(name), hasWork = !['COMPLETED', 'FAILED'].includes(stored?.status);
-        if (hasWork && this.#waits?.stored?.unproven)
+        if (hasWork && this.#waits?.stored?.isUnproven)
             await this.#waits.prove();
         if (hasWork && this.defaults?.isReady(kind) === false)
             await inside.run({flow: this, name}, () => this.defaults.store(this.journal, kind));

@@ -2,13 +2,13 @@
 """A wait is named after its signals, unless it has a name of its own. If a
 deployment adds or removes signals, it keeps the name of the stored wait at its
 place. But it may also be a new wait before that one. So the run does nothing
-new until it has come to all later stored steps, and it fails if it meets the
+new until it has come to the last stored step, and it fails if it meets the
 old wait as well."""
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NamedTuple
 
 from .._base.errors import Error
 from .journal import Manner, Step, Trouble
@@ -20,8 +20,8 @@ def _trouble(text: str) -> Trouble:
     return Trouble(Error(text, "INVALID"), is_final=False)
 
 
-def _signals_in(name: str) -> set[str]:
-    return set(name.partition("#")[0].split("|"))
+def _signals_in(listed: str) -> set[str]:
+    return set(listed.split("|"))
 
 
 @dataclass
@@ -33,6 +33,8 @@ class Wait:
     own: str | None  # the name that the user has given to the step
     deadline: str
     is_any: bool  # The name of the signal comes with its data.
+    #: If it has kept an old name, it stays open to the signals of that wait.
+    widened: str | None = None
 
     def __call__(self, manner: Manner, name: str) -> Awaitable[Any]:
         return self.do(self, manner, name)
@@ -41,13 +43,10 @@ class Wait:
     def given(self) -> str:
         return self.listed if self.own is None else self.own
 
-    def list_for(self, name: str) -> str | None:
-        """Returns the signals for Redis, unless the step's name is the signal.
-        A wait that has kept an old name stays open to the signals in that."""
-        old = name.partition("#")[0]
-        if old != self.given:
-            return max(old, self.listed, key=len)
-        return self.listed if self.is_any or self.own else None
+    def may_be(self, step: Step) -> bool:
+        """A wait with a timeout of 0 cannot be one that had more time."""
+        return self.deadline != "+0" or (
+            step["status"] != "WAITING" and step["until"] == step["start"])
 
     def value_of(self, name: str, step: Step) -> Any:
         if "result" not in step:
@@ -69,58 +68,66 @@ class Wait:
             "under way" % (self.given, old, why, self.listed, old))
 
 
+class _Ahead(NamedTuple):
+    """A stored wait that shares a signal with a new one."""
+    step: Step
+    old: str  # its name without the count
+    listed: str
+    is_next: bool  # The run has come to the step before it.
+    is_alike: bool  # One of the two has all signals of the other.
+
+
 class StoredWaits:
     def __init__(self, steps: Mapping[str, Step], names: StepNames) -> None:
         self._steps, self._counted = steps, names
         # For each signal, the names of the stored waits, without their counts.
         self._names: dict[str, set[str]] = {}
         self._before: dict[str, str] = {}  # the step before each stored wait
-        self._kept: dict[str, str] = {}  # the old name for each new one
+        self._kept: dict[str, _Ahead] = {}  # for each new name
         self._changed: dict[str, Wait] = {}  # by their old names
-        #: The first of those with its step, until the replay has borne it out.
-        self.unproven: tuple[Wait, Step] | None = None
-        last = ""
+        self._last = ""
         for name, step in steps.items():
             if step.get("kind") == "signal":
-                given, self._before[name] = name.partition("#")[0], last
-                for signal in given.split("|"):
+                given, self._before[name] = name.partition("#")[0], self._last
+                for signal in f"{given}|{step.get('signals', '')}".split("|"):
                     self._names.setdefault(signal, set()).add(given)
-            last = last if step.get("kind", "part") == "part" else name
+            if step.get("kind", "part") != "part":
+                self._last = name
 
-    def _ahead(self, wait: Wait) -> list[tuple[Step, bool, bool]]:
-        """Returns the stored waits that may have been this one. Each comes with
-        whether the run has come to the step before it, and whether one of the
-        two waits has all signals of the other."""
+    def _ahead(self, wait: Wait) -> list[_Ahead]:
+        """Two waits with names of their own are never the same."""
         if wait.own == wait.listed:  # The user says that it is another wait.
             return []
         found, mine = [], _signals_in(wait.listed)
         for old in {old for one in mine for old in self._names.get(one, ())}:
-            name, theirs = self._counted.next_of(old), _signals_in(old)
-            if old != wait.given and name in self._before:
-                before = self._before[name]
-                found.append((self._steps[name],
-                              not before or self._counted.has_begun(before),
-                              theirs <= mine or theirs >= mine))
-        return sorted(found, key=lambda one: one[0]["index"])
+            name = self._counted.next_of(old)
+            if old == wait.given or name not in self._before:
+                continue
+            step, before = self._steps[name], self._before[name]
+            listed = (old if wait.own or mine & _signals_in(old)
+                      else step.get("signals", old))
+            if mine & (theirs := _signals_in(listed)) and wait.may_be(step):
+                found.append(_Ahead(
+                    step, old, listed,
+                    not before or self._counted.has_begun(before),
+                    theirs <= mine or theirs >= mine))
+        return sorted(found, key=lambda one: one.step["index"])
 
-    def at_place_of(self, wait: Wait) -> Step | None:
-        """A wait with a timeout of 0 cannot be one that has stayed open."""
-        return next((step for step, is_next, is_alike in self._ahead(wait)
-                     if is_next and is_alike and not (
-                         wait.deadline == "+0" and step["status"] == "WAITING")
-                     ), None)
+    def at_place_of(self, wait: Wait) -> _Ahead | None:
+        return next((one for one in self._ahead(wait)
+                     if one.is_next and one.is_alike), None)
 
-    def kept_name(self, wait: Wait, step: Step | None) -> str | None:
-        """Counts and returns the old name of a wait, if it has one. `step` was
+    def kept_name(self, wait: Wait, found: _Ahead | None) -> str | None:
+        """Counts and returns the old name of a wait, if it has one. `found` was
         at its place before the other branches could come to it."""
-        if step is not None and step is self.at_place_of(wait):
-            old = self._kept[wait.given] = step["name"].partition("#")[0]
-            if old != wait.listed:
-                self._changed[old] = wait
-                self.unproven = self.unproven or (wait, step)
-        if wait.given not in self._kept:
+        if found is not None and found == self.at_place_of(wait):
+            self._kept[wait.given] = found
+            if found.old != wait.listed:
+                self._changed[found.old] = wait
+        if (kept := self._kept.get(wait.given)) is None:
             return None
-        return self._counted.count(self._kept[wait.given], None, (), None)
+        wait.widened = max(kept.listed, wait.listed, key=len)
+        return self._counted.count(kept.old, None, (), None)
 
     def check(self, wait: Wait, name: str) -> None:
         """Raises Trouble unless the wait may go on under this name."""
@@ -129,21 +136,17 @@ class StoredWaits:
                 wait.given, "the function still has such a wait")
         if name in self._steps or wait.given in self._kept:
             return
-        for step, is_next, is_alike in self._ahead(wait):
-            if is_next or is_alike and not wait.own:
-                raise wait.misfit(step["name"].partition("#")[0],
-                                  "the run has not come to that")
+        for one in self._ahead(wait):
+            if one.is_next or one.is_alike and not wait.own:
+                raise wait.misfit(one.old, "the run has not come to that")
+
+    def is_unproven(self) -> bool:
+        return bool(self._changed) and not self._counted.has_begun(self._last)
 
     def disproof(self) -> Trouble | None:
         """Is told that the stored outcomes have had their turns."""
-        if self.unproven is not None:
-            wait, first = self.unproven
-            for name, step in self._steps.items():
-                if (step.get("kind", "part") != "part"
-                        and step["index"] > first["index"]
-                        and not self._counted.has_begun(name)):
-                    return wait.misfit(
-                        first["name"].partition("#")[0],
-                        "the run has not come to step %s behind that" % name)
-            self.unproven = None
-        return None
+        if not self.is_unproven():
+            return None
+        old, wait = next(iter(self._changed.items()))
+        return wait.misfit(
+            old, "the run has not come to step %s behind that" % self._last)

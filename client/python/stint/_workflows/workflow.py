@@ -229,7 +229,7 @@ class Workflow:
                     await self._prepare(manner, kind, name)
                     if isinstance(work, Wait) and name not in journal.steps:
                         name = await self._name_of(manner, work, name)
-                    if self._stored_waits and self._stored_waits.unproven:
+                    if self._stored_waits and self._stored_waits.is_unproven():
                         work = partial(self._proven, self._stored_waits, work)
                 if self._generated is not None and journal.steps.get(
                         name, {}).get("status") not in ("COMPLETED", "FAILED"):
@@ -859,9 +859,9 @@ class Workflow:
 
     async def _wait(self, wait: Wait, manner: Manner, name: str) -> Any:
         detail = wait.deadline
-        if listed := wait.list_for(name):
+        if wait.widened or wait.is_any or wait.own:
             self._check_worker()
-            detail += " any=%s#" % listed
+            detail += " any=%s#" % (wait.widened or wait.listed)
         if self._stored_waits is not None:
             self._stored_waits.check(wait, name)
         return wait.value_of(
@@ -871,9 +871,10 @@ class Workflow:
         """Returns the name under which a wait goes on that is not stored."""
         waits = self._stored_waits = self._stored_waits or StoredWaits(
             self.journal.steps, self.names)
-        if (step := waits.at_place_of(wait)) and manner.is_async:
-            await self._turns_here().take_after({**step, "stop": step["start"]})
-        if (kept := waits.kept_name(wait, step)) is None:
+        if (found := waits.at_place_of(wait)) and manner.is_async:
+            await self._turns_here().take_after(
+                {**found.step, "stop": found.step["start"]})
+        if (kept := waits.kept_name(wait, found)) is None:
             return name
         self.journal.seen[kept] = self.journal.seen.pop(name)
         self._overlaps.forget(name)
