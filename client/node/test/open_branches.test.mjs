@@ -159,3 +159,8 @@ scenario('it names the children that it stops', async () => {
         assert.match(await outputOf(job), /stops the children of step mail/);
     }
 });
+
+scenario('it names an argument that is no JSON', async () => {
+    const job = await queue((run) => run.startOver(1, {left: Infinity}));
+    assert.match((await failureOf(job)).error, /startOver: argument 2 holds Infinity/);
+});

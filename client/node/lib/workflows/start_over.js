@@ -164,6 +164,16 @@ function refuse(err) {
     throw new TypeError(`startOver: ${err.message}. Pass what the schema takes, as to delay()`);
 }
 
+/** @param {unknown} argument @param {number} i */
+function jsonCheck(argument, i) {
+    try {
+        jsonWrite([argument]);
+    } catch (err) {
+        err.message = `startOver: argument ${i + 1} ${err.message}`;
+        throw err;
+    }
+}
+
 /** Returns the frame with which a run starts over. Its named arguments stay.
  * @param {import('../worker/run.js').Run} run @param {unknown[]} given */
 async function startOverFrame(run, given) {
@@ -181,6 +191,7 @@ async function startOverFrame(run, given) {
     let hasDoubt = false;
     const json = schemas ? await checkedArgs(schemas, args, run.task.args ?? [], () => { hasDoubt = true; })
         : args;
+    json.forEach(jsonCheck);
     const text = jsonWrite({args: json, vars: run.task.vars ?? {}});
     if (hasDoubt)
         warn(run, 'startOver: the function has changed data with members that the schema does ' +

@@ -223,8 +223,8 @@ def _difference(a: Any, b: Any, place: str) -> str:
 def _not_brought_back(value: Any, read: Any) -> Unfit:
     for was, arrives in _changes(value, read):
         return WouldChange("holds a %s that would arrive as a %s: convert it "
-                           "yourself, or annotate only one of the two"
-                           % (was.__name__, arrives.__name__))
+                           "yourself, or annotate its place as a %s alone"
+                           % (was.__name__, arrives.__name__, was.__name__))
     return WouldChange("holds a value that its annotation would not bring back:"
                        " %s. Change the class or the annotation, or use plain "
                        "data" % _difference(value, read, "value"))
