@@ -6,7 +6,7 @@ import contextlib
 import unittest
 from asyncio import ensure_future
 
-from stint import StepFailed
+from stint import Cancelled, StepFailed
 from workflow_case import Case, done, double, fail, note
 
 
@@ -264,6 +264,14 @@ class StartingOver(Case):
         job.get()
         self.assertRegex(self.output(job),
                          "(?s)branch of step read has failed.*no price.*broken")
+
+    def test_asyncio_logs_no_branch_that_a_stop_has_ended(self):
+        self.queue(pack).get()
+        with contextlib.closing(asyncio.new_event_loop()) as loop:
+            with self.assertLogs("asyncio") as logged:
+                for error in Cancelled("stopped"), OSError():
+                    loop.create_future().set_exception(error)
+        self.assertEqual([one.exc_info[0] for one in logged.records], [OSError])
 
 
 if __name__ == "__main__":
