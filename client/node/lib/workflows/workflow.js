@@ -27,6 +27,7 @@ const {plainCall, startOverFrame} = require('./start_over.js');
 const {StepNames} = require('./step_names.js');
 const {StepPromise} = require('./step_promise.js');
 const {detailOf, raisedOption} = require('./step_retries.js');
+const {StepRounds} = require('./step_rounds.js');
 const {decoded, plainText, responseNote, typedText} = require('./step_values.js');
 const {transactionTake} = require('./transactions.js');
 const {Wait} = require('./wait_signals.js');
@@ -156,6 +157,8 @@ class Workflow {
     #turns = new Turns();
     /** @type {Waits | undefined} */
     #waits;
+    /** @type {StepRounds | undefined} once a replay has had an outcome */
+    #rounds;
     #seen = 0; // see Journal.seen
     /** @type {string | undefined} a call whose children go on */
     #openCall;
@@ -246,6 +249,7 @@ class Workflow {
                 return this.#pause.lateNote();
             this.#overlaps.actionNote(name);
             const passed = this.names.turn?.wait;
+            const place = passed || !this.#hasBranches ? this.#rounds?.place : undefined;
             const failedAll = this.#seen > 0 && failedAlls.get(this.run);
             const give = (how, what) => {
                 this.#nBusy--;
@@ -267,6 +271,8 @@ class Workflow {
                         this.names.storedNote(stored, passed);
                     else
                         this.names.turn = undefined;
+                    if (this.replay !== undefined)
+                        (this.#rounds ??= new StepRounds(this.journal.steps)).pass(stored, place);
                     outcomeNote(this.run);
                     this.names.turnNote(this.#hasBranches);
                     this.#overlaps.report();
@@ -321,6 +327,7 @@ class Workflow {
             const start = () => {
                 if (this.#held.length > 0) // The handler gets those failures first.
                     return this.#following.push(AsyncResource.bind(start));
+                this.#trouble ??= this.#rounds?.trouble(kind, name, place);
                 if (this.#stop !== undefined || (this.#withholds && !this.journal.steps.has(name)))
                     return leave(undefined, WAITS);
                 if (failedAll)

@@ -38,6 +38,7 @@ from .start_over import next_arguments
 from .step_inputs import change_of, defaults_of
 from .step_names import Place, StepNames
 from .step_retries import NONE, rules_of
+from .step_rounds import StepRounds
 from .step_work import check_handlers, inside, is_of_first_release, try_of
 from .thread_waits import ThreadWait
 from .wait_signals import StoredWaits, Wait
@@ -229,6 +230,7 @@ class Workflow:
                     await self._prepare(manner, kind, name)
                     if isinstance(work, Wait) and name not in journal.steps:
                         name = await self._name_of(manner, work, name)
+                    self._rounds.check(kind, name)
                     if self._stored_waits and self._stored_waits.is_unproven():
                         work = partial(self._proven, self._stored_waits, work)
                 if self._generated is not None and journal.steps.get(
@@ -843,6 +845,10 @@ class Workflow:
     def waits(self) -> Waiting:
         return Waiting(self.run, self.journal, self._overlaps,
                        lambda: self._has_ended or self._starts_over())
+
+    @cached_property
+    def _rounds(self) -> StepRounds:
+        return StepRounds(self.journal.steps)
 
     async def sleep(self, detail: str, manner: Manner, name: str) -> None:
         await self.waits.end_of(manner, name, "sleep", detail)
