@@ -639,7 +639,12 @@ class Values(Case):
                 echo_of(kind).delay, Path("a"))
 
     def test_a_value_that_would_change_is_told_where(self):
+        @dataclasses.dataclass
+        class Page:
+            cursor: str = None
+
         for kind, value, words in (
+                (Page, Page(), "its JSON does not fit.*cursor"),
                 (list[Login], [Account(id=1, password="")],
                  "value.0 would change its class from Account to Login"),
                 (dict[str, Login], {"a": Login(password="x")},

@@ -341,7 +341,7 @@ class Codec:
         return data
 
     def _write(self, boxed: list[Any], unset: dict[Any, Any] | None) -> Any:
-        read = boxed[0]
+        read, misfit = boxed[0], None
         for by_alias in True, False:  # a model may read only one of them
             data = json.loads(self._adapter.dump_json(
                 boxed, by_alias=by_alias, exclude=unset, round_trip=True,
@@ -349,10 +349,14 @@ class Codec:
             _json.check(data)
             try:
                 read = self._read(data)
-            except Unfit:
+            except Unfit as why:
+                misfit = why
                 continue
             if _is_same(boxed[0], read):
                 return data
+        if read is boxed[0] and misfit:
+            raise WouldChange("holds a value that its annotation would not "
+                              "bring back: its JSON %s" % misfit)
         raise _not_brought_back(boxed[0], read)
 
     def shortest(self, data: Any) -> Any:
