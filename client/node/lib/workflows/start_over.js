@@ -178,7 +178,8 @@ function jsonCheck(argument, i) {
  * @param {import('../worker/run.js').Run} run @param {unknown[]} given */
 async function startOverFrame(run, given) {
     if (run.scheduledTime !== null)
-        throw new Error('startOver: a schedule cannot start over');
+        throw new Error('startOver: a schedule cannot start over. Let it call this function as a child, ' +
+                        'with run.call');
     const {schemas, source} = registry.tasks.get(run.function) ?? {};
     const args = argsTrim(given);
     if (given.length < run.task.args?.length)

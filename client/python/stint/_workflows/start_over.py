@@ -23,7 +23,8 @@ def next_arguments(run: Run, args: Sequence[Any],
             "%s cannot start over, because %s calls it as a plain function. "
             "Make it a child, with run.call" % (inner.function, run.function))
     if "scheduled_time" in run.task:
-        raise RuntimeError("start_over: a schedule cannot start over")
+        raise RuntimeError("start_over: a schedule cannot start over. Let it "
+                           "call this function as a child, with run.call")
     signature = handlers[run.function].signature
     data = with_unknown(run, signature, signature.encode(args, vars))
     note_left_out(run, signature, data)
