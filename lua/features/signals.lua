@@ -61,10 +61,11 @@ function signals.kept(base, id, r)
     return all, lines
 end
 
-function signals.keep(w, id, r, name, data, now)
+function signals.keep(w, id, r, name, data, time, is_oldest)
     local key, lines = steps.key(w.base, id), read_lines(w.base, id, r)
     r.named_sent, r.named_kept = num((r.named_sent or 0) + 1), num((r.named_kept or 0) + 1)
-    put(w, 'HSET', key, 'named', format('%s%s %s %s\n', lines, r.named_sent, num(now), name))
+    local line = format('%s %s %s\n', r.named_sent, num(time), name)
+    put(w, 'HSET', key, 'named', table.concat(is_oldest and {line, lines} or {lines, line}))
     put(w, 'HSET', key, format('n%s', r.named_sent), data)
 end
 

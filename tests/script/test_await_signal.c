@@ -337,3 +337,18 @@ TEST(test_a_wait_keeps_its_deadline_when_its_signals_change)
 }
 
 RULES_MAIN()
+
+TEST(test_a_wait_gives_its_signal_back_once)
+{
+    flow_start("");
+    SENDS("KEPT", "go", "one");
+    SENDS("KEPT", "go", "two");
+    STEP_IS("0 signal COMPLETED 1 +0 +0 0 go one", "await_signal", "go", "",
+            "");
+    for (int i = 0; i < 2; i++)
+        STEP_IS("0 signal WAITING 1 +0 0 0 go", "await_signal", "go",
+                "unread any=go#", "one");
+    FIELD_IS("kept", "2");
+    STEP_IS("0 signal COMPLETED 1 +0 +0 0 go one", "await_signal", "go", "",
+            "");
+}

@@ -3,6 +3,7 @@
 client/node/test/open_branches.test.mjs has the same cases."""
 import asyncio
 import contextlib
+import inspect
 import unittest
 from asyncio import ensure_future
 
@@ -81,6 +82,29 @@ class StartingOver(Case):
         self.t.advance(65)
         self.client.signal_task(job.id, name="order")
         self.assertIn("could lose a signal", self.failure(job).error)
+
+    def test_it_keeps_a_signal_unless_the_function_has_looked_at_it(self):
+        async def agent(run, is_last=False):
+            if is_last:
+                return [await run.wait_for("order", timeout=0) for _ in "123"]
+            waits = [ensure_future(run.wait_for("order")),
+                     ensure_future(run.wait_any("order", "void"))]
+            await race(*waits, run.call("a", double, 1))
+            await run.sleep("day", 60)
+            for one in map(look, waits):
+                if inspect.isawaitable(one):
+                    await one
+            return run.start_over(True)
+
+        unseen = id, lambda one: one.cancel(), lambda _: asyncio.all_tasks()
+        for look in (*unseen, race, asyncio.gather, lambda one: one,
+                     lambda one: one.done(), lambda one: one.result()):
+            job = self.queue(agent)
+            for data in "ä", {"n": 2}, 3:
+                self.t.advance(1)
+                self.client.signal_task(job.id, data, name="order")
+            self.assertEqual(job.get(), ["ä", {"n": 2}, 3] if look in unseen
+                             else [3, None, None])
 
     def test_it_waits_for_the_rest_of_a_failed_gather(self):
         async def fails(run):

@@ -15,8 +15,9 @@
 --                   list is its name. If ` rival=INDEX` follows, and that wait has ended before
 --                   the signal came, the step stays WAITING. If the signal came by its START,
 --                   UNTIL is when it came, and the run has to ask again. Otherwise the next run
---                   is due at once.
---   ARGV[7] value   Empty.
+--                   is due at once. With `unread any=NAME#`, a COMPLETED step is WAITING again,
+--                   and the value becomes the oldest kept signal, with that name.
+--   ARGV[7] value   Empty, or with `unread` the signal, as for `signal_task`.
 -- Reply: <now_us> OK <head> <stored> <children> <caller>
 --    or: <now_us> STALE
 --   head      A step, as `INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME`. KIND is `step`,
@@ -34,6 +35,7 @@ local protocol = require 'base.protocol'
 local journal = require 'features.journal'
 local signals = require 'features.signals'
 local step_verbs = require 'features.step_verbs'
+local steps = require 'features.steps'
 local workflows = require 'features.workflows'
 
 local verb = {name = 'await_signal', kind = 'signal'}
@@ -44,13 +46,40 @@ function verb.read(detail, now)
     local rest, rival = string.match(detail, '^(.*) rival=(%d+)$')
     detail = rest or detail
     local text, listed = string.match(detail, '^(%S*) any=(.*)#$')
+    if text == 'unread' and signals.is_name(listed) then
+        return {unread = listed}
+    end
     local time = read_time(text or detail, now)
     return ((text or detail) == '' or time) and (not listed or signals.is_name(listed))
         and {deadline = time and math.max(time + 0, 1) or 0, listed = listed, rival = rival,
              is_relative = string.find(detail, '^[-+]')} or nil
 end
 
+function verb.revisits(c)
+    return c.detail.unread
+end
+
+-- Opens a wait again, and makes its signal the oldest that is kept. A repeated call finds it open.
+local function give_back(c)
+    local step = c.step
+    if not step or c.value == '' then
+        return redis.error_reply('INVALID unread needs a stored wait, and its signal as the value')
+    elseif step.status ~= 'COMPLETED' then
+        return
+    elseif tonumber(c.r.named_kept or 0) >= 2 * steps.SIGNALS_MAX then
+        return redis.error_reply('TOOBIG it has no room for another signal')
+    end
+    steps.note_signal_key(c.r, c.value)
+    signals.keep(c.w, c.id, c.r, c.detail.unread, c.value, step.start, true)
+    step.status, step.stop = 'WAITING', 0
+    journal.set_value(c.w, c.id, c.r, step, '')
+    journal.save(c.w, c.id, step)
+end
+
 function verb.apply(c)
+    if c.detail.unread then
+        return give_back(c)
+    end
     local is_new, step = not c.step, step_verbs.step_of(c, 'signal', c.now)
     if is_new then
         step.status, step.attempts, step.deadline = 'WAITING', 1, c.detail.deadline

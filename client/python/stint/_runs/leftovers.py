@@ -181,9 +181,12 @@ def watch_tasks(loop: asyncio.AbstractEventLoop) -> Callable[[], None]:
     plain: Any = loop.get_task_factory()
 
     def make(loop: Any, coroutine: Any, **named: Any) -> Any:
+        run = _run.own.get()
+        kind = (run._flow.task_class(coroutine) if run and run._flow
+                else asyncio.Task)
         task = (plain(loop, coroutine, **named) if plain is not None
-                else asyncio.Task(coroutine, loop=loop, **named))
-        if (run := _run.own.get()) is not None:
+                else kind(coroutine, loop=loop, **named))
+        if run is not None:
             _note(run, task)
             _tasks.add(task)
             if run._flow is not None:

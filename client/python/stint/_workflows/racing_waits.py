@@ -39,9 +39,9 @@ def is_raced() -> bool:
                for fn, _ in getattr(task, "_callbacks", None) or ())
 
 
-def _is_left_behind() -> bool:
+def is_left_alone() -> bool:
     """Is the caller a wait in an asyncio task of its own that nobody awaits, as
-    after asyncio.wait? Only a warning may depend on these private names."""
+    after asyncio.wait? asyncio has no public names for this."""
     task = asyncio.current_task() if asyncio._get_running_loop() else None
     frame = task and getattr(task.get_coro(), "cr_frame", None)
     return bool(frame and frame.f_code.co_name == "_do") and all(
@@ -105,7 +105,7 @@ class Overlaps:
         """Is told that the function gets the outcome of a wait."""
         was_raced = name in self._raced
         if value is not None and (name in self._left
-                                  or was_raced and _is_left_behind()):
+                                  or was_raced and is_left_alone()):
             self.has_lost = True
             self._unread = name, (
                 self._winners.get(name, "a race") if was_raced else None)

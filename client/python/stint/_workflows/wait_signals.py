@@ -35,6 +35,7 @@ class Wait:
     is_any: bool  # The name of the signal comes with its data.
     #: If it has kept an old name, it stays open to the signals of that wait.
     widened: str | None = None
+    step: Step | None = None  # once it has ended
 
     def __call__(self, manner: Manner, name: str) -> Awaitable[Any]:
         return self.do(self, manner, name)

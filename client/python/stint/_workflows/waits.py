@@ -15,11 +15,13 @@ from functools import cached_property
 from time import monotonic
 from typing import Any
 
+from .._base import json as _json
 from .._base.generated import JOURNAL_STEPS_MAX
 from .._runs.run import Run
 from .journal import Journal, Manner, Step, Trouble, Waits
-from .racing_waits import Overlaps, is_raced, warn
+from .racing_waits import Overlaps, is_left_alone, is_raced, warn
 from .replay import Turns
+from .wait_task import WaitTask
 
 STOP_THEM = "To stop them, call start_over, as the recipe for a fan-out does."
 _NEVER = 10**14  # the date of a stored wait without one, beside dated waits
@@ -55,6 +57,8 @@ class Waiting:
         self._taker: tuple[object, str] | None = None
         # The deadline and the name of the wait in a race that ends first.
         self._first: tuple[int, str] | None = None
+        #: The waits that have got their signals while nothing awaited them.
+        self.unawaited: list[WaitTask] = []
         self._cancelled_waits: list[str] = []
         self._has_missed_answer = False  # of one of those
         #: A call that was cancelled while its children go on.
@@ -162,6 +166,24 @@ class Waiting:
                  " a wait never wins against a run.step. To let it win, make "
                  "that step a child." % (self._first[1], name))
             self._first = None
+
+    # ---- Signals that nobody looks at ---------------------------------------
+
+    def note_signal(self, step: Step | None) -> None:
+        task = asyncio.current_task()
+        if isinstance(task, WaitTask) and is_left_alone():
+            task.unseen = step
+            self.unawaited.append(task)
+
+    async def give_back(self, manner: Manner) -> None:
+        """Is told that the workflow starts over."""
+        for step in filter(None, (one.unseen for one in self.unawaited[::-1])):
+            signal = step.get("signal_name", step["name"].partition("#")[0])
+            await self._journal.ask(
+                manner, "signal", step["name"], "unread any=%s#" % signal,
+                _json.dumps({"signal": step["result"]}))
+            self._run.log("start_over keeps the signal of step %s for the next "
+                          "round." % step["name"])
 
     # ---- Cancels ------------------------------------------------------------
 

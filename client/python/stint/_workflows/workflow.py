@@ -42,6 +42,7 @@ from .step_rounds import StepRounds
 from .step_work import check_handlers, inside, is_of_first_release, try_of
 from .thread_waits import ThreadWait
 from .wait_signals import StoredWaits, Wait
+from .wait_task import WaitTask
 from .waits import STOP_THEM, Waiting
 
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
@@ -215,6 +216,7 @@ class Workflow:
             self._note_dropped(kind, name)
         else:
             journal.seen[name], n_begun = self._seen, self.names.n_begun
+            wait = work if isinstance(work, Wait) else None
             if self._seen:
                 self._has_handled = True
             try:
@@ -228,8 +230,8 @@ class Workflow:
                     self._overlaps.begin(kind, name)
                 if not self._is_fresh:
                     await self._prepare(manner, kind, name)
-                    if isinstance(work, Wait) and name not in journal.steps:
-                        name = await self._name_of(manner, work, name)
+                    if wait and name not in journal.steps:
+                        name = await self._name_of(manner, wait, name)
                     self._rounds.check(kind, name)
                     if self._stored_waits and self._stored_waits.is_unproven():
                         work = partial(self._proven, self._stored_waits, work)
@@ -258,6 +260,8 @@ class Workflow:
                     self.waits.check_overdue(name)
                 if self._open is not None and manner.is_async:
                     self._open.note_outcome(kind, key, value)
+                    if wait and value is not None:
+                        self.waits.note_signal(wait.step)
                 return value
             except StepFailed:
                 self._overlaps.forget(name)
@@ -463,6 +467,12 @@ class Workflow:
     def _branches(self) -> Branches:
         return Branches(self.run)
 
+    def task_class(self, coroutine: Any) -> type[asyncio.Task[Any]]:
+        is_wait = self._open is not None and (
+            getattr(coroutine, "cr_code", None) is Workflow._do.__code__
+            and inspect.getcoroutinelocals(coroutine).get("kind") == "signal")
+        return WaitTask if is_wait else asyncio.Task
+
     def note_task(self, task: object) -> None:
         """Is told that the calling code has started an asyncio task."""
         if inside.get() is not None:
@@ -639,7 +649,8 @@ class Workflow:
             self._stop("start_over", ending={"start_over": self._next})
 
     def _report_start_over(self) -> None:
-        self._overlaps.note_start_over()
+        if not any(task.unseen for task in self.waits.unawaited):
+            self._overlaps.note_start_over()
         if self._dropped:
             warn(self.run, "start_over ends a branch whose step %s is not done."
                  " Await that branch first, or leave its TaskGroup."
@@ -760,6 +771,11 @@ class Workflow:
                 raise why.error
             self.names.note_end(self.journal.steps, self.replay, (
                 "start_over" in pause.ending if pause else raised is None))
+        if pause and self._open and self._starts_over() and not pause.error:
+            try:
+                await self.waits.give_back(manner)
+            except Trouble as trouble:
+                pause.error = trouble.error
         for failure, cause in self.raised:  # for the traceback
             failure.__cause__ = cause
             if pause or raised is None:  # Otherwise the run's traceback has it.
@@ -870,8 +886,8 @@ class Workflow:
             detail += " any=%s#" % (wait.widened or wait.listed)
         if self._stored_waits is not None:
             self._stored_waits.check(wait, name)
-        return wait.value_of(
-            name, await self.waits.end_of(manner, name, "signal", detail))
+        wait.step = await self.waits.end_of(manner, name, "signal", detail)
+        return wait.value_of(name, wait.step)
 
     async def _name_of(self, manner: Manner, wait: Wait, name: str) -> str:
         """Returns the name under which a wait goes on that is not stored."""
