@@ -296,6 +296,9 @@ case_pip() {
         "${wheel}[redis,testing]"
     grep -q 'does not provide the extra' "$tmp/command.log" && fail "an extra is missing"
     application_run "pip" own
+    quietly env -C "$root/client/python/tests" "$venv/bin/python" -B -m unittest \
+        test_failed_gathers test_open_branches
+    ok "the private names of asyncio in the oldest Python"
     program=$(echo "$venv"/lib/*/site-packages/stint_program)
     self_contained "the wheel" "$program"
     glibc_check "the wheel" "$program"
@@ -316,8 +319,8 @@ case_uv() {
     quietly "$uv" add ${PIP_CONSTRAINT:+--constraints "$PIP_CONSTRAINT"} "${wheel}[testing,types]"
     application_run "uv" own
     quietly env -C "$root/client/python/tests" "$PWD/.venv/bin/python" -B -m unittest \
-        test_annotations
-    ok "annotations with the newest Python"
+        test_annotations test_failed_gathers test_open_branches
+    ok "annotations and the private names of asyncio in the newest Python"
 }
 
 case_poetry() {

@@ -251,10 +251,16 @@ def tasks_of(run: Run) -> list[asyncio.Task[Any]]:
             and one.get_loop() is loop and one is not asyncio.current_task()]
 
 
+def is_of_gather(callback: object) -> bool:
+    """Python 3.9 makes the callbacks of gather in _gather."""
+    name: str = getattr(callback, "__qualname__", "")
+    return name.startswith(("gather.<locals>", "_gather.<locals>"))
+
+
 def is_gathered(task: asyncio.Task[Any]) -> bool:
     """Tells if asyncio.gather waits for the task. Then it is a part of its
     run's work, and no service in the background."""
-    return any(getattr(callback, "__qualname__", "").startswith("gather.")
+    return any(is_of_gather(callback)
                for callback, _ in getattr(task, "_callbacks", None) or ())
 
 

@@ -8,6 +8,7 @@ import asyncio
 import traceback
 from typing import Any
 
+from .._runs.leftovers import is_of_gather
 from .lost_races import waiters
 
 WARNING = (
@@ -18,7 +19,7 @@ WARNING = (
 
 def _waiting_with(callback: Any) -> Any:
     """Returns the gather or the task that a callback wakes."""
-    if getattr(callback, "__qualname__", "").startswith("gather.<locals>"):
+    if is_of_gather(callback):
         cells = dict(zip(callback.__code__.co_freevars, callback.__closure__))
         return getattr(cells.get("outer"), "cell_contents", None)
     owner = getattr(callback, "__self__", None)
@@ -46,6 +47,7 @@ def goes_on(branch: Any) -> bool:
     awaited = getattr(branch, "_fut_waiter", None)
     return not (branch.done() or getattr(branch, "_must_cancel", False)
                 or awaited is not None and awaited.cancelled()
+                or getattr(awaited, "_cancel_requested", False)  # a gather
                 or getattr(branch, "cancelling", int)())
 
 
