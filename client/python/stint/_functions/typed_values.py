@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import collections.abc as abc
 import contextlib
+import copy
 import dataclasses
 import datetime
 import importlib
@@ -403,6 +404,31 @@ class Codec:
 
 
 _codec_for: Callable[[Any], Codec] = lru_cache(maxsize=256)(Codec)
+
+
+def fitted(value: Any) -> Any:
+    """Returns a copy whose fields have the types of their annotations, as far
+    as pydantic converts them. It does not do that when a field is assigned."""
+    kind: Any = type(value)
+    if kind in (list, tuple):
+        return kind(map(fitted, value))
+    if kind is dict:
+        return {key: fitted(one) for key, one in value.items()}
+    if hasattr(kind, "model_fields") and not hasattr(kind, "__mapper__"):
+        hints = {key: one.annotation for key, one in kind.model_fields.items()}
+    elif dataclasses.is_dataclass(kind):
+        hints = {}
+        with contextlib.suppress(NameError):
+            hints = typing.get_type_hints(kind)
+    else:
+        return value
+    value = copy.copy(value)
+    for name, hint in hints.items():
+        with contextlib.suppress(AttributeError, TypeError, ValueError):
+            if (adapter := _codec_for(hint)._adapter) is not None:
+                boxed = adapter.validate_python([fitted(getattr(value, name))])
+                object.__setattr__(value, name, boxed[0])
+    return value
 
 
 def _read_tables(value: Any) -> None:

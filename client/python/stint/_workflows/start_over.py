@@ -9,6 +9,8 @@ from typing import Any
 from .._base import json as _json
 from .._base.generated import ARGS_BYTES_MAX
 from .._functions.registry import handlers
+from .._functions.signature import WrongCall
+from .._functions.typed_values import fitted
 from .._runs.run import Run, plain
 from .step_values import warn_of_dropped
 from .unknown_members import note_left_out, with_unknown
@@ -26,7 +28,12 @@ def next_arguments(run: Run, args: Sequence[Any],
         raise RuntimeError("start_over: a schedule cannot start over. Let it "
                            "call this function as a child, with run.call")
     signature = handlers[run.function].signature
-    data = with_unknown(run, signature, signature.encode(args, vars))
+    try:
+        data = signature.encode(args, vars)
+    except WrongCall:  # such as for the sum 0 in the field of a Decimal
+        args, vars = fitted((tuple(args), dict(vars)))
+        data = signature.encode(args, vars)
+    data = with_unknown(run, signature, data)
     note_left_out(run, signature, data)
     text = _json.dumps(dict(zip(("args", "vars"), data)))
     if (size := len(text.encode("utf-8"))) > ARGS_BYTES_MAX:
