@@ -128,6 +128,14 @@ scenario('branches that it has awaited may read signals', async () => {
         assert.deepEqual([await job.result(), await outputOf(job)], ['again', '']);
 });
 
+scenario('it counts as acting on the signal that wins against reminders', async () => {
+    const {value: job} = await jobs(
+        (run) => Promise.race([day(run).then(() => pack(run)), run.waitFor('order')])).next();
+    await t.advance(70);
+    await t.client.signalTask(job.id, true, {name: 'order'});
+    assert.deepEqual([await job.result(), await outputOf(job)], ['again', '']);
+});
+
 scenario('a loser does not undo the end of the function', async () => {
     const job = await queue((run, how) => how ?? Promise.race([
         run.waitFor('cancel'), run.step('work', () => sleep(50)).then(() => run.startOver('again'))]));

@@ -218,6 +218,16 @@ class StartingOver(Case):
                 lambda run: asyncio.wait([ensure_future(approve(run))])):
             self.assertEqual((job.get(), self.output(job)), ("again", ""))
 
+    def test_it_counts_as_acting_on_the_signal_that_wins(self):
+        async def remind(run):
+            await run.sleep("day", 60)
+            await pack(run)
+
+        job = next(self.jobs(lambda run: race(remind(run), run.wait_for("a"))))
+        self.t.advance(70)
+        self.client.signal_task(job.id, name="a")
+        self.assertEqual((job.get(), self.output(job)), ("again", ""))
+
     def test_a_loser_does_not_undo_the_end_of_the_function(self):
         async def pager(run, is_last=False):
             async def pages():

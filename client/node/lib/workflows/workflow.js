@@ -497,6 +497,7 @@ class Workflow {
             warn(this.run, 'startOver comes after the function has ended, and does nothing. Its ' +
                 'branch has lost a race, or an await is missing.');
         } else if (this.#stop === undefined && !this.#isOver) {
+            this.#overlaps.actionNote();
             const {branches, isRacing} = this.#overlaps, refusal = branches.refusal(isRacing);
             if (refusal !== undefined && branches.rest.length > 0)
                 return Promise.allSettled(branches.rest.splice(0)).then(() => this.startOver(args));

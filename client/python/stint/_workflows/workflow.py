@@ -627,6 +627,7 @@ class Workflow:
         if self._pause is not None:  # as in a `finally` at a pause
             self._pause.note_step()
         else:
+            self._overlaps.note_action()
             try:
                 self._check_worker()
                 self._next = next_arguments(self.run, args, vars)
