@@ -23,7 +23,7 @@ const struct sentence sentences[] = {
     {"retry_waits", "Its retry begins only when no other step is under way."},
     {"failure_awaits_retry", "Step {step} has failed for the last time, and the workflow gets that failure after the retries of the other steps. No new step begins before."},
     {"failure_waits", "The workflow gets that failure only when no other step is under way."},
-    {"failure_stays", "A requeue keeps the failure of step {step}, because later steps may have undone the work. It does retry a failure that no step has followed. To do the work again, requeue with --reset, or with --from-step and the first step that was undone. If none was undone, name the failed step. The later steps of all branches then run again too, with new keys."},
+    {"failure_stays", "A requeue keeps the failure of step {step}, because later steps may have undone the work. It does retry a failure that no step has followed. To do the work again, requeue with --reset, or with --from-step and the first step that was undone. If none was undone, name the failed step. The later steps of all branches then run again too, with new keys. A wait among them needs a new signal."},
     {"last_step", "Its last step was {step}."},
     {"failed_between_steps", "No step has failed, so a requeue relies on all steps and their stored values. To run a step again, name it with --from-step. If a handler has undone their work, requeue with --reset."},
     {"child_failed", "It is a child of the workflow {workflow}. Requeue that instead, because it may have given up this work. A child that is requeued alone runs in any case."},
