@@ -388,3 +388,11 @@ scenario('a step can go together with a signal', async () => {
     await send(job, 'c');
     assert.equal(await job.result(), true);
 });
+
+scenario('a wait does not end at the deadline of a removed one', async () => {
+    const month = (run) => waitOn(run, 'ab', {timeout: 30});
+    const job = await queue((run) => run.waitFor('a', {timeout: 7}).then(() => month(run)));
+    await t.run();
+    deploy(month);
+    assert.match((await failureOf(job)).error, /has another timeout/);
+});

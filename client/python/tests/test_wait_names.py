@@ -265,3 +265,15 @@ class ChangedSignals(Case):
         names = "a"
         self.send(job, "c")
         self.assertIs(job.get(), True)
+
+    def test_a_wait_does_not_end_at_the_deadline_of_a_removed_one(self):
+        def order(run):
+            if has_trial:
+                run.wait_for("a", timeout=7)
+            return wait_on(run, "ab", timeout=30)
+
+        has_trial = True
+        job = self.queue(order)
+        self.t.run()
+        has_trial = False
+        self.assertIn("has another timeout", self.failure(job).error)

@@ -143,6 +143,15 @@ class StoredWaits {
                 throw wait.misfit(old, 'the run has not come to that');
     }
 
+    /** No later step bears out the last one. A deployment may have removed it, so its deadline counts
+     * only if it is that of this wait.
+     * @param {Wait} wait @param {string} name @param {Step} step */
+    endCheck(wait, name, step) {
+        if (name === this.#last && this.#changed.has(name) && !('result' in step) &&
+            ![`${step.until}`, `+${step.until - step.start}`].includes(wait.deadline))
+            throw wait.misfit(name, 'has another timeout');
+    }
+
     get isUnproven() {
         return this.#changed.size > 0 && !this.#counted.hasComeTo(this.#last);
     }

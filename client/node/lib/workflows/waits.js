@@ -112,8 +112,10 @@ class Waits {
         if (steps.size > 0 && !steps.has(name)) // The other branches come to their stored waits first.
             await (this.#hasDated ? this.#turns.beforeOpen() : this.#turns.next());
         this.stored?.check(wait, name);
-        return wait.resultOf(name, await this.#waited(
-            name, 'signal', listed ? `${wait.deadline} any=${listed}#` : wait.deadline, wait));
+        const step = await this.#waited(
+            name, 'signal', listed ? `${wait.deadline} any=${listed}#` : wait.deadline, wait);
+        this.stored?.endCheck(wait, name, step);
+        return wait.resultOf(name, step);
     }
 
     /** @param {string} name @param {string} op @param {string} detail

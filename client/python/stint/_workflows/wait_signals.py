@@ -141,6 +141,14 @@ class StoredWaits:
             if one.is_next or one.is_alike and not wait.own:
                 raise wait.misfit(one.old, "the run has not come to that")
 
+    def check_end(self, wait: Wait, name: str, step: Step) -> None:
+        """No later step bears out the last one. A deployment may have removed
+        it, so its deadline counts only if it is that of this wait."""
+        if (name == self._last and name in self._changed
+                and "result" not in step and wait.deadline not in (
+                    str(step["until"]), f"+{step['until'] - step['start']}")):
+            raise wait.misfit(name, "has another timeout")
+
     def is_unproven(self) -> bool:
         return bool(self._changed) and not self._counted.has_begun(self._last)
 

@@ -888,6 +888,8 @@ class Workflow:
         if self._stored_waits is not None:
             self._stored_waits.check(wait, name)
         wait.step = await self.waits.end_of(manner, name, "signal", detail)
+        if self._stored_waits is not None:
+            self._stored_waits.check_end(wait, name, wait.step)
         return wait.value_of(name, wait.step)
 
     async def _name_of(self, manner: Manner, wait: Wait, name: str) -> str:
