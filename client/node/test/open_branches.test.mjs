@@ -29,7 +29,9 @@ async function* jobs(...firsts) {
 }
 
 scenario('it refuses a listener, whether that is busy or not', async () => {
-    for await (const job of jobs((run) => listen(run) && day(run))) {
+    for await (const job of jobs(
+        (run) => listen(run) && day(run),
+        (run) => Promise.all([listen(run), run.step('charge', () => assert.fail())]).catch(() => {}))) {
         assert.match((await failureOf(job)).error, /order waits in a branch|the branch of step packing/);
         assert.equal((await job.status()).times_failed, 1);
     }

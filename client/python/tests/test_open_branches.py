@@ -54,7 +54,12 @@ class StartingOver(Case):
                 yield job
 
     def test_it_refuses_a_listener_whether_that_is_busy_or_not(self):
+        async def fails(run):
+            with contextlib.suppress(StepFailed):
+                await asyncio.gather(listen(run), run.step("charge", fail))
+
         for job in self.jobs(
+                fails,
                 lambda run: beside(run, listen(run)),
                 lambda run: beside(run, listen(run), cancels=True)):
             self.assertIn("step order waits in a branch of its own",

@@ -106,6 +106,13 @@ class OpenBranches {
         }
     }
 
+    // Returns what startOver has to wait for. A listener may never end.
+    restTake() {
+        const hasListener = [...this.#steps.values()].some(
+            (one) => isAwaited(one) && !one.isBehind && (one.kind === 'signal' || one.read));
+        return hasListener ? [] : this.rest.splice(0);
+    }
+
     /** Returns why the calling branch cannot start over.
      * @param {boolean} isRacing */
     refusal(isRacing) {

@@ -499,8 +499,9 @@ class Workflow {
         } else if (this.#stop === undefined && !this.#isOver) {
             this.#overlaps.actionNote();
             const {branches, isRacing} = this.#overlaps, refusal = branches.refusal(isRacing);
-            if (refusal !== undefined && branches.rest.length > 0)
-                return Promise.allSettled(branches.rest.splice(0)).then(() => this.startOver(args));
+            const rest = refusal === undefined ? [] : branches.restTake();
+            if (rest.length > 0)
+                return Promise.allSettled(rest).then(() => this.startOver(args));
             const ending = this.#ending = {again: ''};
             this.#nBusy++;
             (async () => {

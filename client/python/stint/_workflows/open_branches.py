@@ -18,6 +18,7 @@ from .._runs.run import Run
 from .failed_gathers import futures_above, gathers_above, goes_on
 from .lost_races import waiters
 from .racing_waits import warn
+from .wait_task import WaitTask
 
 
 def _ends_early(callback: Any) -> bool:
@@ -30,9 +31,9 @@ def _ends_early(callback: Any) -> bool:
     return when == asyncio.FIRST_COMPLETED or timer is not None
 
 
-def _is_in_race(task: object) -> bool:
-    return any(_ends_early(fn) for one in futures_above(task)
-               for fn, _ in waiters(one))
+def _race_of(task: object) -> object:
+    return next((fn for one in futures_above(task) for fn, _ in waiters(one)
+                 if _ends_early(fn)), None)
 
 
 def _is_unbegun(task: Any) -> bool:
@@ -53,6 +54,7 @@ class OpenBranches:
         self._late: set[Any] = set()  # those that were given up by then
         self._raced: set[asyncio.Task[Any]] = set()
         self._live: list[asyncio.Task[Any]] = []
+        self._race: object = None  # the last one
         self._racers: set[asyncio.Task[Any]] = set()  # those of the last race
         self._given_up: set[asyncio.Task[Any]] = set()
         self._has_wait_won = False  # the last race
@@ -62,8 +64,9 @@ class OpenBranches:
             self._waits[name] = branch
         if branch not in self._steps:
             self._live.append(branch)
-            if _is_in_race(branch):
+            if _race_of(branch):
                 self._raced.add(branch)
+                self._racers.add(branch)
                 if self._has_wait_won:
                     self._given_up.add(branch)
         self._steps[branch] = name
@@ -73,41 +76,50 @@ class OpenBranches:
         if value is not None and name in self._waits:
             above = futures_above(self._waits[name])
             self._readers.update(dict.fromkeys(above, name))
-            if above <= self._given_up and not _is_in_race(task):
+            if above <= self._given_up and not _race_of(task):
                 self._late |= above
         is_wait = kind in ("sleep", "signal") and task not in self._steps
-        if _is_in_race(task):
+        if (race := _race_of(task)) and race is not self._race:
+            self._race = race
             self._live = [one for one in self._live if not one.done()]
-            self._racers = set(filter(_is_in_race, self._live))
+            self._racers = set(filter(_race_of, self._live))
             self._raced |= self._racers
-            self._given_up -= self._racers
+        if race:
+            self._given_up -= self._given_up & self._racers
             self._has_wait_won = False
         if is_wait:  # Outside a race, it wins its next one.
             self._given_up |= self._racers
             self._has_wait_won = True
 
     def rest(self) -> set[asyncio.Future[Any]]:
-        """Returns what goes on of the gathers that have failed."""
+        """Returns what goes on of the gathers that have failed. A listener may
+        never end."""
         gathers = {one for task in (one() for one in self._run._started.copy())
                    for one in gathers_above(task) if one.done()}
+        if gathers and self._listener({self._run._main and self._run._main()}):
+            return set()
         return {one for gather in gathers for one in gather._children
-                if goes_on(one)}
+                if goes_on(one) and not isinstance(one, WaitTask)}
+
+    def _listener(self, own: set[Any]) -> str | None:
+        """Returns a wait whose branch start_over must not end."""
+        idle = {task: name for name, task in self._waits.items()
+                if task not in self._raced}
+        return next((name for task, name in {**idle, **self._readers}.items()
+                     if isinstance(task, asyncio.Task) and task not in own and (
+                         not task.done() or task.cancelled() or has_died(task)
+                         or task in self._late)), None)
 
     def refusal(self) -> str | None:
         """Returns why the calling branch cannot start over."""
         caller = asyncio._get_running_loop() and asyncio.current_task()
         own = futures_above(caller)
-        listeners = {task: name for name, task in self._waits.items()
-                     if task not in self._raced}
-        for task, name in {**listeners, **self._readers}.items():
-            if isinstance(task, asyncio.Task) and task not in own and (
-                    not task.done() or task.cancelled() or has_died(task)
-                    or task in self._late):
-                return ("start_over could lose a signal, because step %s waits "
-                        "in a branch of its own. Read all signals in one loop "
-                        "with run.wait_any and its timeout, and start over "
-                        "there, as the recipe for an account does" % name)
-        if caller in self._raced or _is_in_race(caller):
+        if name := self._listener(own):
+            return ("start_over could lose a signal, because step %s waits in "
+                    "a branch of its own. Read all signals in one loop with "
+                    "run.wait_any and its timeout, and start over there, as "
+                    "the recipe for an account does" % name)
+        if caller in self._raced or _race_of(caller):
             return ("start_over is called in a branch of a race. Let this "
                     "branch return, and start over behind the race")
         if any(_is_unbegun(task) and goes_on(task) for task in (
