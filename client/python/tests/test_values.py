@@ -389,17 +389,17 @@ class Values(Case):
 
     def test_start_over_converts_a_field_that_was_assigned_another_type(self):
         @task
-        def carts(plan: Plan, price=None):
+        def refills(plan: Plan, price=None):
             if price is None:
                 return got.append(plan)
             plan.lines = [Line(price, b""), {"price": "1.5", "photo": b""}]
             return stint.current_run().start_over(plan, None)
 
-        carts.delay(Plan(), sum([])).get()
+        refills.delay(Plan(), sum([])).get()
         self.assertEqual([repr(line.price) for line in got[0].lines],
                          ["Decimal('0')", "Decimal('1.5')"])
         self.assertRaisesRegex(stint.TaskFailed, "does not fit its annotation",
-                               carts.delay(Plan(), "much").get)
+                               refills.delay(Plan(), "much").get)
 
     def test_start_over_warns_of_a_private_attribute(self):
         @task
