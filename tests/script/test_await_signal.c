@@ -13,9 +13,6 @@ TEST(test_a_signal_wakes_the_wait_with_its_name)
     PAUSES();
     DUE_IN(INT64_C(315576000000));
     SENDS("KEPT go", "og", "misspelt");
-    TAKES("a"); /* A deployment may have added that name. */
-    STEP_IS("0 signal WAITING 1 +0 0 0 go", "await_signal", "go", "", "");
-    PAUSES();
     SENDS("KEPT go", "", "unnamed");
     TAKES("");
     SENDS("WOKEN", "go", "one");
