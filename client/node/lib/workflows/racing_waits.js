@@ -197,4 +197,4 @@ class Overlaps {
     }
 }
 
-module.exports = {OVERLAPS, Overlaps, racesWatch, warn};
+module.exports = {OVERLAPS, Overlaps, givenOf, racesWatch, warn};

@@ -5,6 +5,7 @@
 'use strict';
 const {StintError} = require('../base/errors.js');
 const {Trouble} = require('./journal.js');
+const {givenOf} = require('./racing_waits.js');
 
 /** @typedef {import('./journal.js').Step} Step */
 
@@ -12,9 +13,6 @@ const {Trouble} = require('./journal.js');
  * @property {Step} [wait] its last waitAny
  * @property {number} [before] the highest index of its steps before that wait
  * @property {number} [highest] */
-
-/** @param {string} name */
-const givenOf = (name) => name.split('#')[0];
 
 class StepRounds {
     #steps;

@@ -6,14 +6,12 @@
 'use strict';
 const {StintError} = require('../base/errors.js');
 const {Trouble} = require('./journal.js');
+const {givenOf} = require('./racing_waits.js');
 
 /** @typedef {import('./journal.js').Step} Step */
 
 /** @param {string[]} some @param {string[]} all */
 const isWithin = (some, all) => some.every((one) => all.includes(one));
-
-/** @param {string} name */
-const givenOf = (name) => name.split('#')[0];
 
 // A wait for a signal.
 class Wait {
