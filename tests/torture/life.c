@@ -183,6 +183,24 @@ static void task_note(struct task *t, const struct history_record *r)
     }
 }
 
+/* Of a pruned task Redis keeps no ticket, and answers AGAIN to any. If it had
+ * given the task away by then, that answer does not tell whose result counts. */
+static void task_forget_blind_answers(struct task *t)
+{
+    if (t->final == NULL || t->final->value[0] != HS_NONE)
+        return;
+    uint64_t last = 0;
+    for (size_t i = 0; i < t->n_holdings; i++)
+        if (t->holdings[i].fence > last)
+            last = t->holdings[i].fence;
+    for (size_t i = 0; i < t->n_holdings; i++) {
+        struct holding *h = &t->holdings[i];
+        if (h->report != NULL && h->n_ok == 0 && h->fence < last &&
+            last < (uint64_t)h->report->value[3])
+            h->report = NULL;
+    }
+}
+
 bool task_read(struct task *t, const struct history_entry *entries, size_t n,
                const struct world *w)
 {
@@ -217,6 +235,7 @@ bool task_read(struct task *t, const struct history_entry *entries, size_t n,
             if (t->holdings[j].fence == r->fence)
                 holding_note(&t->holdings[j], r);
     }
+    task_forget_blind_answers(t);
     for (size_t i = 0; i < t->n_holdings; i++) {
         struct holding *h = &t->holdings[i];
         if (h->report != NULL)

@@ -709,6 +709,35 @@ TEST(a_second_try_nobody_answered_may_count)
     expect(s, NULL, 0);
 }
 
+TEST(a_late_report_counts_unless_a_pruned_task_answers_again)
+{
+    static const struct {
+        enum history_outcome answer;
+        enum history_status final;
+        uint64_t violations;
+    } rows[] = {{OUTCOME_AGAIN, HS_NONE, 0},
+                {OUTCOME_OK, HS_NONE, 1},
+                {OUTCOME_AGAIN, HS_COMPLETED, 1}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct setting *s = *state;
+        good_campaign(&s->b);
+        queued(&s->b, 1000, "late", plain);
+        uint64_t first = assigned(&s->b, 1010, WORKER_A, "late");
+        uint64_t second = assigned(&s->b, 1100, WORKER_B, "late");
+        reported(&s->b, 1110, WORKER_B, "late", second, HS_COMPLETED,
+                 OUTCOME_OK);
+        reported(&s->b, 1900, WORKER_A, "late", first, HS_COMPLETED,
+                 rows[i].answer);
+        dumped(&s->b, "late", rows[i].final == HS_NONE ? 0 : second,
+               rows[i].final, 1, 0, 0);
+        struct checked *c = judge(s);
+        assert_int_equal(verdict_of(c, "C4").violations, rows[i].violations);
+        assert_int_equal(verdict_of(c, "C11").violations, rows[i].violations);
+        assert_int_equal(verdict_of(c, "RP").violations, rows[i].violations);
+        checked_free(c);
+    }
+}
+
 TEST(a_gap_within_a_fault_is_no_violation)
 {
     struct setting *s = *state;

@@ -29,8 +29,9 @@
 --                    With CONTINUED, `LENGTH:` and a state of that many bytes come first.
 -- Reply: <now_us> [<verdict:OK|AGAIN|STALE>]... [MORE] [<unread>]
 --   verdict  One word for each task. AGAIN means that the report was counted before, and STALE
---            that the run no longer belongs to the worker. MORE behind them says that `messages`
---            or `settle` has work to do.
+--            that the run no longer belongs to the worker. A pruned task has no ticket left, so
+--            any report of it gets AGAIN, and changes nothing. MORE behind them says that
+--            `messages` or `settle` has work to do.
 --   unread   The ids of the workflows that have completed with signals that they have not read,
 --            if there are any.
 -- Refuses: INVALID
