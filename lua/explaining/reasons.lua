@@ -79,15 +79,22 @@ local function explain_parents(e)
     end
 end
 
+local function explain_wait(e)
+    local left = e.step.deadline > 0 and math.max(e.step.deadline - e.t.now, 0)
+    if left then
+        say(e, 'waits_for_named_signal_until', {step = name_step(e),
+            signal = signals.name_for(e.step), left = left})
+    else
+        say(e, 'waits_for_named_signal', {step = name_step(e), signal = signals.name_for(e.step)})
+    end
+end
+
 local function explain_due_time(e)
     local r, left = e.r, e.r.next - e.t.now
     local retry = count(r.times_failed) - count(r.earlier_failures)
     local kind = e.step and e.step.status == 'WAITING' and e.step.kind
-    if kind == 'signal' and e.step.deadline == 0 then
-        say(e, 'waits_for_named_signal', {step = name_step(e), signal = signals.name_for(e.step)})
-    elseif kind == 'signal' then
-        say(e, 'waits_for_named_signal_until', {step = name_step(e),
-            signal = signals.name_for(e.step), left = math.max(e.step.deadline - e.t.now, 0)})
+    if kind == 'signal' then
+        explain_wait(e)
     elseif kind == 'sleep' then
         say(e, 'sleeps_at_step', {step = name_step(e),
             left = r.retry_at and math.max(e.step.deadline - e.t.now, 0) or left})
@@ -134,6 +141,9 @@ local function explain_holds(e, group)
     end
     if e.r.next > e.t.now then
         explain_due_time(e)
+    elseif e.step and e.r.awaits == steps.SIGNAL and not (e.r.has_branches or e.r.retry_at)
+        and (e.step.deadline == 0 or e.step.deadline > e.t.now) then
+        explain_wait(e) -- Another signal has made it due, but only for a replay.
     end
     if group.paused_since then
         say(e, 'paused', {past = e.t.now - tonumber(group.paused_since)})

@@ -13,6 +13,9 @@ TEST(test_a_signal_wakes_the_wait_with_its_name)
     PAUSES();
     DUE_IN(INT64_C(315576000000));
     SENDS("KEPT go", "og", "misspelt");
+    TAKES("a"); /* A deployment may have added that name. */
+    STEP_IS("0 signal WAITING 1 +0 0 0 go", "await_signal", "go", "", "");
+    PAUSES();
     SENDS("KEPT go", "", "unnamed");
     TAKES("");
     SENDS("WOKEN", "go", "one");
@@ -348,4 +351,18 @@ TEST(test_a_wait_gives_its_signal_back_once)
     FIELD_IS("kept", "2");
     STEP_IS("0 signal COMPLETED 1 +0 +0 0 go one", "await_signal", "go", "",
             "");
+}
+
+TEST(test_only_a_stored_wait_gives_a_signal_back_and_only_if_there_is_room)
+{
+    flow_start("");
+    STEP_REFUSED("-INVALID", "await_signal", "go", "unread any=go#", "one");
+    SENDS("KEPT", "go", "one");
+    STEP_OK("await_signal", "go", "", "");
+    STEP_REFUSED("-INVALID", "await_signal", "go", "unread any=go#", "");
+    rules_is_quick = 1;
+    for (int i = 0; i < 200; i++)
+        EXPECT("KEPT", "signal_task", "a", rules_text("%d", i), "{}",
+               rules_text("s%d", i));
+    STEP_REFUSED("-TOOBIG", "await_signal", "go", "unread any=go#", "one");
 }

@@ -267,15 +267,24 @@ scenario('deployments add and remove signals in any order', async () => {
     }
 });
 
+scenario('a timeout that has run down to 0 makes no new wait', async () => {
+    const order = (names, timeout) => async (run) => [await waitOn(run, names, {timeout}), await run.waitFor('end')];
+    const job = await queue(order('ab', 60));
+    await send(job, 'a');
+    deploy(order('abc', 0));
+    await send(job, 'end');
+    assert.deepEqual(await job.result(), [{name: 'a', data: true}, true]);
+});
+
 scenario('an open wait keeps its deadline, and hears the new signal', async () => {
     const order = (names) => (run) => waitOn(run, names, {timeout: 60});
-    for (const [old, heardMs] of [['a', 60000], ['ab', 11000]]) { // It wakes no plain waitFor.
+    for (const old of ['a', 'ab']) {
         const start = t.now, first = await queue(order(old)), second = await queue(order(old));
         await t.advance(10);
         deploy(order('abc'));
         await send(first, 'c');
         assert.deepEqual([await first.result(), t.now - start, await second.result(), t.now - start],
-                         [{name: 'c', data: true}, heardMs, null, 60000]);
+                         [{name: 'c', data: true}, 11000, null, 60000]);
     }
 });
 

@@ -133,7 +133,7 @@ class ChangedSignals(Case):
                              (list("0123"), list("0123"), ""))
 
     def test_an_open_wait_keeps_its_deadline_and_hears_the_new_signal(self):
-        for old, heard in ("a", 60), ("ab", 11):  # It wakes no plain wait_for.
+        for old in "a", "ab":
             names, start = old, self.passed()
             jobs = [self.queue(lambda run: wait_on(run, names, timeout=60))  # noqa: B023
                     for _ in range(2)]
@@ -141,7 +141,7 @@ class ChangedSignals(Case):
             names = "abc"
             self.send(jobs[0], "c")
             self.assertEqual([(job.get(), self.passed() - start) for job in jobs
-                              ], [(["c", True], heard), (None, 60)])
+                              ], [(["c", True], 11), (None, 60)])
 
     def test_its_races_keep_their_winners(self):
         async def rounds(run):
@@ -236,6 +236,17 @@ class ChangedSignals(Case):
             is_new = True
             self.send(job, second)
             self.assertEqual(job.get(), [None, ["b", True], True])
+
+    def test_a_timeout_that_has_run_down_to_0_makes_no_new_wait(self):
+        def order(run):
+            return [wait_on(run, names, timeout=left), run.wait_for("end")]
+
+        names, left = "ab", 60
+        job = self.queue(order)
+        self.send(job, "a")
+        names, left = "abc", 0
+        self.send(job, "end")
+        self.assertEqual(job.get(), [["a", True], True])
 
     def test_workers_with_and_without_the_name_of_a_wait_take_turns(self):
         def order(run):

@@ -1,7 +1,7 @@
 -- signal_task: sends a signal to a task (features/steps.lua). A task that waits for a signal is
 -- due now. Any other task that has not ended keeps the signal for its next wait. A signal with
--- a name ends only the wait of a workflow's step with that name (features/signals.lua). A wait with
--- a list is replayed for any name.
+-- a name ends only the wait of a workflow's step with that name (features/signals.lua). Any other name
+-- only replays the workflow.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
@@ -97,8 +97,8 @@ return function(KEYS, ARGV)
     local is_awaited = name and step and signals.names_for(step)[name]
         or not name and r.awaits == steps.SIGNAL and not r.waits_at
     local is_expected = is_awaited or name and step and r.has_branches
-    -- A deployment may have added the name to the list of the wait. Only a replay can tell.
-    local wakes = is_expected or name and step and step.mark
+    -- A deployment may have added the name to the wait. Only a replay can tell.
+    local wakes = is_awaited or name and step
     if not has_room(base, id, r, name, is_awaited) then
         return redis.error_reply('STATE it keeps ' .. num(steps.SIGNALS_MAX) .. ' signals already')
     end

@@ -33,10 +33,11 @@ class Wait {
         this.heard = isAny || own !== undefined ? this.listed : undefined;
     }
 
-    /** A wait with a timeout of 0 cannot be one that had more time.
-     * @param {Step} step */
-    mayBe(step) {
-        return this.deadline !== '+0' || (step.status !== 'WAITING' && step.until === step.start);
+    /** A look for just some signals of a longer wait is another wait.
+     * @param {Step} step @param {string[]} theirs */
+    mayBe(step, theirs) {
+        const isLook = this.deadline === '+0' && isWithin(this.signals, theirs) && !isWithin(theirs, this.signals);
+        return !isLook || (step.status !== 'WAITING' && step.until === step.start);
     }
 
     /** @param {string} name @param {Step} step */
@@ -101,7 +102,7 @@ class StoredWaits {
             if (old === wait.given || before === undefined)
                 return [];
             const listed = wait.own || shares(old) ? old : step.signals ?? old, theirs = listed.split('|');
-            return shares(listed) && wait.mayBe(step) ? [{
+            return shares(listed) && wait.mayBe(step, theirs) ? [{
                 step, old, listed, isNext: before === '' || this.#counted.hasComeTo(before),
                 isAlike: isWithin(theirs, mine) || isWithin(mine, theirs)}] : [];
         }).sort((a, b) => a.step.index - b.step.index);

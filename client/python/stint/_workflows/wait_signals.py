@@ -44,9 +44,10 @@ class Wait:
     def given(self) -> str:
         return self.listed if self.own is None else self.own
 
-    def may_be(self, step: Step) -> bool:
-        """A wait with a timeout of 0 cannot be one that had more time."""
-        return self.deadline != "+0" or (
+    def may_be(self, step: Step, theirs: set[str]) -> bool:
+        """A look for just some signals of a longer wait is another wait."""
+        is_look = self.deadline == "+0" and set(self.signals) < theirs
+        return not is_look or (
             step["status"] != "WAITING" and step["until"] == step["start"])
 
     def value_of(self, name: str, step: Step) -> Any:
@@ -107,7 +108,8 @@ class StoredWaits:
             step, before = self._steps[name], self._before[name]
             listed = (old if wait.own or mine & _signals_in(old)
                       else step.get("signals", old))
-            if mine & (theirs := _signals_in(listed)) and wait.may_be(step):
+            theirs = _signals_in(listed)
+            if mine & theirs and wait.may_be(step, theirs):
                 found.append(_Ahead(
                     step, old, listed,
                     not before or self._counted.has_begun(before),
