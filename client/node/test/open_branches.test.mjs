@@ -70,7 +70,9 @@ scenario('a timer and a cancel may be any function', async () => {
                 .catch(() => {});
         }
     };
-    for await (const job of jobs(rounds(double), rounds('nobody'),
+    const many = (run) => Promise.all([1, 2, 3].map((n) => run.step(`a${n}`, Date.now)
+        .then(() => Promise.race([run.call(`c${n}`, double, n), timer(run)]))));
+    for await (const job of jobs(rounds(double), rounds('nobody'), many,
                                  (run) => Promise.race([rounds(double)(run), run.waitFor('end').then(String)])))
         assert.equal(await job.result(), 'again');
 });
@@ -81,6 +83,7 @@ scenario('it refuses a branch that nothing has given up', async () => {
         (run) => run.call('packing', 'nobody') && day(run),
         (run) => Promise.race([pack(run), pack(run), run.call('b', double, 1)]),
         (run) => Promise.race([pack(run), pack(run), run.step('a', Date.now).then(() => day(run))]),
+        (run) => Promise.race([run.step('a', Date.now).then(() => pack(run)), run.call('b', double, 1)]),
         (run) => Promise.race([run.call('packing', 'nobody'), run.call('b', double, 1)]),
         (run) => Promise.race([run.call('packing', 'nobody').then(note), run.call('b', double, 1)])))
         assert.match((await failureOf(job)).error, /the branch of step packing. Await it first/);

@@ -147,17 +147,18 @@ scenario('a loop does not start over before its stored rounds', async () => {
     assert.deepEqual(done, [1, 2, 3, 4, 5]);
 });
 
-scenario('nor if its steps are named after their items', async () => {
-    const mail = (run, to) => run.step(`mail-${to}`, () => note(to));
-    const job = await queue(async (run) => [await mail(run, 'eu'), await mail(run, 'asia'),
-                                            await run.sleep('nap', 10)]);
+scenario('nor with any names, or behind a new step', async () => {
+    const steps = (run, second) => run.step('ann', () => 1).then(() => run.step(second, () => 1));
+    const job = await queue((run) => steps(run, 'bo').then(() => run.sleep('nap', 10)), {retry_failed: 1});
     await t.run();
-    deploy((run) => mail(run, 'eu').then(() => run.startOver()));
-    assert.match((await failureOf(job)).message, /would forget step mail-asia/);
+    deploy((run, n) => n ?? steps(run, 'sum').then(() => run.startOver(7)));
+    assert.match((await failureOf(job)).message, /would forget step bo/);
+    await t.client.requeueTask(job.id, {fromStep: 'bo'});
+    assert.equal(await job.result(), 7);
 });
 
-scenario('the steps before startOver can be removed', async () => {
-    const job = await queue((run) => run.step('a', () => 1).then(() => run.step('b', () => 1))
+scenario('an earlier step and the last sleep can be removed', async () => {
+    const job = await queue((run) => run.step('a-b', () => 1).then(() => run.step('a', () => 1))
         .then(() => run.sleep('s', 1)));
     await t.run();
     deploy((run, n) => n ?? run.step('a', () => 1).then(() => run.startOver(7)));

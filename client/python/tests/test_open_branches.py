@@ -102,12 +102,20 @@ class StartingOver(Case):
             return run.start_over(True)
 
         unseen = id, lambda one: one.cancel(), lambda _: asyncio.all_tasks()
-        for look in (*unseen, race, asyncio.gather, lambda one: one,
-                     lambda one: one.done(), lambda one: one.result()):
+        doubts = (lambda one: one.done() or one.cancel(),
+                  lambda one: one.cancel() or one,
+                  lambda one: one.cancel() or asyncio.gather(one))
+        for look in (*unseen, *doubts, race, asyncio.gather, lambda one: one,
+                     lambda one: one.done() and one.result(),
+                     lambda one: one.cancel() or one.result()):
             job = self.queue(agent)
             for data in "ä", {"n": 2}, 3:
                 self.t.advance(1)
                 self.client.signal_task(job.id, data, name="order")
+            if look in doubts:
+                self.assertIn("cannot tell", self.failure(job).error)
+                look = id
+                self.client.requeue_task(job.id)
             self.assertEqual(job.get(), ["ä", {"n": 2}, 3] if look in unseen
                              else [3, None, None])
 

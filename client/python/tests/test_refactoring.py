@@ -75,12 +75,15 @@ class Refactoring(Case):
         self.t.advance(15)
         self.assertEqual(done, [1, 2, 3, 4, 5])
 
-    def test_nor_if_its_steps_are_named_after_their_items(self):
-        job = self.paused(lambda run: [run.step("mail-" + to, note, to)
-                                       for to in ("eu", "asia")])
-        body.side_effect = lambda run: [run.step("mail-eu", note, "eu"),
-                                        run.start_over()]
-        self.assertIn("would forget step mail-asia", self.failure(job).error)
+    def test_nor_with_any_names_or_behind_a_new_step(self):
+        job = self.queue(lambda run: [run.step("ann", int), run.step("bo", int),
+                                      run.sleep("nap", 9)], retry_failed=1)
+        self.t.run()
+        body.side_effect = lambda run, n=0: n or [
+            run.step("ann", int), run.step("sum", int), run.start_over(7)]
+        self.assertIn("would forget step bo", self.failure(job).error)
+        self.client.requeue_task(job.id, from_step="bo")
+        self.assertEqual(job.get(), 7)
 
     def test_a_loop_of_waits_does_not_forget_its_signals(self):
         job = self.queue(lambda run: [run.wait_for("add") for _ in range(9)])
@@ -91,8 +94,9 @@ class Refactoring(Case):
         self.client.signal_task(job.id, name="add")
         self.assertIn("would forget step add#2", self.failure(job).error)
 
-    def test_the_steps_before_start_over_can_be_removed(self):
-        job = self.paused(lambda run: [run.step(one, int) for one in "ab"])
+    def test_an_earlier_step_and_the_last_sleep_can_be_removed(self):
+        job = self.paused(lambda run: [run.step(one, int)
+                                       for one in ("a-b", "a")])
         body.side_effect = lambda run, n=0: n or [run.step("a", int),
                                                   run.start_over(7)]
         self.assertEqual(job.get(), 7)

@@ -401,6 +401,15 @@ class Values(Case):
         self.assertRaisesRegex(stint.TaskFailed, "does not fit its annotation",
                                refills.delay(Plan(), "much").get)
 
+    def test_start_over_refuses_arguments_that_contain_themselves(self):
+        @task
+        def circles(plan: Plan):
+            plan.lines = [plan, plan]
+            stint.current_run().start_over(plan)
+
+        self.assertRaisesRegex(stint.TaskFailed, "refer to each other",
+                               circles.delay(Plan()).get)
+
     def test_start_over_warns_of_a_private_attribute(self):
         @task
         def pages(value: Open, is_first=True):

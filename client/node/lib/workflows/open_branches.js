@@ -93,8 +93,9 @@ class OpenBranches {
         const open = [...this.#steps.values()].filter(isAwaited).reverse()
             .sort((a, b) => Number(a.isBehind) - Number(b.isBehind));
         const losers = this.#losers ??= new Set();
+        const firsts = open.filter((one) => one.nRaces <= this.#nRaces);
         const lost = hasWaitWon ? open
-            : ['sleep', 'signal'].flatMap((kind) => open.find((one) => one.kind === kind) ?? []);
+            : ['sleep', 'signal'].flatMap((kind) => firsts.find((one) => one.kind === kind) ?? []);
         branches.forEach((one) => losers.delete(one));
         if (branches.size === 0 || (!hasWaitWon && branches.size > lost.length))
             return;

@@ -15,10 +15,6 @@ const {warn} = require('./racing_waits.js');
 /** @param {Step | undefined} step */
 const hasEnded = (step) => ['COMPLETED', 'FAILED'].includes(step?.status);
 
-/** Returns the name of a step without what differs between the rounds of a loop.
- * @param {Step} step */
-const stemOf = (step) => step.name?.replace(/[#\d]|[-: ].*/g, '');
-
 /** Returns the step that the earlier runs have dealt with last.
  * @param {Map<string, Step>} steps */
 function lastOf(steps) {
@@ -109,17 +105,6 @@ class Replay {
         if (this.hasReadState ? this.#isPast || !stored
                               : this.#isPast && !(stored && this.#ahead.size > 0))
             this.end();
-    }
-
-    /** Returns a later round of a step to which the run has come, if the run ends before that and
-     * before the place where the workflow has stopped.
-     * @param {Map<string, Step>} steps @returns {string | undefined} */
-    skipped(steps) {
-        if (this.#isPast || this.hasReadState || this.#ahead === undefined)
-            return undefined;
-        const stems = new Set([...steps.values()]
-            .filter((step) => hasEnded(step) && !this.#ahead.has(step)).map(stemOf));
-        return [...this.#ahead].find((step) => step.kind !== 'sleep' && stems.has(stemOf(step)))?.name;
     }
 
     #oldSaveNote() {

@@ -165,9 +165,9 @@ function refuse(err) {
 }
 
 /** @param {unknown} argument @param {number} i */
-function jsonCheck(argument, i) {
+function argumentWrite(argument, i) {
     try {
-        jsonWrite([argument]);
+        return jsonWrite([[argument]]).slice(2, -2); // as deep as in the payload
     } catch (err) {
         err.message = `startOver: argument ${i + 1} ${err.message}`;
         throw err;
@@ -192,8 +192,7 @@ async function startOverFrame(run, given) {
     let hasDoubt = false;
     const json = schemas ? await checkedArgs(schemas, args, run.task.args ?? [], () => { hasDoubt = true; })
         : args;
-    json.forEach(jsonCheck);
-    const text = jsonWrite({args: json, vars: run.task.vars ?? {}});
+    const text = `{"args":[${json.map(argumentWrite).join()}],"vars":${jsonWrite(run.task.vars ?? {})}}`;
     if (hasDoubt)
         warn(run, 'startOver: the function has changed data with members that the schema does ' +
             'not know, as after a rollback. A changed object keeps them, and a changed item of a ' +

@@ -114,6 +114,22 @@ class StepNames {
         return (this.counts.get(given) ?? 0) >= Number(count);
     }
 
+    /** Returns the first step that has done work or read a signal, among those that are stored behind
+     * all to which the run has come.
+     * @param {Map<string, Step>} steps @returns {string | undefined} */
+    workAhead(steps) {
+        let found;
+        for (const [name, step] of steps) {
+            const {kind = 'part', status} = step;
+            if (kind !== 'part' && this.hasComeTo(name))
+                found = undefined;
+            else if (kind === 'call' || (kind === 'signal' && 'result' in step) ||
+                     (kind === 'step' && status === 'COMPLETED'))
+                found ??= name;
+        }
+        return found;
+    }
+
     /** Warns of the stored steps to which the run has not come.
      * @param {Map<string, Step>} steps @param {import('./replay.js').Replay | undefined} replay
      * @param {boolean} isOver no later run comes to them */

@@ -594,11 +594,12 @@ class Workflow {
         this.#isOver = true;
         if (this.#retrying !== undefined)
             this.#retriesPutFirst();
-        const skipped = this.#startsOver && this.replay?.skipped(this.journal.steps);
-        if (skipped)
-            this.#trouble ??= new Trouble(new StintError('INVALID', 'startOver would forget step ' +
-                `${skipped}, to which this run has not come, and its loop would repeat past ` +
-                'rounds. Start over only behind the stored rounds, and requeue'));
+        const ahead = this.#startsOver && !this.replay?.hasReadState && this.names.workAhead(this.journal.steps);
+        if (ahead)
+            this.#trouble ??= new Trouble(markFinal(new StintError('INVALID', 'startOver would forget step ' +
+                `${ahead}, to which this run has not come, so a loop would repeat past rounds. Start over ` +
+                'only behind the stored rounds, and requeue. If that step may be forgotten, requeue with ' +
+                '--from-step and its name')));
         if (this.#startsOver)
             this.#pausesCheck();
         if (this.#ending?.again !== LEFT && !('error' in (this.#outcome ?? {})))

@@ -9,7 +9,6 @@ import contextlib
 import heapq
 import itertools
 import math
-import re
 from collections.abc import (AsyncIterator, Awaitable, Callable, Iterator,
                              Mapping)
 from typing import Any
@@ -22,7 +21,6 @@ from .racing_waits import warn
 SETTLE_TURNS = 8  # of the loop, for an outcome to pass through gather and such
 _LOOK_S = 0.005
 _ENDED = "COMPLETED", "FAILED"
-_ROUND = re.compile(r"[#\d]|[-: ].*")  # what differs between a loop's rounds
 _OPEN = 10**15  # later than any step has ended, in ms
 
 
@@ -273,17 +271,6 @@ class Replay:
                 "%s, which ran last. If that step has undone work after an "
                 "error outside the steps, the workflow now relies on that work."
                 " Undo work only after StepFailed." % (name, self.last))
-
-    def skipped(self, steps: Mapping[str, Step]) -> str | None:
-        """Returns a later round of a step to which the run has come, if the run
-        ends before that and before the place where the workflow has stopped."""
-        if self._is_past or self.has_read_state():
-            return None
-        stems = {_ROUND.sub("", name) for name, step in steps.items()
-                 if name not in self._ahead and step.get("status") in _ENDED}
-        return next((name for name, step in steps.items()
-                     if name in self._ahead and step["kind"] != "sleep"
-                     and _ROUND.sub("", name) in stems), None)
 
     def has_read_state(self) -> bool:
         return self._run._has_read_state

@@ -2,6 +2,7 @@
 """Writes the arguments with which a workflow starts over."""
 from __future__ import annotations
 
+import contextlib
 import json
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -31,7 +32,8 @@ def next_arguments(run: Run, args: Sequence[Any],
     try:
         data = signature.encode(args, vars)
     except WrongCall:  # such as for the sum 0 in the field of a Decimal
-        args, vars = fitted((tuple(args), dict(vars)))
+        with contextlib.suppress(RecursionError):  # encode names the circle.
+            args, vars = fitted((tuple(args), dict(vars)))
         data = signature.encode(args, vars)
     data = with_unknown(run, signature, data)
     note_left_out(run, signature, data)

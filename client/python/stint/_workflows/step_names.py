@@ -85,6 +85,19 @@ class StepNames:
         given, _, count = name.partition("#")
         return self.counts.get(given, 0) >= int(count or 1)
 
+    def work_ahead(self, steps: Mapping[str, Step]) -> str | None:
+        """Returns the first step that has done work or read a signal, among
+        those that are stored behind all to which the run has come."""
+        found = None
+        for name, step in steps.items():
+            kind = step.get("kind", "part")
+            if kind != "part" and self.has_begun(name):
+                found = None
+            elif (kind == "call" or kind == "signal" and "result" in step
+                  or kind == "step" and step["status"] == "COMPLETED"):
+                found = found or name
+        return found
+
     def note_stored(self, step: Step) -> None:
         """Is told that the calling branch has come to a stored step. Warns if
         that was stored before a wait that the branch has passed."""

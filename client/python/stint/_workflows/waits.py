@@ -175,6 +175,15 @@ class Waiting:
             task.unseen = step
             self.unawaited.append(task)
 
+    def refusal(self) -> str | None:
+        """Returns why the workflow cannot start over."""
+        return next((
+            "start_over cannot tell whether the function has acted on the "
+            "signal of step %s. Read that signal with the result() of its task."
+            " Or keep it for the next round by just cancelling that task, "
+            "without done() or await. Then requeue" % one.unseen["name"]
+            for one in self.unawaited if one.unseen and one.is_in_doubt), None)
+
     async def give_back(self, manner: Manner) -> None:
         """Is told that the workflow starts over."""
         for step in filter(None, (one.unseen for one in self.unawaited[::-1])):

@@ -644,13 +644,14 @@ class Workflow:
         return self._stop("start_over").exception()
 
     def _decide_start_over(self) -> None:
-        if refusal := (self._open or OpenBranches(self.run)).refusal():
+        branches = self._open or OpenBranches(self.run)
+        if refusal := branches.refusal() or self.waits.refusal():
             self._stop("start_over", outcome.final(RuntimeError(refusal)))
         else:
             self._stop("start_over", ending={"start_over": self._next})
 
     def _report_start_over(self) -> None:
-        if not any(task.unseen for task in self.waits.unawaited):
+        if not self.waits.unawaited:
             self._overlaps.note_start_over()
         if self._dropped:
             warn(self.run, "start_over ends a branch whose step %s is not done."
@@ -759,12 +760,14 @@ class Workflow:
         for made in self._unbegun.values():
             made.close()
         pause = self._pause
-        if pause and "start_over" in pause.ending and (
-                skipped := self.replay.skipped(self.journal.steps)):
-            pause.error = pause.error or Error(
+        if (pause and self._starts_over() and not self.replay.has_read_state()
+                and (ahead := self.names.work_ahead(self.journal.steps))):
+            pause.error = pause.error or outcome.final(Error(
                 "start_over would forget step %s, to which this run has not "
-                "come, and its loop would repeat past rounds. Start over only "
-                "behind the stored rounds, and requeue" % skipped, "INVALID")
+                "come, so a loop would repeat past rounds. Start over only "
+                "behind the stored rounds, and requeue. If that step may be "
+                "forgotten, requeue with --from-step and its name" % ahead,
+                "INVALID"))
         if self.journal.steps and not (
                 pause and (pause.error or "left" in pause.ending)):
             if self._stored_waits and not isinstance(raised, Exception) and (
