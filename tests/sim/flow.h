@@ -37,7 +37,7 @@ struct flow_step {
     enum { FLOW_OPEN, FLOW_COMPLETED, FLOW_FAILED } status;
     int64_t value; /* 0: none */
     int64_t until_ms;
-    int64_t attempts;             /* as Redis has last told them */
+    int64_t attempts, start_ms;   /* as Redis has last told them */
     const struct sim_run *failer; /* the last run that it failed in */
     int64_t n_tries;              /* that have failed since the last requeue */
     int is_hurried;               /* its retry is due, whatever until_ms says */

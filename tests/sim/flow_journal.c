@@ -162,6 +162,22 @@ static void on_signal(struct ask *a)
         flow_waits_note(a->t, a->step, a->now_ms);
 }
 
+/* The signal becomes the oldest, and its wait is open again. */
+static void on_unread(struct ask *a)
+{
+    struct flow_signals *kept = &a->t->steps.named;
+    if (a->had_ended) {
+        for (int i = kept->n++; i > 0; i--) {
+            kept->data[i] = kept->data[i - 1];
+            kept->at_ms[i] = kept->at_ms[i - 1];
+        }
+        kept->data[0] = a->step->value;
+        kept->at_ms[0] = a->step->start_ms;
+    }
+    a->step->status = FLOW_OPEN;
+    a->step->value = a->value = 0;
+}
+
 static void on_call(struct ask *a)
 {
     if (a->is_new)
@@ -245,6 +261,7 @@ static void answer_check(const struct ask *a)
                  a->c->verb, a->t->id, text, value, place_of(a) - 1,
                  step->status, step->value, step->until_ms);
     step->attempts = head.attempts;
+    step->start_ms = head.start_ms;
 }
 
 static void step_follow(struct sim *s, const struct sim_call_view *c,
@@ -270,7 +287,9 @@ static void step_follow(struct sim *s, const struct sim_call_view *c,
     if (a.is_new)
         a.step = step_add(&a, verb->kind);
     a.had_ended = a.step->status != FLOW_OPEN;
-    if (!a.had_ended)
+    if (strcmp(a.detail, "unread") == 0)
+        on_unread(&a);
+    else if (!a.had_ended)
         verb->apply(&a);
     if (strstr(a.detail, " unseen") != NULL && a.step->status != FLOW_OPEN)
         a.t->steps.journal.waits.must_replay = 1;

@@ -203,7 +203,8 @@ static json_t *step_send(struct flow *f, enum step_op op, const char *name,
     snprintf(ask.detail, sizeof(ask.detail),
              f->branch != NULL ? "%s seen=%d" : "%s", detail,
              f->branch != NULL ? f->branch->seen : 0);
-    snprintf(text, sizeof(text), "{\"result\":%" PRId64 "}", value);
+    snprintf(text, sizeof(text), "{\"%s\":%" PRId64 "}",
+             op == STEP_OP_SIGNAL ? "signal" : "result", value);
     ask.value = value != 0 ? text : NULL;
     ask.value_len = value != 0 ? strlen(text) : 0;
     json_t *answer = answer_get(f, &ask);
@@ -311,6 +312,12 @@ static json_t *wait_do(struct flow *f, const struct line *l)
     json_t *step =
         step_send(f, l->kind == LINE_SLEEP ? STEP_OP_SLEEP : STEP_OP_SIGNAL,
                   l->name, detail, 0, NULL);
+    if (value_of(step) != 0 && dice_chance(&f->c->dice, 300)) {
+        if (step_send(f, STEP_OP_SIGNAL, l->name, "unread any=" FLOW_SIGNAL "#",
+                      value_of(step), NULL) == NULL)
+            return NULL;
+        step = step_send(f, STEP_OP_SIGNAL, l->name, detail, 0, NULL);
+    }
     if (l->is_any && value_of(step) != 0 &&
         strcmp(text_of(step, "signal_name"), FLOW_SIGNAL) != 0)
         sim_fail(f->s, "%s of %s does not name its signal", l->name,
