@@ -387,6 +387,18 @@ class Values(Case):
                       self.failure(job).error)
         self.assertEqual(done, [])
 
+    def test_nor_is_other_work_that_has_not_run(self):
+        async def send():
+            note("sent")
+
+        mail = send()
+        self.addCleanup(mail.close)
+        for error, fn in {"is a map": lambda: map(note, "ab"),
+                          "holds a coroutine": lambda: {"a": [mail]}}.items():
+            job = self.queue(lambda run, fn=fn: note(run.step("a", fn)))
+            self.assertIn(error, self.failure(job).error)
+        self.assertEqual(done, [])
+
     def test_a_value_that_is_no_json_names_the_remedy(self):
         with mock.patch("sys.stderr", io.StringIO()) as said:
             self.failure(self.queue(lambda run: [run.step("a", int), object()]))

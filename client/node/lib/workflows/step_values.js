@@ -31,6 +31,7 @@ const SCALARS = {number: [String, Number], string: [JSON.stringify, JSON.parse],
 const CHECKS_AGAIN = 'Each replay checks it again, so a schema must not depend on the time, and a ' +
     'new field needs a default. Change the schema, and requeue';
 const HOLLOW = /^(?:null|[[\]{},]+)$/; // JSON without any content
+const UNDONE = ['Promise', 'Generator', 'AsyncGenerator']; // work that a step has not finished
 const OF_RESPONSE = ['ok', 'status', 'statusCode', 'statusText', 'data', 'body', 'headers'];
 const SPARE_BYTES = 1024; // for the tag around those
 // A handler that never reads its responses must not fill the room of its steps with their bodies.
@@ -273,6 +274,8 @@ function plainText(run, name, value) {
             changeWarn(run, value, `a step of ${run.function} has returned`, 'result', name);
         return [text, beside];
     } catch (err) {
+        if ([value].flat(2).some((one) => UNDONE.includes(one?.[Symbol.toStringTag])))
+            throw markFinal(new TypeError(`${err.message}. Await or read it within the step`));
         const why = refusalOf(value);
         warn(why ?? err.message.replace(/^the result /, ''));
         if (why === undefined) // It is too large.

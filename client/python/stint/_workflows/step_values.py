@@ -17,8 +17,8 @@ attributes  The keys of its dicts are also attributes."""
 from __future__ import annotations
 
 import contextlib
-import inspect
 import math
+import types
 import typing
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Mapping, Set
@@ -111,6 +111,26 @@ def _change_in(value: Any) -> str | None:
     return None
 
 
+_UNDONE: dict[type, str] = {
+    types.GeneratorType: "read", types.AsyncGeneratorType: "read",
+    map: "read", filter: "read", types.CoroutineType: "await"}
+
+
+def _refuse_undone(value: Any) -> None:
+    """Raises Unfit for work that the step has only prepared."""
+    left, seen = [value], set()
+    while left:
+        one = left.pop()
+        if verb := _UNDONE.get(type(one)):
+            raise Unfit("%s a %s, whose code runs only when somebody %ss it: "
+                        "%s it within the step" % (
+                            "is" if one is value else "holds",
+                            type(one).__name__, verb, verb)) from None
+        if type(one) in (list, tuple, set, dict) and id(one) not in seen:
+            seen.add(id(one))
+            left += one.values() if type(one) is dict else one
+
+
 def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
     """Returns the JSON, and the members beside it. Raises Unfit if the value
     does not fit its annotation."""
@@ -118,9 +138,7 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
         return _json.dumps(value if codec.is_plain
                            else codec.encode_result(value)), {}
     except Unfit as why:
-        if inspect.isgenerator(value) or inspect.isasyncgen(value):
-            raise Unfit("is a generator, whose code runs only when somebody "
-                        "reads it: read it within the step") from None
+        _refuse_undone(value)
         if codec._adapter is not None and not (
                 isinstance(why, WouldChange)
                 or testing_switch.active and is_mock(value)):
