@@ -44,7 +44,7 @@ function stateRead(text, due = '') {
 function objectRead(text, context = '') {
     let o;
     try {
-        o = Object(jsonRead(text));
+        o = text === '' ? {} : Object(jsonRead(text)); // An exception is slow.
     } catch {
         return {};
     }
