@@ -14,7 +14,7 @@ scenario('a retry that can only replay a bad value warns', async () => {
         const job = await queue(async (run) => assert.equal(await run.step('get', () => 503), 200),
                                 {retry_failed: retries});
         await failureOf(job);
-        assert.equal((await outputOf(job)).split('--from-step get.').length - 1, retries);
+        assert.equal((await outputOf(job)).split('--from-step runs').length - 1, retries);
     }
 });
 

@@ -108,7 +108,7 @@ class Warnings(Case):
         for retries in 0, 2:
             job = self.queue(poll, retry_failed=retries)
             self.failure(job)
-            self.assertEqual(self.output(job).count("--from-step get."),
+            self.assertEqual(self.output(job).count("--from-step runs"),
                              retries)
 
     def test_a_save_warns_after_a_pause_and_not_after_a_shutdown(self):

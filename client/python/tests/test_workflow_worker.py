@@ -72,6 +72,12 @@ class Workflows(WithServer):
         self.assertEqual(self.result(self.job("loads_slowly")), 1)
         self.assertNotIn("event=stall", (self.folder / "log").read_text())
 
+    def test_branches_that_time_out_disturb_no_other_run(self):
+        self.worker("--concurrency", "3", "--processes", "1")
+        for job in [self.job("hangs_in_branches", timeout=n) for n in (1, 3)]:
+            self.assertEqual(self.result(job), "TIMEOUT")
+        self.assertNotIn("event=retire", (self.folder / "log").read_text())
+
     def test_each_replay_gets_the_outcomes_in_the_same_order(self):
         self.worker("--concurrency", "4", serves=("--python", "branch_shapes"))
         for i, branches in enumerate(branch_shapes.drawn(60)):

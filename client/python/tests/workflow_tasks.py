@@ -124,6 +124,27 @@ async def cart():
     return items
 
 
+uncollected = []
+
+
+@task
+async def hangs_in_branches():
+    run = current_run()
+
+    async def both():
+        for one in asyncio.as_completed([asyncio.sleep(999) for _ in "12"]):
+            await one
+
+    async def branch():
+        await run.step("b", both)
+
+    tasks = list(map(asyncio.ensure_future, (
+        run.step("a", asyncio.sleep, 999), branch())))
+    uncollected.append(tasks)
+    await asyncio.wait(tasks)
+    return tasks[1].exception().status
+
+
 class SlowDriver:
     n_loads = 0
 

@@ -639,8 +639,8 @@ class Workflow {
             this.#seen === 0 && this.replay?.last && !this.journal.isChanged &&
             !this.run.isCancelled)
             warn(this.run, 'this run has only replayed its steps, and fails. A retry gets the ' +
-                'stored values, so check a value within its step. To run the last step again, ' +
-                `requeue with --from-step ${this.replay.last.name}. To fail on purpose, throw NoRetry.`);
+                'stored values, so check a value within its step. To fail on purpose, throw NoRetry. ' +
+                '--from-step runs a step and all later ones again, also those that undo work.');
         if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome &&
             !this.#openCall && !this.#overlaps.isOutrun(this.#pause.wait))
             this.run.log(`stint: ${this.run.function} has returned while step ${

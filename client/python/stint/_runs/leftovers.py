@@ -3,7 +3,7 @@
 task that has failed or was cancelled. A run that completes may leave anything.
 
 - A program gets STINT_RUN in its environment, and the worker ends it.
-- An asyncio task is cancelled. Unless the run has gathered it, it may have
+- An asyncio task is cancelled. Unless it is the run's own work, it may have
   served other runs too, so the process counts as disturbed.
 - Nothing can end a thread or a greenlet. Unless it ends by itself, the process
   is replaced when its other runs have ended, and then the run is reported.
@@ -30,6 +30,7 @@ from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
+from .._base.errors import StepFailed
 from . import run as _run
 from .run import Run
 
@@ -217,10 +218,12 @@ def has_died(task: asyncio.Task[Any]) -> bool:
 
 def is_one_broken(run: Run) -> bool:
     """Tells if an asyncio task that may serve the run has died of an exception
-    that nobody has fetched. A cancel or a pause is no such death. Call it on
-    the loop, or while that stands still."""
+    that nobody has fetched. A cancel, a pause or a failed step is no such
+    death. Call it on the loop, or while that stands still."""
     own = () if run._overlaps else [one() for one in run._started.copy()]
-    return any(has_died(task) and task not in own for task in list(_tasks))
+    return any(has_died(task) and task not in own
+               and not isinstance(task._exception, StepFailed)
+               for task in list(_tasks))
 
 
 def _goes_on(started: object, run: Run) -> bool:
@@ -257,11 +260,13 @@ def is_of_gather(callback: object) -> bool:
     return name.startswith(("gather.<locals>", "_gather.<locals>"))
 
 
-def is_gathered(task: asyncio.Task[Any]) -> bool:
-    """Tells if asyncio.gather waits for the task. Then it is a part of its
-    run's work, and no service in the background."""
-    return any(is_of_gather(callback)
-               for callback, _ in getattr(task, "_callbacks", None) or ())
+def is_own_work(run: Run, task: asyncio.Task[Any]) -> bool:
+    """Tells if the task is a branch of the run's workflow, or if gather or
+    as_completed waits for it. Then it is no service in the background."""
+    return run._flow is not None and run._flow.is_branch(task) or any(
+        is_of_gather(fn) or getattr(fn, "__qualname__", "").startswith(
+            ("as_completed.", "_AsCompletedIterator."))
+        for fn, _ in getattr(task, "_callbacks", None) or ())
 
 
 async def linger(run: Run, seconds: float) -> bool:

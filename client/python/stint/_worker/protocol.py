@@ -517,8 +517,9 @@ class Session:
         if self.is_guest and run._flow and run._reason == "timeout":
             # An undo may follow. After the grace, the worker logs an overstay.
             seconds = grace + SETTLE_S
-        for task in filter(leftovers.is_gathered, leftovers.tasks_of(run)):
-            task.cancel()
+        for task in leftovers.tasks_of(run):
+            if leftovers.is_own_work(run, task):
+                task.cancel()
         lingers = await leftovers.linger(run, seconds)
         if not self.is_guest and (tasks := leftovers.tasks_of(run)):
             self._send({"type": "retire", "broken": True, "reason":

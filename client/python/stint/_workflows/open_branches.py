@@ -59,6 +59,9 @@ class OpenBranches:
         self._given_up: set[asyncio.Task[Any]] = set()
         self._has_wait_won = False  # the last race
 
+    def __contains__(self, task: object) -> bool:
+        return task in self._steps
+
     def begin(self, branch: asyncio.Task[Any], kind: str, name: str) -> None:
         if kind == "signal":
             self._waits[name] = branch

@@ -473,6 +473,11 @@ class Workflow:
             and inspect.getcoroutinelocals(coroutine).get("kind") == "signal")
         return WaitTask if is_wait else asyncio.Task
 
+    def is_branch(self, task: asyncio.Task[Any]) -> bool:
+        """Tells whether an asyncio task is a step, or has called one."""
+        return (getattr(task.get_coro(), "cr_code", 0) is Workflow._do.__code__
+                or self._open is not None and task in self._open)
+
     def note_task(self, task: object) -> None:
         """Is told that the calling code has started an asyncio task."""
         if inside.get() is not None:
@@ -814,9 +819,8 @@ class Workflow:
                 and not self.journal.is_changed):
             warn(self.run, "this run has only replayed its steps, and fails. "
                  "A retry gets the stored values, so check a value within its "
-                 "step. To run the last step again, requeue with "
-                 "--from-step %s. To fail on purpose, raise NoRetry."
-                 % self.replay.last)
+                 "step. To fail on purpose, raise NoRetry. --from-step runs a "
+                 "step and all later ones again, also those that undo work.")
         if self._overlaps.level and raised is None and not self._open_call:
             self.run.log("stint: %s has returned while step %s waits, and ends "
                          "without it. A wait never wins against a run.step "
