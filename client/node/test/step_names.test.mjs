@@ -267,6 +267,22 @@ scenario('deployments add and remove signals in any order', async () => {
     }
 });
 
+scenario('a new look finds no signal in the rounds that have passed', async () => {
+    const bills = (isNew) => async (run) => {
+        let month = 0;
+        for (; month < 9 && !(isNew && await run.waitFor('cancel', {timeout: 0})); month++) {
+            await run.step('bill', () => 1);
+            await run.sleep('month', 10);
+        }
+        return month;
+    };
+    const job = await queue(bills(false));
+    await t.advance(25);
+    deploy(bills(true));
+    await send(job, 'cancel');
+    assert.equal(await job.result(), 3);
+});
+
 scenario('a timeout that has run down to 0 makes no new wait', async () => {
     const order = (names, timeout) => async (run) => [await waitOn(run, names, {timeout}), await run.waitFor('end')];
     const job = await queue(order('ab', 60));

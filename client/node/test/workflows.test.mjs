@@ -293,6 +293,7 @@ scenario('mistakes fail the task without a retry', async () => {
         [(run) => run.step('a', function* () { yield 1; }), /is a generator/],
         [(run) => run.step('a', () => (function* () { yield 1; })()).then(() => 1), /a Generator.*within the step/],
         [(run) => run.step('a', () => [1].map(async (n) => n)).then(() => 1), /a Promise.*within the step/],
+        [(run) => run.step('a', () => ({sent: Promise.resolve()})).then(() => 1), /a Promise.*within the step/],
         [(run) => run.step('a', (n) => n, 42), /=> fn\(argument\)/],
         [(run) => run.step('a', () => new Set()), /holds a Set/],
         [(run) => run.step('a', () => 1, {result: DAY}), /is no Date/],

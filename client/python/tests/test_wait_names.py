@@ -237,6 +237,31 @@ class ChangedSignals(Case):
             self.send(job, second)
             self.assertEqual(job.get(), [None, ["b", True], True])
 
+    def test_a_new_look_finds_no_signal_in_the_rounds_that_have_passed(self):
+        def bills(run):
+            for month in range(9):
+                if is_new and run.wait_for("cancel", timeout=0):
+                    return month
+                run.step("bill", int)
+                run.sleep("month", 10)
+            return None
+
+        async def awaited(run):
+            for month in range(9):
+                if is_new and await run.wait_for("cancel", timeout=0):
+                    return month
+                await run.step("bill", int)
+                await run.sleep("month", 10)
+            return None
+
+        for fn in bills, awaited:
+            is_new = False
+            job = self.queue(fn)
+            self.t.advance(25)
+            is_new = True
+            self.send(job, "cancel")
+            self.assertEqual(job.get(), 3)
+
     def test_a_timeout_that_has_run_down_to_0_makes_no_new_wait(self):
         def order(run):
             return [wait_on(run, names, timeout=left), run.wait_for("end")]

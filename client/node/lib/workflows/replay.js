@@ -107,6 +107,11 @@ class Replay {
             this.end();
     }
 
+    // Read it when the stored outcomes have had their turns.
+    get isAtPassedPlace() {
+        return this.#ahead?.size > 0 && !this.#isPast && !this.hasReadState;
+    }
+
     #oldSaveNote() {
         if (this.hasReadState && !this.#hasNotedState) {
             this.#hasNotedState = true;

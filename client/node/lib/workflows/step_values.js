@@ -274,7 +274,8 @@ function plainText(run, name, value) {
             changeWarn(run, value, `a step of ${run.function} has returned`, 'result', name);
         return [text, beside];
     } catch (err) {
-        if ([value].flat(2).some((one) => UNDONE.includes(one?.[Symbol.toStringTag])))
+        const parts = value?.constructor?.name === 'Object' ? Object.values(value) : [value];
+        if (parts.flat(2).some((one) => UNDONE.includes(one?.[Symbol.toStringTag])))
             throw markFinal(new TypeError(`${err.message}. Await or read it within the step`));
         const why = refusalOf(value);
         warn(why ?? err.message.replace(/^the result /, ''));

@@ -7,13 +7,16 @@
 // yield to each other.
 'use strict';
 const {WAITS} = require('./journal.js');
-const {warn} = require('./racing_waits.js');
+const {givenOf, warn} = require('./racing_waits.js');
 const {StoredWaits} = require('./wait_signals.js');
 
 /** @typedef {import('./journal.js').Step} Step */
 /** @typedef {import('./step_promise.js').StepPromise} StepPromise */
 /** @typedef {import('./wait_signals.js').Wait} Wait */
 
+// The deadline of a look for a signal that a deployment has added at a place that the workflow has
+// passed. The signal stays for where the workflow stands.
+const LONG_AGO = '1';
 const NEVER = 1e14; // the date of a stored wait without one, beside dated waits
 
 class Waits {
@@ -112,8 +115,9 @@ class Waits {
         if (steps.size > 0 && !steps.has(name)) // The other branches come to their stored waits first.
             await (this.#hasDated ? this.#turns.beforeOpen() : this.#turns.next());
         this.stored?.check(wait, name);
-        const step = await this.#waited(
-            name, 'signal', listed ? `${wait.deadline} any=${listed}#` : wait.deadline, wait);
+        const isTooLate = wait.deadline === '+0' && this.#flow.replay?.isAtPassedPlace && !steps.has(givenOf(name));
+        const deadline = isTooLate ? LONG_AGO : wait.deadline;
+        const step = await this.#waited(name, 'signal', listed ? `${deadline} any=${listed}#` : deadline, wait);
         this.stored?.endCheck(wait, name, step);
         return wait.resultOf(name, step);
     }

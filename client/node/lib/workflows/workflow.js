@@ -598,8 +598,8 @@ class Workflow {
         if (ahead)
             this.#trouble ??= new Trouble(markFinal(new StintError('INVALID', 'startOver would forget step ' +
                 `${ahead}, to which this run has not come, so a loop would repeat past rounds. Start over ` +
-                'only behind the stored rounds, and requeue. If that step may be forgotten, requeue with ' +
-                '--from-step and its name')));
+                'only behind the stored rounds, and requeue. Or requeue with --from-step and its name, ' +
+                'but only if that step and all later ones are gone or may run a second time')));
         if (this.#startsOver)
             this.#pausesCheck();
         if (this.#ending?.again !== LEFT && !('error' in (this.#outcome ?? {})))

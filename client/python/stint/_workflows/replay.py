@@ -272,6 +272,11 @@ class Replay:
                 "error outside the steps, the workflow now relies on that work."
                 " Undo work only after StepFailed." % (name, self.last))
 
+    def is_at_passed_place(self) -> bool:
+        """Call it when the stored outcomes have had their turns."""
+        return bool(self._ahead) and not (self._is_past
+                                          or self.has_read_state())
+
     def has_read_state(self) -> bool:
         return self._run._has_read_state
 

@@ -14,6 +14,10 @@ from .._base.errors import Error
 from .journal import Manner, Step, Trouble
 from .step_names import StepNames
 
+# The deadline of a look for a signal that a deployment has added at a place
+# that the workflow has passed. The signal stays for where the workflow stands.
+LONG_AGO = "1"
+
 
 def _trouble(text: str) -> Trouble:
     """A retry may find a worker with the other version."""

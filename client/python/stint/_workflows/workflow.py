@@ -41,7 +41,7 @@ from .step_retries import NONE, rules_of
 from .step_rounds import StepRounds
 from .step_work import check_handlers, inside, is_of_first_release, try_of
 from .thread_waits import ThreadWait
-from .wait_signals import StoredWaits, Wait
+from .wait_signals import LONG_AGO, StoredWaits, Wait
 from .wait_task import WaitTask
 from .waits import STOP_THEM, Waiting
 
@@ -770,8 +770,9 @@ class Workflow:
             pause.error = pause.error or outcome.final(Error(
                 "start_over would forget step %s, to which this run has not "
                 "come, so a loop would repeat past rounds. Start over only "
-                "behind the stored rounds, and requeue. If that step may be "
-                "forgotten, requeue with --from-step and its name" % ahead,
+                "behind the stored rounds, and requeue. Or requeue with "
+                "--from-step and its name, but only if that step and all later "
+                "ones are gone or may run a second time" % ahead,
                 "INVALID"))
         if self.journal.steps and not (
                 pause and (pause.error or "left" in pause.ending)):
@@ -889,6 +890,9 @@ class Workflow:
 
     async def _wait(self, wait: Wait, manner: Manner, name: str) -> Any:
         detail = wait.deadline
+        if (detail == "+0" and self.replay.is_at_passed_place()
+                and name.partition("#")[0] not in self.journal.steps):
+            detail = LONG_AGO
         if wait.widened or wait.is_any or wait.own:
             self._check_worker()
             detail += " any=%s#" % (wait.widened or wait.listed)
