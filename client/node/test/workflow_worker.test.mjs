@@ -143,7 +143,7 @@ task('loadsSlowly', (run, file) => {
     const load = Module._load;
     Module._load = (name, ...more) => {
         if (name === 'redis' && note(file, 'load') === 1)
-            Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1500);
+            Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000);
         return load(name, ...more);
     };
     return run.call('c', double.options({group: 'loads'}), 3);
