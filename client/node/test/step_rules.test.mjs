@@ -447,3 +447,11 @@ scenario('a loop that saves between its races has no branches that share a name'
     await job.result();
     assert.doesNotMatch(await outputOf(job), /share the step name/);
 });
+
+scenario('a step may return the stand-in that another one has given', async () => {
+    assert.equal(await resultOf(async (run) => {
+        const lost = await run.step('a', () => new Set([1]));
+        await run.step('b', () => lost);
+        return 1;
+    }), 1);
+});

@@ -2,6 +2,8 @@
 // Writes the value of a step as JSON, and reads it back. The first run gets what was read back,
 // too, so that it cannot differ from a replay.
 'use strict';
+const {isProxy} = require('node:util').types;
+
 const {RESULT_BYTES_MAX} = require('../base/generated.js');
 const {isCircular, jsonWrite, lossOf} = require('../base/json.js');
 const {headersBuilt, headersOf} = require('../base/stored_error.js');
@@ -274,7 +276,7 @@ function plainText(run, name, value) {
             changeWarn(run, value, `a step of ${run.function} has returned`, 'result', name);
         return [text, beside];
     } catch (err) {
-        const parts = value?.constructor?.name === 'Object' ? Object.values(value) : [value];
+        const parts = !isProxy(value) && value?.constructor?.name === 'Object' ? Object.values(value) : [value];
         if (parts.flat(2).some((one) => UNDONE.includes(one?.[Symbol.toStringTag])))
             throw markFinal(new TypeError(`${err.message}. Await or read it within the step`));
         const why = refusalOf(value);
