@@ -47,6 +47,11 @@ if [ "${#feeder_names[@]}" -eq 0 ]; then
 fi
 feeders_go_on
 
+# Redis may answer a write before it passes that to its replica, and only level 3
+# survives a hang in between. So it hangs between two writes. Its answer to PING shows
+# that it has sent all earlier ones, and the pause is over before it wakes up.
+equal "the primary holds writes back" OK "$(cli 0 CLIENT PAUSE 2000 WRITE)"
+equal "and has sent the earlier ones" PONG "$(cli 0 PING)"
 kill -STOP "$primary_pid"
 until_true 30 "a replica takes its place" has master 1 ROLE
 sleep "${HANG:-2}"
