@@ -22,6 +22,11 @@ SKIP_LINES = [
         r"^\[  SKIPPED \] (\w+)$",
         r"(?:^|\.\.\. )skipped ['\"](.*)['\"]$",
         r"^\s*ok \d+ - .* # SKIP ?(.*)$")]
+# The same for a failure, with the two lines that follow.
+FAILURE_LINES = re.compile(
+    r"^(?:FAILED: |\[  ERROR   \]|FAIL: |ERROR: | *not ok ).*(?:\n.+){0,2}",
+    re.MULTILINE)
+CAUSE_CHARS_MAX = 800
 
 
 class Test(NamedTuple):
@@ -29,6 +34,7 @@ class Test(NamedTuple):
     report: str
     outcome: str  # passed, failed or skipped
     skips: list[str]  # what the test says about each part that it left out
+    cause: str = ""  # what it says about its first failure
 
 
 class Allowance(NamedTuple):
@@ -54,7 +60,10 @@ def read_report(path: Path) -> Iterator[Test]:
             outcome, skips = "skipped", skips or ["it gives no reason"]
         else:
             outcome = "passed" if case.get("status") == "run" else "failed"
-        yield Test(case.get("name", ""), path.stem, outcome, skips)
+        first = FAILURE_LINES.search(output)
+        yield Test(case.get("name", ""), path.stem, outcome, skips,
+                   first[0][:CAUSE_CHARS_MAX] if first
+                   else output[-CAUSE_CHARS_MAX:])
 
 
 def read_allowances(path: Path) -> list[Allowance]:
@@ -81,6 +90,8 @@ def main() -> int:
         outcome, title = test.outcome, f"{test.name} ({test.report})"
         if outcome == "failed":
             print(f"FAILED: {title}")
+            for line in test.cause.splitlines():
+                print(f"    {line}")
         for skip in test.skips:
             reason = reason_for(test.name, skip, allowances)
             if is_ci and reason is None:

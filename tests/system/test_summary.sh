@@ -17,6 +17,7 @@ echo "require('node:test')('a', {skip: 'of Node'}, () => {})" >one.cjs
 cat >CTestTestfile.cmake <<'END'
 add_test(good true)
 add_test(bad false)
+add_test(wordy sh -c "seq 999; echo FAILED: the cause; seq 999; false")
 add_test(absent ./absent)
 add_test(whole sh -c "echo skipped: of all; exit 77")
 add_test(mute sh -c "exit 77")
@@ -41,6 +42,8 @@ for name in bad absent none; do
     summary '' 1 $name
     contains "it counts as failed" "0 passed, 1 failed" "$last"
 done
+summary '' 1 wordy
+contains "the summary repeats the cause" "    FAILED: the cause" "$out"
 for pair in "whole:of all" "mute:it gives no reason" "part:of a part" \
     "python:of Python" "node:of Node"; do
     summary '' 0 "${pair%:*}"
