@@ -123,6 +123,13 @@ class Workflows(WithServer):
         self.assertIn("of its timeout waiting for a thread", str(
             self.client.task_status(job.id, output=True, runs=True)["runs"]))
 
+    def test_calls_that_have_timed_out_leave_threads_to_healthy_steps(self):
+        self.job("hangs_in_all_threads", timeout=2)
+        jobs = [self.job("needs_a_thread", is_direct, timeout=4)
+                for is_direct in (True, False)]
+        self.worker("--concurrency", "3", "--processes", "1")
+        self.assertEqual([self.result(job) for job in jobs], [None] * 2)
+
     def test_signals_that_come_during_a_run_keep_their_order(self):
         self.worker()
         for _ in range(40):

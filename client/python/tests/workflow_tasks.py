@@ -72,6 +72,19 @@ async def lacks_a_thread():
         return e.status
 
 
+@task
+async def hangs_in_all_threads():
+    await current_run().step("hang", lambda: asyncio.gather(
+        *(asyncio.to_thread(RELEASED.wait) for _ in range(32))))
+
+
+@task
+async def needs_a_thread(is_direct):
+    await asyncio.sleep(1)
+    await current_run().step(
+        "a", asyncio.to_thread if is_direct else in_a_thread, int)
+
+
 ONE_THREAD = ThreadPoolExecutor(1)
 
 

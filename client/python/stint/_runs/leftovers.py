@@ -74,6 +74,21 @@ def occupants(pool: object) -> list[Occupant]:
     return list(_occupants[pool].copy().values())
 
 
+def replace_threads(pool: Any) -> None:
+    """Gives asyncio's own pool a new set of threads if runs hold all of them.
+    The size of any other pool may be a promise, as that of one thread is."""
+    size, n = pool._max_workers, len(pool._threads)
+    if pool._thread_name_prefix != "asyncio" or len(_occupants[pool]) < n:
+        return
+    token = _is_submitting.set(True)
+    with pool._shutdown_lock, contextlib.suppress(RuntimeError):
+        pool._max_workers = n + size
+        while len(pool._threads) < n + size:
+            pool._adjust_thread_count()  # raises if the system has no thread
+    pool._max_workers = size
+    _is_submitting.reset(token)
+
+
 def _submit(plain: Callable[..., Any], pool: ThreadPoolExecutor,
             fn: Callable[..., Any], /, *args: Any, **named: Any) -> Any:
     run = _run.owner()

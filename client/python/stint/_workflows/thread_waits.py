@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Keeps an async step from timing out while other steps or tasks occupy the
-threads that it waits for, such as those of asyncio.to_thread. More threads are
-no remedy, because their number often bounds the connections to a database."""
+threads that it waits for, such as those of asyncio.to_thread. Their number
+often bounds the connections to a database, so new ones only replace those whose
+calls have timed out. The worker then retires the process."""
 from __future__ import annotations
 
 import asyncio
@@ -11,7 +12,7 @@ from concurrent.futures import Future
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from .._runs.leftovers import occupants
+from .._runs.leftovers import occupants, replace_threads
 from .._runs.run import Run
 from .journal import Leaves
 from .step_retries import Rules
@@ -93,5 +94,8 @@ class ThreadWait:
                     "Calls that hang, or that belong to no step or task, "
                     "occupy all of them. Give such calls a timeout of their "
                     "own, and restart the worker if they never end.")
+            if not (is_excused or flow.run._is_guest) and left > 0:
+                for pool in set(own.values()):
+                    replace_threads(pool)
         if left > 0:
             self._look_later()
