@@ -160,6 +160,15 @@ class StartingOver(Case):
             error = self.failure(next(self.jobs(forgets))).error
         self.assertIn("step month has not run", error)
 
+    def test_also_if_a_variable_keeps_that_sleep(self):
+        kept = []
+
+        async def forgets(run):
+            kept.append(run.sleep("month", 60))
+
+        self.assertIn("step month has not run",
+                      self.failure(next(self.jobs(forgets))).error)
+
     def test_it_refuses_a_caller_within_a_race(self):
         async def bill(run):
             await run.sleep("day", 60)

@@ -749,6 +749,9 @@ class Workflow:
         if manner.is_async and self._pause and self._pause.name == "start_over":
             for _ in range(SETTLE_TURNS):  # to hear of the steps that it drops
                 await asyncio.sleep(0)
+            for name, made in self._unbegun.items():
+                if _is_unbegun(made):
+                    self._stop(name, _not_awaited(name))
         if self.retrying:
             raised = await self._await_retries(manner, raised)
         if self._defaults and (changed := change_of(self._defaults, None)):
