@@ -304,6 +304,21 @@ scenario('a wait that is raced again gets its signal', async () => {
     assert.equal(await outputOf(job), '');
 });
 
+scenario('so do the waits of a Promise.all', async () => {
+    const job = await queue(async (run) => {
+        const both = Promise.all([run.waitFor('a'), run.waitFor('b')]);
+        while (!await Promise.race([both, run.sleep('t', 10)]))
+            await run.step('remind', () => 1);
+        return both;
+    });
+    for (const name of 'ab') {
+        await t.advance(15);
+        await t.client.signalTask(job.id, name, {name});
+    }
+    assert.deepEqual(await job.result(), ['a', 'b']);
+    assert.equal(await outputOf(job), '');
+});
+
 scenario('a wait that has lost against a step reports its signal', async () => {
     const job = await queue(async (run) => {
         await Promise.race([run.waitFor('cancel').then(String), run.step('ship', () => 1)]);

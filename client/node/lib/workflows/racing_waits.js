@@ -44,6 +44,7 @@ const givenOf = (name) => name.split('#')[0];
 /** @typedef {object} Open a sleep, a call or a wait for a signal that has not ended
  * @property {boolean} isSignal
  * @property {boolean} isRaced It was open during a race. Any other wait for a signal is a listener.
+ * @property {boolean} [isRacedAgain] A branch to which it may belong is in another race now.
  * @property {boolean} [isBehind] It was open when a race left a branch behind.
  * @property {string} [winner] what has outrun this wait for a signal
  * @property {number} [nActions] how often the handler had acted by then
@@ -58,6 +59,8 @@ class Overlaps {
     #level = new Map();
     /** @type {Map<string, Open>} those that have a winner */
     #losers = new Map();
+    /** @type {WeakMap<object, [string, Open][]> | undefined} for each branch, the rivals in its first race */
+    #raced;
     #nBehind = 0;
     #nRaces = 0; // that go on
     #nActions = 0; // how often the handler has begun a step, or ended
@@ -112,8 +115,12 @@ class Overlaps {
         const {race, asksEnd} = raceOf(steps, begin);
         branches.forEach((one) => one.then(() => branches.delete(one), () => branches.delete(one)));
         rivals.forEach(([, wait]) => { wait.isRaced = true; });
+        const raced = this.#raced ??= new WeakMap(), again = [...branches].flatMap((one) => raced.get(one) ?? []);
+        branches.forEach((one) => raced.has(one) || raced.set(one, rivals));
+        again.forEach(([, wait]) => { wait.isRacedAgain = true; });
         this.#nRaces++;
         const end = () => {
+            again.forEach(([, wait]) => { wait.isRacedAgain = false; });
             this.#nRaces--;
             asksEnd();
             branchesEnd();
@@ -153,13 +160,13 @@ class Overlaps {
     /** Is told that the handler gets the outcome of a wait.
      * @param {string} kind @param {string} name @param {unknown} value */
     end(kind, name, value) {
-        const {isRaced, isBehind, winner, nActions = Infinity} = this.#open.get(name) ?? {};
+        const {isRaced, isRacedAgain, isBehind, winner, nActions = Infinity} = this.#open.get(name) ?? {};
         for (const waits of [this.#open, this.#level, this.#losers])
             waits.delete(name);
         this.#nBehind -= isBehind ? 1 : 0;
         // Unless the handler has begun another wait since, or a race, it may await that branch.
         this.#isLostActing = Boolean(isBehind) && this.#open.size > this.#nBehind && !this.isRacing;
-        if (nActions < this.#nActions && value !== null)
+        if (nActions < this.#nActions && value !== null && !isRacedAgain)
             this.#unread = !isRaced ? () => { this.#heard = name; } : () => warn(this.#run,
                 `step ${name} has taken a signal after ${winner} had ended. If the workflow does ` +
                 'not await it again, that signal is lost. Instead of a race, give run.waitFor a ' +
