@@ -157,6 +157,32 @@ scenario('nor with any names, or behind a new step', async () => {
     assert.equal(await job.result(), 7);
 });
 
+scenario('nor behind a new pause', async () => {
+    for (const nameOf of [() => 'wait', (month) => `wait-${month}`]) {
+        const bills = (n) => async (run, isAgain) => {
+            for (let month = 0; month < n && !isAgain; month++) {
+                await run.step('bill', () => 1);
+                await run.sleep(nameOf(month), 10);
+            }
+            return isAgain ?? run.sleep('rest', 1).then(() => run.startOver(true));
+        };
+        const job = await queue(bills(9));
+        await t.advance(25);
+        deploy(bills(1));
+        assert.match((await failureOf(job)).message, /would forget step bill#2/);
+        deploy(bills(3));
+        await t.client.requeueTask(job.id);
+        assert.equal(await job.result(), true);
+    }
+});
+
+scenario('a step and its wait can be removed before a pause', async () => {
+    const job = await queue((run) => run.step('trial', () => 1).then(() => run.sleep('week', 7)));
+    await t.run();
+    deploy((run, n) => n ?? run.sleep('month', 9).then(() => run.startOver(7)));
+    assert.equal(await job.result(), 7);
+});
+
 scenario('an earlier step and the last sleep can be removed', async () => {
     const job = await queue((run) => run.step('a-b', () => 1).then(() => run.step('a', () => 1))
         .then(() => run.sleep('s', 1)));

@@ -85,6 +85,28 @@ class Refactoring(Case):
         self.client.requeue_task(job.id, from_step="bo")
         self.assertEqual(job.get(), 7)
 
+    def test_nor_behind_a_new_pause(self):
+        def bills(n, run, is_again=False):
+            for month in range(0 if is_again else n):
+                run.step("bill", int)
+                run.sleep(name.format(month), 10)
+            return is_again or run.sleep("rest", 1) or run.start_over(True)
+
+        for name in "wait", "wait-{}":
+            job = self.queue(partial(bills, 9))
+            self.t.advance(25)
+            body.side_effect = partial(bills, 1)
+            self.assertIn("forget step bill#2", self.failure(job).error, name)
+            body.side_effect = partial(bills, 3)
+            self.client.requeue_task(job.id)
+            self.assertIs(job.get(), True)
+
+    def test_a_step_and_its_wait_can_be_removed_before_a_pause(self):
+        job = self.paused(lambda run: run.step("trial", int))
+        body.side_effect = lambda run, n=0: n or [run.sleep("month", 9),
+                                                  run.start_over(7)]
+        self.assertEqual(job.get(), 7)
+
     def test_a_loop_of_waits_does_not_forget_its_signals(self):
         job = self.queue(lambda run: [run.wait_for("add") for _ in range(9)])
         for _ in range(3):

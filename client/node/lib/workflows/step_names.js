@@ -16,6 +16,8 @@ const RESOLVED = Promise.resolve();
 
 /** @param {string} given @param {number} count */
 const counted = (given, count) => count === 1 ? given : `${given}#${count}`;
+/** @param {string} name */
+const withoutRound = (name) => name.replace(/[#0-9]/g, '');
 
 class StepNames {
     #run;
@@ -115,14 +117,17 @@ class StepNames {
     }
 
     /** Returns the first step that has done work or read a signal, among those that are stored behind
-     * all to which the run has come.
+     * all to which the run has come. If the workflow has stood in a later round, only new steps follow that.
      * @param {Map<string, Step>} steps @returns {string | undefined} */
     workAhead(steps) {
+        const rounds = new Set([...this.counts.keys()].map(withoutRound));
         let found;
         for (const [name, step] of steps) {
             const {kind = 'part', status} = step;
             if (kind !== 'part' && this.hasComeTo(name))
                 found = undefined;
+            else if (found && (status === 'WAITING' || status === 'RETRYING') && rounds.has(withoutRound(name)))
+                break;
             else if (kind === 'call' || (kind === 'signal' && 'result' in step) ||
                      (kind === 'step' && status === 'COMPLETED'))
                 found ??= name;
@@ -147,10 +152,10 @@ class StepNames {
                 'clock or other data outside a step? Otherwise a deployment has sent it into another ' +
                 `branch. It may rely on work that those steps have undone. (task ${this.#run.id})\n`);
         else if (missed.length > 0 && isOver)
-            warn(this.#run, `this run has not come to the stored step ${missed[0]}. That is ` +
-                'harmless if a deployment has removed just that step. After a rename, a new ' +
-                'branch, or the removal of another step with that name, the run may repeat, ' +
-                'undo or skip work.');
+            warn(this.#run, `this run has not come to the stored step ${missed[0]}. It may have ` +
+                'repeated, undone or skipped work if a deployment has added a wait or a branch ' +
+                'before that step, renamed it, or removed another with its name. Removing just ' +
+                'that step is harmless.');
         else if (hasNew && missed.includes(replay?.last?.name))
             warn(this.#run, `this run ends at a new step, before the stored step ${missed[0]}. ` +
                 'A new step or branch also acts on the workflows that have passed its place. ' +

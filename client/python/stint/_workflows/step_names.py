@@ -6,6 +6,7 @@ step, and a replay cannot tell that from a step that has taken another's name.
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import Container, Mapping
 from contextvars import ContextVar
 from types import CodeType
@@ -17,6 +18,7 @@ from .racing_waits import warn
 from .replay import Replay
 
 _STRAYS_MIN = 3
+_ROUND = re.compile("[#0-9]")
 
 # The code and the line of a call of run.step.
 Place = tuple[CodeType, int]
@@ -87,12 +89,16 @@ class StepNames:
 
     def work_ahead(self, steps: Mapping[str, Step]) -> str | None:
         """Returns the first step that has done work or read a signal, among
-        those that are stored behind all to which the run has come."""
-        found = None
+        those that are stored behind all to which the run has come. If the
+        workflow has stood in a later round, only new steps follow that."""
+        found, rounds = None, {_ROUND.sub("", one) for one in self.counts}
         for name, step in steps.items():
             kind = step.get("kind", "part")
             if kind != "part" and self.has_begun(name):
                 found = None
+            elif (found and step.get("status") in ("WAITING", "RETRYING")
+                  and _ROUND.sub("", name) in rounds):
+                break
             elif (kind == "call" or kind == "signal" and "result" in step
                   or kind == "step" and step["status"] == "COMPLETED"):
                 found = found or name
@@ -144,10 +150,10 @@ class StepNames:
                 % (len(strays), strays[-1], self._run.id))
         elif strays and is_over:
             warn(self._run,
-                 "this run has not come to the stored step %s. That is "
-                 "harmless if a deployment has removed just that step. After a "
-                 "rename, a new branch, or the removal of another step with "
-                 "that name, the run may repeat, undo or skip work."
+                 "this run has not come to the stored step %s. It may have "
+                 "repeated, undone or skipped work if a deployment has added a "
+                 "wait or a branch before that step, renamed it, or removed "
+                 "another with its name. Removing just that step is harmless."
                  % strays[0])
         elif has_new and replay.last in strays:
             warn(self._run,
