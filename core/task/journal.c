@@ -149,6 +149,17 @@ json_t *journal_value_read(const struct keyring *k, const char *text,
     return o;
 }
 
+int journal_value_is_plain(const char *text, size_t len)
+{
+    struct json_members plain;
+    if (!json_plain_object(text, len, &plain))
+        return 0;
+    for (size_t i = 0; i < N_RESERVED; i++)
+        if (json_member_find(&plain, reserved[i]) != NULL)
+            return 0;
+    return json_member_find(&plain, "signal") == NULL;
+}
+
 /* ---- The children -------------------------------------------------------- */
 
 int journal_child_is_valid(const char *child, size_t len)

@@ -36,6 +36,8 @@ int journal_value_check(const char *json, size_t len, struct stint_err *err);
 json_t *journal_value_read(const struct keyring *k, const char *text,
                            size_t len, int64_t *lacked_key,
                            struct stint_err *err);
+/* Returns 1 if reading a stored value and writing it gives the same text. */
+int journal_value_is_plain(const char *text, size_t len);
 
 /* Returns 1 for a name of a child that needs no escape in JSON. */
 int journal_child_is_valid(const char *child, size_t len);

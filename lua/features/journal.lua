@@ -4,7 +4,7 @@
 --   =NAME   "INDEX KIND STATUS ATTEMPTS START STOP UNTIL[ MARK]"
 --   INDEX   "OFFSET NAME". OFFSET is how many bytes the journal had before the step was added
 --   vINDEX  its value, if it has one. Scripts pass it on as bytes
---   cINDEX  its children, if it names any
+--   cINDEX  its children, if it is a part that names any
 -- The fields are short and many, because Redis packs a hash whose values have at most 64 bytes.
 -- The fields `last` and `spans` are explained at set_stop() and note_span().
 --
@@ -120,43 +120,82 @@ function journal.at(base, id, r, index)
     return name and decode(r, name, redis.call('HGET', key, '=' .. name))
 end
 
+-- Returns three lists for n steps from the index `from` on: their indexes, their names, and the
+-- texts of their fields =NAME.
+local function read_texts(key, from, n)
+    local indexes, names, fields = {}, {}, {}
+    for i = 1, n do
+        indexes[i] = num(from + i - 1)
+    end
+    local entries = reads.fetch(key, indexes)
+    for i = 1, n do
+        names[i] = name_in(entries[i]) or ''
+        fields[i] = '=' .. names[i]
+    end
+    return indexes, names, reads.fetch(key, fields)
+end
+
 -- Returns the steps from the index `from` to the one before `to`, without their values and
 -- children. Returns nil if one of them is lost.
 function journal.range(base, id, r, from, to)
-    local key, fields, names, all = journal.key(base, id), {}, {}, {}
-    for i = 1, to - from do
-        fields[i] = num(from + i - 1)
-    end
-    for i, entry in ipairs(reads.fetch(key, fields)) do
-        names[i] = format('=%s', name_in(entry) or '')
-    end
-    for i, text in ipairs(reads.fetch(key, names)) do
-        all[i] = decode(r, string.sub(names[i], 2), text)
-        if not all[i] or all[i].index ~= fields[i] then
+    local all, indexes, names, texts = {}, read_texts(journal.key(base, id), from, to - from)
+    for i, text in ipairs(texts) do
+        all[i] = decode(r, names[i], text)
+        if not all[i] or all[i].index ~= indexes[i] then
             return nil
         end
     end
     return all
 end
 
--- Returns some steps from the index `from` on, with their values and children, and the index at
--- which to go on. Returns nil if a step is lost.
-function journal.page(base, id, r, from)
-    local key, fields = journal.key(base, id), {}
-    local n = math.max(math.min(tonumber(r.step_count or 0) - from, bounds.STEP), 0)
+-- Returns how many steps a page has that begins at the index `from`.
+local function page_size(key, r, from)
+    local n, fields = math.max(math.min(tonumber(r.step_count or 0) - from, bounds.STEP), 0), {}
+    if n <= 1 or tonumber(r.journal_bytes or 0) <= bounds.ROOM then
+        return n
+    end
     for i = 1, n do
         fields[2 * i - 1], fields[2 * i] = 'v' .. num(from + i - 1), 'c' .. num(from + i - 1)
     end
-    if n > 1 and tonumber(r.journal_bytes or 0) > bounds.ROOM then
-        n = math.max(math.floor(reads.fitting(key, fields, 1, bounds.ROOM) / 2), 1)
-        fields = {unpack(fields, 1, 2 * n)}
+    return math.max(math.floor(reads.fitting(key, fields, 1, bounds.ROOM) / 2), 1)
+end
+
+-- Appends the head, the value and the children of some steps from the index `from` on to `reply`.
+-- Each replay reads all steps, so this passes a completed one on as it is stored. It decodes the
+-- others, and leaves it to the caller to put the head of each at reply[step.at].
+-- Returns those, and the index at which to go on. Returns nil if a step is lost.
+function journal.page(base, id, r, from, reply)
+    local key, others, fields, places = journal.key(base, id), {}, {}, {}
+    local n, at, n_fields = page_size(key, r, from), #reply + 1, 0
+    local indexes, names, texts = read_texts(key, from, n)
+    for i = 1, n do
+        local text = texts[i] or ''
+        local index, kind = match(text, '^(%d+) (%l+) COMPLETED %d+ %d+ %d+ %d+$')
+        local step = not index and decode(r, names[i], text)
+        if step then
+            index, kind, step.at, others[#others + 1] = step.index, step.kind, at, step
+        end
+        if index ~= indexes[i] then
+            return nil
+        end
+        reply[at] = text .. ' ' .. names[i]
+        reply[at + 1] = ''
+        reply[at + 2] = ''
+        -- Redis reads a whole packed hash to find that it lacks a field.
+        if kind ~= 'sleep' then
+            n_fields = n_fields + 1
+            fields[n_fields], places[n_fields] = 'v' .. index, at + 1
+        end
+        if kind == 'part' then
+            n_fields = n_fields + 1
+            fields[n_fields], places[n_fields] = 'c' .. index, at + 2
+        end
+        at = at + 3
     end
-    local all = journal.range(base, id, r, from, from + n)
-    local contents = all and reads.fetch(key, fields)
-    for i, step in ipairs(all or {}) do
-        step.value, step.children = contents[2 * i - 1], contents[2 * i]
+    for i, content in ipairs(reads.fetch(key, fields)) do
+        reply[places[i]] = content or ''
     end
-    return all, from + n
+    return others, from + n
 end
 
 -- ---- Writing ----------------------------------------------------------------------

@@ -11,6 +11,7 @@
 #include "run/frame.h"
 #include "task/journal.h"
 #include "text/json_plain.h"
+#include "text/json_text.h"
 
 static void answer_look(char *answer)
 {
@@ -69,6 +70,22 @@ static void frame_look(const char *text)
     free(ask.children);
 }
 
+/* The worker passes a plain value on without reading it. */
+static void stored_look(const char *text)
+{
+    static const struct keyring none;
+    struct stint_err err = {0};
+    int64_t key;
+    if (!journal_value_is_plain(text, strlen(text)))
+        return;
+    json_t *o = journal_value_read(&none, text, strlen(text), &key, &err);
+    must(o != NULL);
+    char *again = json_write(o, JSON_COMPACT);
+    must(again != NULL && strcmp(again, text) == 0);
+    free(again);
+    json_decref(o);
+}
+
 static void reply_look(enum step_op op, char *const *texts, size_t n)
 {
     static struct worker w;
@@ -91,6 +108,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char *value = line_of(&data, &size), *children = line_of(&data, &size);
     char *word = text_of(data, size);
     frame_look(frame);
+    stored_look(value);
     reply_look(STEP_OP_COMPLETE,
                (char *[]){word, word, head, value, children, word}, 6);
     reply_look(STEP_OP_LOAD,

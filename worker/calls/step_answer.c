@@ -46,19 +46,25 @@ static int head_add(struct buf *to, const struct journal_head *head)
                       head->start_ms, head->stop_ms, head->until_ms);
 }
 
+/* Adds the members of an object that is written without blanks. */
+static int members_add(struct buf *to, const char *json, size_t len)
+{
+    return len > 2 && (buf_add_str(to, ",") || buf_add(to, json + 1, len - 2));
+}
+
 /* Adds the members of the value. */
 static int value_add(struct answer *a, const char *text, size_t len)
 {
     if (len == 0)
         return 0;
+    if (journal_value_is_plain(text, len))
+        return members_add(&a->text, text, len);
     json_t *o = journal_value_read(a->keys, text, len, &a->lacked_key, &a->err);
     if (o == NULL)
         return -1;
     char *json = json_write(o, JSON_COMPACT);
     check(json != NULL);
-    json[0] = ',';
-    int rc =
-        json_object_size(o) > 0 ? buf_add(&a->text, json, strlen(json) - 1) : 0;
+    int rc = members_add(&a->text, json, strlen(json));
     free(json);
     json_decref(o);
     return rc;

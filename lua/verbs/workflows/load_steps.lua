@@ -37,22 +37,22 @@ return function(KEYS, ARGV)
     if not r then
         return {num(now_us), 'STALE'}
     end
-    local page, after = journal.page(base, id, r, tonumber(from) or 0)
-    if not page then
+    local reply = {num(now_us), 'OK', ''}
+    local decoded, after = journal.page(base, id, r, tonumber(from) or 0, reply)
+    if not decoded then
         return redis.error_reply('STATE Redis has lost steps of it: run stint fsck --repair')
     end
     if r.named_kept and ticket ~= '-' then
-        signals.date_waits(base, id, r, page)
+        signals.date_waits(base, id, r, decoded)
     end
-    local reply = {num(now_us), 'OK', after < tonumber(r.step_count or 0) and num(after) or ''}
-    for i, step in ipairs(page) do
+    reply[3] = after < tonumber(r.step_count or 0) and num(after) or ''
+    for _, step in ipairs(decoded) do
         if step.status == 'RETRYING' and ticket ~= '-' then
             step.attempts, step.deadline = journal.tries(r, step), journal.retry_time(r, step, now)
         elseif step.kind == 'signal' and step.status == 'WAITING' and ticket ~= '-' then
-            step.value = signals.with_list(step)
+            reply[step.at + 1] = signals.with_list(step) or ''
         end
-        reply[3 * i + 1], reply[3 * i + 2] = journal.head(step), step.value or ''
-        reply[3 * i + 3] = step.children or ''
+        reply[step.at] = journal.head(step)
     end
     return reply
 end
