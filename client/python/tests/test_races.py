@@ -22,7 +22,7 @@ class OrderOfTurns(unittest.TestCase):
             turns, order = Turns(asyncio.get_running_loop(), True), []
 
             async def take(name):
-                await turns.take(None)
+                await turns.take_last()
                 order.append(name)
 
             await take("mine")

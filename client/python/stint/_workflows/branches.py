@@ -100,9 +100,9 @@ class Branches:
                 if isinstance(one, asyncio.Task) and not one.done()
                 and one not in self.of_steps}
 
-    def is_alone(self) -> bool:
+    def is_alone(self, loop: asyncio.AbstractEventLoop) -> bool:
         """Tells whether the run has surely started no asyncio task."""
-        return not self._run._started and is_watched(asyncio.get_running_loop())
+        return not self._run._started and is_watched(loop)
 
     def has_timer(self, *, sleeps: bool) -> bool:
         """Has a task of the run set a timer by asyncio's `timeout`, `wait_for`

@@ -34,8 +34,9 @@ class Turns:
     come, and then the waits that have yet to ask Redis."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop, is_fresh: bool) -> None:
-        """is_fresh: no step is replayed, so the first outcome need not wait."""
-        self._loop, self._is_fresh = loop, is_fresh
+        """is_fresh: the first outcome need not wait, because no step is
+        replayed or the run has only one branch."""
+        self.loop, self._is_fresh = loop, is_fresh
         self.manner = Awaiting(is_async=True, loop=loop)
         self._waiting: list[tuple[float, int, int, asyncio.Future[None]]] = []
         # The turns that are put off for as long as their functions return True.
@@ -53,17 +54,15 @@ class Turns:
 
     def is_mine(self) -> bool:
         """Tells whether the caller may go on without waiting for a turn."""
-        task = asyncio.current_task(self._loop)
+        task = asyncio.current_task(self.loop)
         if self._is_fresh:
             self._is_fresh, self.last = False, task
         return not (self._waiting or self._n_holders) and task is self.last
 
-    async def take(self, ended: Step | None) -> None:
-        """Waits for the turn of a step that an earlier run has `ended`. With
-        None, it waits until all those have had theirs."""
+    async def take_last(self) -> None:
+        """Waits until all stored steps have had their turns."""
         if not self.is_mine():
-            await self._await(*((ended["stop"], ended["index"]) if ended
-                                else (math.inf, next(self._numbers))))
+            await self._await(math.inf, next(self._numbers))
 
     async def give_new(self, work: Awaitable[Any]) -> Any:
         """Returns or raises the outcome of new work in its turn."""
@@ -78,8 +77,9 @@ class Turns:
 
     async def take_after(self, ended: Step,
                          holds: Callable[[], bool] | None = None) -> None:
-        """Does what `take` does, but lets the other tasks go on first. While
-        `holds()`, this turn and the later ones wait."""
+        """Lets the other tasks go on, and waits for the turn of a step that an
+        earlier run has `ended`. While `holds()`, this turn and the later ones
+        wait."""
         await self._await(ended["stop"], ended["index"], holds)
 
     async def take_first(self) -> None:
@@ -89,7 +89,7 @@ class Turns:
     def skip(self) -> None:
         """Lets the next turn pass, so that others can ask for theirs."""
         heapq.heappush(self._waiting, (-1, next(self._numbers), 0,
-                                       self._loop.create_future()))
+                                       self.loop.create_future()))
         self._give_soon()
 
     async def take_before_open(self) -> None:
@@ -146,7 +146,7 @@ class Turns:
 
     async def _await(self, time: float, index: int,
                      holds: Callable[[], bool] | None = None) -> None:
-        turn = self._loop.create_future()
+        turn = self.loop.create_future()
         if holds is not None:
             self._put_off[turn] = holds
         # The steps that were cancelled together have one time and one index.
@@ -160,7 +160,7 @@ class Turns:
     def _give_soon(self) -> None:
         if self._waiting and not self._is_giving:
             self._is_giving = True
-            self._loop.call_soon(self._give, SETTLE_TURNS)
+            self.loop.call_soon(self._give, SETTLE_TURNS)
 
     def _is_held(self) -> bool:
         return bool(self._n_holders or self._n_looking
@@ -173,7 +173,7 @@ class Turns:
                 # Then the function gets time to act on its timer.
                 if turn.cancelled() or not self._put_off[turn]():
                     del self._put_off[turn]
-                self._loop.call_later(_LOOK_S, self._give, SETTLE_TURNS)
+                self.loop.call_later(_LOOK_S, self._give, SETTLE_TURNS)
                 return
             heapq.heappop(self._waiting)
             if not turn.cancelled():
@@ -182,7 +182,7 @@ class Turns:
                 delay = SETTLE_TURNS
         self._is_giving = bool(self._waiting) and not self._is_held()
         if self._is_giving:
-            self._loop.call_soon(self._give, max(delay - 1, 0))
+            self.loop.call_soon(self._give, max(delay - 1, 0))
 
 
 def _last_of(steps: Mapping[str, Step]) -> str:

@@ -72,7 +72,7 @@ class StepNames:
         other, self._branches[given] = self._branches.get(given), branch
         if count == 1:
             return given
-        if _counted(given, count - 1) in working or (
+        if working and _counted(given, count - 1) in working or (
                 other and other is not branch and not other.done()):
             self.warn_once(
                 "branches that run at the same time share the step name %s. If "

@@ -32,8 +32,9 @@ class StepRounds:
         # For each wait_any, the indexes of its rounds.
         self._rounds: dict[str, list[int]] = {}
         for name, step in steps.items():
-            given, listed = name.partition("#")[0], step.get("signals", name)
-            if step.get("kind") == "signal" and "|" in listed:
+            if step.get("kind") == "signal" and "|" in step.get("signals",
+                                                                name):
+                given = name.partition("#")[0]
                 self._rounds.setdefault(given, []).append(step["index"])
 
     def check(self, kind: str, name: str) -> None:

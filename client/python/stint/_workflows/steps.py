@@ -7,7 +7,7 @@ import asyncio
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
-from functools import partial
+from functools import lru_cache, partial
 from types import FrameType, FunctionType
 from typing import Any
 
@@ -41,8 +41,14 @@ def _span(seconds: Any, what: str) -> str:
     return "+%d" % round(max(0, seconds) * 1000)
 
 
+# Each replay of a loop asks for the same span in each round.
+_usual_span = lru_cache(maxsize=64, typed=True)(_span)
+
+
 def _end(until: Any, what: str) -> str:
     """Returns when a sleep or a wait ends."""
+    if type(until) in (int, float, timedelta):
+        return _usual_span(until, what)
     if not (isinstance(until, datetime)
             or isinstance(until, str) and date_read(until, True) is not None):
         return _span(until, what)

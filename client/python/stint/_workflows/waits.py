@@ -92,9 +92,9 @@ class Waiting:
             until = stored and (stored.get("until")
                                 or self._has_dated and _NEVER)
             await (turns.take_open(until, stored["index"]) if stored and until
-                   else turns.take(None))
+                   else turns.take_last())
             if name in self._overlaps.yielding:
-                await turns.take(None)
+                await turns.take_last()
             elif until and not self._has_waited:
                 return await turns.give_new(self._alone(turns, work))
             self._journal.check()

@@ -28,7 +28,7 @@ from . import failed_gathers, lost_races
 from .branches import POLL_S, Branches
 from .generated_values import GeneratedValues, arguments_generate
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
-                      Trouble, Waits, deliver, finish)
+                      Step, Trouble, Waits, deliver, finish)
 from .late_closures import LateClosures
 from .open_branches import OpenBranches
 from .pause import Pause, Paused
@@ -229,8 +229,11 @@ class Workflow:
                 else:
                     self._overlaps.begin(kind, name)
                 if not self._is_fresh:
-                    await self._prepare(manner, kind, name)
-                    if wait and name not in journal.steps:
+                    if not (journal.is_loaded and self.run._has_workflows):
+                        await self._load(manner)
+                    if stored := journal.steps.get(name):
+                        self._check_stored(kind, stored)
+                    elif wait:
                         name = await self._name_of(manner, wait, name)
                     self._rounds.check(kind, name)
                     if self._stored_waits and self._stored_waits.is_unproven():
@@ -415,9 +418,9 @@ class Workflow:
             with contextlib.suppress(Trouble):  # The next step will meet it.
                 await races.store(manner)  # The function has gone on already.
 
-    async def _replayed(self, work: Work, manner: Manner, name: str) -> Any:
+    def _replayed(self, work: Work, manner: Manner, name: str) -> Any:
         self.replay.note_step(name, self.journal.steps)
-        return await work(manner, name)
+        return work(manner, name)
 
     def _note_outcome(self, name: str) -> None:
         """Is told that the function gets the outcome of a step. After the
@@ -429,7 +432,8 @@ class Workflow:
     def _turns_here(self) -> Turns:
         loop = asyncio.get_running_loop()
         return self._turns.get(loop) or self._turns.setdefault(
-            loop, Turns(loop, self._is_fresh))
+            loop, Turns(loop, self._is_fresh or len(self.journal.seen) == 1
+                        and self._branches.is_alone(loop)))
 
     async def _in_turn(self, name: str, work: Work) -> Any:
         turns, stored = self._turns_here(), self.journal.steps.get(name)
@@ -437,8 +441,8 @@ class Workflow:
             await self._lost_races().wait(turns, name)
         if stored and stored["status"] in ("COMPLETED", "FAILED"):
             # In the first run, the other tasks went on during this step.
-            await (turns.take if self._branches.is_alone()
-                   else turns.take_after)(stored)
+            if not (self._branches.is_alone(turns.loop) and turns.is_mine()):
+                await turns.take_after(stored)
             return await work(AWAITING, name)
         if name not in self._working:
             return await self.waits.in_turn(turns, name,
@@ -542,7 +546,7 @@ class Workflow:
         if not self.run._has_step_clock:
             raise self._too_old()
 
-    async def _prepare(self, manner: Manner, kind: str, name: str) -> None:
+    async def _load(self, manner: Manner) -> None:
         if not self.run._has_workflows:
             raise self._too_old()
         while not self.journal.is_loaded:
@@ -556,14 +560,13 @@ class Workflow:
             finally:
                 self._is_loading = False
                 self._tell()
-        stored = self.journal.steps.get(name)
-        if stored is None:
-            return
+
+    def _check_stored(self, kind: str, stored: Step) -> None:
         if stored["kind"] != kind:
             raise Trouble(Error(
                 "step %s was stored by %s, and is used by %s: give it another "
-                "name" % (name, _METHODS[stored["kind"]], _METHODS[kind]),
-                "INVALID"))
+                "name" % (stored["name"], _METHODS[stored["kind"]],
+                          _METHODS[kind]), "INVALID"))
         if stored["status"] != "RETRYING":
             self.names.note_stored(stored)
 
