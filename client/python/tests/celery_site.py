@@ -4,6 +4,7 @@ module is its settings and its Celery application. $SETTINGS has more settings
 for Celery, and tasks and signals leave notes in the Redis $BROKER."""
 import ast
 import os
+import signal
 
 import redis
 from celery import Celery, signals
@@ -32,6 +33,13 @@ notes = redis.Redis.from_url(CELERY_BROKER_URL)
 @signals.after_task_publish.connect
 def note_the_sender(sender, headers, **_):
     notes.rpush("sent:%s:%s" % (sender, os.environ["ROLE"]), headers["id"])
+
+
+@signals.beat_init.connect
+def end_between_ticks(sender, **_):
+    """Celery's own handler writes to the database. With SQLite, that waits for
+    the lock of a query that the signal has interrupted."""
+    signal.signal(signal.SIGTERM, lambda *_: sender.stop())
 
 
 @signals.worker_ready.connect
