@@ -120,8 +120,10 @@ scenario('the bodies of responses take only a part of the room of a workflow', a
             if (i === 10)
                 await run.sleep('s', 1);
         }
+        await assert.rejects(run.step('last', () => response).then(({data}) => data), /4 MiB of bodies/);
     });
     await job.result();
+    assert.match(await outputOf(job), /uses what step last has not stored.*4 MiB of bodies/);
     const steps = await t.client.taskSteps(job.id);
     assert.equal(steps.filter((step) => JSON.stringify(step).length > 250000).length, 17);
 });

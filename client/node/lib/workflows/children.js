@@ -141,7 +141,7 @@ class Children {
         if (this.#stored !== undefined && (this.#stored.map ?? false) !== this.#isMap)
             throw new Trouble(markFinal(new StintError('INVALID', `step ${this.#name} was stored ` +
                 `by run.${this.#isMap ? 'call' : 'map'}, and is used by run.${
-                    this.#isMap ? 'map' : 'call'}: give it another name`)));
+                    this.#isMap ? 'map' : 'call'}: give it another name, but only if it may run again`)));
         const hasEnded = ['COMPLETED', 'FAILED'].includes(this.#stored?.status);
         if (!hasEnded)
             this.#journal.begin(this.#name, 'begin_call');

@@ -13,6 +13,7 @@ const {filledIn, toStore} = require('../functions/schema_defaults.js');
 const {valueRead, valueWrite} = require('../functions/typed_values.js');
 const {markFinal, resultText} = require('../runs/outcome.js');
 const {Trouble} = require('./journal.js');
+const {warn: warnOfRun} = require('./racing_waits.js');
 const {withErrors, withoutErrors} = require('./returned_errors.js');
 const {Defaults} = require('./stored_defaults.js');
 
@@ -40,13 +41,17 @@ const SPARE_BYTES = 1024; // for the tag around those
 const BODIES_BYTES_MAX = 4 << 20;
 /** @type {WeakMap<object, number>} what the responses take to which a run has come */
 const responseBytes = new WeakMap();
-const warnedRuns = new WeakSet();
+const warnedRuns = new WeakSet(), refusedRuns = new WeakSet();
 
 /** Returns a stand-in for a value that could not be stored. Any use of it throws. But if it has
  * `json`, a task may return it, as it may return the value itself, and may read its fields.
- * @param {string} name @param {string} why @param {object | null} [json] */
-function lostValue(name, why, json) {
+ * @param {import('../worker/run.js').Run} run @param {string} name @param {string} why
+ * @param {object | null} [json] */
+function lostValue(run, name, why, json) {
     const refuse = () => {
+        if (!refusedRuns.has(run)) // A loop may catch the error, and take it for one of the step.
+            warnOfRun(run, `the workflow uses what step ${name} has not stored: its value ${why}.`);
+        refusedRuns.add(run);
         throw markFinal(new TypeError(`the value of step ${name} was not stored: it ${why}. Let ` +
             `the step return plain data. A requeue with --from-step ${name} runs it again, and ` +
             'so repeats its effect'));
@@ -96,7 +101,7 @@ function eachMember(whole, change) {
  * @param {string} [owner] tells the children of a step apart */
 function decoded(flow, schema, name, json, beside, owner = name) {
     if (beside?.lost !== undefined)
-        return lostValue(name, beside.lost, beside.refused ? undefined : json);
+        return lostValue(flow.run, name, beside.lost, beside.refused ? undefined : json);
     if (beside?.errors !== undefined)
         return withErrors(beside.tagged ? withoutTags(json) : json, beside.errors,
                           (field) => warnOnce(`an error that a step returns lacks the field ${field}`));
@@ -262,11 +267,13 @@ function plainText(run, name, value) {
         if (withCopies)
             return withCopies;
         const isLost = loss !== undefined && HOLLOW.test(text);
-        const fields = isLost && responseFields(value, !(responseBytes.get(run) > BODIES_BYTES_MAX));
+        const isFull = isLost && responseBytes.get(run) > BODIES_BYTES_MAX;
+        const fields = isLost && responseFields(value, !isFull);
         const kept = fields && Object.keys(fields).join(', ');
         if (kept) {
             responseNote(run, fields);
-            return [jsonWrite(fields), {lost: `is a response, of which the workflow gets only ${kept}`}];
+            return [jsonWrite(fields), {lost: `is a response, of which the workflow gets only ${kept}${
+                isFull ? `, because it keeps ${BODIES_BYTES_MAX >> 20} MiB of bodies until it starts over` : ''}`}];
         }
         if (loss !== undefined)
             warn(loss);

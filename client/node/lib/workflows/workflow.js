@@ -429,7 +429,8 @@ class Workflow {
         this.journal.check();
         if (stored !== undefined && stored.kind !== kind)
             throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
-                METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
+                METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name, ` +
+                'but only if it may run again')));
         if (stored === undefined && this.replay?.goesOn && this.run.task.times_failed > 0)
             this.#turns.beforeOpen().then(() => this.#passNote(name));
         if (stored === undefined || stored.status === 'RETRYING')
