@@ -69,6 +69,21 @@ class FailedGathers(Case):
             self.assertEqual(job.get(), done)
             self.assertEqual("rest of its gather" in self.output(job), not done)
 
+    def test_a_gather_that_returns_exceptions_awaits_them(self):
+        async def fails(run):
+            await run.step("a", int, "x")
+
+        async def both(run, is_gathered):
+            branch = asyncio.create_task(fails(run))
+            await asyncio.gather(run.sleep("s", 1), *[branch] * is_gathered,
+                                 return_exceptions=True)
+
+        for is_gathered in True, False:
+            job = self.queue(both, is_gathered)
+            self.t.run()
+            self.assertEqual("nothing has awaited it" in self.output(job),
+                             not is_gathered)
+
     def test_branches_that_have_ended_do_not(self):
         for book in (
                 lambda run: asyncio.gather(

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """What a replay gets after a deployment has moved a class, has put the function
 of a step into a lambda, or has made a loop start over."""
+import asyncio
 import enum
 import sys
 import types
@@ -41,6 +42,21 @@ class Refactoring(Case):
         job = self.paused(lambda run: run.step("p", prices))
         body.side_effect = lambda run: repr(run.step("p", lambda: prices()))
         self.assertEqual(job.get(), "[Decimal('9.90')]")
+
+    def test_in_a_thread_an_annotation_keeps_a_type_and_converts_nothing(self):
+        size, seen = enum.Enum("Size", {"BIG": "big"}, type=str), []
+
+        def sizes(value) -> list[size]:
+            return value
+
+        async def reads(run, value):
+            seen.append(await run.step("s", asyncio.to_thread, sizes, value))
+            await run.sleep("pause", 1)
+
+        for value, got in [([size.BIG], [size.BIG]), (["big"], ["big"]),
+                           ([size.BIG, 7], ["big", 7])]:
+            self.queue(partial(reads, value=value)).get()
+            self.assertEqual(repr(seen[-2:]), repr([got, got]))
 
     def test_an_annotation_that_is_gone_warns(self):
         job = self.paused(lambda run: run.step("p", prices))

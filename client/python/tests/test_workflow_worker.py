@@ -130,6 +130,18 @@ class Workflows(WithServer):
         self.worker("--concurrency", "3", "--processes", "1")
         self.assertEqual([self.result(job) for job in jobs], [None] * 2)
 
+    def test_a_failure_waits_for_a_thread_that_its_step_has_given_up(self):
+        self.worker()
+        self.assertEqual(self.result(self.job("gives_up_a_thread")), ["booked"])
+
+    def test_a_process_whose_threads_all_hang_is_replaced(self):
+        self.worker("--processes", "1")
+        for is_step in True, False:
+            pid = self.result(self.job("gives_up_all_threads"))
+            self.assertNotEqual(pid, self.result(self.job(
+                "pid_from_a_thread", is_step, timeout=3, retry_delay=0.1,
+                retry_failed=0 if is_step else 1)))
+
     def test_signals_that_come_during_a_run_keep_their_order(self):
         self.worker()
         for _ in range(40):

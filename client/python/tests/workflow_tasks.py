@@ -50,6 +50,21 @@ async def undoes_a_thread(path):
         await current_run().step("undo", note, path, "undone")
 
 
+@task
+async def gives_up_a_thread():
+    done = []
+
+    def book():
+        time.sleep(2)
+        done.append("booked")
+
+    try:
+        await current_run().step("book", lambda: asyncio.wait_for(
+            asyncio.to_thread(book), 1))
+    except stint.StepFailed:
+        return done.copy()
+
+
 RELEASED = threading.Event()
 
 
@@ -76,6 +91,21 @@ async def lacks_a_thread():
 async def hangs_in_all_threads():
     await current_run().step("hang", lambda: asyncio.gather(
         *(asyncio.to_thread(RELEASED.wait) for _ in range(32))))
+
+
+@task
+async def gives_up_all_threads():
+    await asyncio.wait([asyncio.create_task(asyncio.to_thread(RELEASED.wait))
+                        for _ in range(32)], timeout=0.5)
+    return os.getpid()
+
+
+@task
+async def pid_from_a_thread(is_step):
+    if is_step:
+        await current_run().step("a", in_a_thread, int)
+        await current_run().sleep("pause", 0.5)
+    return await asyncio.to_thread(os.getpid)
 
 
 @task

@@ -35,6 +35,8 @@ from . import run as _run
 from .run import Run
 
 POLL_S = 0.01
+THREADS_HANG = {"type": "retire", "reason":
+                "calls that were given up hold all threads of a pool"}
 _ENV_AT = 10  # the place of env among the arguments of Popen
 
 # Threads that a pool makes belong to no run. Their work does.
@@ -74,12 +76,19 @@ def occupants(pool: object) -> list[Occupant]:
     return list(_occupants[pool].copy().values())
 
 
-def replace_threads(pool: Any) -> None:
+def is_a_pool_stuck() -> bool:
+    """Tells whether runs that are over hold all threads of a pool."""
+    pools: list[Any] = [one() for one in _occupants.keyrefs()]
+    return any(sum(run._is_over for run, _ in occupants(pool))
+               >= pool._max_workers for pool in pools if pool is not None)
+
+
+def replace_threads(pool: Any) -> bool:
     """Gives asyncio's own pool a new set of threads if runs hold all of them.
     The size of any other pool may be a promise, as that of one thread is."""
     size, n = pool._max_workers, len(pool._threads)
     if pool._thread_name_prefix != "asyncio" or len(_occupants[pool]) < n:
-        return
+        return False
     token = _is_submitting.set(True)
     with pool._shutdown_lock, contextlib.suppress(RuntimeError):
         pool._max_workers = n + size
@@ -87,6 +96,7 @@ def replace_threads(pool: Any) -> None:
             pool._adjust_thread_count()  # raises if the system has no thread
     pool._max_workers = size
     _is_submitting.reset(token)
+    return True
 
 
 def _submit(plain: Callable[..., Any], pool: ThreadPoolExecutor,

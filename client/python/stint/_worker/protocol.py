@@ -507,6 +507,9 @@ class Session:
                 and leftovers.is_one_broken(run)):
             self._send({"type": "retire", "broken": True, "reason":
                         "a run has timed out after an asyncio task has died"})
+        elif (run._reason == "timeout" and not self.is_guest
+              and leftovers.is_a_pool_stuck()):
+            self._send(dict(leftovers.THREADS_HANG))
         return bool((out["type"] == "failed" or run._reason)
                     and leftovers.of(run))
 

@@ -324,9 +324,9 @@ class Children:
         if step and step.get("map", False) != self._is_map:
             raise Trouble(Error(
                 "step %s was stored by run.%s, and is used by run.%s: give it "
-                "another name" % (self._name, "call" if self._is_map else "map",
-                                  "map" if self._is_map else "call"),
-                "INVALID"))
+                "another name, but only if it may run again" % (
+                    self._name, "call" if self._is_map else "map",
+                    "map" if self._is_map else "call"), "INVALID"))
         if step.get("status") not in ("COMPLETED", "FAILED"):
             self._journal.begin(self._name, "begin_call")
             try:

@@ -58,6 +58,7 @@ class OpenBranches:
         self._racers: set[asyncio.Task[Any]] = set()  # those of the last race
         self._given_up: set[asyncio.Task[Any]] = set()
         self._has_wait_won = False  # the last race
+        self._paused: set[Any] = set()  # the gathers that a pause has ended
 
     def __contains__(self, task: object) -> bool:
         return task in self._steps
@@ -138,10 +139,15 @@ class OpenBranches:
                         "cancel it first" % name)
         return None
 
+    def note_pause(self) -> None:
+        self._paused |= gathers_above(asyncio.current_task())
+
     def report(self) -> None:
         """asyncio would log these errors later, perhaps in another run."""
+        awaited = {one for gather in self._paused for one in gather._children}
         for task, name in list(self._steps.items()):
-            if has_died(task) and (error := task.exception()):
+            error = has_died(task) and task.exception()
+            if error and task not in awaited:
                 frame = outcome.failed(error)
                 warn(self._run, "the branch of step %s has failed, and nothing "
                      "has awaited it yet: %s" % (name, frame["error"]))

@@ -111,6 +111,17 @@ def _change_in(value: Any) -> str | None:
     return None
 
 
+def is_kept_by(fn: Callable[..., Any], value: Any) -> bool:
+    """Tells whether only the annotation of a function in asyncio.to_thread
+    brings its value back as it is. Earlier releases have ignored that
+    annotation, so it must neither convert nor refuse anything."""
+    with contextlib.suppress(Exception):
+        if _change_in(value):
+            codec = codec_of(fn)
+            return bool(codec.decode(codec.encode_result(value)) == value)
+    return False
+
+
 _UNDONE: dict[type, str] = {
     types.GeneratorType: "read", types.AsyncGeneratorType: "read",
     map: "read", filter: "read", types.CoroutineType: "await"}

@@ -26,7 +26,7 @@ from .step_inputs import (Input, change_of, has_transaction, inputs_of,
                           number_among, stream_among, value_of, variables_of)
 from .step_names import StepNames
 from .step_retries import NONE, Rules, detail_of, raised_option, rules_of
-from .step_values import codec_at, codec_of, decoded, stored_form
+from .step_values import codec_at, codec_of, decoded, is_kept_by, stored_form
 from .thread_waits import TO_THREAD, unless_leaving
 
 if TYPE_CHECKING:
@@ -135,7 +135,9 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             returned = await _call(flow, manner, name, rules, fn, args, vars)
             text, value = "null", None
             if returned is not None:
-                text, beside, value = stored_form(flow, fn, name, returned)
+                text, beside, value = stored_form(
+                    flow, inner if fn is asyncio.to_thread
+                    and is_kept_by(inner, returned) else fn, name, returned)
                 found.update(beside)
         except Leaves:
             raise
@@ -199,6 +201,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     if n := step.get("outdated"):
         for one in inputs_of(fn, args, vars, caller)[n - 1:n]:
             flow.outdated = name, value_of(one)
+    if fn is asyncio.to_thread and "typed" in step:
+        fn = inner
     return decoded(flow, _codec_for(flow, fn, name, step), name,
                    step.get("result"), step)
 
@@ -321,16 +325,19 @@ def _frame_of(flow: Workflow, name: str, rules: Rules,
 
 async def _await_rest(flow: Workflow, name: str, rules: Rules,
                       error: Exception) -> None:
-    """Lets the rest of a step's gather end before the workflow can undo it.
-    Before a retry, the end of the run cancels that rest."""
-    if (left := failed_gathers.left_by(error)) and (
+    """Lets the rest of a step's gather, and its calls in threads, end before
+    the workflow can undo it. Before a retry, the end of the run ends them."""
+    if (left := failed_gathers.left_by(error) + flow.calls_of(name)) and (
             try_of(flow, name, rules)[1]
             or _frame_of(flow, name, rules, error).get("retry") == "never"):
         seconds = flow.journal.open.get(name, 0) - time.monotonic()
-        if (await asyncio.wait(left, timeout=min(_GRACE_S, seconds / 2)))[1]:
+        rest = asyncio.gather(*map(asyncio.wrap_future, left),
+                              return_exceptions=True)
+        if (await asyncio.wait([rest], timeout=min(_GRACE_S, seconds / 2)))[1]:
             flow.names.warn_once(
-                "step %s has failed while the rest of its gather goes on, "
-                "perhaps behind an undo. Use a TaskGroup, or "
+                "step %s has failed while a thread or the rest of its gather "
+                "goes on, perhaps behind an undo. Bound a thread by the step's "
+                "own timeout. For a gather, use a TaskGroup or "
                 "return_exceptions=True." % name.partition("#")[0])
 
 

@@ -2,7 +2,7 @@
 """Keeps an async step from timing out while other steps or tasks occupy the
 threads that it waits for, such as those of asyncio.to_thread. Their number
 often bounds the connections to a database, so new ones only replace those whose
-calls have timed out. The worker then retires the process."""
+calls have timed out. The process then retires."""
 from __future__ import annotations
 
 import asyncio
@@ -12,7 +12,7 @@ from concurrent.futures import Future
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from .._runs.leftovers import occupants, replace_threads
+from .._runs.leftovers import THREADS_HANG, occupants, replace_threads
 from .._runs.run import Run
 from .journal import Leaves
 from .step_retries import Rules
@@ -62,14 +62,14 @@ class ThreadWait:
 
     def __init__(self, flow: Workflow, name: str, rules: Rules) -> None:
         self._flow, self._name, self._rules = flow, name, rules
-        self._own: dict[Future[Any], object] = {}
+        self.calls: dict[Future[Any], object] = {}
         # The step has used up its timeout by then, without its waits.
         self._spent_at = self._due_at = flow.journal.open[name]
         self._look_later()
 
     def add(self, pool: object, call: Future[Any]) -> None:
-        self._own[call] = pool
-        call.add_done_callback(self._own.pop)
+        self.calls[call] = pool
+        call.add_done_callback(self.calls.pop)
 
     def _look_later(self) -> None:
         asyncio.get_running_loop().call_later(_LOOK_S, self._look,
@@ -78,7 +78,7 @@ class ThreadWait:
     def _look(self, since: float) -> None:
         flow, rules, now = self._flow, self._rules, time.monotonic()
         left = _time_left(flow.run, self._name)
-        own = self._own.copy()  # Threads remove the calls that end.
+        own = self.calls.copy()  # Threads remove the calls that end.
         if own and not any(call.running() or call.done() for call in own):
             is_excused = any(_time_left(*one) > 0 for pool in set(own.values())
                              for one in occupants(pool))
@@ -96,6 +96,7 @@ class ThreadWait:
                     "own, and restart the worker if they never end.")
             if not (is_excused or flow.run._is_guest) and left > 0:
                 for pool in set(own.values()):
-                    replace_threads(pool)
+                    if replace_threads(pool):
+                        flow.run._send(flow.run, dict(THREADS_HANG))
         if left > 0:
             self._look_later()

@@ -318,6 +318,8 @@ class Workflow:
         pause = self._stop(name)
         self._put_retries_first(pause)
         if manner.is_async:
+            if self._open is not None:
+                self._open.note_pause()
             self._branches.note_pause(Paused(pause.name))
         raise pause.exception()
 
@@ -500,6 +502,11 @@ class Workflow:
             self._thread_waits[step[1]] = wait
             wait.add(pool, call)
 
+    def calls_of(self, name: str) -> list[Future[Any]]:
+        """Returns what a step has passed to pools, and has not ended."""
+        wait = self._thread_waits.get(name)
+        return list(wait.calls.copy()) if wait else []
+
     async def _settle(self, manner: Manner, name: str) -> None:
         """Lets the other branches of a gather or a TaskGroup go on until they
         wait, too. Between two steps they may need a few turns of the loop, or
@@ -565,8 +572,9 @@ class Workflow:
         if stored["kind"] != kind:
             raise Trouble(Error(
                 "step %s was stored by %s, and is used by %s: give it another "
-                "name" % (stored["name"], _METHODS[stored["kind"]],
-                          _METHODS[kind]), "INVALID"))
+                "name, but only if it may run again" % (
+                    stored["name"], _METHODS[stored["kind"]], _METHODS[kind]),
+                "INVALID"))
         if stored["status"] != "RETRYING":
             self.names.note_stored(stored)
 
