@@ -8,9 +8,11 @@ import types
 import unittest
 from decimal import Decimal
 from functools import partial
+from http import HTTPStatus
+from typing import TypedDict
 from unittest import mock
 
-from stint import StepFailed
+from stint import StepFailed, task
 from workflow_case import Case, body, done, note
 
 
@@ -20,6 +22,18 @@ class Status(enum.Enum):
 
 def prices() -> list[Decimal]:
     return [Decimal("9.90")]
+
+
+class Answer(TypedDict):
+    status: HTTPStatus
+
+
+@task(retry_failed=1)
+def answers_at_last() -> Answer:
+    note("asked")
+    if len(done) % 2:
+        raise ConnectionError
+    return {"status": HTTPStatus.OK}
 
 
 def module(name, source):
@@ -57,6 +71,32 @@ class Refactoring(Case):
                            ([size.BIG, 7], ["big", 7])]:
             self.queue(partial(reads, value=value)).get()
             self.assertEqual(repr(seen[-2:]), repr([got, got]))
+
+    def test_each_way_to_a_thread_keeps_the_retries_and_an_enum(self):
+        fn, seen = answers_at_last, []
+
+        async def asks(run):
+            for words in [(fn,), (asyncio.to_thread, fn),
+                          (partial(asyncio.to_thread, fn),),
+                          (asyncio.get_running_loop().run_in_executor, None, fn)
+                          ]:
+                answer = await run.step("ask", *words)
+                seen.append(type(answer["status"]))
+            await run.sleep("pause", 1)
+
+        job = self.queue(asks)
+        job.get()
+        self.assertEqual((set(seen), len(done)), ({HTTPStatus}, 8))
+        self.assertNotIn("has returned", self.output(job))
+
+    def test_a_child_keeps_that_enum_or_warns(self):
+        kind = self.queue(lambda run: type(
+            run.call("c", answers_at_last)["status"]).__name__)
+        if sys.version_info >= (3, 12):
+            self.assertEqual(kind.get(), "HTTPStatus")
+        else:
+            with self.assertWarnsRegex(RuntimeWarning, "typing_extensions"):
+                self.assertEqual(kind.get(), "int")
 
     def test_an_annotation_that_is_gone_warns(self):
         job = self.paused(lambda run: run.step("p", prices))

@@ -36,7 +36,7 @@ from .run import Run
 
 POLL_S = 0.01
 THREADS_HANG = {"type": "retire", "reason":
-                "calls that were given up hold all threads of a pool"}
+                "calls that were given up hold all of asyncio's threads"}
 _ENV_AT = 10  # the place of env among the arguments of Popen
 
 # Threads that a pool makes belong to no run. Their work does.
@@ -77,10 +77,12 @@ def occupants(pool: object) -> list[Occupant]:
 
 
 def is_a_pool_stuck() -> bool:
-    """Tells whether runs that are over hold all threads of a pool."""
+    """Tells whether runs that are over hold all of asyncio's threads. A
+    pool of the application may do their work in the background on purpose."""
     pools: list[Any] = [one() for one in _occupants.keyrefs()]
     return any(sum(run._is_over for run, _ in occupants(pool))
-               >= pool._max_workers for pool in pools if pool is not None)
+               >= pool._max_workers for pool in pools
+               if getattr(pool, "_thread_name_prefix", "") == "asyncio")
 
 
 def replace_threads(pool: Any) -> bool:

@@ -21,7 +21,7 @@ import math
 import types
 import typing
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Mapping, Set
+from collections.abc import Callable, Iterable, Iterator, Mapping, Set
 from enum import Enum
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -93,22 +93,30 @@ def _size(text: str) -> int:
     return len(text.encode("utf-8"))
 
 
-def _change_in(value: Any) -> str | None:
-    """Describes the first part of a value that comes back as its plain base
-    class, and so behaves differently."""
+def _changes_in(value: Any) -> Iterator[str]:
+    """Describes each part of a value that JSON brings back as its plain base
+    class, and that then behaves differently."""
     if isinstance(value, (dict, list, tuple)):
         if isinstance(value, (Counter, defaultdict)) or hasattr(
                 type(value), "_fields"):
-            return "a %s, and the workflow gets a plain %s. Convert it" % (
+            yield "a %s, and the workflow gets a plain %s. Convert it" % (
                 type(value).__name__,
                 "dict" if isinstance(value, dict) else "list")
         for one in value.values() if isinstance(value, dict) else value:
-            if type(one) not in (str, int) and (found := _change_in(one)):
-                return found
+            if type(one) not in (str, int):
+                yield from _changes_in(one)
     elif isinstance(value, Enum) and isinstance(value, (str, int, float)):
-        return ("%r, and the workflow gets only its value. Compare with =="
-                % (value,))
-    return None
+        yield ("%r, and the workflow gets only its value. Compare with =="
+               % (value,))
+
+
+def _warn_of_change(run: Run, who: str, value: Any, read: Any) -> None:
+    if (changes := set(_changes_in(value))) and (
+            lost := changes.difference(_changes_in(read))):
+        warn(run, "%s has returned %s, or annotate the result with that class. "
+             "A lambda hides the annotation, and the value must fit it. Before "
+             "Python 3.12, take TypedDict from typing_extensions."
+             % (who, min(lost)))
 
 
 def is_kept_by(fn: Callable[..., Any], value: Any) -> bool:
@@ -116,9 +124,10 @@ def is_kept_by(fn: Callable[..., Any], value: Any) -> bool:
     brings its value back as it is. Earlier releases have ignored that
     annotation, so it must neither convert nor refuse anything."""
     with contextlib.suppress(Exception):
-        if _change_in(value):
+        if any(_changes_in(value)):
             codec = codec_of(fn)
-            return bool(codec.decode(codec.encode_result(value)) == value)
+            return codec._adapter is None or bool(
+                codec.decode(codec.encode_result(value)) == value)
     return False
 
 
@@ -146,6 +155,8 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
     """Returns the JSON, and the members beside it. Raises Unfit if the value
     does not fit its annotation."""
     try:
+        if not (codec.is_plain or codec._adapter) and any(_changes_in(value)):
+            raise Unfit("has an annotation that pydantic does not read")
         return _json.dumps(value if codec.is_plain
                            else codec.encode_result(value)), {}
     except Unfit as why:
@@ -156,7 +167,7 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
             raise
         for n_related in RELATED_MAX, 0:
             try:
-                tagger = Tagger(n_related)
+                tagger = Tagger(n_related, is_annotated=not codec.is_plain)
                 text = _json.dumps(tagger.data_of(value, False))
                 if _size(text) <= RESULT_BYTES_MAX or not tagger.has_stand_in:
                     return text, {"tagged": True} if tagger.has_tag else {}
@@ -288,6 +299,8 @@ def frame_of_child(run: Run, codec: Codec, value: Any) -> outcome.Frame:
         with contextlib.suppress(Unfit):  # The workflow is told why.
             warn_of_dropped(run, value, codec.decode(data),
                             "the result of a child")
+    if not (codec.is_plain or codec._adapter):
+        _warn_of_change(run, "this child", value, None)
     return frame
 
 
@@ -319,11 +332,10 @@ def stored_form(flow: Workflow, fn: Callable[..., Any], name: str,
         if size > RESULT_BYTES_MAX:
             raise Unfit("has %d bytes of JSON, more than %d"
                         % (size, RESULT_BYTES_MAX))
-        if codec.is_plain and loss is None and (change := _change_in(value)):
-            warn(run, "step %s has returned %s, or annotate the result with "
-                 "that class." % (name.partition("#")[0], change))
         data = _json.loads(text)
         read = _read(codec, name, data, beside, [])
+        if codec._adapter is None and loss is None:
+            _warn_of_change(run, "step " + name.partition("#")[0], value, read)
         if not (codec.is_plain or beside):
             beside = _beside_typed(flow, fn, name, value, data, read,
                                    RESULT_BYTES_MAX - size)

@@ -27,7 +27,7 @@ from .step_inputs import (Input, change_of, has_transaction, inputs_of,
 from .step_names import StepNames
 from .step_retries import NONE, Rules, detail_of, raised_option, rules_of
 from .step_values import codec_at, codec_of, decoded, is_kept_by, stored_form
-from .thread_waits import TO_THREAD, unless_leaving
+from .thread_waits import TO_THREAD, threaded_by, unless_leaving
 
 if TYPE_CHECKING:
     from .workflow import Workflow
@@ -97,7 +97,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     run.step was called."""
     journal, cause = flow.journal, None
     step = journal.steps.get(name)
-    inner = args[0] if args and fn is asyncio.to_thread else fn
+    threaded = threaded_by(fn, args) if args or type(fn) is partial else None
+    inner = fn if threaded is None else threaded
     inner = inner.func if type(inner) is partial else inner
     rules = (rules_of(inner)
              if hasattr(inner, "options") or testing_switch.active else NONE)
@@ -136,7 +137,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             text, value = "null", None
             if returned is not None:
                 text, beside, value = stored_form(
-                    flow, inner if fn is asyncio.to_thread
+                    flow, inner if threaded is not None
                     and is_kept_by(inner, returned) else fn, name, returned)
                 found.update(beside)
         except Leaves:
@@ -201,7 +202,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     if n := step.get("outdated"):
         for one in inputs_of(fn, args, vars, caller)[n - 1:n]:
             flow.outdated = name, value_of(one)
-    if fn is asyncio.to_thread and "typed" in step:
+    if threaded is not None and "typed" in step:
         fn = inner
     return decoded(flow, _codec_for(flow, fn, name, step), name,
                    step.get("result"), step)

@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import time
 from asyncio.threads import to_thread  # A tracer may wrap asyncio.to_thread.
+from collections.abc import Sequence
 from concurrent.futures import Future
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -26,6 +27,17 @@ _BACKLOG = ("a step waits for a thread past its timeout or in a shutdown, "
             "end of a shutdown cuts it short, and it runs again. Begin fewer "
             "steps at once, or give the pool more threads.")
 TO_THREAD = to_thread.__code__
+
+
+def threaded_by(fn: Any, args: Sequence[Any]) -> Any:
+    """Returns the function that a step passes on to a thread, or None."""
+    if type(fn) is partial:
+        fn, args = fn.func, (*fn.args, *args)
+    if args and fn is asyncio.to_thread:
+        return args[0]
+    if len(args) > 1 and getattr(fn, "__name__", "") == "run_in_executor":
+        return args[1]
+    return None
 
 
 def unless_leaving(run: Run, fn: object, call: Any) -> Any:
