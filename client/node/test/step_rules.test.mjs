@@ -481,3 +481,10 @@ scenario('a step may return the stand-in that another one has given', async () =
         return 1;
     }), 1);
 });
+
+scenario('also that of a response', async () => {
+    assert.deepEqual(await resultOf(async (run) => {
+        const response = await run.step('a', () => new Response('x'));
+        return [(await run.step('b', () => response)).status, (await run.step('c', () => [response]))[0].status];
+    }), [200, 200]);
+});

@@ -115,12 +115,14 @@ class Overlaps {
         const {race, asksEnd} = raceOf(steps, begin);
         branches.forEach((one) => one.then(() => branches.delete(one), () => branches.delete(one)));
         rivals.forEach(([, wait]) => { wait.isRaced = true; });
-        const raced = this.#raced ??= new WeakMap(), again = [...branches].flatMap((one) => raced.get(one) ?? []);
+        const raced = this.#raced ??= new WeakMap();
+        const again = new Set([...new Set([...branches].map((one) => raced.get(one)))]
+            .flatMap((first) => first ?? []).map(([, wait]) => wait));
         branches.forEach((one) => raced.has(one) || raced.set(one, rivals));
-        again.forEach(([, wait]) => { wait.isRacedAgain = true; });
+        again.forEach((wait) => { wait.isRacedAgain = true; });
         this.#nRaces++;
         const end = () => {
-            again.forEach(([, wait]) => { wait.isRacedAgain = false; });
+            again.forEach((wait) => { wait.isRacedAgain = false; });
             this.#nRaces--;
             asksEnd();
             branchesEnd();

@@ -195,10 +195,12 @@ function changeWarn(run, value, words, option, step) {
     if (!changed)
         return;
     warnedRuns.add(run);
-    const text = typeof changed.subscribe === 'function' && typeof changed.pipe === 'function'
+    const isStandIn = isProxy(changed) && Object.getPrototypeOf(changed) === Object.prototype; // It throws if asked.
+    const kind = isStandIn ? 'stand-in' : changed.constructor?.name;
+    const text = !isStandIn && typeof changed.subscribe === 'function' && typeof changed.pipe === 'function'
         ? `${words} an Observable, whose code may run only when somebody subscribes. Await it, ` +
           'as with firstValueFrom'
-        : `${words} a ${changed.constructor?.name}, and the workflow gets only its JSON, as a ` +
+        : `${words} a ${kind}, and the workflow gets only its JSON, as a ` +
           `replay does. ${changed instanceof Date ? 'Convert it back with new Date(text)'
               : 'Return plain data'}, or pass a schema as its option ${option}`;
     run.log(`stint: ${text}${step ? ` (step ${step})` : ''}.\n`);
