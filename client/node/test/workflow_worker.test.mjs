@@ -142,9 +142,13 @@ task('quotes', async (run, stepMs, timerMs, fails) => {
 task('loadsSlowly', (run, file) => {
     const load = Module._load;
     Module._load = (name, ...more) => {
-        if (name === 'redis' && note(file, 'load') === 1)
-            Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000);
-        return load(name, ...more);
+        const end = performance.now() + 3000;
+        try {
+            return load(name, ...more);
+        } finally {
+            if (name === 'redis' && note(file, 'load') === 1)
+                Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, end - performance.now());
+        }
     };
     return run.call('c', double.options({group: 'loads'}), 3);
 });
