@@ -98,6 +98,46 @@ test('a step that changes a variable of its handler warns', async () => {
                      new RegExp(`step a changes the variable ${variable}\\. A replay`));
 });
 
+const append = async (list) => list.push(await Promise.resolve('answer'));
+
+test('so does one that changes it through a helper', async () => {
+    for (const [variable, handler] of [
+        ['messages', async (run) => {
+            const messages = [];
+            await run.step('a', () => append(messages));
+            return messages;
+        }],
+        ['order', async (run, order) => {
+            await run.step('a', () => append(order.items));
+            return order;
+        }],
+        ['total', async (run) => {
+            let total = 0;
+            const add = (n) => { total += n; };
+            function book() { add(5); }
+            await run.step('a', () => book());
+            return total;
+        }],
+        ['seen', async (run) => {
+            const seen = new Set();
+            await run.step('a', () => { seen.add(7); });
+            return seen.size;
+        }]])
+        assert.match(await outputOf(handler, {items: []}),
+                     new RegExp(`step a changes the variable ${variable}\\. A replay`));
+});
+
+test('what a client or the handler changes during a step does not warn', async () => {
+    assert.equal(await outputOf(async (run) => {
+        const client = new class { calls = []; }(), done = [];
+        const lazy = {get row() { throw new Error('loaded'); }};
+        await run.step('client', () => lazy && append(client.calls));
+        await Promise.all([run.step('slow', () => sleep(50, done.length)),
+                           run.step('quick', () => 1).then((one) => done.push(one))]);
+        return [done, typeof client, typeof lazy];
+    }), '');
+});
+
 test('a step that changes only its own variables, or those of its module, does not', async () => {
     assert.equal(await outputOf(async (run, status) => {
         const rows = await run.step('own', () => {

@@ -5,7 +5,7 @@ import io
 import sqlite3
 import unittest
 from dataclasses import dataclass, field
-from functools import cached_property
+from functools import cached_property, partial
 
 from stint import current_run, task
 from workflow_case import Case
@@ -79,6 +79,14 @@ def appends(run):
     run.step("s", lambda: messages.append("hm"))
 
 
+def helps(run, call):
+    booked = []
+
+    def book():
+        booked.append("car")
+    run.step("s", *call, lambda: book())
+
+
 def pay(order):
     order["lines"][0]["paid"] = True
 
@@ -95,6 +103,10 @@ class Changes(Case):
         for words, fn in [
                 ("the variable total", rebinds),
                 ("the variable messages", appends),
+                ("the variable booked", partial(helps, call=[])),
+                ("the variable booked", partial(helps, call=[lambda f: f()])),
+                ("a list among its arguments",
+                 lambda run: run.step("s", partial(list.append, [], 1))),
                 ("its Agent", lambda run: run.step("s", Agent().think)),
                 ("its Order", lambda run: run.step("s", Order().charge)),
                 ("its Order", lambda run: run.step("s", Order().print)),

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Finds a step that changes a variable of its handler. A replay does not call the step, and so lacks
-// that change. JavaScript does not show the variables of a closure, so this file reads the source
-// of both functions. That misses some changes, and only a warning may depend on it.
+// that change. The source of the step shows what it may change itself. What its helpers change shows
+// when it runs for the first time in a process. Both miss some changes, so only a warning may depend on them.
 'use strict';
 const {registry} = require('../functions/registry.js');
+const {snapshotOf, variablesOf} = require('./closures.js');
 const {warn} = require('./racing_waits.js');
 
 const STEPS_MAX = 100; // It looks at so many functions of one handler.
@@ -13,13 +14,17 @@ const CHANGE = new RegExp(`(?<![\\w$.])(?:(?:\\+\\+|--)(${NAME})|(${NAME})` +
     `(?:\\.${NAME}|\\[[^\\][]*\\])*(?:\\s*(?:[-+*/]|\\|\\||&&|\\?\\?)?=(?![=>])|\\+\\+|--|` +
     '\\.(?:push|unshift|splice|pop|shift)\\())', 'g');
 const ASSIGNED = new RegExp(`(?:^|[{};]|=>)[ \\t(]*(${NAME}) ?=(?![=>])`, 'gm');
-// What `let`, `const` and `var` declare, and the parameters of functions.
+// What `let`, `const` and `var` declare, and the names and parameters of functions.
 const DECLARED = new RegExp('\\b(?:let|const|var)\\s*(\\{[^}]*\\}|\\[[^\\]]*\\])|' +
     `\\b(?:let|const|var)\\s+(${NAME})|(?<=,)\\s*(${NAME})\\s*(?:=(?![=>])|;)|` +
-    `(?<![\\w$])(${NAME})\\s*=>|\\(([^()]*)\\)\\s*=>|\\b(?:function[^()]*|catch\\s*)\\(([^()]*)\\)`, 'g');
+    `(?<![\\w$])(${NAME})\\s*=>|\\(([^()]*)\\)\\s*=>|\\b(?:function([^()]*)|catch\\s*)\\(([^()]*)\\)`, 'g');
+
+/** What is known of a step: a variable that it changes, or else the variables of its handler that are
+ * still to be watched, and the names that are used behind the step.
+ * @typedef {{changed?: string, outer?: Set<string>, later?: Set<string>}} Finding */
 
 /** For each handler, its source and what was found for the source of each of its steps.
- * @type {WeakMap<Function, {source: string, found: Map<string, string | undefined>}>} */
+ * @type {WeakMap<Function, {source: string, found: Map<string, Finding>}>} */
 const handlers = new WeakMap();
 
 /** Returns the source without its comments and texts, but with what the texts interpolate.
@@ -36,43 +41,95 @@ const namesIn = (code) => code.match(new RegExp(`(?<![\\w$]|[^.]\\.)${NAME}`, 'g
 const declaredIn = (code) => [...code.matchAll(DECLARED)]
     .flatMap((found) => namesIn(found.slice(1).join(' ')));
 
-/** Returns a variable that the handler declares, that the step changes and does not return, and
+/** Finds a variable that the handler declares, that the step changes and does not return, and
  * that is used after it. The step may stand elsewhere, as behind a wrapper. Then any variable of
  * another function counts that the step assigns to with a plain `=`.
- * @param {string} handler @param {string} step their sources */
+ * @param {string} handler @param {string} step their sources
+ * @returns {Finding} */
 function find(handler, step) {
     const at = handler.indexOf(step);
     if (at < 0) {
         const code = codeOf(step), declared = declaredIn(code);
-        return [...code.matchAll(ASSIGNED)].find(([, name]) => !declared.includes(name))?.[1];
+        return {changed: [...code.matchAll(ASSIGNED)].find(([, name]) => !declared.includes(name))?.[1]};
     }
     const [before, within, after] = [handler.slice(0, at), step, handler.slice(at + step.length)]
         .map(codeOf);
     const outer = new Set(declaredIn(before)), own = new Set(declaredIn(within));
     const later = new Set(namesIn(after));
-    return [...within.matchAll(CHANGE)].map((change) => change[1] ?? change[2])
-        .find((name) => outer.has(name) && !own.has(name) && later.has(name) &&
-            !within.includes(`${name}.save(`) && // a row, which a replay loads again
+    for (const name of outer) {
+        if (own.has(name) || within.includes(`${name}.save(`)) // a row, which a replay loads again
+            outer.delete(name);
+    }
+    const changed = [...within.matchAll(CHANGE)].map((change) => change[1] ?? change[2])
+        .find((name) => outer.has(name) && later.has(name) &&
             /\breturn\s+([\w$]+)\s*;?\s*\}$/.exec(within)?.[1] !== name);
+    return changed === undefined && namesIn(within).some((name) => outer.has(name)) ? {outer, later} : {changed};
 }
 
-/** Is told of the first step with a name.
- * @param {import('../worker/run.js').Run} run @param {string} name @param {Function} fn
- * @returns {boolean} it has warned */
-function changeWarn(run, name, fn) {
-    const handler = registry.tasks.get(run.function)?.source;
-    if (typeof handler !== 'function')
-        return false;
-    if (!handlers.has(handler))
-        handlers.set(handler, {source: String(handler), found: new Map()});
-    const {source, found} = handlers.get(handler), step = String(fn);
-    if (!found.has(step) && found.size < STEPS_MAX)
-        found.set(step, fn.name === '' || source.includes(step) ? find(source, step) : undefined);
-    const variable = found.get(step);
-    if (variable !== undefined)
-        warn(run, `step ${name} changes the variable ${variable}. A replay does not call the ` +
+/** The changes that the steps of one run make. */
+class StepChanges {
+    #run;
+    #hasWarned = false;
+    /** @type {Map<string, Finding> | undefined} by the name of each step that is to be watched */
+    #unwatched;
+
+    /** @param {import('../worker/run.js').Run} run */
+    constructor(run) {
+        this.#run = run;
+    }
+
+    /** Is told of the first step with a name.
+     * @param {string} name @param {Function} fn */
+    note(name, fn) {
+        const handler = registry.tasks.get(this.#run.function)?.source;
+        if (this.#hasWarned || typeof handler !== 'function')
+            return;
+        if (!handlers.has(handler))
+            handlers.set(handler, {source: String(handler), found: new Map()});
+        const {source, found} = handlers.get(handler), step = String(fn);
+        if (!found.has(step) && found.size < STEPS_MAX)
+            found.set(step, fn.name === '' || source.includes(step) ? find(source, step) : {});
+        const finding = found.get(step);
+        if (finding?.outer)
+            (this.#unwatched ??= new Map()).set(name, finding);
+        this.warn(name, finding?.changed);
+    }
+
+    /** Is told that a step is about to run. It may return a function that takes the step's value,
+     * and returns a variable that has changed meanwhile.
+     * @param {string} name @param {Function} fn
+     * @returns {((value: unknown) => string | undefined) | undefined} */
+    watch(name, fn) {
+        const finding = this.#unwatched?.get(name);
+        if (!finding?.outer)
+            return undefined;
+        const {outer, later} = finding, before = variablesOf(fn);
+        finding.outer = undefined;
+        /** @param {unknown} one */
+        const usedBy = (one) => typeof one !== 'function' ? []
+            : namesIn(codeOf(Function.prototype.toString.call(one))).filter((used) => outer.has(used));
+        const used = new Set(usedBy(fn));
+        for (const helper of used) // which grows
+            usedBy(before.get(helper)).forEach((one) => used.add(one));
+        const snapshots = new Map([...used].filter((one) => later.has(one))
+            .map((one) => [one, snapshotOf(before.get(one))]));
+        return (value) => {
+            const after = variablesOf(fn);
+            finding.changed = [...snapshots].find(([one, parts]) => after.get(one) !== Object(value) &&
+                snapshotOf(after.get(one)).some((part, i) => !Object.is(part, parts[i])))?.[0];
+            this.warn(name, finding.changed);
+            return finding.changed;
+        };
+    }
+
+    /** @param {string} name of a step @param {string | undefined} variable */
+    warn(name, variable) {
+        if (variable === undefined || this.#hasWarned)
+            return;
+        this.#hasWarned = true;
+        warn(this.#run, `step ${name} changes the variable ${variable}. A replay does not call the ` +
             'step, and so lacks that change. Let the step return it.');
-    return variable !== undefined;
+    }
 }
 
-module.exports = {changeWarn, codeOf};
+module.exports = {StepChanges, codeOf};

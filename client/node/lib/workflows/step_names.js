@@ -7,7 +7,7 @@ const {executionAsyncId} = require('node:async_hooks');
 
 const {nextTick} = require('../base/real_timers.js');
 const {warn} = require('./racing_waits.js');
-const {changeWarn} = require('./step_changes.js');
+const {StepChanges} = require('./step_changes.js');
 
 /** @typedef {import('./journal.js').Step} Step */
 
@@ -32,7 +32,6 @@ class StepNames {
     #ordered = {};
     #hasWarnedOfTwins = false;
     #hasWarnedOfOrder = false;
-    #hasWarnedOfChange = false;
     /** @type {{wait: Step} | undefined} the last stored wait that the branch has passed whose turn
      * it is */
     turn;
@@ -40,6 +39,7 @@ class StepNames {
     /** @param {import('../worker/run.js').Run} run */
     constructor(run) {
         this.#run = run;
+        this.changes = new StepChanges(run);
     }
 
     /** Returns the name with its count.
@@ -75,8 +75,7 @@ class StepNames {
         const first = this.#functions.get(name);
         if (first === undefined) {
             this.#functions.set(name, fn);
-            if (!this.#hasWarnedOfChange)
-                this.#hasWarnedOfChange = changeWarn(this.#run, name, fn);
+            this.changes.note(name, fn);
         } else if (first !== null && String(first) !== String(fn)) {
             this.#functions.set(name, null);
             warn(this.#run, `steps at two places have the name ${name}. If a deployment removes ` +

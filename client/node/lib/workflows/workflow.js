@@ -689,7 +689,8 @@ class Workflow {
             const tookMs = () => Math.floor(performance.now() - startMs);
             /** @type {any} */
             let completing;
-            let text, beside;
+            let text, beside, changed;
+            const look = this.#nBusy === 1 && this.names.changes.watch(name, fn), nNames = this.names.counts.size;
             const complete = (written) => {
                 if (within.stray !== undefined) { // see uncaught.js
                     rules = {...rules, retryOn: []}; // It has done its work.
@@ -702,11 +703,15 @@ class Workflow {
                 }
                 [text, beside] = written;
                 const outlasted = longestFired(timers), filled = this.defaults?.take();
-                completing = this.journal.complete(name, tookMs(), text, outlasted || filled
-                    ? {...beside, outlasted: outlasted || undefined, filled} : beside);
+                completing = this.journal.complete(name, tookMs(), text, outlasted || filled || changed
+                    ? {...beside, outlasted: outlasted || undefined, filled, changed} : beside);
             };
-            const take = (value) => schema === undefined ? complete(plainText(run, name, value))
-                : typedText(run, schema, name, value).then(complete);
+            const take = (value) => {
+                if (look && this.names.counts.size === nNames) // Otherwise the handler has gone on.
+                    changed = look(value);
+                return schema === undefined ? complete(plainText(run, name, value))
+                    : typedText(run, schema, name, value).then(complete);
+            };
             try {
                 const value = this.#call(within, fn, take);
                 if (this.journal.open.size > 1 && tookMs() >= BLOCKED_MS)
@@ -729,6 +734,7 @@ class Workflow {
                 return decoded(this, schema, name, jsonRead(text ?? 'null'), beside);
         }
         if (step.status !== 'FAILED') {
+            this.names.changes.warn(name, step.changed);
             if (step.lost !== undefined)
                 responseNote(this.run, step.result);
             return decoded(this, schema, name, step.result ?? null, step);

@@ -9,6 +9,7 @@ import marshal
 import zlib
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import date, datetime
+from functools import partial
 from itertools import islice
 from operator import is_
 from types import CellType, CodeType, FunctionType, ModuleType
@@ -67,6 +68,18 @@ def _cells_of(fn: FunctionType, caller: CodeType) -> list[tuple[str, CellType]]:
     the step."""
     return [one for one in zip(fn.__code__.co_freevars, fn.__closure__ or ())
             if one[0] in caller.co_cellvars]
+
+
+def _cells_within(given: list[Any], caller: CodeType) -> dict[str, CellType]:
+    """Returns those of each closure that is given, and of their helpers."""
+    cells: dict[str, CellType] = {}
+    for fn in given:  # which grows
+        if type(fn) is FunctionType and fn.__closure__:
+            for name, cell in _cells_of(fn, caller):
+                if name not in cells:
+                    cells[name] = cell
+                    given.extend(_members(cell)[1])
+    return cells
 
 
 def variables_of(fn: object, caller: CodeType) -> Sequence[Any]:
@@ -157,18 +170,23 @@ def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
               vars: Mapping[str, Any], caller: CodeType) -> list[Input]:
     """Returns what the workflow shares with a step, before the step runs."""
     found = []
+    if type(fn) is partial:
+        args = *args, *fn.args, *fn.keywords.values()
+        fn = fn.func
+    functions = [fn]
     try:
         for value in (*args, *vars.values()) if vars else args:
-            if type(value) not in _SCALARS:
+            if type(value) is FunctionType:  # as for asyncio.to_thread
+                functions.append(value)
+            elif type(value) not in _SCALARS:
                 found.append(("a %s among its arguments" % type(value).__name__,
                               value, _snapshot(value)))
         if type(fn) is not FunctionType:
             if (owner := getattr(fn, "__self__", None)) is not None:
                 found.append(("its " + type(owner).__name__, owner,
                               _snapshot(owner)))
-        elif fn.__closure__:
-            found += [("the variable " + name, cell, _snapshot(cell))
-                      for name, cell in _cells_of(fn, caller)]
+        for name, cell in _cells_within(functions, caller).items():
+            found.append(("the variable " + name, cell, _snapshot(cell)))
         found += [(whole[0], one, _snapshot(one)) for whole in found
                   for one in _fields_of(value_of(whole), caller)]
     except RuntimeError:  # Another thread changes it.

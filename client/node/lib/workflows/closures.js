@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: MIT
+// Looks at the variables of a closure. Only V8's inspector shows them. A session within the process
+// opens no port, but is too slow for every step.
+'use strict';
+const {isMap, isProxy, isSet} = require('node:util').types;
+
+const PARTS_MAX = 200; // of one variable
+const KEY = 'stint.closure';
+
+/** Returns the variables that a function can see, or none if this runtime does not tell.
+ * @param {Function} fn @returns {Map<string, unknown>} */
+function variablesOf(fn) {
+    /** @type {{fn: Function, scopes: {object: object}[]}} */
+    const box = {fn, scopes: []};
+    const path = `globalThis[Symbol.for('${KEY}')]`;
+    let session, main;
+    try {
+        main = require('node:vm').runInThisContext('globalThis'); // A test under Jest has its own.
+        main[Symbol.for(KEY)] = box;
+        session = new (require('node:inspector').Session)();
+        session.connect();
+        /** @param {string} method @param {object} given @returns {any} */
+        const ask = (method, given) => {
+            let answer;
+            session.post(`Runtime.${method}`, given, (_, result) => answer = result);
+            return answer;
+        };
+        const {objectId} = ask('evaluate', {expression: `${path}.fn`}).result;
+        const {value} = ask('getProperties', {objectId, ownProperties: true}).internalProperties
+            .find(({name}) => name === '[[Scopes]]');
+        ask('callFunctionOn', {objectId: value.objectId,
+            functionDeclaration: `function () { ${path}.scopes = Array.from(this); }`});
+        // The last scope is the global one, and an inner scope hides an outer.
+        return new Map(box.scopes.slice(0, -1).reverse().flatMap(({object}) => Object.entries(object)));
+    } catch {
+        return new Map();
+    } finally {
+        session?.disconnect();
+        delete main?.[Symbol.for(KEY)];
+    }
+}
+
+/** Returns the members of plain data. It calls no getter, and leaves a client or a row alone.
+ * @param {any} value @returns {unknown[]} */
+function membersOf(value) {
+    if (typeof value !== 'object' || value === null || isProxy(value))
+        return [];
+    if (Array.isArray(value) || isMap(value) || isSet(value))
+        return [...value.values()];
+    return Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null
+        ? Object.values(Object.getOwnPropertyDescriptors(value)).map((one) => one.value) : [];
+}
+
+/** Returns the first parts of a value, level by level, and their sizes.
+ * @param {unknown} value */
+function snapshotOf(value) {
+    const parts = [value], sizes = [];
+    for (const part of parts) { // which grows
+        const members = membersOf(part);
+        sizes.push(members.length);
+        parts.push(...members.slice(0, PARTS_MAX - parts.length));
+    }
+    return [...parts, ...sizes];
+}
+
+module.exports = {snapshotOf, variablesOf};
