@@ -6,10 +6,11 @@ import enum
 import sys
 import types
 import unittest
+from collections import Counter, defaultdict
 from decimal import Decimal
 from functools import partial
 from http import HTTPStatus
-from typing import TypedDict
+from typing import Annotated, Literal, NamedTuple, NewType, Optional, TypedDict
 from unittest import mock
 
 from stint import StepFailed, task
@@ -26,6 +27,11 @@ def prices() -> list[Decimal]:
 
 class Answer(TypedDict):
     status: HTTPStatus
+
+
+class User(NamedTuple):
+    status: HTTPStatus
+    email: str
 
 
 @task(retry_failed=1)
@@ -68,7 +74,7 @@ class Refactoring(Case):
             await run.sleep("pause", 1)
 
         for value, got in [([size.BIG], [size.BIG]), (["big"], ["big"]),
-                           ([size.BIG, 7], ["big", 7])]:
+                           ([size.BIG, 7], [size.BIG, 7])]:
             self.queue(partial(reads, value=value)).get()
             self.assertEqual(repr(seen[-2:]), repr([got, got]))
 
@@ -88,15 +94,43 @@ class Refactoring(Case):
         job.get()
         self.assertEqual((set(seen), len(done)), ({HTTPStatus}, 8))
         self.assertNotIn("has returned", self.output(job))
+        self.assertEqual(self.steps(job, "result")[:4], ["{'status': 200}"] * 4)
 
-    def test_a_child_keeps_that_enum_or_warns(self):
-        kind = self.queue(lambda run: type(
-            run.call("c", answers_at_last)["status"]).__name__)
-        if sys.version_info >= (3, 12):
-            self.assertEqual(kind.get(), "HTTPStatus")
-        else:
-            with self.assertWarnsRegex(RuntimeWarning, "typing_extensions"):
-                self.assertEqual(kind.get(), "int")
+    def test_a_child_and_an_argument_keep_that_enum(self):
+        @task
+        def phrase_of(answer: Answer):
+            return answer["status"].phrase
+
+        job = self.queue(lambda run: [
+            (answer := run.call("c", answers_at_last))["status"].name,
+            run.call("p", phrase_of, answer)])
+        self.assertEqual(job.get(), ["OK", "OK"])
+
+    def test_what_pydantic_does_not_read_keeps_its_classes_and_the_rest(self):
+        ok, user = HTTPStatus.OK, User(HTTPStatus.OK, None)
+        for kind, value in [
+                (User, user), (list[Optional[User]], [None, user]),
+                (Answer, {"status": ok, "undeclared": 200}),
+                (Answer, {"status": ok, "price": Decimal(1)}),
+                (tuple[int, HTTPStatus], [200, ok, 200]),
+                (tuple[HTTPStatus, ...], [ok, ok, 7, "x"]),
+                (Annotated[Literal[ok], "why"], ok),
+                (dict[str, NewType("Code", HTTPStatus)], {"a": ok}),
+                (Counter[str], Counter("aab")),
+                (defaultdict[str, list[User]], defaultdict(list, a=[user]))]:
+            seen = []
+
+            def gives(value):
+                return value
+
+            async def reads(run, value=value, seen=seen):
+                seen.append(
+                    await run.step("s", asyncio.to_thread, gives, value))
+                await run.sleep("pause", 1)
+
+            gives.__annotations__ = {"return": kind}
+            self.queue(reads).get()
+            self.assertEqual(repr(seen), repr([value, value]))
 
     def test_an_annotation_that_is_gone_warns(self):
         job = self.paused(lambda run: run.step("p", prices))

@@ -24,6 +24,7 @@ from typing import Any
 
 from .._base import json as _json
 from .._base.json import Unfit
+from .json_classes import UNIONS, with_classes
 
 NEEDS = "needs a package: pip install 'pydantic>=2.10'"
 
@@ -42,9 +43,8 @@ class _Unknown:
 
 _SCALARS = (Any, _Unknown, object, None, type(None), bool, int, float, str,
             Ellipsis)
-_UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))
 _LISTS = (list, tuple, abc.Sequence, abc.MutableSequence, abc.Collection,
-          abc.Iterable, *_UNIONS)
+          abc.Iterable, *UNIONS)
 _DICTS = (dict, abc.Mapping, abc.MutableMapping)
 _LEAVES = frozenset((str, int, float, bool, type(None)))
 _MANY = (list, set, frozenset)
@@ -79,6 +79,14 @@ def hints_of(holder: Any, unknown: dict[str, Any],
         unknown)
 
 
+@lru_cache(maxsize=256)
+def _fields_of(kind: Any) -> Any:
+    try:
+        return hints_of(kind, {})
+    except Exception:  # Python itself never evaluates them.
+        return {}
+
+
 def _is_plain(kind: Any, outer: tuple[Any, ...] = ()) -> bool:
     """Does JSON hold all values of the annotation by itself?"""
     origin, args = typing.get_origin(kind) or kind, typing.get_args(kind)
@@ -103,7 +111,7 @@ def _is_plain(kind: Any, outer: tuple[Any, ...] = ()) -> bool:
 def _has_choice(kind: Any) -> bool:
     """Does the annotation have a union of more than a type and None?"""
     args = [one for one in typing.get_args(kind) if one is not type(None)]
-    return (typing.get_origin(kind) in _UNIONS and len(args) > 1) or any(
+    return (typing.get_origin(kind) in UNIONS and len(args) > 1) or any(
         map(_has_choice, args))
 
 
@@ -400,7 +408,10 @@ class Codec:
         """Returns the value that `encode` made this JSON of."""
         if self.is_plain or data is None or self._lacks_package:
             return data
-        return self._read(data)
+        return self._read(data) if self._adapter else self.with_classes(data)
+
+    def with_classes(self, data: Any) -> Any:
+        return with_classes(self._kind, data, _fields_of)
 
 
 _codec_for: Callable[[Any], Codec] = lru_cache(maxsize=256)(Codec)

@@ -8,6 +8,7 @@ can pass for a tag:
 tagged      The result has tags: see tagged_values.py.
 lost        Why the value could not be stored. The result is null.
 typed       The path of the function whose annotation has written the result.
+classes     That annotation only brings back classes: see json_classes.py.
 form        The digest of that annotation: see annotation_form.py.
 defaults    See model_defaults.py.
 dropped     See dropped_parts.py.
@@ -110,27 +111,6 @@ def _changes_in(value: Any) -> Iterator[str]:
                % (value,))
 
 
-def _warn_of_change(run: Run, who: str, value: Any, read: Any) -> None:
-    if (changes := set(_changes_in(value))) and (
-            lost := changes.difference(_changes_in(read))):
-        warn(run, "%s has returned %s, or annotate the result with that class. "
-             "A lambda hides the annotation, and the value must fit it. Before "
-             "Python 3.12, take TypedDict from typing_extensions."
-             % (who, min(lost)))
-
-
-def is_kept_by(fn: Callable[..., Any], value: Any) -> bool:
-    """Tells whether only the annotation of a function in asyncio.to_thread
-    brings its value back as it is. Earlier releases have ignored that
-    annotation, so it must neither convert nor refuse anything."""
-    with contextlib.suppress(Exception):
-        if any(_changes_in(value)):
-            codec = codec_of(fn)
-            return codec._adapter is None or bool(
-                codec.decode(codec.encode_result(value)) == value)
-    return False
-
-
 _UNDONE: dict[type, str] = {
     types.GeneratorType: "read", types.AsyncGeneratorType: "read",
     map: "read", filter: "read", types.CoroutineType: "await"}
@@ -155,8 +135,6 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
     """Returns the JSON, and the members beside it. Raises Unfit if the value
     does not fit its annotation."""
     try:
-        if not (codec.is_plain or codec._adapter) and any(_changes_in(value)):
-            raise Unfit("has an annotation that pydantic does not read")
         return _json.dumps(value if codec.is_plain
                            else codec.encode_result(value)), {}
     except Unfit as why:
@@ -167,7 +145,7 @@ def _text(codec: Codec, value: Any) -> tuple[str, dict[str, Any]]:
             raise
         for n_related in RELATED_MAX, 0:
             try:
-                tagger = Tagger(n_related, is_annotated=not codec.is_plain)
+                tagger = Tagger(n_related)
                 text = _json.dumps(tagger.data_of(value, False))
                 if _size(text) <= RESULT_BYTES_MAX or not tagger.has_stand_in:
                     return text, {"tagged": True} if tagger.has_tag else {}
@@ -183,8 +161,11 @@ def _read(codec: Codec, name: str, data: Any, beside: Mapping[str, Any],
           built: list[Any]) -> Any:
     if "lost" in beside:
         return stand_ins.lost(name, beside["lost"])
-    return (untagged(name, data, built) if "tagged" in beside
-            else codec.decode(data))
+    if "tagged" in beside:
+        data = untagged(name, data, built)
+    elif "classes" not in beside:
+        return codec.decode(data)
+    return codec.with_classes(data) if "classes" in beside else data
 
 
 def parts_read(name: str, written: list[Any]) -> list[Part]:
@@ -215,6 +196,7 @@ def decoded(flow: Workflow, codec: Codec, name: str, data: Any,
                      for field in dropped_parts.made_anew(fields, one)]:
             flow.generated.kept(name, [one for one, _ in built], added)
     if (codec.is_plain or "tagged" in beside or "lost" in beside
+            or "classes" in beside
             or beside.get("form") == form_of(codec).digest):
         return _completed(name, value, beside)
     model_defaults.restore(beside.get("defaults", {}), value)
@@ -299,8 +281,6 @@ def frame_of_child(run: Run, codec: Codec, value: Any) -> outcome.Frame:
         with contextlib.suppress(Unfit):  # The workflow is told why.
             warn_of_dropped(run, value, codec.decode(data),
                             "the result of a child")
-    if not (codec.is_plain or codec._adapter):
-        _warn_of_change(run, "this child", value, None)
     return frame
 
 
@@ -318,10 +298,12 @@ def frame_of_workflow(run: Run, codec: Codec, value: Any) -> outcome.Frame:
     return outcome.done(value, codec)
 
 
-def stored_form(flow: Workflow, fn: Callable[..., Any], name: str,
+def stored_form(flow: Workflow, fn: Callable[..., Any],
+                inner: Callable[..., Any], name: str,
                 value: Any) -> tuple[str, dict[str, Any], Any]:
     """Returns the JSON of a step's value, what is to be stored beside that, and
-    the value as a replay gets it."""
+    the value as a replay gets it. `inner` is what `fn` has passed to a thread,
+    or else the same."""
     run, loss, codec = flow.run, None, codec_of(fn)
     try:
         text, beside = _text(codec, value)
@@ -334,8 +316,15 @@ def stored_form(flow: Workflow, fn: Callable[..., Any], name: str,
                         % (size, RESULT_BYTES_MAX))
         data = _json.loads(text)
         read = _read(codec, name, data, beside, [])
-        if codec._adapter is None and loss is None:
-            _warn_of_change(run, "step " + name.partition("#")[0], value, read)
+        if loss is None and (beside or codec._adapter is None) and (
+                changes := set(_changes_in(value))):
+            if not (own := codec_of(inner)).is_plain:
+                read = own.with_classes(read)
+                beside.update(classes=True, typed=_annotator_of(inner, read))
+            if changes := changes.difference(_changes_in(read)):
+                warn(run, "step %s has returned %s, or annotate the result "
+                     "with that class. A lambda hides the annotation."
+                     % (name.partition("#")[0], min(changes)))
         if not (codec.is_plain or beside):
             beside = _beside_typed(flow, fn, name, value, data, read,
                                    RESULT_BYTES_MAX - size)

@@ -26,7 +26,7 @@ from .step_inputs import (Input, change_of, has_transaction, inputs_of,
                           number_among, stream_among, value_of, variables_of)
 from .step_names import StepNames
 from .step_retries import NONE, Rules, detail_of, raised_option, rules_of
-from .step_values import codec_at, codec_of, decoded, is_kept_by, stored_form
+from .step_values import codec_at, codec_of, decoded, stored_form
 from .thread_waits import TO_THREAD, threaded_by, unless_leaving
 
 if TYPE_CHECKING:
@@ -136,9 +136,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             returned = await _call(flow, manner, name, rules, fn, args, vars)
             text, value = "null", None
             if returned is not None:
-                text, beside, value = stored_form(
-                    flow, inner if threaded is not None
-                    and is_kept_by(inner, returned) else fn, name, returned)
+                text, beside, value = stored_form(flow, fn, inner, name,
+                                                  returned)
                 found.update(beside)
         except Leaves:
             raise
@@ -202,7 +201,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     if n := step.get("outdated"):
         for one in inputs_of(fn, args, vars, caller)[n - 1:n]:
             flow.outdated = name, value_of(one)
-    if threaded is not None and "typed" in step:
+    if threaded is not None and ("typed" in step or "classes" in step):
         fn = inner
     return decoded(flow, _codec_for(flow, fn, name, step), name,
                    step.get("result"), step)

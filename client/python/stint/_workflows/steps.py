@@ -22,6 +22,7 @@ from .sorted_sets import needs_sorting
 from .step_closures import of_this_round
 from .step_inputs import digest_of, variables_of
 from .step_work import do_step
+from .thread_waits import threaded_by
 from .workflow import Workflow
 
 
@@ -97,7 +98,7 @@ class Steps:
                     if hasattr(fn, "enqueue") else "its result: write "
                     "run.step(name, function, argument, ...)")))
         flow, code = self._flow, caller.f_code
-        inner = args[0] if args and fn is asyncio.to_thread else fn
+        inner = args and threaded_by(fn, args) or fn
         if (type(inner) is FunctionType and inner.__closure__
                 and inner.__code__.co_firstlineno != caller.f_lineno):
             flow.late_closures.check(inner, code)

@@ -55,11 +55,10 @@ class Tagger:
     """Writes a value with the id of each Job in its place, and with a tag for
     each datetime, Decimal, dataclass and the like."""
 
-    def __init__(self, n_related: int = 0, *,
-                 is_annotated: bool = False) -> None:
+    def __init__(self, n_related: int = 0) -> None:
         """Within a stand-in, only a row or a namespace gets another, and only
         `n_related` of these. Any other object may be a client or a pool."""
-        self.has_tag, self._is_annotated = False, is_annotated
+        self.has_tag = False
         self.n_related = n_related
         self._is_within = False  # a stand-in
         self._outer: list[int] = []  # the ids of the objects being written
@@ -102,8 +101,7 @@ class Tagger:
         elif isinstance(one, (str, int, float)) and _is_odd(one):
             tag = {TAG: ["scalar", json.dumps(one)]}
         elif isinstance(one, Enum) and (
-                is_field or self._is_annotated
-                or not isinstance(one, (str, int, float))):
+                is_field or not isinstance(one, (str, int, float))):
             tag = stored_error.enum_tag(one, write(one.value, room - 1, False))
             if stored_error.untagged(tag) is not one:  # a local class
                 tag = None
