@@ -118,13 +118,29 @@ test('so does one that changes it through a helper', async () => {
             await run.step('a', () => book());
             return total;
         }],
+        ['booked', async (run) => {
+            const booked = [], undo = () => booked.length;
+            await run.step('a', () => booked.push('car'));
+            return undo();
+        }],
+        ['failed', async (run) => {
+            const failed = [];
+            for (const isBad of [false, true])
+                await run.step('a', () => isBad && append(failed));
+            return failed;
+        }],
+        ['sent', async (run) => {
+            const sent = [];
+            await Promise.all([1, 2].map(() => run.step('a', () => append(sent))));
+            return sent;
+        }],
         ['seen', async (run) => {
             const seen = new Set();
             await run.step('a', () => { seen.add(7); });
             return seen.size;
         }]])
         assert.match(await outputOf(handler, {items: []}),
-                     new RegExp(`step a changes the variable ${variable}\\. A replay`));
+                     new RegExp(`step a(#2)? changes the variable ${variable}\\. A replay`));
 });
 
 test('what a client or the handler changes during a step does not warn', async () => {
@@ -132,9 +148,11 @@ test('what a client or the handler changes during a step does not warn', async (
         const client = new class { calls = []; }(), done = [];
         const lazy = {get row() { throw new Error('loaded'); }};
         await run.step('client', () => lazy && append(client.calls));
+        const fake = {sent: [], send() { this.sent.push(1); }};
+        await run.step('fake', () => fake.send());
         await Promise.all([run.step('slow', () => sleep(50, done.length)),
                            run.step('quick', () => 1).then((one) => done.push(one))]);
-        return [done, typeof client, typeof lazy];
+        return [done, typeof client, typeof lazy, fake.sent];
     }), '');
 });
 

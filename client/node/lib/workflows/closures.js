@@ -40,15 +40,16 @@ function variablesOf(fn) {
     }
 }
 
-/** Returns the members of plain data. It calls no getter, and leaves a client or a row alone.
+/** Returns the members of plain data. It calls no getter. An object with methods is a client or a row.
  * @param {any} value @returns {unknown[]} */
 function membersOf(value) {
     if (typeof value !== 'object' || value === null || isProxy(value))
         return [];
     if (Array.isArray(value) || isMap(value) || isSet(value))
         return [...value.values()];
-    return Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null
+    const members = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null
         ? Object.values(Object.getOwnPropertyDescriptors(value)).map((one) => one.value) : [];
+    return members.some((one) => typeof one === 'function') ? [] : members;
 }
 
 /** Returns the first parts of a value, level by level, and their sizes.

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Finds a step that changes a variable of its handler. A replay does not call the step, and so lacks
 // that change. The source of the step shows what it may change itself. What its helpers change shows
-// when it runs for the first time in a process. Both miss some changes, so only a warning may depend on them.
+// the first times that a process runs it. Both miss some changes, so only a warning may depend on them.
 'use strict';
 const {registry} = require('../functions/registry.js');
 const {snapshotOf, variablesOf} = require('./closures.js');
 const {warn} = require('./racing_waits.js');
 
 const STEPS_MAX = 100; // It looks at so many functions of one handler.
+const WATCHES_MAX = 20; // for one of those. Each takes about a millisecond.
 const NAME = '[A-Za-z_$][\\w$]*';
 const NO_CODE = /\/\/.*|\/\*[^]*?\*\/|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\[^]|[^`\\])*`/g;
 const CHANGE = new RegExp(`(?<![\\w$.])(?:(?:\\+\\+|--)(${NAME})|(${NAME})` +
@@ -20,8 +21,8 @@ const DECLARED = new RegExp('\\b(?:let|const|var)\\s*(\\{[^}]*\\}|\\[[^\\]]*\\])
     `(?<![\\w$])(${NAME})\\s*=>|\\(([^()]*)\\)\\s*=>|\\b(?:function([^()]*)|catch\\s*)\\(([^()]*)\\)`, 'g');
 
 /** What is known of a step: a variable that it changes, or else the variables of its handler that are
- * still to be watched, and the names that are used behind the step.
- * @typedef {{changed?: string, outer?: Set<string>, later?: Set<string>}} Finding */
+ * to be watched so many more times, and the names that other code there uses.
+ * @typedef {{changed?: string, outer?: Set<string>, nLeft?: number, shared?: Set<string>}} Finding */
 
 /** For each handler, its source and what was found for the source of each of its steps.
  * @type {WeakMap<Function, {source: string, found: Map<string, Finding>}>} */
@@ -42,7 +43,7 @@ const declaredIn = (code) => [...code.matchAll(DECLARED)]
     .flatMap((found) => namesIn(found.slice(1).join(' ')));
 
 /** Finds a variable that the handler declares, that the step changes and does not return, and
- * that is used after it. The step may stand elsewhere, as behind a wrapper. Then any variable of
+ * that other code uses. The step may stand elsewhere, as behind a wrapper. Then any variable of
  * another function counts that the step assigns to with a plain `=`.
  * @param {string} handler @param {string} step their sources
  * @returns {Finding} */
@@ -55,23 +56,27 @@ function find(handler, step) {
     const [before, within, after] = [handler.slice(0, at), step, handler.slice(at + step.length)]
         .map(codeOf);
     const outer = new Set(declaredIn(before)), own = new Set(declaredIn(within));
-    const later = new Set(namesIn(after));
+    const shared = new Set(namesIn(after)), declared = new Set();
+    for (const name of namesIn(before))
+        (declared.has(name) ? shared : declared).add(name);
     for (const name of outer) {
         if (own.has(name) || within.includes(`${name}.save(`)) // a row, which a replay loads again
             outer.delete(name);
     }
     const changed = [...within.matchAll(CHANGE)].map((change) => change[1] ?? change[2])
-        .find((name) => outer.has(name) && later.has(name) &&
+        .find((name) => outer.has(name) && shared.has(name) &&
             /\breturn\s+([\w$]+)\s*;?\s*\}$/.exec(within)?.[1] !== name);
-    return changed === undefined && namesIn(within).some((name) => outer.has(name)) ? {outer, later} : {changed};
+    return changed === undefined && namesIn(within).some((name) => outer.has(name))
+        ? {outer, shared, nLeft: WATCHES_MAX} : {changed};
 }
 
 /** The changes that the steps of one run make. */
 class StepChanges {
     #run;
     #hasWarned = false;
+    nOutcomes = 0; // that the handler has got. The code behind one may make changes of its own.
     /** @type {Map<string, Finding> | undefined} by the name of each step that is to be watched */
-    #unwatched;
+    #watched;
 
     /** @param {import('../worker/run.js').Run} run */
     constructor(run) {
@@ -90,8 +95,8 @@ class StepChanges {
         if (!found.has(step) && found.size < STEPS_MAX)
             found.set(step, fn.name === '' || source.includes(step) ? find(source, step) : {});
         const finding = found.get(step);
-        if (finding?.outer)
-            (this.#unwatched ??= new Map()).set(name, finding);
+        if (finding?.nLeft)
+            (this.#watched ??= new Map()).set(name, finding);
         this.warn(name, finding?.changed);
     }
 
@@ -100,22 +105,24 @@ class StepChanges {
      * @param {string} name @param {Function} fn
      * @returns {((value: unknown) => string | undefined) | undefined} */
     watch(name, fn) {
-        const finding = this.#unwatched?.get(name);
-        if (!finding?.outer)
+        const finding = this.#watched?.get(name.split('#')[0]);
+        if (!finding?.nLeft)
             return undefined;
-        const {outer, later} = finding, before = variablesOf(fn);
-        finding.outer = undefined;
+        const {outer, shared} = finding, {nOutcomes} = this, before = variablesOf(fn);
+        finding.nLeft--;
         /** @param {unknown} one */
         const usedBy = (one) => typeof one !== 'function' ? []
             : namesIn(codeOf(Function.prototype.toString.call(one))).filter((used) => outer.has(used));
         const used = new Set(usedBy(fn));
         for (const helper of used) // which grows
             usedBy(before.get(helper)).forEach((one) => used.add(one));
-        const snapshots = new Map([...used].filter((one) => later.has(one))
+        const snapshots = new Map([...used].filter((one) => shared.has(one))
             .map((one) => [one, snapshotOf(before.get(one))]));
         return (value) => {
+            if (snapshots.size === 0 || this.nOutcomes !== nOutcomes)
+                return undefined;
             const after = variablesOf(fn);
-            finding.changed = [...snapshots].find(([one, parts]) => after.get(one) !== Object(value) &&
+            finding.changed ??= [...snapshots].find(([one, parts]) => after.get(one) !== Object(value) &&
                 snapshotOf(after.get(one)).some((part, i) => !Object.is(part, parts[i])))?.[0];
             this.warn(name, finding.changed);
             return finding.changed;

@@ -62,6 +62,7 @@ class StepNames {
     /** Is told that a branch gets an outcome. A lone one may take its time.
      * @param {boolean} isBeside see `count` */
     turnNote(isBeside) {
+        this.changes.nOutcomes++;
         const turn = this.#ordered = {};
         if (isBeside)
             RESOLVED.then(() => nextTick(() => {

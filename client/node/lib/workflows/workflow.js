@@ -690,7 +690,7 @@ class Workflow {
             /** @type {any} */
             let completing;
             let text, beside, changed;
-            const look = this.#nBusy === 1 && this.names.changes.watch(name, fn), nNames = this.names.counts.size;
+            const look = this.names.changes.watch(name, fn);
             const complete = (written) => {
                 if (within.stray !== undefined) { // see uncaught.js
                     rules = {...rules, retryOn: []}; // It has done its work.
@@ -707,8 +707,7 @@ class Workflow {
                     ? {...beside, outlasted: outlasted || undefined, filled, changed} : beside);
             };
             const take = (value) => {
-                if (look && this.names.counts.size === nNames) // Otherwise the handler has gone on.
-                    changed = look(value);
+                changed = look?.(value);
                 return schema === undefined ? complete(plainText(run, name, value))
                     : typedText(run, schema, name, value).then(complete);
             };
