@@ -6,11 +6,10 @@ import enum
 import sys
 import types
 import unittest
-from collections import Counter, defaultdict
 from decimal import Decimal
 from functools import partial
 from http import HTTPStatus
-from typing import Annotated, Literal, NamedTuple, NewType, Optional, TypedDict
+from typing import TypedDict
 from unittest import mock
 
 from stint import StepFailed, task
@@ -27,11 +26,6 @@ def prices() -> list[Decimal]:
 
 class Answer(TypedDict):
     status: HTTPStatus
-
-
-class User(NamedTuple):
-    status: HTTPStatus
-    email: str
 
 
 @task(retry_failed=1)
@@ -63,7 +57,7 @@ class Refactoring(Case):
         body.side_effect = lambda run: repr(run.step("p", lambda: prices()))
         self.assertEqual(job.get(), "[Decimal('9.90')]")
 
-    def test_in_a_thread_an_annotation_keeps_a_type_and_converts_nothing(self):
+    def test_in_a_thread_an_enum_stays_its_value_as_released(self):
         size, seen = enum.Enum("Size", {"BIG": "big"}, type=str), []
 
         def sizes(value) -> list[size]:
@@ -73,64 +67,54 @@ class Refactoring(Case):
             seen.append(await run.step("s", asyncio.to_thread, sizes, value))
             await run.sleep("pause", 1)
 
-        for value, got in [([size.BIG], [size.BIG]), (["big"], ["big"]),
-                           ([size.BIG, 7], [size.BIG, 7])]:
-            self.queue(partial(reads, value=value)).get()
-            self.assertEqual(repr(seen[-2:]), repr([got, got]))
+        job = self.queue(partial(reads, value=[size.BIG]))
+        job.get()
+        self.assertEqual([f"{one[0]}" for one in seen], ["big", "big"])
+        self.assertIn("to_thread hides an annotation", self.output(job))
 
-    def test_each_way_to_a_thread_keeps_the_retries_and_an_enum(self):
-        fn, seen = answers_at_last, []
+    def test_each_way_to_a_thread_keeps_the_retries(self):
+        fn = answers_at_last
 
         async def asks(run):
             for words in [(fn,), (asyncio.to_thread, fn),
                           (partial(asyncio.to_thread, fn),),
                           (asyncio.get_running_loop().run_in_executor, None, fn)
                           ]:
-                answer = await run.step("ask", *words)
-                seen.append(type(answer["status"]))
+                await run.step("ask", *words)
             await run.sleep("pause", 1)
 
         job = self.queue(asks)
         job.get()
-        self.assertEqual((set(seen), len(done)), ({HTTPStatus}, 8))
-        self.assertNotIn("has returned", self.output(job))
+        self.assertEqual(len(done), 8)
         self.assertEqual(self.steps(job, "result")[:4], ["{'status': 200}"] * 4)
 
-    def test_a_child_and_an_argument_keep_that_enum(self):
+    def test_a_typed_dict_is_read_or_names_its_remedy(self):
+        class Stamp(TypedDict):
+            status: HTTPStatus
+            price: Decimal
+
         @task
-        def phrase_of(answer: Answer):
-            return answer["status"].phrase
+        def kind_of(stamp: Stamp):
+            return type(stamp["status"]).__name__
 
-        job = self.queue(lambda run: [
-            (answer := run.call("c", answers_at_last))["status"].name,
-            run.call("p", phrase_of, answer)])
-        self.assertEqual(job.get(), ["OK", "OK"])
+        stamp = {"status": HTTPStatus.OK, "price": Decimal(1)}
+        if sys.version_info >= (3, 12):
+            self.assertEqual(kind_of.delay(stamp).get(), "HTTPStatus")
+            return
+        with self.assertRaisesRegex(TypeError, "from typing_extensions"):
+            kind_of.delay(stamp)
+        with mock.patch("builtins.print") as printed:
+            self.assertEqual(kind_of.delay(stamp | {"price": 1}).get(), "int")
+        self.assertIn("from typing_extensions", str(printed.call_args_list))
 
-    def test_what_pydantic_does_not_read_keeps_its_classes_and_the_rest(self):
-        ok, user = HTTPStatus.OK, User(HTTPStatus.OK, None)
-        for kind, value in [
-                (User, user), (list[Optional[User]], [None, user]),
-                (Answer, {"status": ok, "undeclared": 200}),
-                (Answer, {"status": ok, "price": Decimal(1)}),
-                (tuple[int, HTTPStatus], [200, ok, 200]),
-                (tuple[HTTPStatus, ...], [ok, ok, 7, "x"]),
-                (Annotated[Literal[ok], "why"], ok),
-                (dict[str, NewType("Code", HTTPStatus)], {"a": ok}),
-                (Counter[str], Counter("aab")),
-                (defaultdict[str, list[User]], defaultdict(list, a=[user]))]:
-            seen = []
-
-            def gives(value):
-                return value
-
-            async def reads(run, value=value, seen=seen):
-                seen.append(
-                    await run.step("s", asyncio.to_thread, gives, value))
-                await run.sleep("pause", 1)
-
-            gives.__annotations__ = {"return": kind}
-            self.queue(reads).get()
-            self.assertEqual(repr(seen), repr([value, value]))
+    def test_a_child_keeps_that_enum_or_warns(self):
+        kind = self.queue(lambda run: type(
+            run.call("c", answers_at_last)["status"]).__name__)
+        if sys.version_info >= (3, 12):
+            self.assertEqual(kind.get(), "HTTPStatus")
+        else:
+            with self.assertWarnsRegex(RuntimeWarning, "typing_extensions"):
+                self.assertEqual(kind.get(), "int")
 
     def test_an_annotation_that_is_gone_warns(self):
         job = self.paused(lambda run: run.step("p", prices))

@@ -126,6 +126,12 @@ class Changes(Case):
                 self.assertIn("step s has changed %s." % words, first)
                 self.assertEqual(replay, first)
 
+    def test_a_change_before_a_failure_warns(self):
+        job = self.queue(lambda run: run.step(
+            "s", lambda undos: undos.append("car") or 1 / 0, []))
+        self.failure(job)
+        self.assertIn("step s has changed a list", self.output(job))
+
     def test_reading_and_the_variables_of_others_do_not_warn(self):
         calls, circle = [], [list(range(100_000))]
         circle.append(circle)

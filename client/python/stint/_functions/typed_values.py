@@ -24,9 +24,10 @@ from typing import Any
 
 from .._base import json as _json
 from .._base.json import Unfit
-from .json_classes import UNIONS, with_classes
 
 NEEDS = "needs a package: pip install 'pydantic>=2.10'"
+_NEEDS_EXTENSION = ("needs TypedDict from typing_extensions, because pydantic "
+                    "does not read that of typing before Python 3.12")
 
 
 class _Unknown:
@@ -43,8 +44,9 @@ class _Unknown:
 
 _SCALARS = (Any, _Unknown, object, None, type(None), bool, int, float, str,
             Ellipsis)
+_UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))
 _LISTS = (list, tuple, abc.Sequence, abc.MutableSequence, abc.Collection,
-          abc.Iterable, *UNIONS)
+          abc.Iterable, *_UNIONS)
 _DICTS = (dict, abc.Mapping, abc.MutableMapping)
 _LEAVES = frozenset((str, int, float, bool, type(None)))
 _MANY = (list, set, frozenset)
@@ -79,14 +81,6 @@ def hints_of(holder: Any, unknown: dict[str, Any],
         unknown)
 
 
-@lru_cache(maxsize=256)
-def _fields_of(kind: Any) -> Any:
-    try:
-        return hints_of(kind, {})
-    except Exception:  # Python itself never evaluates them.
-        return {}
-
-
 def _is_plain(kind: Any, outer: tuple[Any, ...] = ()) -> bool:
     """Does JSON hold all values of the annotation by itself?"""
     origin, args = typing.get_origin(kind) or kind, typing.get_args(kind)
@@ -111,7 +105,7 @@ def _is_plain(kind: Any, outer: tuple[Any, ...] = ()) -> bool:
 def _has_choice(kind: Any) -> bool:
     """Does the annotation have a union of more than a type and None?"""
     args = [one for one in typing.get_args(kind) if one is not type(None)]
-    return (typing.get_origin(kind) in UNIONS and len(args) > 1) or any(
+    return (typing.get_origin(kind) in _UNIONS and len(args) > 1) or any(
         map(_has_choice, args))
 
 
@@ -265,6 +259,7 @@ class Codec:
                  unknown: dict[str, Any] | None = None) -> None:
         self._unknown = unknown or {}  # names that could not be resolved
         self._kind = kind
+        self._needs = ""  # what would give it an adapter
         self.is_plain = _is_plain(kind)
         self._has_choice = _has_choice(kind)
 
@@ -273,6 +268,7 @@ class Codec:
         """None if pydantic is not needed, missing, or does not know it."""
         pydantic = None if self.is_plain else _pydantic()
         if pydantic is None:
+            self._needs = "" if self.is_plain else NEEDS
             return None
         try:  # in a list, since a class by itself takes no config
             adapter = pydantic.TypeAdapter(
@@ -280,15 +276,17 @@ class Codec:
             _resolve(lambda names: adapter.rebuild(_types_namespace=names),
                      self._unknown)
             return adapter
-        except (TypeError, NameError, pydantic.PydanticUserError):
+        except (TypeError, NameError, pydantic.PydanticUserError) as why:
+            if getattr(why, "code", None) == "typed-dict-version":
+                self._needs = _NEEDS_EXTENSION
             return None
 
     @cached_property
     def _lacks_package(self) -> bool:
-        lacks = not self.is_plain and _pydantic() is None
+        lacks = self._adapter is None and bool(self._needs)
         if lacks:
             print("stint: values for %s stay plain JSON. The annotation %s"
-                  % (self._kind, NEEDS), file=sys.stderr)
+                  % (self._kind, self._needs), file=sys.stderr)
         return lacks
 
     def remedy(self, why: Unfit, what: str) -> str | None:
@@ -322,10 +320,11 @@ class Codec:
             _json.check(value)
             return value
         except Unfit as why:
-            if self.is_plain or (self._adapter is None and _pydantic()):
+            if self._adapter is None and not self._needs:
                 raise
             if self._adapter is None:
-                raise Unfit("%s. Its annotation %s" % (why, NEEDS)) from None
+                raise Unfit("%s. Its annotation %s"
+                            % (why, self._needs)) from None
         try:
             boxed = self._adapter.validate_python([value])
         except ValueError as e:
@@ -408,10 +407,7 @@ class Codec:
         """Returns the value that `encode` made this JSON of."""
         if self.is_plain or data is None or self._lacks_package:
             return data
-        return self._read(data) if self._adapter else self.with_classes(data)
-
-    def with_classes(self, data: Any) -> Any:
-        return with_classes(self._kind, data, _fields_of)
+        return self._read(data)
 
 
 _codec_for: Callable[[Any], Codec] = lru_cache(maxsize=256)(Codec)

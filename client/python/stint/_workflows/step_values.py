@@ -8,7 +8,6 @@ can pass for a tag:
 tagged      The result has tags: see tagged_values.py.
 lost        Why the value could not be stored. The result is null.
 typed       The path of the function whose annotation has written the result.
-classes     That annotation only brings back classes: see json_classes.py.
 form        The digest of that annotation: see annotation_form.py.
 defaults    See model_defaults.py.
 dropped     See dropped_parts.py.
@@ -96,7 +95,9 @@ def _size(text: str) -> int:
 
 def _changes_in(value: Any) -> Iterator[str]:
     """Describes each part of a value that JSON brings back as its plain base
-    class, and that then behaves differently."""
+    class, and that then behaves differently. It has to stay so: a program may
+    put such an enum into a text or into the name of a step, and the member
+    prints differently from its value."""
     if isinstance(value, (dict, list, tuple)):
         if isinstance(value, (Counter, defaultdict)) or hasattr(
                 type(value), "_fields"):
@@ -109,6 +110,17 @@ def _changes_in(value: Any) -> Iterator[str]:
     elif isinstance(value, Enum) and isinstance(value, (str, int, float)):
         yield ("%r, and the workflow gets only its value. Compare with =="
                % (value,))
+
+
+def _warn_of_change(run: Run, who: str, codec: Codec, value: Any,
+                    read: Any) -> None:
+    if (changes := set(_changes_in(value))) and (
+            lost := changes.difference(_changes_in(read))):
+        warn(run, "%s has returned %s, or annotate the result with that class. "
+             "%s." % (who, min(lost), "Its annotation " + codec._needs
+                      if codec._needs else "A lambda or asyncio.to_thread "
+                      "hides an annotation, so put it into a function with one"
+                      if codec.is_plain else "Its annotation does not keep it"))
 
 
 _UNDONE: dict[type, str] = {
@@ -161,11 +173,8 @@ def _read(codec: Codec, name: str, data: Any, beside: Mapping[str, Any],
           built: list[Any]) -> Any:
     if "lost" in beside:
         return stand_ins.lost(name, beside["lost"])
-    if "tagged" in beside:
-        data = untagged(name, data, built)
-    elif "classes" not in beside:
-        return codec.decode(data)
-    return codec.with_classes(data) if "classes" in beside else data
+    return (untagged(name, data, built) if "tagged" in beside
+            else codec.decode(data))
 
 
 def parts_read(name: str, written: list[Any]) -> list[Part]:
@@ -196,7 +205,6 @@ def decoded(flow: Workflow, codec: Codec, name: str, data: Any,
                      for field in dropped_parts.made_anew(fields, one)]:
             flow.generated.kept(name, [one for one, _ in built], added)
     if (codec.is_plain or "tagged" in beside or "lost" in beside
-            or "classes" in beside
             or beside.get("form") == form_of(codec).digest):
         return _completed(name, value, beside)
     model_defaults.restore(beside.get("defaults", {}), value)
@@ -281,6 +289,8 @@ def frame_of_child(run: Run, codec: Codec, value: Any) -> outcome.Frame:
         with contextlib.suppress(Unfit):  # The workflow is told why.
             warn_of_dropped(run, value, codec.decode(data),
                             "the result of a child")
+    if not (codec.is_plain or codec._adapter):
+        _warn_of_change(run, "this child", codec, value, None)
     return frame
 
 
@@ -298,12 +308,10 @@ def frame_of_workflow(run: Run, codec: Codec, value: Any) -> outcome.Frame:
     return outcome.done(value, codec)
 
 
-def stored_form(flow: Workflow, fn: Callable[..., Any],
-                inner: Callable[..., Any], name: str,
+def stored_form(flow: Workflow, fn: Callable[..., Any], name: str,
                 value: Any) -> tuple[str, dict[str, Any], Any]:
     """Returns the JSON of a step's value, what is to be stored beside that, and
-    the value as a replay gets it. `inner` is what `fn` has passed to a thread,
-    or else the same."""
+    the value as a replay gets it."""
     run, loss, codec = flow.run, None, codec_of(fn)
     try:
         text, beside = _text(codec, value)
@@ -316,15 +324,9 @@ def stored_form(flow: Workflow, fn: Callable[..., Any],
                         % (size, RESULT_BYTES_MAX))
         data = _json.loads(text)
         read = _read(codec, name, data, beside, [])
-        if loss is None and (beside or codec._adapter is None) and (
-                changes := set(_changes_in(value))):
-            if not (own := codec_of(inner)).is_plain:
-                read = own.with_classes(read)
-                beside.update(classes=True, typed=_annotator_of(inner, read))
-            if changes := changes.difference(_changes_in(read)):
-                warn(run, "step %s has returned %s, or annotate the result "
-                     "with that class. A lambda hides the annotation."
-                     % (name.partition("#")[0], min(changes)))
+        if (codec._adapter is None or beside) and loss is None:
+            _warn_of_change(run, "step " + name.partition("#")[0], codec, value,
+                            read)
         if not (codec.is_plain or beside):
             beside = _beside_typed(flow, fn, name, value, data, read,
                                    RESULT_BYTES_MAX - size)

@@ -136,8 +136,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             returned = await _call(flow, manner, name, rules, fn, args, vars)
             text, value = "null", None
             if returned is not None:
-                text, beside, value = stored_form(flow, fn, inner, name,
-                                                  returned)
+                text, beside, value = stored_form(flow, fn, name, returned)
                 found.update(beside)
         except Leaves:
             raise
@@ -160,6 +159,9 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
             _check_options(flow, name, vars, cause)
             step = await _fail(flow, manner, name, str(ms), cause, rules,
                                outlasted)
+            if inputs and not rows and n_ended == flow.n_ended and (
+                    change := change_of(inputs, cause)):
+                _note_change(flow, name, change[0])
         else:
             if inputs and rows:  # A replay loads them again.
                 written = {id(row) for row in rows if is_written(row, inner)}
@@ -201,7 +203,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     if n := step.get("outdated"):
         for one in inputs_of(fn, args, vars, caller)[n - 1:n]:
             flow.outdated = name, value_of(one)
-    if threaded is not None and ("typed" in step or "classes" in step):
+    if threaded is not None and "typed" in step:
         fn = inner
     return decoded(flow, _codec_for(flow, fn, name, step), name,
                    step.get("result"), step)
