@@ -104,8 +104,8 @@ test('so does one that changes it through a helper', async () => {
     for (const [variable, handler] of [
         ['messages', async (run) => {
             const messages = [];
-            await run.step('a', () => append(messages));
-            return messages;
+            const answer = await run.step('a', () => append(messages));
+            return run.step('b', () => [answer, messages]);
         }],
         ['order', async (run, order) => {
             await run.step('a', () => append(order.items));

@@ -7,6 +7,18 @@ const {isMap, isProxy, isSet} = require('node:util').types;
 const PARTS_MAX = 200; // of one variable
 const KEY = 'stint.closure';
 
+/** From Node.js 22 on, a variable throws if the code has not come to its declaration.
+ * @param {any} scope @returns {[string, unknown][]} */
+function entriesOf(scope) {
+    return Object.getOwnPropertyNames(scope).map((name) => {
+        try {
+            return [name, scope[name]];
+        } catch {
+            return [name, undefined];
+        }
+    });
+}
+
 /** Returns the variables that a function can see, or none if this runtime does not tell.
  * @param {Function} fn @returns {Map<string, unknown>} */
 function variablesOf(fn) {
@@ -31,7 +43,7 @@ function variablesOf(fn) {
         ask('callFunctionOn', {objectId: value.objectId,
             functionDeclaration: `function () { ${path}.scopes = Array.from(this); }`});
         // The last scope is the global one, and an inner scope hides an outer.
-        return new Map(box.scopes.slice(0, -1).reverse().flatMap(({object}) => Object.entries(object)));
+        return new Map(box.scopes.slice(0, -1).reverse().flatMap(({object}) => entriesOf(object)));
     } catch {
         return new Map();
     } finally {
