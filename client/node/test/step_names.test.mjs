@@ -31,6 +31,15 @@ scenario('so are branches that await something else before steps with one name',
     }
 });
 
+scenario('also if one branch has ended before the next comes to its step', async () => {
+    const job = await queue((run) => Promise.all([1, 300].map(async (ms) => {
+        await sleep(ms);
+        return run.step('get', () => ms);
+    })));
+    await job.result();
+    assert.match(await outputOf(job), /share the step name get/);
+});
+
 scenario('deployments can change the signals of a wait with a name', async () => {
     const order = (others) => async (run) => {
         const wait = () => others.length > 0

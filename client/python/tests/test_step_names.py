@@ -80,6 +80,19 @@ class Names(Case):
             self.assertEqual("share the step name get" in self.output(job),
                              is_parallel)
 
+    def test_also_if_one_has_ended_before_the_next_comes_to_its_step(self):
+        async def both(run):
+            async def after(other):
+                await other
+                await run.step("get", int)
+
+            first = asyncio.ensure_future(after(asyncio.sleep(0)))
+            await asyncio.gather(first, after(first))
+
+        job = self.queue(both)
+        job.get()
+        self.assertIn("share the step name get", self.output(job))
+
     def test_a_step_that_takes_the_name_of_a_removed_one_warns(self):
         def before(run):
             run.step("mail", str, "welcome")

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Finds a Promise.all that has failed while its other branches go on. An undo may then miss their
 // work. Only Promise.all itself tells which promises belong together, so this also counts them for
-// open_branches.js.
+// open_branches.js and step_names.js.
 'use strict';
 const {clearTimeout, nextTick, setTimeout} = require('../base/real_timers.js');
 const {currentRun} = require('../runs/current.js');
@@ -11,6 +11,9 @@ const {OVERLAPS, warn} = require('./racing_waits.js');
 /** For each run, the Promise.all that has failed since its handler last got an outcome.
  * @type {WeakMap<object, {nOpen: number}>} */
 const failedAlls = new WeakMap();
+/** For each run, how many members of its Promise.all and allSettled have not ended.
+ * @type {WeakMap<object, number>} */
+const nMembers = new WeakMap();
 const REST_MS = 5000;
 let isWrapped = false;
 
@@ -20,8 +23,16 @@ function branchesCount(run, given, canFail) {
     const members = given.filter((one) => one instanceof Promise);
     const all = {nOpen: members.length}, open = run[OVERLAPS]?.branches;
     let hasFailed = false;
-    const ended = () => --all.nOpen || open?.joins.delete(all);
+    /** @param {number} n */
+    const count = (n) => members.length > 1 && nMembers.set(run, (nMembers.get(run) ?? 0) + n);
+    count(members.length);
+    const ended = () => {
+        count(-1);
+        if (--all.nOpen === 0)
+            open?.joins.delete(all);
+    };
     const failed = () => {
+        count(-1);
         if (--all.nOpen > 0 && !hasFailed) {
             failedAlls.set(run, all);
             members.forEach((one) => open?.rest.push(one));
@@ -77,4 +88,4 @@ function undoCheck(run, all, hasEnded) {
     }));
 }
 
-module.exports = {allsWatch, failedAlls, restEnd, undoCheck};
+module.exports = {allsWatch, failedAlls, nMembers, restEnd, undoCheck};

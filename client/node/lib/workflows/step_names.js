@@ -7,6 +7,7 @@ const {executionAsyncId} = require('node:async_hooks');
 
 const {nextTick} = require('../base/real_timers.js');
 const {warn} = require('./racing_waits.js');
+const {nMembers} = require('./failed_alls.js');
 const {StepChanges} = require('./step_changes.js');
 
 /** @typedef {import('./journal.js').Step} Step */
@@ -49,7 +50,7 @@ class StepNames {
         const count = (this.counts.get(given) ?? 0) + 1;
         this.counts.set(given, count);
         if (count > 1 && !this.#hasWarnedOfTwins && this.#asyncIds.get(given) !== executionAsyncId() &&
-            (working.has(counted(given, count - 1)) || (isBeside && !this.#ordered))) {
+            (working.has(counted(given, count - 1)) || (!this.#ordered && (isBeside || nMembers.get(this.#run))))) {
             this.#hasWarnedOfTwins = true;
             warn(this.#run, `branches that run at the same time share the step name ${given}. If ` +
                 'they await anything but steps, a replay can swap their values. Give each step a ' +
@@ -64,7 +65,7 @@ class StepNames {
     turnNote(isBeside) {
         this.changes.nOutcomes++;
         const turn = this.#ordered = {};
-        if (isBeside)
+        if (isBeside || nMembers.get(this.#run))
             RESOLVED.then(() => nextTick(() => {
                 if (this.#ordered === turn)
                     this.#ordered = undefined;

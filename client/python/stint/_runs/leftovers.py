@@ -56,7 +56,8 @@ _loops: weakref.WeakSet[asyncio.AbstractEventLoop] = weakref.WeakSet()
 
 def _note(run: Run | None, started: object) -> None:
     if run is not None and run._is_in_function:
-        run._started.add(weakref.ref(started, run._started.discard))
+        run._started[weakref.ref(started, run._started.pop)] = (
+            run._flow.names.n_begun if run._flow else 0)
 
 
 def _start(plain: Callable[..., None], thread: threading.Thread) -> None:

@@ -167,7 +167,8 @@ class Run:
         self._is_in_function = False
         self._is_over = False
         self._error: BaseException | None = None  # that it was answered with
-        self._started: set[weakref.ref[Any]] = set()  # see leftovers.py
+        # See leftovers.py. Each has the number of steps that began before it.
+        self._started: dict[weakref.ref[Any], int] = {}
         #: With `collect`, the runs of all tasks in this call.
         self.runs = [Run(one, send, steps_of) for one in frame.get("runs", ())]
 

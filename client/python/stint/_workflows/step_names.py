@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import re
+import weakref
 from collections.abc import Container, Mapping
 from contextvars import ContextVar
 from types import CodeType
@@ -49,7 +50,8 @@ class StepNames:
         self.counts: dict[str, int] = {}
         self.n_begun = 0
         self._places: dict[str, Place] = {}  # the first with each name
-        self._branches: dict[str, Any] = {}  # the last asyncio task with each
+        # The last asyncio task with each name, and n_begun at that step.
+        self._branches: dict[str, tuple[Any, int]] = {}
         self._warnings: set[str] = set()
         self._has_noted_order = self._has_noted_arguments = False
 
@@ -69,11 +71,14 @@ class StepNames:
                 "steps at two places have the name %s. If a deployment removes "
                 "the first, workflows under way skip the second. Give each a "
                 "name of its own." % given)
-        other, self._branches[given] = self._branches.get(given), branch
+        other, at = self._branches.get(given, (None, 0))
+        self._branches[given] = branch, self.n_begun
         if count == 1:
             return given
         if working and _counted(given, count - 1) in working or (
-                other and other is not branch and not other.done()):
+                other and other is not branch and (
+                    not other.done() or branch and self._run._started.get(
+                        weakref.ref(branch), at) < at)):
             self.warn_once(
                 "branches that run at the same time share the step name %s. If "
                 "they await anything but steps, a replay can swap their "
