@@ -85,6 +85,11 @@ test('a step that changes a variable of its handler warns', async () => {
                 await run.step('a', () => total += 5);
             return total;
         }],
+        ['offset', async (run) => {
+            let offset = 0;
+            for (let i = 0; i < 2; i++)
+                await run.step('a', () => offset++);
+        }],
         ['undos', async function (run) {
             const undos = [];
             await run.step('a', () => undos.push('car'));

@@ -126,6 +126,35 @@ class Changes(Case):
                 self.assertIn("step s has changed %s." % words, first)
                 self.assertEqual(replay, first)
 
+    def test_a_change_from_a_comprehension_or_a_branch_warns(self):
+        @task
+        async def fills(has_branches):
+            run, found = current_run(), {}
+
+            def fill(i):
+                found[i] = i
+
+            async def branch(i):
+                await run.step(f"s{i}", fill, i)
+
+            await asyncio.gather(*[
+                branch(i) if has_branches else run.step(f"s{i}", fill, i)
+                for i in range(2)])
+
+        for job in map(fills.delay, (False, True)):
+            job.get()
+            self.assertIn("has changed the variable found", self.output(job))
+
+    def test_a_method_of_another_row_warns_as_another_argument_does(self):
+        def pays(run):
+            order = Order()
+            order.id = self.passed()
+            run.step("pay", order.look)
+
+        first, replay = self.outputs(pays)
+        self.assertEqual(first, "")
+        self.assertIn("other arguments", replay)
+
     def test_a_change_before_a_failure_warns(self):
         job = self.queue(lambda run: run.step(
             "s", lambda undos: undos.append("car") or 1 / 0, []))

@@ -21,8 +21,8 @@ const DECLARED = new RegExp('\\b(?:let|const|var)\\s*(\\{[^}]*\\}|\\[[^\\]]*\\])
     `(?<![\\w$])(${NAME})\\s*=>|\\(([^()]*)\\)\\s*=>|\\b(?:function([^()]*)|catch\\s*)\\(([^()]*)\\)`, 'g');
 
 /** What is known of a step: a variable that it changes, or else the variables of its handler that are
- * to be watched so many more times, and the names that other code there uses.
- * @typedef {{changed?: string, outer?: Set<string>, nLeft?: number, shared?: Set<string>}} Finding */
+ * to be watched so many more times.
+ * @typedef {{changed?: string, outer?: Set<string>, nLeft?: number}} Finding */
 
 /** For each handler, its source and what was found for the source of each of its steps.
  * @type {WeakMap<Function, {source: string, found: Map<string, Finding>}>} */
@@ -42,8 +42,8 @@ const namesIn = (code) => code.match(new RegExp(`(?<![\\w$]|[^.]\\.)${NAME}`, 'g
 const declaredIn = (code) => [...code.matchAll(DECLARED)]
     .flatMap((found) => namesIn(found.slice(1).join(' ')));
 
-/** Finds a variable that the handler declares, that the step changes and does not return, and
- * that other code uses. The step may stand elsewhere, as behind a wrapper. Then any variable of
+/** Finds a variable that the handler declares, and that the step changes and does not return.
+ * The step may stand elsewhere, as behind a wrapper. Then any variable of
  * another function counts that the step assigns to with a plain `=`.
  * @param {string} handler @param {string} step their sources
  * @returns {Finding} */
@@ -53,21 +53,16 @@ function find(handler, step) {
         const code = codeOf(step), declared = declaredIn(code);
         return {changed: [...code.matchAll(ASSIGNED)].find(([, name]) => !declared.includes(name))?.[1]};
     }
-    const [before, within, after] = [handler.slice(0, at), step, handler.slice(at + step.length)]
-        .map(codeOf);
-    const outer = new Set(declaredIn(before)), own = new Set(declaredIn(within));
-    const shared = new Set(namesIn(after)), declared = new Set();
-    for (const name of namesIn(before))
-        (declared.has(name) ? shared : declared).add(name);
+    const within = codeOf(step), own = new Set(declaredIn(within));
+    const outer = new Set(declaredIn(codeOf(handler.slice(0, at))));
     for (const name of outer) {
         if (own.has(name) || within.includes(`${name}.save(`)) // a row, which a replay loads again
             outer.delete(name);
     }
     const changed = [...within.matchAll(CHANGE)].map((change) => change[1] ?? change[2])
-        .find((name) => outer.has(name) && shared.has(name) &&
-            /\breturn\s+([\w$]+)\s*;?\s*\}$/.exec(within)?.[1] !== name);
+        .find((name) => outer.has(name) && /\breturn\s+([\w$]+)\s*;?\s*\}$/.exec(within)?.[1] !== name);
     return changed === undefined && namesIn(within).some((name) => outer.has(name))
-        ? {outer, shared, nLeft: WATCHES_MAX} : {changed};
+        ? {outer, nLeft: WATCHES_MAX} : {changed};
 }
 
 /** The changes that the steps of one run make. */
@@ -108,7 +103,7 @@ class StepChanges {
         const finding = this.#watched?.get(name.split('#')[0]);
         if (!finding?.nLeft)
             return undefined;
-        const {outer, shared} = finding, {nOutcomes} = this, before = variablesOf(fn);
+        const {outer} = finding, {nOutcomes} = this, before = variablesOf(fn);
         finding.nLeft--;
         /** @param {unknown} one */
         const usedBy = (one) => typeof one !== 'function' ? []
@@ -116,10 +111,9 @@ class StepChanges {
         const used = new Set(usedBy(fn));
         for (const helper of used) // which grows
             usedBy(before.get(helper)).forEach((one) => used.add(one));
-        const snapshots = new Map([...used].filter((one) => shared.has(one))
-            .map((one) => [one, snapshotOf(before.get(one))]));
+        const snapshots = new Map([...used].map((one) => [one, snapshotOf(before.get(one))]));
         return (value) => {
-            if (snapshots.size === 0 || this.nOutcomes !== nOutcomes)
+            if (this.nOutcomes !== nOutcomes)
                 return undefined;
             const after = variablesOf(fn);
             finding.changed ??= [...snapshots].find(([one, parts]) => after.get(one) !== Object(value) &&

@@ -12,10 +12,11 @@ from datetime import date, datetime
 from functools import partial
 from itertools import islice
 from operator import is_
-from types import CellType, CodeType, FunctionType, ModuleType
+from types import CellType, CodeType, FunctionType, MethodType, ModuleType
 from typing import Any, NamedTuple
 from uuid import UUID
 
+from .._functions.registry import handlers
 from .instances import is_kept
 from .orm_rows import is_table
 
@@ -63,19 +64,20 @@ def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
     return zlib.crc32(marshal.dumps(scalars, 2)) >> 16 if scalars else 0
 
 
-def _cells_of(fn: FunctionType, caller: CodeType) -> list[tuple[str, CellType]]:
-    """Returns the variables that a closure takes from the function that calls
-    the step."""
+def _cells_of(fn: FunctionType,
+              names: Sequence[str]) -> list[tuple[str, CellType]]:
+    """Returns the variables of a closure that have one of these names."""
     return [one for one in zip(fn.__code__.co_freevars, fn.__closure__ or ())
-            if one[0] in caller.co_cellvars]
+            if one[0] in names]
 
 
-def _cells_within(given: list[Any], caller: CodeType) -> dict[str, CellType]:
+def _cells_within(given: list[Any],
+                  names: Sequence[str]) -> dict[str, CellType]:
     """Returns those of each closure that is given, and of their helpers."""
     cells: dict[str, CellType] = {}
     for fn in given:  # which grows
         if type(fn) is FunctionType and fn.__closure__:
-            for name, cell in _cells_of(fn, caller):
+            for name, cell in _cells_of(fn, names):
                 if name not in cells:
                     cells[name] = cell
                     given.extend(_members(cell)[1])
@@ -83,10 +85,13 @@ def _cells_within(given: list[Any], caller: CodeType) -> dict[str, CellType]:
 
 
 def variables_of(fn: object, caller: CodeType) -> Sequence[Any]:
-    """Returns their values, because a lambda has them instead of arguments."""
+    """Returns what a step has instead of arguments: the owner of a method, or
+    the values that a lambda takes from the function that calls the step."""
+    if type(fn) is MethodType:
+        return [fn.__self__]
     if type(fn) is not FunctionType or not fn.__closure__:
         return ()
-    return [value for _, cell in _cells_of(fn, caller)
+    return [value for _, cell in _cells_of(fn, caller.co_cellvars)
             for value in _members(cell)[1]]
 
 
@@ -166,9 +171,18 @@ def _fields_of(owner: object, caller: CodeType) -> list[Any]:
         if type(one) in (str, bool, dict, list, set) and _is_public(name)])]
 
 
+def _variables_in(function: str) -> tuple[str, ...]:
+    """Returns the names of those that a task shares with its closures."""
+    fn = getattr(handlers.get(function), "fn", None)
+    code = getattr(getattr(fn, "__wrapped__", fn), "__code__", None)
+    return code.co_cellvars if type(code) is CodeType else ()
+
+
 def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
-              vars: Mapping[str, Any], caller: CodeType) -> list[Input]:
-    """Returns what the workflow shares with a step, before the step runs."""
+              vars: Mapping[str, Any], caller: CodeType,
+              function: str) -> list[Input]:
+    """Returns what the workflow shares with a step, before the step runs.
+    `function` is the name of its task."""
     found = []
     if type(fn) is partial:
         args = *args, *fn.args, *fn.keywords.values()
@@ -185,7 +199,8 @@ def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
             if (owner := getattr(fn, "__self__", None)) is not None:
                 found.append(("its " + type(owner).__name__, owner,
                               _snapshot(owner)))
-        for name, cell in _cells_within(functions, caller).items():
+        names = caller.co_cellvars + _variables_in(function)
+        for name, cell in _cells_within(functions, names).items():
             found.append(("the variable " + name, cell, _snapshot(cell)))
         found += [(whole[0], one, _snapshot(one)) for whole in found
                   for one in _fields_of(value_of(whole), caller)]

@@ -81,8 +81,8 @@ class StepNames:
                         weakref.ref(branch), at) < at)):
             self.warn_once(
                 "branches that run at the same time share the step name %s. If "
-                "they await anything but steps, a replay can swap their "
-                "values. Give each step a name of its own." % given)
+                "they are threads or await anything but steps, a replay can "
+                "swap their values. Give each step a name of its own." % given)
         return _counted(given, count)
 
     def next_of(self, given: str) -> str:

@@ -120,7 +120,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         if rules.unused:
             _note_unused(flow, name, rules)
         start = time.monotonic()
-        inputs = (inputs_of(fn, args, vars, caller)
+        inputs = (inputs_of(fn, args, vars, caller, flow.run.function)
                   if args or vars or type(fn) is not FunctionType
                   or fn.__closure__ else None)
         rows = ([one for one in map(value_of, inputs) if is_loaded(one)]
@@ -201,7 +201,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     if "changed" in step:
         _note_change(flow, name, step["changed"])
     if n := step.get("outdated"):
-        for one in inputs_of(fn, args, vars, caller)[n - 1:n]:
+        for one in inputs_of(fn, args, vars, caller,
+                             flow.run.function)[n - 1:n]:
             flow.outdated = name, value_of(one)
     if threaded is not None and "typed" in step:
         fn = inner
