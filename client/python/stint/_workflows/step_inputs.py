@@ -184,7 +184,7 @@ def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
     """Returns what the workflow shares with a step, before the step runs.
     `function` is the name of its task."""
     found = []
-    if type(fn) is partial:
+    if type(fn) is partial and not hasattr(fn, "__self__"):  # not a method
         args = *args, *fn.args, *fn.keywords.values()
         fn = fn.func
     functions = [fn]
