@@ -154,6 +154,8 @@ test('what a client or the handler changes during a step does not warn', async (
         const lazy = {get row() { throw new Error('loaded'); }};
         await run.step('client', () => lazy && append(client.calls));
         const fake = {sent: [], send() { this.sent.push(1); }};
+        const rows = Object.assign([1], {values: [2]});
+        await run.step('rows', () => rows.length);
         await run.step('fake', () => fake.send());
         await Promise.all([run.step('slow', () => sleep(50, done.length)),
                            run.step('quick', () => 1).then((one) => done.push(one))]);

@@ -57,11 +57,15 @@ function variablesOf(fn) {
 function membersOf(value) {
     if (typeof value !== 'object' || value === null || isProxy(value))
         return [];
-    if (Array.isArray(value) || isMap(value) || isSet(value))
-        return [...value.values()];
-    const members = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null
-        ? Object.values(Object.getOwnPropertyDescriptors(value)).map((one) => one.value) : [];
-    return members.some((one) => typeof one === 'function') ? [] : members;
+    try {
+        if (Array.isArray(value) || isMap(value) || isSet(value))
+            return [...value.values()];
+        const members = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null
+            ? Object.values(Object.getOwnPropertyDescriptors(value)).map((one) => one.value) : [];
+        return members.some((one) => typeof one === 'function') ? [] : members;
+    } catch { // A look must not fail the step.
+        return [];
+    }
 }
 
 /** Returns the first parts of a value, level by level, and their sizes.
