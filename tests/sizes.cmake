@@ -86,7 +86,7 @@ set(server_tests
 
 # ---- How ctest runs them: NAME_tests get NAME_properties -----------------------------
 
-set(test_properties alone first network packaged slow)
+set(test_properties alone first browser network packaged slow)
 
 # These need a quiet machine.
 set(alone_tests script/test_store "system/test_(clock|idle_calls|together)" fuzzing)
@@ -94,11 +94,16 @@ set(alone_properties RUN_SERIAL ON)
 
 # The longest begin first, so that none is left to run by itself at the end.
 set(first_tests install/build "lint/(python|shell|tidy)" model/spin
-  browser/test_dashboard "torture/.*campaign" "python/test_(celery_.*|child)"
+  "torture/.*campaign" "python/test_(celery_.*|child)"
   "script/test_(calls|nomem|random_both|spool|wire)" unit/test_testing "sim/fleet.*"
   "system/test_(acl|broker_auth|cluster|collect|drain|evalsha|golden|guides|packages)"
   "node/(application|child|overlap)" "released/.*")
 set(first_properties COST 100)
+
+# Chromium, a broker and two workers compute where other tests wait, so they count as five
+# tests. They begin before all others, because so many places are seldom free later.
+set(browser_tests "browser/.*")
+set(browser_properties PROCESSORS 5 COST 1000)
 
 # Chromium drops its requests when a campaign adds or removes a network link.
 set(network_tests "browser/.*" "torture/.*campaign")
