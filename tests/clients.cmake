@@ -85,7 +85,8 @@ endfunction()
 
 set(of_testing event_order generated_defaults last_attempt mocked_tasks races replay
   open_branches
-  step_errors step_names step_retries step_rounds step_rules step_values step_warnings
+  step_errors step_inputs step_names step_retries step_rounds step_rules step_values
+  step_warnings
   testing workflow_recipes workflows)
 stint_find_tests(names ../client/node/test/*.test.mjs ${of_testing} trace)
 foreach(name IN LISTS names)

@@ -33,6 +33,7 @@ const {causeRead, failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfter
 const {Trouble, WAITS} = require('./journal.js');
 const {calleeOfMock, isMock} = require('./mocked_tasks.js');
 const {warn} = require('./racing_waits.js');
+const {digestOf} = require('./step_inputs.js');
 const {decoded} = require('./step_values.js');
 const {stepKey} = require('./workflow.js');
 
@@ -117,6 +118,7 @@ class Children {
     #stored;
     #key;
     #count;
+    #digest;
     /** @type {Refused | undefined} then no more children are queued */
     #refusal;
 
@@ -134,6 +136,7 @@ class Children {
         // The first run fixes both, whatever later runs are given.
         this.#key = this.#stored?.key ?? stepKey(run.task, name);
         this.#count = this.#stored?.count ?? calls.length;
+        this.#digest = digestOf(calls.flat());
     }
 
     /** @param {() => Client} clientGet */
@@ -155,6 +158,8 @@ class Children {
         if (outcomes.length !== this.#calls.length)
             warn(this.#run, `step ${this.#name} was stored with ${outcomes.length} items, and ` +
                 `now has ${this.#calls.length}. It returns what is stored.`);
+        else if (this.#stored !== undefined)
+            this.#flow.names.inputs.check(this.#stored, this.#digest);
         return returned(this.#flow, this.#name, this.#callee, outcomes, this.#isMap, step.cause);
     }
 
@@ -185,10 +190,11 @@ class Children {
         return this.#store('call', '', JSON.stringify({key: this.#key, count: this.#count}));
     }
 
-    /** Each value of the step says whether it is a map.
+    /** Each value of the step says whether it is a map, and has the digest of its first run.
      * @param {string} op @param {string} detail @param {string} value the JSON of an object */
     #store(op, detail, value) {
-        const all = this.#isMap ? `${value.slice(0, -1)},"map":true}` : value;
+        const all = `${value.slice(0, -1)},"digest":${this.#stored?.digest ?? this.#digest}${
+            this.#isMap ? ',"map":true' : ''}}`;
         return this.#journal.ask(op, this.#name, detail, all);
     }
 

@@ -52,19 +52,25 @@ function variablesOf(fn) {
     }
 }
 
-/** Returns the members of plain data. It calls no getter. An object with methods is a client or a row.
- * @param {any} value @returns {unknown[]} */
-function membersOf(value) {
+/** Returns how many members plain data has, and the first n. It calls no getter. An object with methods
+ * is a client or a row.
+ * @param {any} value @param {number} n @returns {{size: number, first: unknown[]}} */
+function membersOf(value, n) {
+    const none = {size: 0, first: []};
     if (typeof value !== 'object' || value === null || isProxy(value))
-        return [];
+        return none;
     try {
-        if (Array.isArray(value) || isMap(value) || isSet(value))
-            return [...value.values()];
-        const members = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null
-            ? Object.values(Object.getOwnPropertyDescriptors(value)).map((one) => one.value) : [];
-        return members.some((one) => typeof one === 'function') ? [] : members;
+        if (Array.isArray(value) || isMap(value) || isSet(value)) {
+            const size = Array.isArray(value) ? value.length : value.size, all = value.values();
+            return {size, first: Array.from({length: Math.min(size, n)}, () => all.next().value)};
+        }
+        if (Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) !== null)
+            return none;
+        const keys = Object.keys(value);
+        const first = keys.slice(0, n).map((key) => Object.getOwnPropertyDescriptor(value, key).value);
+        return first.some((one) => typeof one === 'function') ? none : {size: keys.length, first};
     } catch { // A look must not fail the step.
-        return [];
+        return none;
     }
 }
 
@@ -73,11 +79,11 @@ function membersOf(value) {
 function snapshotOf(value) {
     const parts = [value], sizes = [];
     for (const part of parts) { // which grows
-        const members = membersOf(part);
-        sizes.push(members.length);
-        parts.push(...members.slice(0, PARTS_MAX - parts.length));
+        const {size, first} = membersOf(part, PARTS_MAX - parts.length);
+        sizes.push(size);
+        parts.push(...first);
     }
     return [...parts, ...sizes];
 }
 
-module.exports = {snapshotOf, variablesOf};
+module.exports = {membersOf, snapshotOf, variablesOf};

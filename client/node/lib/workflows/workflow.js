@@ -703,8 +703,9 @@ class Workflow {
                 }
                 [text, beside] = written;
                 const outlasted = longestFired(timers), filled = this.defaults?.take();
-                completing = this.journal.complete(name, tookMs(), text, outlasted || filled || changed
-                    ? {...beside, outlasted: outlasted || undefined, filled, changed} : beside);
+                const digest = this.names.inputs.digests?.get(name);
+                completing = this.journal.complete(name, tookMs(), text, outlasted || filled || changed || digest
+                    ? {...beside, outlasted: outlasted || undefined, filled, changed, digest} : beside);
             };
             const take = (value) => {
                 changed = look?.(value);
@@ -734,6 +735,7 @@ class Workflow {
         }
         if (step.status !== 'FAILED') {
             this.names.changes.warn(name, step.changed);
+            this.names.inputs.check(step);
             if (step.lost !== undefined)
                 responseNote(this.run, step.result);
             return decoded(this, schema, name, step.result ?? null, step);

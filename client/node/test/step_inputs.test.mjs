@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MIT
+// What a replay tells of the inputs with which its steps were stored.
+import assert from 'node:assert/strict';
+
+import {task} from '../index.js';
+import {note, outputOf, runsOf, scenario, t} from './scenario.mjs';
+
+const OTHER = /step send was stored with other items or arguments/;
+const child = task('child', () => 1);
+let nTasks = 0, table;
+const query = async () => table;
+
+class Row {
+    #id;
+    constructor(id) { this.#id = id; }
+    get id() { return this.#id; }
+}
+
+// The table changes while the workflow sleeps.
+async function outputWith(handler, before, after) {
+    table = before;
+    const job = await task(`flow${++nTasks}`, handler).delay();
+    await t.advance(1);
+    table = after;
+    await job.result();
+    return outputOf(job);
+}
+
+const loops = [
+    async (run) => {
+        for (const row of await query())
+            await run.step('send', () => Boolean(row));
+        await run.sleep('night', 60);
+    },
+    async (run) => {
+        const rows = await query();
+        for (let i = 0; i < rows.length; i++) {
+            const row = rows[i];
+            await run.step('send', async () => Boolean(row));
+        }
+        await run.sleep('night', 60);
+    },
+    async (run) => {
+        await Promise.all((await query()).map((row) => run.step('send', () => Boolean(row))));
+        await run.sleep('night', 60);
+    }];
+const children = [
+    (run) => run.call('send', child, table[0]).then(() => run.sleep('night', 60)),
+    (run) => run.map('send', child, table).then(() => run.sleep('night', 60))];
+
+scenario('a loop, a call or a map warns only if its items have changed', async () => {
+    for (const handler of [...loops, ...children]) {
+        for (const make of [String, (id) => ({id, seen: Math.random()}), (n) => ({to: [n]})]) {
+            assert.match(await outputWith(handler, [1, 2].map(make), [2, 1].map(make)), OTHER, String(handler));
+            assert.equal(await outputWith(handler, [1, 2].map(make), [1, 2].map(make)), '');
+        }
+    }
+});
+
+scenario('a row is known by its id, and a time by its value', async () => {
+    for (const Kind of [Row, Date])
+        assert.match(await outputWith(loops[0], [new Kind(1)], [new Kind(2)]), OTHER);
+});
+
+scenario('neither the order of members nor an id that throws matters', async () => {
+    assert.equal(await outputWith(loops[0], [{a: 1, b: 2}], [{b: 2, a: 1}]), '');
+    const lazy = {get id() { throw new Error('not loaded'); }};
+    assert.equal(await outputWith(loops[0], [lazy], [lazy]), '');
+});
+
+scenario('items that come from a step, or stand in the names, do not warn', async () => {
+    assert.equal(await outputWith(async (run) => {
+        const [fresh] = await query();
+        for (const row of await run.step('rows', query))
+            await run.step('send', () => row + fresh);
+        for (const row of await query())
+            await run.step(`send ${row}`, () => row);
+        await run.sleep('night', 60);
+    }, [1, 2], [2, 1]), '');
+});
+
+scenario('a handler that has never run a step still warns of its change', async () => {
+    const append = (list) => list.push(note(1));
+    const define = () => task('appends', async (run) => {
+        const sent = Array(1000).fill(0);
+        await run.step('send', () => append(sent));
+        await run.sleep('night', 60);
+    });
+    const job = await define().delay();
+    await t.advance(1);
+    define(); // Nothing is known of this function, as in another process.
+    await job.result();
+    assert.deepEqual((await runsOf(job)).map((run) => /changes the variable sent/.test(run.output)), [true, true]);
+});
