@@ -4,6 +4,7 @@ client/node/test/step_values.test.mjs has the same cases."""
 import enum
 import io
 import logging
+import sqlite3
 from collections import Counter, defaultdict, deque, namedtuple
 from dataclasses import dataclass, field, make_dataclass
 from datetime import date, datetime, time, timedelta, timezone
@@ -53,6 +54,18 @@ class Values(Case):
         self.queue(keeps).get()
         self.assertEqual((done[0], done[2], done[1]), (row, row, done[3]))
         self.assertIs(type(done[3]), datetime)
+
+    def test_a_row_of_sqlite_comes_back_as_it_was(self):
+        database = sqlite3.connect(":memory:")
+        self.addCleanup(database.close)
+        database.row_factory = sqlite3.Row
+        rows = database.execute(
+            """SELECT 1 id, 2 id, count(*), x'00' 'a"b', NULL""").fetchall()
+        job = self.queue(lambda run: bool(
+            [note(run.step("rows", rows.copy)), run.sleep("s", 1)]))
+        job.get()
+        self.assertEqual(done, [rows, rows])
+        self.assertEqual((done[1][0]["ID"], self.output(job)), (1, ""))
 
     def test_those_types_need_no_pydantic_under_an_annotation(self):
         def price() -> Decimal:

@@ -3,11 +3,67 @@
 // that change. The source of the step shows what it may change itself. What its helpers change shows
 // the first times that a process runs it. Both miss some changes, so only a warning may depend on them.
 'use strict';
+const {registry} = require('../functions/registry.js');
 const {snapshotOf, variablesOf} = require('./closures.js');
 const {warn} = require('./racing_waits.js');
-const {codeOf, namesIn} = require('./step_sources.js');
 
-/** @typedef {import('./step_sources.js').Finding} Finding */
+const STEPS_MAX = 100; // It looks at so many functions of one handler.
+const WATCHES_MAX = 20; // for one of those. Each takes about a millisecond.
+const NAME = '[A-Za-z_$][\\w$]*';
+const NO_CODE = /\/\/.*|\/\*[^]*?\*\/|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\[^]|[^`\\])*`/g;
+const CHANGE = new RegExp(`(?<![\\w$.])(?:(?:\\+\\+|--)(${NAME})|(${NAME})` +
+    `(?:\\.${NAME}|\\[[^\\][]*\\])*(?:\\s*(?:[-+*/]|\\|\\||&&|\\?\\?)?=(?![=>])|\\+\\+|--|` +
+    '\\.(?:push|unshift|splice|pop|shift)\\())', 'g');
+const ASSIGNED = new RegExp(`(?:^|[{};]|=>)[ \\t(]*(${NAME}) ?=(?![=>])`, 'gm');
+// What `let`, `const` and `var` declare, and the names and parameters of functions.
+const DECLARED = new RegExp('\\b(?:let|const|var)\\s*(\\{[^}]*\\}|\\[[^\\]]*\\])|' +
+    `\\b(?:let|const|var)\\s+(${NAME})|(?<=,)\\s*(${NAME})\\s*(?:=(?![=>])|;)|` +
+    `(?<![\\w$])(${NAME})\\s*=>|\\(([^()]*)\\)\\s*=>|\\b(?:function([^()]*)|catch\\s*)\\(([^()]*)\\)`, 'g');
+
+/** What is known of a step: a variable that it changes, or else the variables of its handler that are
+ * to be watched so many more times.
+ * @typedef {{changed?: string, outer?: Set<string>, nLeft?: number}} Finding */
+
+/** For each handler, its source and what was found for the source of each of its steps.
+ * @type {WeakMap<Function, {source: string, found: Map<string, Finding>}>} */
+const handlers = new WeakMap();
+
+/** Returns the source without its comments and texts, but with what the texts interpolate.
+ * @param {string} source */
+function codeOf(source) {
+    return source.replace(NO_CODE, (text) =>
+        text[0] === '`' && text.match(/\$\{[^{}]*\}/g)?.join(' ') || ' ');
+}
+
+/** @param {string} code */
+const namesIn = (code) => code.match(new RegExp(`(?<![\\w$]|[^.]\\.)${NAME}`, 'g')) ?? [];
+
+/** @param {string} code */
+const declaredIn = (code) => [...code.matchAll(DECLARED)]
+    .flatMap((found) => namesIn(found.slice(1).join(' ')));
+
+/** Finds a variable that the handler declares, and that the step changes and does not return.
+ * The step may stand elsewhere, as behind a wrapper. Then any variable of
+ * another function counts that the step assigns to with a plain `=`.
+ * @param {string} handler @param {string} step their sources
+ * @returns {Finding} */
+function find(handler, step) {
+    const at = handler.indexOf(step);
+    if (at < 0) {
+        const code = codeOf(step), declared = declaredIn(code);
+        return {changed: [...code.matchAll(ASSIGNED)].find(([, name]) => !declared.includes(name))?.[1]};
+    }
+    const within = codeOf(step), own = new Set(declaredIn(within));
+    const outer = new Set(declaredIn(codeOf(handler.slice(0, at))));
+    for (const name of outer) {
+        if (own.has(name) || within.includes(`${name}.save(`)) // a row, which a replay loads again
+            outer.delete(name);
+    }
+    const changed = [...within.matchAll(CHANGE)].map((change) => change[1] ?? change[2])
+        .find((name) => outer.has(name) && /\breturn\s+([\w$]+)\s*;?\s*\}$/.exec(within)?.[1] !== name);
+    return changed === undefined && namesIn(within).some((name) => outer.has(name))
+        ? {outer, nLeft: WATCHES_MAX} : {changed};
+}
 
 /** The changes that the steps of one run make. */
 class StepChanges {
@@ -23,11 +79,20 @@ class StepChanges {
     }
 
     /** Is told of the first step with a name.
-     * @param {string} name @param {Finding} finding */
-    note(name, finding) {
-        if (finding.nLeft && !this.#hasWarned)
+     * @param {string} name @param {Function} fn */
+    note(name, fn) {
+        const handler = registry.tasks.get(this.#run.function)?.source;
+        if (this.#hasWarned || typeof handler !== 'function')
+            return;
+        if (!handlers.has(handler))
+            handlers.set(handler, {source: String(handler), found: new Map()});
+        const {source, found} = handlers.get(handler), step = String(fn);
+        if (!found.has(step) && found.size < STEPS_MAX)
+            found.set(step, fn.name === '' || source.includes(step) ? find(source, step) : {});
+        const finding = found.get(step);
+        if (finding?.nLeft)
             (this.#watched ??= new Map()).set(name, finding);
-        this.warn(name, finding.changed);
+        this.warn(name, finding?.changed);
     }
 
     /** Is told that a step is about to run. It may return a function that takes the step's value,
@@ -68,4 +133,4 @@ class StepChanges {
     }
 }
 
-module.exports = {StepChanges};
+module.exports = {StepChanges, codeOf};

@@ -9,8 +9,6 @@ const {nextTick} = require('../base/real_timers.js');
 const {warn} = require('./racing_waits.js');
 const {nMembers} = require('./failed_alls.js');
 const {StepChanges} = require('./step_changes.js');
-const {StepInputs} = require('./step_inputs.js');
-const {findingOf} = require('./step_sources.js');
 
 /** @typedef {import('./journal.js').Step} Step */
 
@@ -43,7 +41,6 @@ class StepNames {
     constructor(run) {
         this.#run = run;
         this.changes = new StepChanges(run);
-        this.inputs = new StepInputs(run);
     }
 
     /** Returns the name with its count.
@@ -80,9 +77,7 @@ class StepNames {
         const first = this.#functions.get(name);
         if (first === undefined) {
             this.#functions.set(name, fn);
-            const finding = findingOf(this.#run, fn);
-            this.changes.note(name, finding);
-            this.inputs.note(name, fn, finding);
+            this.changes.note(name, fn);
         } else if (first !== null && String(first) !== String(fn)) {
             this.#functions.set(name, null);
             warn(this.#run, `steps at two places have the name ${name}. If a deployment removes ` +

@@ -108,6 +108,8 @@ class Tagger:
         elif isinstance(one, Sequence) and hasattr(one, "_fields"):
             tag = {TAG: ["row", list(one._fields),
                          write(list(one), room, True)]}
+        elif (type(one).__module__, type(one).__name__) == ("sqlite3", "Row"):
+            tag = {TAG: ["sqlite", one.keys(), write(list(one), room, True)]}
         elif parts := instances.parts_of(one):
             fields = parts[2]
             self._outer.append(id(one))
@@ -190,6 +192,16 @@ def _row(names: list[str], values: list[Any]) -> Any:
     return _row_class(*names)(*values)
 
 
+@lru_cache(maxsize=256)
+def _sqlite_class(*names: str) -> Any:
+    """A row of sqlite3 takes the names of its columns from a cursor."""
+    import sqlite3  # Some builds of Python lack it.
+    with contextlib.closing(sqlite3.connect(":memory:")) as database:
+        cursor = database.execute("SELECT %s WHERE 0" % ",".join(
+            '0 AS "%s"' % name.replace('"', '""') for name in names))
+    return partial(sqlite3.Row, cursor)
+
+
 def _mock(key: int) -> Any:
     """A test has one process, so its workflows can get the very mock."""
     return testing_switch.active and testing_switch.active._mocks[key]
@@ -200,6 +212,7 @@ def untagged(name: str, data: Any, built: list[Any]) -> Any:
         "scalar": json.loads, "instance": partial(_instance, name, built),
         "enum": partial(_member, name), "mock": _mock,
         "saved": partial(_saved, name),
+        "sqlite": lambda names, values: _sqlite_class(*names)(tuple(values)),
         "set": lambda items: in_order(set(items)),
         "frozenset": lambda items: in_order(frozenset(items)),
         "fields": partial(stand_ins.with_fields, name), "row": _row})
