@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import {task} from '../index.js';
 import {note, outputOf, runsOf, scenario, t} from './scenario.mjs';
 
-const OTHER = /step send was stored with other items or arguments/;
+const OTHER = /step send\S* was stored with other variables or arguments/;
 const child = task('child', () => 1);
 let nTasks = 0, table;
 const query = async () => table;
@@ -26,6 +26,7 @@ async function outputWith(handler, before, after) {
     return outputOf(job);
 }
 
+const send = (run, row) => run.step('send', () => Boolean(row));
 const loops = [
     async (run) => {
         for (const row of await query())
@@ -34,14 +35,12 @@ const loops = [
     },
     async (run) => {
         const rows = await query();
-        for (let i = 0; i < rows.length; i++) {
-            const row = rows[i];
-            await run.step('send', async () => Boolean(row));
-        }
+        for (let i = 0; i < rows.length; i++)
+            await run.step(`send-${i}`, async () => Boolean(rows[i]));
         await run.sleep('night', 60);
     },
     async (run) => {
-        await Promise.all((await query()).map((row) => run.step('send', () => Boolean(row))));
+        await Promise.all(table.map((row) => send(run, row)));
         await run.sleep('night', 60);
     }];
 const children = [
@@ -50,7 +49,7 @@ const children = [
 
 scenario('a loop, a call or a map warns only if its items have changed', async () => {
     for (const handler of [...loops, ...children]) {
-        for (const make of [String, (id) => ({id, seen: Math.random()}), (n) => ({to: [n]})]) {
+        for (const make of [String, (id) => ({id, seen: Math.random()}), (n) => ({to: n})]) {
             assert.match(await outputWith(handler, [1, 2].map(make), [2, 1].map(make)), OTHER, String(handler));
             assert.equal(await outputWith(handler, [1, 2].map(make), [1, 2].map(make)), '');
         }
@@ -59,24 +58,36 @@ scenario('a loop, a call or a map warns only if its items have changed', async (
 
 scenario('a row is known by its id, and a time by its value', async () => {
     for (const Kind of [Row, Date])
-        assert.match(await outputWith(loops[0], [new Kind(1)], [new Kind(2)]), OTHER);
+        assert.match(await outputWith(loops[0], [0, new Kind(1)], [0, new Kind(2)]), OTHER);
 });
 
 scenario('neither the order of members nor an id that throws matters', async () => {
-    assert.equal(await outputWith(loops[0], [{a: 1, b: 2}], [{b: 2, a: 1}]), '');
+    assert.equal(await outputWith(loops[0], [0, {a: 1, b: 2}], [0, {b: 2, a: 1}]), '');
     const lazy = {get id() { throw new Error('not loaded'); }};
-    assert.equal(await outputWith(loops[0], [lazy], [lazy]), '');
+    assert.equal(await outputWith(loops[0], [0, lazy], [0, lazy]), '');
 });
 
 scenario('items that come from a step, or stand in the names, do not warn', async () => {
+    let nCalls = 0; // Nor does what outlasts the run.
     assert.equal(await outputWith(async (run) => {
-        const [fresh] = await query();
         for (const row of await run.step('rows', query))
-            await run.step('send', () => row + fresh);
+            await run.step('send', () => row + nCalls++ + table[0]);
         for (const row of await query())
             await run.step(`send ${row}`, () => row);
         await run.sleep('night', 60);
     }, [1, 2], [2, 1]), '');
+});
+
+scenario('each loop warns once, also if its second step has only failed', async () => {
+    table = [1, 2, 3];
+    const job = await task('retries', {retry_failed: 1}, async (run) => {
+        for (const n of [1, 2])
+            await run.call(`audit ${n}`, child, table.length);
+        for (const row of [...table])
+            await run.step('send', () => row === 2 ? assert.fail() : table.shift());
+    }).delay();
+    await job.result();
+    assert.deepEqual((await outputOf(job)).match(/(?<=step ).*(?= was stored with other)/g), ['audit 1', 'send#2']);
 });
 
 scenario('a handler that has never run a step still warns of its change', async () => {

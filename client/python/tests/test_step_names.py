@@ -2,11 +2,15 @@
 """The warnings of steps that share a name, or that a deployment has changed.
 client/node/test/step_names.test.mjs has the same cases."""
 import asyncio
+import re
+import sqlite3
 import unittest
-from dataclasses import dataclass
+from contextlib import closing
+from dataclasses import dataclass, make_dataclass
 from datetime import datetime
 from functools import partial
 from itertools import product
+from pathlib import Path
 from random import random
 from types import SimpleNamespace
 from uuid import uuid4
@@ -192,15 +196,34 @@ class Names(Case):
             self.assertIn(words, str(self.failure(self.queue(fn))))
 
     def test_a_loop_over_other_rows_warns(self):
+        def selected(i):
+            with closing(sqlite3.connect(":memory:")) as database:
+                database.row_factory = sqlite3.Row
+                return database.execute("SELECT ?", [i]).fetchone()
+
         def mails(row, ids):
             return lambda run: [*(run.step("mail", bool, row(i)) for i in ids),
                                 run.wait_for("go")]
 
         for row in (lambda i: {"to": i}, lambda i: (i, "ann"),
-                    lambda i: SimpleNamespace(id=i)):
+                    lambda i: SimpleNamespace(id=i), lambda i: [{"to": [i]}],
+                    lambda i: {"id": i, "seen": random()}, Path, selected,
+                    make_dataclass("Input", ["to"]),
+                    make_dataclass("Slim", ["to"], slots=True)):
             self.assertIn("step mail was stored with other arguments",
                           self.deployed(mails(row, "ab"), mails(row, "bc")))
             self.assertEqual(self.deployed(*[mails(row, "ab")] * 2), "")
+
+    def test_each_loop_warns_once_however_its_items_are_bound(self):
+        def mails(ids, run):
+            for n, i in enumerate(ids):
+                run.step("default", lambda i=i: i)
+                run.step(f"partial {n}", partial(str, i))
+            run.wait_for("go")
+
+        output = self.deployed(partial(mails, "ab"), partial(mails, "bc"))
+        self.assertEqual(re.findall("step (.*) was stored with other", output),
+                         ["default", "partial 0"])
 
     def test_a_random_value_or_the_time_from_outside_a_step_warns(self):
         def passes(make, is_lambda, run):

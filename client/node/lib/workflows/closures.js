@@ -20,9 +20,10 @@ function entriesOf(scope) {
 }
 
 /** Returns the variables that a function can see, or none if this runtime does not tell.
- * @param {Function} fn @returns {Map<string, unknown>} */
-function variablesOf(fn) {
-    /** @type {{fn: Function, scopes: {object: object}[]}} */
+ * @param {Function} fn @param {boolean} [isLocal] leave out those of its module
+ * @returns {Map<string, unknown>} */
+function variablesOf(fn, isLocal) {
+    /** @type {{fn: Function, scopes: {object: object, description: string}[]}} */
     const box = {fn, scopes: []};
     const path = `globalThis[Symbol.for('${KEY}')]`;
     let session, main;
@@ -42,8 +43,10 @@ function variablesOf(fn) {
             .find(({name}) => name === '[[Scopes]]');
         ask('callFunctionOn', {objectId: value.objectId,
             functionDeclaration: `function () { ${path}.scopes = Array.from(this); }`});
-        // The last scope is the global one, and an inner scope hides an outer.
-        return new Map(box.scopes.slice(0, -1).reverse().flatMap(({object}) => entriesOf(object)));
+        const scopes = box.scopes.filter(({description}) => !['Global', 'Script'].includes(description));
+        if (isLocal && scopes.at(-1)?.description !== 'Block')
+            scopes.pop();
+        return new Map(scopes.reverse().flatMap(({object}) => entriesOf(object))); // An inner one hides an outer.
     } catch {
         return new Map();
     } finally {

@@ -133,4 +133,4 @@ class StepChanges {
     }
 }
 
-module.exports = {StepChanges, codeOf};
+module.exports = {StepChanges, codeOf, namesIn};

@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: MIT
 // Finds a replay that gives a step another input than it was stored with. The input of a call is its
-// arguments, and that of a run.step is the item of its loop. Only a warning depends on this.
+// arguments, and that of a run.step is the local variables that it uses. Only a warning depends on this.
 'use strict';
 const {createHash} = require('node:crypto');
 const {isDate, isProxy} = require('node:util').types;
 
+const {registry} = require('../functions/registry.js');
 const {membersOf, variablesOf} = require('./closures.js');
 const {warn} = require('./racing_waits.js');
+const {codeOf, namesIn} = require('./step_changes.js');
 
-const MARKS_MAX = 20; // of one input
+const MEMBERS_MAX = 20;
+const LOOPS_MAX = 100; // of one handler
+const NOTED_MAX = 5; // steps with other inputs, in one run
 const SCALARS = ['string', 'number', 'bigint', 'boolean'];
 
 /** Returns what tells one item of a loop from another: its id, or else the scalars in it.
@@ -27,23 +31,53 @@ function marksOf(value, depth) {
     } catch { // A look must not fail the step.
         return [];
     }
-    return depth === 0 ? [] : membersOf(value, MARKS_MAX).first.flatMap((one) => marksOf(one, depth - 1));
+    const {size, first} = membersOf(value, depth === 0 ? 0 : MEMBERS_MAX);
+    const marks = first.flatMap((one) => marksOf(one, depth - 1));
+    return Array.isArray(value) ? [String(size), ...marks] : marks.sort();
 }
 
-/** Returns a checksum. It is short, because it is stored, and an input may be a secret.
+/** It is short, because it is stored, and an input may be a secret.
+ * @param {string[]} texts */
+const checksumOf = (texts) => texts.reduce((hash, text) => hash.update(`${text}\n`), createHash('sha256'))
+    .digest().readUInt16BE();
+
+/** Returns a checksum of the types in the upper 16 bits, and one of the values in the lower. Other types
+ * come from other code, as when a waitFor has become a waitAny, and so tell nothing of the items.
  * @param {unknown[]} inputs */
 function digestOf(inputs) {
-    const hash = createHash('sha256');
-    for (const one of inputs)
-        hash.update(`${marksOf(one, 2).sort().join('\0')}\n`);
-    return hash.digest().readUInt16BE();
+    return checksumOf(inputs.map((one) => typeof one).sort()) << 16 |
+        checksumOf(inputs.map((one) => marksOf(one, 2).join('\0')));
+}
+
+/** For each handler, the names of the local variables that the source of a step uses.
+ * @type {WeakMap<Function, Map<string, string[]>>} */
+const handlers = new WeakMap();
+
+/** Returns the values of the variables that a step uses, and that do not outlast the run.
+ * @param {Function} handler @param {Function} fn @param {string} source of fn */
+function localsOf(handler, fn, source) {
+    if (!handlers.has(handler))
+        handlers.set(handler, new Map());
+    const known = handlers.get(handler);
+    if (known.has(source) ? known.get(source).length === 0 : known.size >= LOOPS_MAX)
+        return [];
+    const variables = variablesOf(fn, true);
+    if (!known.has(source)) {
+        const outer = variablesOf(handler, true);
+        known.set(source, [...new Set(namesIn(codeOf(source)))]
+            .filter((name) => variables.has(name) && !outer.has(name)).sort());
+    }
+    return known.get(source).map((name) => variables.get(name));
 }
 
 /** The inputs of the steps of one run. */
 class StepInputs {
     #run;
-    #hasWarned = false;
-    /** @type {Map<string, number> | undefined} for the first run.step of each loop, by its name */
+    /** @type {Map<string, number>} how many steps have had each source */
+    #rounds = new Map();
+    /** @type {string[]} the names of the steps that it has warned of, without their rounds */
+    #noted = [];
+    /** @type {Map<string, number> | undefined} by the name of a run.step, with its count */
     digests;
 
     /** @param {import('../worker/run.js').Run} run */
@@ -51,25 +85,29 @@ class StepInputs {
         this.#run = run;
     }
 
-    /** Is told of the first step with a name. A look takes half a millisecond, so there is only one for
-     * a loop, and none if the name is computed, as from the item.
-     * @param {string} name @param {Function} fn @param {import('./step_sources.js').Finding} finding */
-    note(name, fn, {loop}) {
-        if (loop?.name !== name)
-            return;
-        const variables = variablesOf(fn);
-        if (variables.size > 0)
-            (this.digests ??= new Map()).set(name, digestOf(loop.items.map((one) => variables.get(one))));
+    /** Is told of each run.step. A look at variables takes half a millisecond, so there is only one for
+     * a loop, as soon as it shows that it is one.
+     * @param {string} name with its count @param {Function} fn */
+    note(name, fn) {
+        const source = Function.prototype.toString.call(fn), round = (this.#rounds.get(source) ?? 0) + 1;
+        this.#rounds.set(source, round);
+        const handler = round === 2 && registry.tasks.get(this.#run.function)?.source;
+        const locals = typeof handler === 'function' ? localsOf(handler, fn, source) : [];
+        if (locals.length > 0)
+            (this.digests ??= new Map()).set(name, digestOf(locals));
     }
 
     /** @param {import('./journal.js').Step} step a stored one @param {number} [digest] of its input now */
     check(step, digest = this.digests?.get(step.name)) {
-        if (digest === undefined || (step.digest ?? digest) === digest || this.#hasWarned)
+        if (digest === undefined || (step.digest ?? digest) === digest || step.digest >> 16 !== digest >> 16)
             return;
-        this.#hasWarned = true;
-        warn(this.#run, `step ${step.name} was stored with other items or arguments, and returns what is ` +
-            'stored, so this replay may skip or repeat work. Get the items of a loop, the time and a ' +
-            'random value from a step.');
+        const loop = step.name.replace(/[#0-9]/g, '');
+        if (this.#noted.includes(loop) || this.#noted.length >= NOTED_MAX)
+            return;
+        this.#noted.push(loop);
+        warn(this.#run, `step ${step.name} was stored with other variables or arguments. If they stand for ` +
+            'other work, this replay skips work. Unless a deployment has changed them, get the items of a ' +
+            'loop, the time and a random value from a step.');
     }
 }
 

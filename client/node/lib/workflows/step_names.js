@@ -9,6 +9,7 @@ const {nextTick} = require('../base/real_timers.js');
 const {warn} = require('./racing_waits.js');
 const {nMembers} = require('./failed_alls.js');
 const {StepChanges} = require('./step_changes.js');
+const {StepInputs} = require('./step_inputs.js');
 
 /** @typedef {import('./journal.js').Step} Step */
 
@@ -41,6 +42,7 @@ class StepNames {
     constructor(run) {
         this.#run = run;
         this.changes = new StepChanges(run);
+        this.inputs = new StepInputs(run);
     }
 
     /** Returns the name with its count.
@@ -75,6 +77,7 @@ class StepNames {
     /** @param {string} name of a run.step @param {Function} fn */
     functionNote(name, fn) {
         const first = this.#functions.get(name);
+        this.inputs.note(this.nextOf(name), fn);
         if (first === undefined) {
             this.#functions.set(name, fn);
             this.changes.note(name, fn);
@@ -154,9 +157,9 @@ class StepNames {
                 `branch. It may rely on work that those steps have undone. (task ${this.#run.id})\n`);
         else if (missed.length > 0 && isOver)
             warn(this.#run, `this run has not come to the stored step ${missed[0]}. It may have ` +
-                'repeated, undone or skipped work if a deployment has added a wait or a branch ' +
-                'before that step, renamed it, or removed another with its name. Removing just ' +
-                'that step is harmless.');
+                'repeated, undone or skipped work if the handler reads data outside a step, or if a ' +
+                'deployment has added a wait or a branch before that step, renamed it, or removed ' +
+                'another with its name. Removing just that step is harmless.');
         else if (hasNew && missed.includes(replay?.last?.name))
             warn(this.#run, `this run ends at a new step, before the stored step ${missed[0]}. ` +
                 'A new step or branch also acts on the workflows that have passed its place. ' +

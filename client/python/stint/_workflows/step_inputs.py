@@ -1,29 +1,22 @@
 # SPDX-License-Identifier: MIT
 """Looks at what a workflow gives to a step. A replay does not call the step, so
-it lacks what the step has changed there, and ignores other arguments. Only
-warnings depend on this."""
+it lacks what the step has changed there. Only warnings depend on this."""
 from __future__ import annotations
 
 import contextlib
-import marshal
-import zlib
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from datetime import date, datetime
 from functools import partial
 from itertools import islice
 from operator import is_
 from types import CellType, CodeType, FunctionType, MethodType, ModuleType
 from typing import Any, NamedTuple
-from uuid import UUID
 
 from .._functions.registry import handlers
 from .instances import is_kept
 from .orm_rows import is_table
 
 _SEEN_MAX = 200  # members of one input
-_MARKS_MAX = 20
 _SCALARS = frozenset((str, int, float, bool, type(None)))
-_SIMPLE = _SCALARS | {UUID, date, datetime}
 _DATA = frozenset((str, int, float, bool, dict, list, tuple))
 
 # What an input is called, the input itself, and its snapshot.
@@ -35,33 +28,6 @@ class _Fields(NamedTuple):
 
     owner: object
     names: list[str]
-
-
-def _marks_of(value: Any) -> list[Any]:
-    """Returns what tells one item of a loop from another."""
-    kind = type(value)
-    if kind is dict and len(value) > _MARKS_MAX:
-        return [value.get("id")]
-    if kind is dict:  # Its order may be that of a set.
-        return sorted([one for one in list(value.values())
-                       if type(one) in _SIMPLE], key=str)
-    if kind is tuple:
-        return list(value[:_MARKS_MAX])
-    if kind.__dictoffset__:
-        with contextlib.suppress(Exception):  # A proxy may hide its attributes.
-            return [object.__getattribute__(value, "__dict__")["id"]]
-    return [value]
-
-
-def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
-    """Returns a checksum of the texts, numbers, UUIDs and times among the
-    marks of the arguments, or 0. It is short, because it is stored, and an
-    argument may be a secret."""
-    scalars = [mark if type(mark) in _SCALARS else str(mark)
-               for value in (*args, *vars.values())
-               for mark in _marks_of(value) if type(mark) in _SIMPLE]
-    # In version 2, the bytes do not depend on how the values were made.
-    return zlib.crc32(marshal.dumps(scalars, 2)) >> 16 if scalars else 0
 
 
 def _cells_of(fn: FunctionType,
@@ -85,14 +51,18 @@ def _cells_within(given: list[Any],
 
 
 def variables_of(fn: object, caller: CodeType) -> Sequence[Any]:
-    """Returns what a step has instead of arguments: the owner of a method, or
-    the values that a lambda takes from the function that calls the step."""
-    if type(fn) is MethodType:
-        return [fn.__self__]
-    if type(fn) is not FunctionType or not fn.__closure__:
-        return ()
-    return [value for _, cell in _cells_of(fn, caller.co_cellvars)
-            for value in _members(cell)[1]]
+    """Returns what a step has instead of arguments: the owner of a method, what
+    a partial binds, or the values that a lambda takes from the function that
+    calls the step."""
+    if type(fn) is not FunctionType:
+        return ([fn.__self__] if type(fn) is MethodType else
+                [*fn.args, *fn.keywords.values()] if type(fn) is partial
+                else ())
+    bound = fn.__defaults__ or () if "<" in fn.__qualname__ else ()
+    if not fn.__closure__:
+        return bound
+    return [*bound, *[value for _, cell in _cells_of(fn, caller.co_cellvars)
+                      for value in _members(cell)[1]]]
 
 
 def _is_public(name: object) -> bool:

@@ -19,6 +19,7 @@ from .racing_waits import warn
 from .replay import Replay
 
 _STRAYS_MIN = 3
+_NOTED_MAX = 5  # steps with other arguments, in one run
 _ROUND = re.compile("[#0-9]")
 
 # The code and the line of a call of run.step.
@@ -53,7 +54,8 @@ class StepNames:
         # The last asyncio task with each name, and n_begun at that step.
         self._branches: dict[str, tuple[Any, int]] = {}
         self._warnings: set[str] = set()
-        self._has_noted_order = self._has_noted_arguments = False
+        self._has_noted_order = False
+        self._with_other_arguments: tuple[str, ...] = ()
 
     def warn_once(self, text: str) -> None:
         if text not in self._warnings:
@@ -125,14 +127,17 @@ class StepNames:
                  % (step["name"], wait["name"]))
 
     def note_other_arguments(self, name: str) -> None:
-        if not self._has_noted_arguments:
-            self._has_noted_arguments = True
+        """Warns once for all rounds of a loop."""
+        noted, loop = self._with_other_arguments, _ROUND.sub("", name)
+        if loop not in noted and len(noted) < _NOTED_MAX:
+            self._with_other_arguments += (loop,)
             warn(self._run,
                  "step %s was stored with other arguments, and returns what is "
-                 "stored. Get the time, a random value and the items of a loop "
-                 "from a step, and sort a set, such as those of asyncio.wait. "
-                 "as_completed of a thread pool has another order in a replay."
-                 % name)
+                 "stored. If they stand for other work, that work is skipped. "
+                 "Unless a deployment has changed them, get the items of a "
+                 "loop, the time and a random value from a step, and sort a "
+                 "set. asyncio.wait and as_completed of a thread pool have "
+                 "another order in a replay." % name)
 
     def note_end(self, steps: Mapping[str, Step], replay: Replay,
                  is_over: bool) -> None:
@@ -156,10 +161,10 @@ class StepNames:
         elif strays and is_over:
             warn(self._run,
                  "this run has not come to the stored step %s. It may have "
-                 "repeated, undone or skipped work if a deployment has added a "
-                 "wait or a branch before that step, renamed it, or removed "
-                 "another with its name. Removing just that step is harmless."
-                 % strays[0])
+                 "repeated, undone or skipped work if the function reads data "
+                 "outside a step, or if a deployment has added a wait or a "
+                 "branch before that step, renamed it, or removed another with "
+                 "its name. Removing just that step is harmless." % strays[0])
         elif has_new and replay.last in strays:
             warn(self._run,
                  "this run ends at a new step, before the stored step %s. A "

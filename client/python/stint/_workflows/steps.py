@@ -20,7 +20,8 @@ from .children import Call, Callee, Children
 from .journal import Line, Manner
 from .sorted_sets import needs_sorting
 from .step_closures import of_this_round
-from .step_inputs import digest_of, variables_of
+from .step_digests import digest_of
+from .step_inputs import variables_of
 from .step_work import do_step
 from .thread_waits import threaded_by
 from .workflow import Workflow

@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: MIT
+"""Makes the checksum by which a replay finds that a step has other arguments
+than it was stored with. Only a warning depends on it."""
+from __future__ import annotations
+
+import marshal
+import zlib
+from collections.abc import Mapping, Sequence
+from datetime import date, datetime
+from decimal import Decimal
+from itertools import islice
+from pathlib import PosixPath
+from typing import Any
+from uuid import UUID
+
+from .instances import is_kept
+from .orm_rows import hidden_fields, is_table
+
+_MEMBERS_MAX = 30
+_PARTS_MAX = 40  # With so many of an argument, it looks no deeper.
+_SCALARS = frozenset((str, int, float, bool))
+_PRINTED = frozenset((UUID, date, datetime, Decimal, PosixPath))
+# Those of SQLAlchemy, sqlite3, asyncpg and pandas. Any other sequence may load
+# its items when it is asked for them.
+_ROWS = frozenset(("Row", "RowMapping", "Record", "Series"))
+
+
+def _members_of(value: Any) -> Sequence[Any]:
+    """Returns what tells one item of a loop from another: its id, or else the
+    members of plain data."""
+    kind = type(value)
+    if issubclass(kind, (list, tuple)):
+        return [len(value), *value[:_MEMBERS_MAX]]
+    if issubclass(kind, dict):
+        fields = value
+    elif is_table(kind) and (key := hidden_fields(value)):
+        return [key["pk"]] if "pk" in key else list(key.values())
+    elif is_kept(kind):
+        fields = {name: one for name, one in (
+            vars(value).items() if kind.__dictoffset__ else
+            ((name, getattr(value, name)) for name in kind.__slots__))
+            if name[0] != "_"}
+    elif kind.__name__ in _ROWS:
+        row = getattr(value, "_mapping", value)
+        fields = {name: row[name] for name in islice(row.keys(), _MEMBERS_MAX)}
+    elif kind.__module__ == "numpy":
+        return [value.item(0)]
+    else:
+        return [object.__getattribute__(value, "__dict__").get("id")]
+    if (own := fields.get("id")) is not None:
+        return [own]
+    if len(fields) > _MEMBERS_MAX:
+        return [len(fields)]
+    # The order of its keys may be that of a set.
+    return [fields[name] for name in sorted(fields)]
+
+
+def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
+    """Returns a checksum of the first texts, numbers and the like in each
+    argument, or 0. It is short, because it is stored, and an argument may be a
+    secret."""
+    marks = []
+    for value in (*args, *vars.values()):
+        parts = [value]
+        for part in parts:  # which grows
+            if type(part) in _SCALARS:
+                marks.append(part)
+            elif type(part) in _PRINTED:
+                marks.append(str(part))
+            elif part is not None and len(parts) < _PARTS_MAX:
+                try:
+                    parts += _members_of(part)
+                except Exception:  # A look must not fail the step.
+                    continue
+    # In version 2, the bytes do not depend on how the values were made.
+    return zlib.crc32(marshal.dumps(marks, 2)) >> 16 if marks else 0
