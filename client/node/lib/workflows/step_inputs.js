@@ -12,6 +12,7 @@ const {codeOf, namesIn} = require('./step_changes.js');
 
 const MEMBERS_MAX = 20;
 const LOOPS_MAX = 100; // of one handler
+const LOOK_MS = 100, BURST_MS = 100 * LOOK_MS; // how often it looks at one of those
 const NOTED_MAX = 5; // steps with other inputs, in one run
 const SCALARS = ['string', 'number', 'bigint', 'boolean'];
 
@@ -49,25 +50,29 @@ function digestOf(inputs) {
         checksumOf(inputs.map((one) => marksOf(one, 2).join('\0')));
 }
 
-/** For each handler, the names of the local variables that the source of a step uses.
- * @type {WeakMap<Function, Map<string, string[]>>} */
+/** For each handler, by the source of a step: the local variables that it uses, and when it may be
+ * looked at again.
+ * @type {WeakMap<Function, Map<string, {names: string[], nextMs: number}>>} */
 const handlers = new WeakMap();
 
-/** Returns the values of the variables that a step uses, and that do not outlast the run.
+/** Returns the values of the variables that a step uses, and that do not outlast the run. It returns
+ * none if it has looked too often.
  * @param {Function} handler @param {Function} fn @param {string} source of fn */
 function localsOf(handler, fn, source) {
     if (!handlers.has(handler))
         handlers.set(handler, new Map());
-    const known = handlers.get(handler);
-    if (known.has(source) ? known.get(source).length === 0 : known.size >= LOOPS_MAX)
-        return [];
-    const variables = variablesOf(fn, true);
-    if (!known.has(source)) {
-        const outer = variablesOf(handler, true);
-        known.set(source, [...new Set(namesIn(codeOf(source)))]
-            .filter((name) => variables.has(name) && !outer.has(name)).sort());
+    const known = handlers.get(handler), nowMs = performance.now();
+    if (!known.has(source) && known.size < LOOPS_MAX) {
+        const own = variablesOf(fn, true), outer = variablesOf(handler, true);
+        known.set(source, {nextMs: -Infinity, names: [...new Set(namesIn(codeOf(source)))]
+            .filter((name) => own.has(name) && !outer.has(name)).sort()});
     }
-    return known.get(source).map((name) => variables.get(name));
+    const loop = known.get(source);
+    if (!loop?.names.length || nowMs < loop.nextMs)
+        return [];
+    loop.nextMs = Math.max(loop.nextMs, nowMs - BURST_MS) + LOOK_MS;
+    const variables = variablesOf(fn, true);
+    return loop.names.map((name) => variables.get(name));
 }
 
 /** The inputs of the steps of one run. */
@@ -87,9 +92,9 @@ class StepInputs {
 
     /** Is told of each run.step. A look at variables takes half a millisecond, so there is only one for
      * a loop, as soon as it shows that it is one.
-     * @param {string} name with its count @param {Function} fn */
-    note(name, fn) {
-        const source = Function.prototype.toString.call(fn), round = (this.#rounds.get(source) ?? 0) + 1;
+     * @param {string} name with its count @param {Function} fn @param {string} source of fn */
+    note(name, fn, source) {
+        const round = (this.#rounds.get(source) ?? 0) + 1;
         this.#rounds.set(source, round);
         const handler = round === 2 && registry.tasks.get(this.#run.function)?.source;
         const locals = typeof handler === 'function' ? localsOf(handler, fn, source) : [];

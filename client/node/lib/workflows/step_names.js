@@ -25,7 +25,7 @@ class StepNames {
     #run;
     /** @type {Map<string, number>} how many steps have begun with each name */
     counts = new Map();
-    /** @type {Map<string, Function | null>} the first of each name; null after a warning */
+    /** @type {Map<string, string | null>} the source of the first of each name; null after a warning */
     #functions = new Map();
     /** @type {Map<string, number>} for each name, the async id at its last step. Each await changes
      * that id while branches.js watches the run */
@@ -76,12 +76,12 @@ class StepNames {
 
     /** @param {string} name of a run.step @param {Function} fn */
     functionNote(name, fn) {
-        const first = this.#functions.get(name);
-        this.inputs.note(this.nextOf(name), fn);
+        const first = this.#functions.get(name), source = String(fn);
+        this.inputs.note(this.nextOf(name), fn, source);
         if (first === undefined) {
-            this.#functions.set(name, fn);
+            this.#functions.set(name, source);
             this.changes.note(name, fn);
-        } else if (first !== null && String(first) !== String(fn)) {
+        } else if (first !== null && first !== source) {
             this.#functions.set(name, null);
             warn(this.#run, `steps at two places have the name ${name}. If a deployment removes ` +
                 'the first, workflows under way skip the second. Give each a name of its own.');

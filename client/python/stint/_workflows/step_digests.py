@@ -52,7 +52,7 @@ def _members_of(value: Any) -> Sequence[Any]:
     if len(fields) > _MEMBERS_MAX:
         return [len(fields)]
     # The order of its keys may be that of a set.
-    return [fields[name] for name in sorted(fields)]
+    return list(map(fields.get, sorted(fields)))
 
 
 def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:

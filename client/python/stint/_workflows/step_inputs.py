@@ -150,14 +150,15 @@ def _variables_in(function: str) -> tuple[str, ...]:
 
 def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
               vars: Mapping[str, Any], caller: CodeType,
-              function: str) -> list[Input]:
-    """Returns what the workflow shares with a step, before the step runs.
-    `function` is the name of its task."""
-    found = []
+              function: str) -> tuple[list[Input], list[Any]]:
+    """Returns what the workflow shares with a step, before the step runs, and
+    the objects among that which are no plain data. `function` is the name of
+    its task."""
+    found, objects = [], []
     if type(fn) is partial and not hasattr(fn, "__self__"):  # not a method
         args = *args, *fn.args, *fn.keywords.values()
         fn = fn.func
-    functions = [fn]
+    functions = [fn] if type(fn) is FunctionType and fn.__closure__ else []
     try:
         for value in (*args, *vars.values()) if vars else args:
             if type(value) is FunctionType:  # as for asyncio.to_thread
@@ -169,14 +170,18 @@ def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
             if (owner := getattr(fn, "__self__", None)) is not None:
                 found.append(("its " + type(owner).__name__, owner,
                               _snapshot(owner)))
-        names = caller.co_cellvars + _variables_in(function)
-        for name, cell in _cells_within(functions, names).items():
-            found.append(("the variable " + name, cell, _snapshot(cell)))
-        found += [(whole[0], one, _snapshot(one)) for whole in found
-                  for one in _fields_of(value_of(whole), caller)]
+        if functions:
+            names = caller.co_cellvars + _variables_in(function)
+            for name, cell in _cells_within(functions, names).items():
+                found.append(("the variable " + name, cell, _snapshot(cell)))
+        for whole in found[:]:
+            if type(value := value_of(whole)) not in _DATA:
+                objects.append(value)
+                found += [(whole[0], one, _snapshot(one))
+                          for one in _fields_of(value, caller)]
     except RuntimeError:  # Another thread changes it.
-        return []
-    return found
+        return [], []
+    return found, objects
 
 
 def defaults_of(fn: Any) -> list[Input]:
@@ -219,20 +224,20 @@ def change_of(inputs: list[Input], returned: Any) -> tuple[str, bool] | None:
     return found
 
 
-def stream_among(inputs: list[Input]) -> object:
+def stream_among(objects: Sequence[Any]) -> object:
     """Returns a file or an iterator, whose position no snapshot shows, or None.
     The cursor of a database begins anew with each query, and a mock has no
     position. Only the class is asked, because an object may be a lazy proxy."""
-    return next((one for one in map(value_of, inputs)
+    return next((one for one in objects
                  if hasattr(type(one), "__next__")
                  and not hasattr(type(one), "execute")
                  and not hasattr(type(one), "assert_called")), None)
 
 
-def has_transaction(inputs: list[Input]) -> bool:
+def has_transaction(objects: Sequence[Any]) -> bool:
     """Tells whether the workflow shares a connection or a session with the step
     that has an open transaction, as those of SQLAlchemy and sqlite3 tell."""
-    for shared in map(value_of, inputs):
+    for shared in objects:
         if hasattr(type(shared), "in_transaction"):
             with contextlib.suppress(Exception):  # It may be closed.
                 is_open = shared.in_transaction

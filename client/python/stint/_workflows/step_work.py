@@ -120,11 +120,10 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         if rules.unused:
             _note_unused(flow, name, rules)
         start = time.monotonic()
-        inputs = (inputs_of(fn, args, vars, caller, flow.run.function)
-                  if args or vars or type(fn) is not FunctionType
-                  or fn.__closure__ else None)
-        rows = ([one for one in map(value_of, inputs) if is_loaded(one)]
-                if inputs else ())
+        inputs, objects = (inputs_of(fn, args, vars, caller, flow.run.function)
+                           if args or vars or type(fn) is not FunctionType
+                           or fn.__closure__ else (None, None))
+        rows = objects and list(filter(is_loaded, objects))
         n_ended = flow.n_ended
         task = asyncio.current_task(manner.loop) if manner.is_async else None
         waiters = task and lost_races.waiters(task)
@@ -167,6 +166,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                 written = {id(row) for row in rows if is_written(row, inner)}
                 inputs = [one for one in inputs
                           if id(value_of(one)) not in written]
+            if objects:
+                _check_objects(flow, name, objects)
             if inputs:
                 found.update(_check_inputs(flow, name, inputs, returned,
                                            n_ended))
@@ -202,7 +203,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         _note_change(flow, name, step["changed"])
     if n := step.get("outdated"):
         for one in inputs_of(fn, args, vars, caller,
-                             flow.run.function)[n - 1:n]:
+                             flow.run.function)[0][n - 1:n]:
             flow.outdated = name, value_of(one)
     if threaded is not None and "typed" in step:
         fn = inner
@@ -251,20 +252,24 @@ def _codec_for(flow: Workflow, fn: Callable[..., Any], name: str,
     return codec
 
 
-def _check_inputs(flow: Workflow, name: str, inputs: list[Input],
-                  returned: object, n_ended: int) -> dict[str, Any]:
-    """Warns of what a replay will lack. Returns what the step stores for the
-    warnings of a replay: its change, or the number of the input that it has
-    changed and returned."""
-    if has_transaction(inputs):
+def _check_objects(flow: Workflow, name: str, objects: Sequence[Any]) -> None:
+    """Warns of what cannot outlast the run."""
+    if has_transaction(objects):
         flow.note_transaction(name)
-    if (stream := stream_among(inputs)) is not None:
+    if (stream := stream_among(objects)) is not None:
         if stream is flow.stream:
             flow.names.warn_once(
                 "several steps share a %s. After a pause, a retry or a "
                 "deployment, it lacks what the earlier ones have read or "
                 "written. Use it within one step." % type(stream).__name__)
         flow.stream = stream
+
+
+def _check_inputs(flow: Workflow, name: str, inputs: list[Input],
+                  returned: object, n_ended: int) -> dict[str, Any]:
+    """Warns of what a replay will lack. Returns what the step stores for the
+    warnings of a replay: its change, or the number of the input that it has
+    changed and returned."""
     if flow.outdated and number_among(flow.outdated[1], inputs):
         flow.names.warn_once(
             "step %s has changed and returned its input, and a later step "
