@@ -219,6 +219,19 @@ test(`hooks and schemas in a bundle: ${format}`, async (t) => {
     assert.deepEqual((await serving(t, outfile, null).end('year', ['2030-05-05'])).result, [2030]);
 });
 
+for (const target of ['es2016', 'es2020'])
+test(`a workflow in a bundle for ${target}`, async (t) => {
+    const outfile = `${target}.cjs`;
+    buildSync({stdin: {resolveDir: '.', contents: `
+        import {task} from 'stint';
+        task('flow', async (run, given) => given ?? run.startOver([
+            await Promise.all([run.step('a', () => 1), run.step('b', () => 2)]),
+            await run.step('c', () => JSON.parse('')).catch((err) => err.errorClass),
+            await Promise.race([run.waitFor('go'), run.sleep('nap', 0.01).then(() => 'late')])]));`},
+               bundle: true, platform: 'node', target, outfile, logLevel: 'error'});
+    assert.deepEqual((await serving(t, outfile, null).end('flow')).result, [[1, 2], 'SyntaxError', 'late']);
+});
+
 test('the manual\'s hooks and schema', async (t) => {
     const page = readFileSync('node_modules/stint/applications.md', 'utf8');
     const [hooks, , schemas] = [...page.matchAll(/```js\n(.*?)```/gs)].map((m) => m[1]);

@@ -5,8 +5,6 @@
 // An arrow function that can only return a value, such as `() => 'cancel'` or `(data) => ({data})`.
 const ONLY_RETURNS = /^\(?\w*\)?\s*=>\s*(\(\{[\w\s.,:'"]*\}\)|\[[\w\s.,'"]*\]|'[^']*'|"[^"]*"|!?[\w.]+)$/;
 
-// Both `await` and `then` ask a promise for its constructor. The answer Promise also spares `await`
-// two more promises.
 class StepPromise extends Promise {
     isAwaited = false;
     hasChildren = false; // that startOver would stop
@@ -22,14 +20,6 @@ class StepPromise extends Promise {
 
     get source() {
         return this.#source;
-    }
-
-    get ['constructor']() {
-        const {source} = this;
-        source.isAwaited = true;
-        source.nAsks++;
-        source.onAsk?.();
-        return Promise;
     }
 
     /** A function that only tags the value for a race does not await the step by itself.
@@ -56,6 +46,17 @@ class StepPromise extends Promise {
         this.isAwaited = isAwaited;
     }
 }
+
+// Both `await` and `then` ask a promise for its constructor. The answer Promise also spares `await`
+// two more promises. Within the class, esbuild would take this getter for the constructor.
+Object.defineProperty(StepPromise.prototype, 'constructor', {
+    get() {
+        const {source} = this;
+        source.isAwaited = true;
+        source.nAsks++;
+        source.onAsk?.();
+        return Promise;
+    }});
 
 /** @param {unknown[]} members of a race */
 const stepsIn = (members) => [...new Set(members.flatMap((one) => one instanceof StepPromise ? [one.source] : []))];
