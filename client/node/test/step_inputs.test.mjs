@@ -56,6 +56,10 @@ scenario('a loop, a call or a map warns only if its items have changed', async (
     }
 });
 
+scenario('a loop warns if only its first round is stored', async () => {
+    assert.match(await outputWith(loops[0], [1], [2]), OTHER);
+});
+
 scenario('a row is known by its id, and a time by its value', async () => {
     for (const Kind of [Row, Date])
         assert.match(await outputWith(loops[0], [0, new Kind(1)], [0, new Kind(2)]), OTHER);
@@ -78,7 +82,7 @@ scenario('items that come from a step, or stand in the names, do not warn', asyn
     }, [1, 2], [2, 1]), '');
 });
 
-scenario('each loop warns once, also if its second step has only failed', async () => {
+scenario('each loop warns once, also in a retry', async () => {
     table = [1, 2, 3];
     const job = await task('retries', {retry_failed: 1}, async (run) => {
         for (const n of [1, 2])
@@ -87,7 +91,7 @@ scenario('each loop warns once, also if its second step has only failed', async 
             await run.step('send', () => row === 2 ? assert.fail() : table.shift());
     }).delay();
     await job.result();
-    assert.deepEqual((await outputOf(job)).match(/(?<=step ).*(?= was stored with other)/g), ['audit 1', 'send#2']);
+    assert.deepEqual((await outputOf(job)).match(/(?<=step ).*(?= was stored with other)/g), ['audit 1', 'send']);
 });
 
 scenario('a handler that has never run a step still warns of its change', async () => {

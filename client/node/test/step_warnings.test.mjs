@@ -148,6 +148,16 @@ test('so does one that changes it through a helper', async () => {
                      new RegExp(`step a(#2)? changes the variable ${variable}\\. A replay`));
 });
 
+test('so does a step in a service or behind a wrapper', async () => {
+    const service = {async go(run) {
+        const sent = [];
+        await run.step('count', () => { nCalls = nCalls + 1; });
+        await run.step('a', () => append(sent));
+    }};
+    for (const handler of [(run) => service.go(run), service.go.bind(service)])
+        assert.match(await outputOf(handler), /^stint: step a changes the variable sent/);
+});
+
 test('what a client or the handler changes during a step does not warn', async () => {
     assert.equal(await outputOf(async (run) => {
         const client = new class { calls = []; }(), done = [];

@@ -5,6 +5,7 @@
 const {isMap, isProxy, isSet} = require('node:util').types;
 
 const PARTS_MAX = 200; // of one variable
+const FRAMES_MAX = 20;
 const KEY = 'stint.closure';
 
 /** From Node.js 22 on, a variable throws if the code has not come to its declaration.
@@ -19,11 +20,13 @@ function entriesOf(scope) {
     });
 }
 
-/** Returns the variables that a function can see, or none if this runtime does not tell.
- * @param {Function} fn @param {boolean} [isLocal] leave out those of its module
- * @returns {Map<string, unknown>} */
-function variablesOf(fn, isLocal) {
-    /** @type {{fn: Function, scopes: {object: object, description: string}[]}} */
+/** @typedef {{object: object, description: string}} Scope */
+
+/** Returns the scopes around a function, from the inside to its module, or none if this runtime does
+ * not tell.
+ * @param {Function} fn @returns {Scope[]} */
+function scopesOf(fn) {
+    /** @type {{fn: Function, scopes: Scope[]}} */
     const box = {fn, scopes: []};
     const path = `globalThis[Symbol.for('${KEY}')]`;
     let session, main;
@@ -43,16 +46,42 @@ function variablesOf(fn, isLocal) {
             .find(({name}) => name === '[[Scopes]]');
         ask('callFunctionOn', {objectId: value.objectId,
             functionDeclaration: `function () { ${path}.scopes = Array.from(this); }`});
-        const scopes = box.scopes.filter(({description}) => !['Global', 'Script'].includes(description));
-        if (isLocal && scopes.at(-1)?.description !== 'Block')
-            scopes.pop();
-        return new Map(scopes.reverse().flatMap(({object}) => entriesOf(object))); // An inner one hides an outer.
+        return box.scopes.filter(({description}) => !['Global', 'Script'].includes(description));
     } catch {
-        return new Map();
+        return [];
     } finally {
         session?.disconnect();
         delete main?.[Symbol.for(KEY)];
     }
+}
+
+/** An inner scope hides an outer.
+ * @param {Scope[]} scopes */
+const variablesIn = (scopes) => new Map(scopes.reverse().flatMap(({object}) => entriesOf(object)));
+
+/** @param {Function} fn */
+const variablesOf = (fn) => variablesIn(scopesOf(fn));
+
+/** Returns the names of the variables that a step's function can see, but neither its module nor the
+ * handler.
+ * @param {Function} handler @param {Function} fn */
+function localsOf(handler, fn) {
+    const [own, outer] = [fn, handler].map(scopesOf)
+        .map((scopes) => variablesIn(scopes.at(-1)?.description === 'Block' ? scopes : scopes.slice(0, -1)));
+    return [...own.keys()].filter((name) => !outer.has(name)).sort();
+}
+
+/** Returns the names of the variables that a function can see of the functions that are being called.
+ * Those are known by their names.
+ * @param {Function} fn */
+function callersVariablesOf(fn) {
+    const {stackTraceLimit} = Error;
+    Reflect.set(Error, 'stackTraceLimit', FRAMES_MAX); // It may be frozen.
+    const {stack} = new Error();
+    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
+    const callers = String(stack).match(/[\w$]+(?= [([])/g)?.map((name) => `Closure (${name})`) ?? [];
+    const scopes = scopesOf(fn), last = scopes.map((one) => callers.includes(one.description)).lastIndexOf(true);
+    return [...variablesIn(scopes.slice(0, last + 1)).keys()];
 }
 
 /** Returns how many members plain data has, and the first n. It calls no getter. An object with methods
@@ -89,4 +118,4 @@ function snapshotOf(value) {
     return [...parts, ...sizes];
 }
 
-module.exports = {membersOf, snapshotOf, variablesOf};
+module.exports = {callersVariablesOf, localsOf, membersOf, snapshotOf, variablesOf};

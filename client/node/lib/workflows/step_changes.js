@@ -4,7 +4,7 @@
 // the first times that a process runs it. Both miss some changes, so only a warning may depend on them.
 'use strict';
 const {registry} = require('../functions/registry.js');
-const {snapshotOf, variablesOf} = require('./closures.js');
+const {callersVariablesOf, snapshotOf, variablesOf} = require('./closures.js');
 const {warn} = require('./racing_waits.js');
 
 const STEPS_MAX = 100; // It looks at so many functions of one handler.
@@ -43,18 +43,18 @@ const declaredIn = (code) => [...code.matchAll(DECLARED)]
     .flatMap((found) => namesIn(found.slice(1).join(' ')));
 
 /** Finds a variable that the handler declares, and that the step changes and does not return.
- * The step may stand elsewhere, as behind a wrapper. Then any variable of
- * another function counts that the step assigns to with a plain `=`.
- * @param {string} handler @param {string} step their sources
+ * The step may stand elsewhere, as in a service. Then the variables of its callers count. If these
+ * have no names, any variable of another function counts that the step assigns to with a plain `=`.
+ * @param {string} handler its source @param {Function} fn of the step
  * @returns {Finding} */
-function find(handler, step) {
-    const at = handler.indexOf(step);
-    if (at < 0) {
+function find(handler, fn) {
+    const step = String(fn), at = handler.indexOf(step);
+    const outer = new Set(at < 0 ? callersVariablesOf(fn) : declaredIn(codeOf(handler.slice(0, at))));
+    if (at < 0 && outer.size === 0) {
         const code = codeOf(step), declared = declaredIn(code);
         return {changed: [...code.matchAll(ASSIGNED)].find(([, name]) => !declared.includes(name))?.[1]};
     }
     const within = codeOf(step), own = new Set(declaredIn(within));
-    const outer = new Set(declaredIn(codeOf(handler.slice(0, at))));
     for (const name of outer) {
         if (own.has(name) || within.includes(`${name}.save(`)) // a row, which a replay loads again
             outer.delete(name);
@@ -88,7 +88,7 @@ class StepChanges {
             handlers.set(handler, {source: String(handler), found: new Map()});
         const {source, found} = handlers.get(handler), step = String(fn);
         if (!found.has(step) && found.size < STEPS_MAX)
-            found.set(step, fn.name === '' || source.includes(step) ? find(source, step) : {});
+            found.set(step, fn.name === '' || source.includes(step) ? find(source, fn) : {});
         const finding = found.get(step);
         if (finding?.nLeft)
             (this.#watched ??= new Map()).set(name, finding);

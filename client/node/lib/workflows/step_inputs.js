@@ -6,12 +6,13 @@ const {createHash} = require('node:crypto');
 const {isDate, isProxy} = require('node:util').types;
 
 const {registry} = require('../functions/registry.js');
-const {membersOf, variablesOf} = require('./closures.js');
+const {localsOf, membersOf, variablesOf} = require('./closures.js');
 const {warn} = require('./racing_waits.js');
 const {codeOf, namesIn} = require('./step_changes.js');
 
 const MEMBERS_MAX = 20;
-const LOOPS_MAX = 100; // of one handler
+const ROUNDS_MAX = 2; // of a loop. The first item may be one that stays.
+const STEPS_MAX = 100; // of one handler
 const LOOK_MS = 100, BURST_MS = 100 * LOOK_MS; // how often it looks at one of those
 const NOTED_MAX = 5; // steps with other inputs, in one run
 const SCALARS = ['string', 'number', 'bigint', 'boolean'];
@@ -58,21 +59,20 @@ const handlers = new WeakMap();
 /** Returns the values of the variables that a step uses, and that do not outlast the run. It returns
  * none if it has looked too often.
  * @param {Function} handler @param {Function} fn @param {string} source of fn */
-function localsOf(handler, fn, source) {
+function inputsOf(handler, fn, source) {
     if (!handlers.has(handler))
         handlers.set(handler, new Map());
     const known = handlers.get(handler), nowMs = performance.now();
-    if (!known.has(source) && known.size < LOOPS_MAX) {
-        const own = variablesOf(fn, true), outer = variablesOf(handler, true);
-        known.set(source, {nextMs: -Infinity, names: [...new Set(namesIn(codeOf(source)))]
-            .filter((name) => own.has(name) && !outer.has(name)).sort()});
+    if (!known.has(source) && known.size < STEPS_MAX) {
+        const used = namesIn(codeOf(source));
+        known.set(source, {nextMs: -Infinity, names: localsOf(handler, fn).filter((one) => used.includes(one))});
     }
-    const loop = known.get(source);
-    if (!loop?.names.length || nowMs < loop.nextMs)
+    const step = known.get(source);
+    if (!step?.names.length || nowMs < step.nextMs)
         return [];
-    loop.nextMs = Math.max(loop.nextMs, nowMs - BURST_MS) + LOOK_MS;
-    const variables = variablesOf(fn, true);
-    return loop.names.map((name) => variables.get(name));
+    step.nextMs = Math.max(step.nextMs, nowMs - BURST_MS) + LOOK_MS;
+    const variables = variablesOf(fn);
+    return step.names.map((name) => variables.get(name));
 }
 
 /** The inputs of the steps of one run. */
@@ -90,14 +90,14 @@ class StepInputs {
         this.#run = run;
     }
 
-    /** Is told of each run.step. A look at variables takes half a millisecond, so there is only one for
-     * a loop, as soon as it shows that it is one.
+    /** Is told of each run.step. A look at variables takes half a millisecond, so a loop gets one
+     * only in its first rounds.
      * @param {string} name with its count @param {Function} fn @param {string} source of fn */
     note(name, fn, source) {
         const round = (this.#rounds.get(source) ?? 0) + 1;
         this.#rounds.set(source, round);
-        const handler = round === 2 && registry.tasks.get(this.#run.function)?.source;
-        const locals = typeof handler === 'function' ? localsOf(handler, fn, source) : [];
+        const handler = round <= ROUNDS_MAX && registry.tasks.get(this.#run.function)?.source;
+        const locals = typeof handler === 'function' ? inputsOf(handler, fn, source) : [];
         if (locals.length > 0)
             (this.digests ??= new Map()).set(name, digestOf(locals));
     }

@@ -678,8 +678,6 @@ class Workflow {
      * @param {Schema | undefined} schema @param {Rules} rules @param {any[]} timers */
     async step(name, fn, schema, rules, timers) {
         let step = this.journal.steps.get(name), cause;
-        if (step !== undefined)
-            this.names.inputs.check(step);
         if (step?.status === 'RETRYING' && step.until) {
             await this.journal.ask('sleep', name, 'retry');
             throw this.#retryOf(name, step);
@@ -737,6 +735,7 @@ class Workflow {
         }
         if (step.status !== 'FAILED') {
             this.names.changes.warn(name, step.changed);
+            this.names.inputs.check(step);
             if (step.lost !== undefined)
                 responseNote(this.run, step.result);
             return decoded(this, schema, name, step.result ?? null, step);
@@ -783,8 +782,7 @@ class Workflow {
         this.journal.check(); // the cancel may have caused the error
         const {error, error_class, retry} =
             failureFrame(err, this.#tryOf(name, rules)?.isLast ?? this.run.isLastAttempt);
-        const value = {error, error_class, cause: causeStored(err), ...outlasted && {outlasted},
-                       digest: this.names.inputs.digests?.get(name)};
+        const value = {error, error_class, cause: causeStored(err), ...outlasted && {outlasted}};
         const retryOn = rules.retryOn ?? registry.tasks.get(this.run.function)?.retryOn;
         const isLast = retry === undefined ? isFinal(err, retryOn) : retry === 'never';
         const detail = isLast ? ' never' : this.journal.restartClock ? detailOf(rules, retry) : '';
