@@ -207,7 +207,7 @@ class Names(Case):
 
         for row in (lambda i: {"to": i}, lambda i: (i, "ann"),
                     lambda i: SimpleNamespace(id=i), lambda i: [{"to": [i]}],
-                    lambda i: {"id": i, "seen": random()}, Path, selected,
+                    lambda i: {"id": 7, 1: i}, Path, selected,
                     make_dataclass("Input", ["to"]),
                     make_dataclass("Slim", ["to"], slots=True)):
             self.assertIn("step mail was stored with other arguments",

@@ -62,8 +62,8 @@ const variablesIn = (scopes) => new Map(scopes.reverse().flatMap(({object}) => e
 /** @param {Function} fn */
 const variablesOf = (fn) => variablesIn(scopesOf(fn));
 
-/** Returns the names of the variables that a step's function can see, but neither its module nor the
- * handler.
+/** Returns the names of the variables that a step's function can see. It leaves out those of the
+ * module, and those from outside the handler.
  * @param {Function} handler @param {Function} fn */
 function localsOf(handler, fn) {
     const [own, outer] = [fn, handler].map(scopesOf)

@@ -26,8 +26,8 @@ _ROWS = frozenset(("Row", "RowMapping", "Record", "Series"))
 
 
 def _members_of(value: Any) -> Sequence[Any]:
-    """Returns what tells one item of a loop from another: its id, or else the
-    members of plain data."""
+    """Returns what tells one item of a loop from another: the id of an object,
+    or else the members of plain data."""
     kind = type(value)
     if issubclass(kind, (list, tuple)):
         return [len(value), *value[:_MEMBERS_MAX]]
@@ -47,12 +47,10 @@ def _members_of(value: Any) -> Sequence[Any]:
         return [value.item(0)]
     else:
         return [object.__getattribute__(value, "__dict__").get("id")]
-    if (own := fields.get("id")) is not None:
-        return [own]
-    if len(fields) > _MEMBERS_MAX:
-        return [len(fields)]
+    if len(fields) > _MEMBERS_MAX or kind is not dict and fields.get("id"):
+        return [fields.get("id", len(fields))]
     # The order of its keys may be that of a set.
-    return list(map(fields.get, sorted(fields)))
+    return list(map(fields.get, sorted(fields, key=str)))
 
 
 def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
