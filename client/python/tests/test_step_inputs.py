@@ -87,6 +87,11 @@ def helps(run, call):
     run.step("s", *call, lambda: book())
 
 
+def plans(run, is_wrapped, make=Trip):
+    trip = make()
+    run.step("s", (lambda: trip.book()) if is_wrapped else trip.book)
+
+
 def pay(order):
     order["lines"][0]["paid"] = True
 
@@ -118,6 +123,8 @@ class Changes(Case):
                 ("a Trip among its arguments",
                  lambda run: run.step("s", Trip.book, Trip())),
                 ("its Trip", lambda run: run.step("s", Trip().pay)),
+                ("its Trip", partial(plans, is_wrapped=False)),
+                ("the variable trip", partial(plans, is_wrapped=True)),
                 ("its list", lambda run: run.step("s", [].append, 1)),
                 ("a dict among its arguments", lambda run: run.step(
                     "s", pay, order={"lines": [{"paid": False}]}))]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import marshal
 import zlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import date, datetime
 from decimal import Decimal
 from itertools import islice
@@ -25,14 +25,14 @@ _PRINTED = frozenset((UUID, date, datetime, Decimal, PosixPath))
 _ROWS = frozenset(("Row", "RowMapping", "Record", "Series"))
 
 
-def _members_of(value: Any) -> Sequence[Any]:
+def _members_of(value: Any) -> Iterable[Any]:
     """Returns what tells one item of a loop from another: the id of an object,
     or else the members of plain data."""
     kind = type(value)
-    if issubclass(kind, (list, tuple)):
-        return [len(value), *value[:_MEMBERS_MAX]]
-    if issubclass(kind, dict):
+    if kind is dict or issubclass(kind, dict):
         fields = value
+    elif kind is list or issubclass(kind, (list, tuple)):
+        return [len(value), *value[:_MEMBERS_MAX]]
     elif is_table(kind) and (key := hidden_fields(value)):
         return [key["pk"]] if "pk" in key else list(key.values())
     elif is_kept(kind):
@@ -50,7 +50,7 @@ def _members_of(value: Any) -> Sequence[Any]:
     if len(fields) > _MEMBERS_MAX or kind is not dict and fields.get("id"):
         return [fields.get("id", len(fields))]
     # The order of its keys may be that of a set.
-    return list(map(fields.get, sorted(fields, key=str)))
+    return map(fields.get, sorted(fields, key=str))
 
 
 def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
@@ -58,12 +58,13 @@ def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
     argument, or 0. It is short, because it is stored, and an argument may be a
     secret."""
     marks = []
-    for value in (*args, *vars.values()):
+    for value in (*args, *vars.values()) if vars else args:
         parts = [value]
         for part in parts:  # which grows
-            if type(part) in _SCALARS:
+            kind = type(part)
+            if kind in _SCALARS:
                 marks.append(part)
-            elif type(part) in _PRINTED:
+            elif kind in _PRINTED:
                 marks.append(str(part))
             elif part is not None and len(parts) < _PARTS_MAX:
                 try:

@@ -8,7 +8,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import islice
 from operator import is_
-from types import CellType, CodeType, FunctionType, MethodType, ModuleType
+from types import (CellType, CodeType, FrameType, FunctionType, MethodType,
+                   ModuleType)
 from typing import Any, NamedTuple
 
 from .._functions.registry import handlers
@@ -70,14 +71,19 @@ def _is_public(name: object) -> bool:
     return str(name)[:1] != "_" and name not in ("token", "access_token")
 
 
+def _attributes(value: object) -> Mapping[str, Any]:
+    """Does what `vars` does, but loads no lazy object."""
+    try:
+        fields = object.__getattribute__(value, "__dict__")
+    except Exception:  # A proxy may hide them.
+        return {}
+    return fields if isinstance(fields, dict) else {}
+
+
 def _count_set(value: object) -> int:
     """Returns how many public attributes of an object have plain data. Counters
     and the like do not change that, and descriptors may only load or cache."""
-    try:
-        fields = list(islice(
-            object.__getattribute__(value, "__dict__").items(), _SEEN_MAX))
-    except Exception:  # A proxy may hide them.
-        return 0
+    fields = list(islice(_attributes(value).items(), _SEEN_MAX))
     return sum(type(one) in _DATA and one != "" and _is_public(name)
                and not any(hasattr(type(vars(kind).get(name)), "__get__")
                            for kind in type(value).__mro__)
@@ -92,7 +98,7 @@ def _members(value: Any) -> tuple[int, Iterator[Any]]:
         with contextlib.suppress(ValueError):  # it is empty
             return 1, iter([value.cell_contents])
     elif kind is _Fields:
-        return len(value.names), map(vars(value.owner).get, value.names)
+        return len(value.names), map(_attributes(value.owner).get, value.names)
     elif issubclass(kind, dict):
         return dict.__len__(value), iter(dict.values(value))
     elif issubclass(kind, set):
@@ -124,21 +130,31 @@ def _snapshot(value: Any) -> tuple[list[int], list[Any]]:
     return sizes, parts
 
 
-def _fields_of(owner: object, caller: CodeType) -> list[Any]:
-    """Returns all attributes of an object that the workflow is a method of, or
-    the public data of one whose class it names. That of a client or a mock is
-    its own, and a number may be only a counter."""
-    kind = type(owner)
+def _is_local(value: object, caller: FrameType, function: str) -> bool:
+    """Tells whether a variable of the caller or of the task has the value."""
+    outer = set(caller.f_code.co_freevars).difference(_variables_in(function))
+    return any(one is value and name not in outer
+               for name, one in caller.f_locals.items())
+
+
+def _fields_of(owner: object, caller: FrameType, function: str) -> list[Any]:
+    """Returns all attributes of an object that the workflow is a method of, the
+    public data of one whose class it names, or the public lists of one in its
+    variables. The rest may be the state of a client, or only a counter."""
+    kind, code = type(owner), caller.f_code
     if not kind.__dictoffset__ or is_kept(kind):
         return []
-    method = getattr(kind, "__dict__", {}).get(caller.co_name)
-    if getattr(method, "__code__", None) is caller:
-        return [vars(owner)]
-    if kind.__name__ not in caller.co_names:
-        return []
-    return [_Fields(owner, [
-        name for name, one in islice(vars(owner).items(), _SEEN_MAX)
-        if type(one) in (str, bool, dict, list, set) and _is_public(name)])]
+    fields = _attributes(owner)
+    method = getattr(kind, "__dict__", {}).get(code.co_name)
+    if getattr(method, "__code__", None) is code:
+        return [fields]
+    is_named = kind.__name__ in code.co_names
+    kinds = (str, bool, dict, list, set) if is_named else (list,)
+    names = [name for name, one in islice(fields.items(), _SEEN_MAX)
+             if type(one) in kinds and _is_public(name)]
+    if names and (is_named or _is_local(owner, caller, function)):
+        return [_Fields(owner, names)]
+    return []
 
 
 def _variables_in(function: str) -> tuple[str, ...]:
@@ -149,7 +165,7 @@ def _variables_in(function: str) -> tuple[str, ...]:
 
 
 def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
-              vars: Mapping[str, Any], caller: CodeType,
+              vars: Mapping[str, Any], caller: FrameType,
               function: str) -> tuple[list[Input], list[Any]]:
     """Returns what the workflow shares with a step, before the step runs, and
     the objects among that which are no plain data. `function` is the name of
@@ -164,21 +180,21 @@ def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
             if type(value) is FunctionType:  # as for asyncio.to_thread
                 functions.append(value)
             elif type(value) not in _SCALARS:
-                found.append(("a %s among its arguments" % type(value).__name__,
+                found.append((f"a {type(value).__name__} among its arguments",
                               value, _snapshot(value)))
         if type(fn) is not FunctionType:
             if (owner := getattr(fn, "__self__", None)) is not None:
                 found.append(("its " + type(owner).__name__, owner,
                               _snapshot(owner)))
         if functions:
-            names = caller.co_cellvars + _variables_in(function)
+            names = caller.f_code.co_cellvars + _variables_in(function)
             for name, cell in _cells_within(functions, names).items():
                 found.append(("the variable " + name, cell, _snapshot(cell)))
         for whole in found[:]:
             if type(value := value_of(whole)) not in _DATA:
                 objects.append(value)
                 found += [(whole[0], one, _snapshot(one))
-                          for one in _fields_of(value, caller)]
+                          for one in _fields_of(value, caller, function)]
     except RuntimeError:  # Another thread changes it.
         return [], []
     return found, objects

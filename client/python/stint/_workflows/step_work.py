@@ -10,7 +10,7 @@ import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextvars import ContextVar
 from functools import partial
-from types import CodeType, CoroutineType, FunctionType
+from types import CodeType, CoroutineType, FrameType, FunctionType
 from typing import TYPE_CHECKING, Any
 
 from .._base import stored_error
@@ -90,7 +90,7 @@ async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
 
 
 async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
-                  vars: Mapping[str, Any], caller: CodeType,
+                  vars: Mapping[str, Any], caller: FrameType,
                   shared: Sequence[Any], digest: int, manner: Manner,
                   name: str) -> Any:
     """shared, digest: what `variables_of` and `digest_of` have returned when
@@ -103,7 +103,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     rules = (rules_of(inner)
              if hasattr(inner, "options") or testing_switch.active else NONE)
     if shared and manner.is_async:
-        given, shared = shared, variables_of(fn, caller)
+        given, shared = shared, variables_of(fn, caller.f_code)
         if any(map(operator.is_not, given, shared)):
             flow.names.warn_once(
                 "a step's function uses a variable that has changed since "
@@ -191,9 +191,9 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                 "this task keeps the %s that it was queued with, although its "
                 "@task gives more. Options of a step's own @task also reach "
                 "the workflows that are under way." % option)
-        if _KNOWING.isdisjoint(caller.co_names) and (
+        if _KNOWING.isdisjoint(caller.f_code.co_names) and (
                 "the result " not in failure.error):
-            check_handlers(flow.names, failure, [caller])
+            check_handlers(flow.names, failure, [caller.f_code])
         if cause is not None:
             flow.raised.append((failure, cause))
         raise failure

@@ -109,7 +109,7 @@ class Steps:
         shared = variables_of(fn, code)
         digest = (digest_of((*args, *shared), vars) if args or vars or shared
                   else 0)
-        work = partial(do_step, flow, fn, args, vars, code, shared, digest)
+        work = partial(do_step, flow, fn, args, vars, caller, shared, digest)
         return flow.begin("step", name, work, self._is_async,
                           (code, caller.f_lineno))
 
