@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
 // What a replay tells of the inputs with which its steps were stored.
 import assert from 'node:assert/strict';
+import test from 'node:test';
 
 import {task} from '../index.js';
+import {lookTake} from '../lib/workflows/step_inputs.js';
 import {note, outputOf, runsOf, scenario, t} from './scenario.mjs';
 
-const OTHER = /step send\S* was stored with other variables or arguments/;
+const OTHER = /step send\S* was stored with other values of (row|i or rows|its arguments)\./;
 const child = task('child', () => 1);
 let nTasks = 0, table;
 const query = async () => table;
@@ -106,4 +108,22 @@ scenario('a handler that has never run a step still warns of its change', async 
     define(); // Nothing is known of this function, as in another process.
     await job.result();
     assert.deepEqual((await runsOf(job)).map((run) => /changes the variable sent/.test(run.output)), [true, true]);
+});
+
+test('a busy step gets about 100 looks at once, and then one a second', () => {
+    const ration = {nextMs: -Infinity};
+    const looksIn = (second) => Array.from({length: 1000}, (_, ms) => second * 1000 + ms)
+        .filter((nowMs) => lookTake(ration, nowMs)).length;
+    assert.deepEqual([0, 1, 2, 3600].map(looksIn), [101, 1, 1, 101]);
+});
+
+scenario('the replays of a busy step check the checksums that its first runs have stored', async () => {
+    table = [1];
+    const busy = task('busy', (run) => loops[0](run)), jobs = [];
+    for (let i = 0; i < 120; i++)
+        jobs.push(await busy.delay());
+    await t.advance(1);
+    table = [2];
+    await t.advance(60);
+    assert.ok((await Promise.all(jobs.map(outputOf))).filter((text) => OTHER.test(text)).length >= 100);
 });

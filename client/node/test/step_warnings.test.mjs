@@ -158,12 +158,26 @@ test('so does a step in a service or behind a wrapper', async () => {
         assert.match(await outputOf(handler), /^stint: step a changes the variable sent/);
 });
 
+test('so does one that adds to the history of an object, in any round', async () => {
+    class Agent {
+        history = [];
+        ask() { return append(this.history); }
+    }
+    for (const make of [() => new Agent(), () => ({history: [], ask: Agent.prototype.ask})])
+        assert.match(await outputOf(async (run) => {
+            const agent = make();
+            for (let round = 1; round <= 30; round++)
+                await run.step('a', () => round === 30 && agent.ask());
+        }), /^stint: step a#30 changes the variable agent/);
+});
+
 test('what a client or the handler changes during a step does not warn', async () => {
+    const fake = {sent: [], send() { this.sent.push(1); }};
+    const use = (client) => client.cache.set(client.nCalls++, client._calls.push(1)).size;
     assert.equal(await outputOf(async (run) => {
-        const client = new class { calls = []; }(), done = [];
+        const client = new class { _calls = []; nCalls = 0; cache = new Map(); }(), done = [];
         const lazy = {get row() { throw new Error('loaded'); }};
-        await run.step('client', () => lazy && append(client.calls));
-        const fake = {sent: [], send() { this.sent.push(1); }};
+        await run.step('client', () => lazy && use(client));
         const rows = Object.assign([1], {values: [2]});
         await run.step('rows', () => rows.length);
         await run.step('fake', () => fake.send());
@@ -245,13 +259,19 @@ test('many steps may listen to the signal', async (context) => {
     assert.equal(mock.callCount(), 0);
 });
 
-test('a step behind a wrapper warns if it assigns to a variable', async () => {
+test('a step behind a wrapper warns if it changes a variable of the wrapped function', async () => {
     const wrapped = (handler) => outputOf((run) => handler(run));
     assert.match(await wrapped(async (run) => {
         let id;
         await run.step('a', () => { id = 7; });
         return id;
     }), /step a changes the variable id/);
+    const logged = (handler) => (...args) => handler(...args), outer = [];
+    assert.match(await wrapped(logged(async (run) => {
+        const sent = [];
+        await run.step('outer', () => outer.push(1));
+        await run.step('a', () => append(sent));
+    })), /^stint: step a changes the variable sent/);
     assert.equal(await wrapped((run) => run.step('a', () => {
         let id = nCalls++;
         id = id + 1;

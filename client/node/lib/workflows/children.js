@@ -30,10 +30,10 @@ const {current} = require('../runs/current.js');
 const {markFinal} = require('../runs/outcome.js');
 const {causeRead, failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfterStops, statusesRead,
        tasksFind, tasksQueue} = require('./child_tasks.js');
+const {digestOf} = require('./input_data.js');
 const {Trouble, WAITS} = require('./journal.js');
 const {calleeOfMock, isMock} = require('./mocked_tasks.js');
 const {warn} = require('./racing_waits.js');
-const {digestOf} = require('./step_inputs.js');
 const {decoded} = require('./step_values.js');
 const {stepKey} = require('./workflow.js');
 
@@ -159,7 +159,7 @@ class Children {
             warn(this.#run, `step ${this.#name} was stored with ${outcomes.length} items, and ` +
                 `now has ${this.#calls.length}. It returns what is stored.`);
         else if (this.#stored !== undefined)
-            this.#flow.names.inputs.check(this.#stored, this.#digest);
+            this.#flow.names.inputs.check(this.#stored, this.#digest, 'its arguments');
         return returned(this.#flow, this.#name, this.#callee, outcomes, this.#isMap, step.cause);
     }
 

@@ -2,10 +2,9 @@
 // Looks at the variables of a closure. Only V8's inspector shows them. A session within the process
 // opens no port, but is too slow for every step.
 'use strict';
-const {isMap, isProxy, isSet} = require('node:util').types;
+const {namesUsedBy, sourceOf} = require('./step_source.js');
 
-const PARTS_MAX = 200; // of one variable
-const FRAMES_MAX = 20;
+const CALLERS_MAX = 20;
 const KEY = 'stint.closure';
 
 /** From Node.js 22 on, a variable throws if the code has not come to its declaration.
@@ -62,60 +61,46 @@ const variablesIn = (scopes) => new Map(scopes.reverse().flatMap(({object}) => e
 /** @param {Function} fn */
 const variablesOf = (fn) => variablesIn(scopesOf(fn));
 
-/** Returns the names of the variables that a step's function can see. It leaves out those of the
- * module, and those from outside the handler.
- * @param {Function} handler @param {Function} fn */
-function localsOf(handler, fn) {
-    const [own, outer] = [fn, handler].map(scopesOf)
-        .map((scopes) => variablesIn(scopes.at(-1)?.description === 'Block' ? scopes : scopes.slice(0, -1)));
-    return [...own.keys()].filter((name) => !outer.has(name)).sort();
+/** Returns the function within which a step is written, if that is the handler or one that it wraps.
+ * @param {Function} handler @param {Function} fn @returns {Function | undefined} */
+function homeOf(handler, fn) {
+    const functions = new Set([handler]);
+    for (const one of functions) { // which grows
+        if (sourceOf(one).includes(sourceOf(fn)))
+            return one === fn ? undefined : one;
+        const variables = variablesOf(one);
+        for (const value of namesUsedBy(one).map((name) => variables.get(name))) {
+            if (typeof value === 'function' && functions.size < CALLERS_MAX)
+                functions.add(value);
+        }
+    }
+    return undefined;
 }
 
-/** Returns the names of the variables that a function can see of the functions that are being called.
- * Those are known by their names.
- * @param {Function} fn */
-function callersVariablesOf(fn) {
+/** Returns how many of the scopes lie within a function that the stack names, such as a method.
+ * @param {Scope[]} scopes */
+function countCalled(scopes) {
     const {stackTraceLimit} = Error;
-    Reflect.set(Error, 'stackTraceLimit', FRAMES_MAX); // It may be frozen.
+    Reflect.set(Error, 'stackTraceLimit', CALLERS_MAX); // It may be frozen.
     const {stack} = new Error();
     Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
     const callers = String(stack).match(/[\w$]+(?= [([])/g)?.map((name) => `Closure (${name})`) ?? [];
-    const scopes = scopesOf(fn), last = scopes.map((one) => callers.includes(one.description)).lastIndexOf(true);
-    return [...variablesIn(scopes.slice(0, last + 1)).keys()];
+    return scopes.map((one) => callers.includes(one.description)).lastIndexOf(true) + 1;
 }
 
-/** Returns how many members plain data has, and the first n. It calls no getter. An object with methods
- * is a client or a row.
- * @param {any} value @param {number} n @returns {{size: number, first: unknown[]}} */
-function membersOf(value, n) {
-    const none = {size: 0, first: []};
-    if (typeof value !== 'object' || value === null || isProxy(value))
-        return none;
-    try {
-        if (Array.isArray(value) || isMap(value) || isSet(value)) {
-            const size = Array.isArray(value) ? value.length : value.size, all = value.values();
-            return {size, first: Array.from({length: Math.min(size, n)}, () => all.next().value)};
-        }
-        if (Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) !== null)
-            return none;
-        const keys = Object.keys(value);
-        const first = keys.slice(0, n).map((key) => Object.getOwnPropertyDescriptor(value, key).value);
-        return first.some((one) => typeof one === 'function') ? none : {size: keys.length, first};
-    } catch { // A look must not fail the step.
-        return none;
-    }
+/** Returns the variables of a step that do not outlast the run: those of the function within which it is
+ * written. If that is unknown, `likely` has all but those of its module and from outside the handler.
+ * @param {Function} handler @param {Function} fn
+ * @returns {{certain: Map<string, unknown>, likely: string[]}} */
+function localsOf(handler, fn) {
+    const scopes = scopesOf(fn), home = homeOf(handler, fn), around = scopesOf(home ?? handler);
+    const nOwn = home ? scopes.length - around.length : countCalled(scopes);
+    const certain = variablesIn(scopes.filter((_, i) => i < nOwn));
+    if (home)
+        return {certain, likely: [...certain.keys()]};
+    const [own, outer] = [scopes, around]
+        .map((all) => variablesIn(all.at(-1)?.description === 'Block' ? all : all.slice(0, -1)));
+    return {certain, likely: [...own.keys()].filter((name) => !outer.has(name))};
 }
 
-/** Returns the first parts of a value, level by level, and their sizes.
- * @param {unknown} value */
-function snapshotOf(value) {
-    const parts = [value], sizes = [];
-    for (const part of parts) { // which grows
-        const {size, first} = membersOf(part, PARTS_MAX - parts.length);
-        sizes.push(size);
-        parts.push(...first);
-    }
-    return [...parts, ...sizes];
-}
-
-module.exports = {callersVariablesOf, localsOf, membersOf, snapshotOf, variablesOf};
+module.exports = {localsOf, variablesOf};

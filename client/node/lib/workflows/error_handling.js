@@ -4,7 +4,7 @@
 'use strict';
 const {registry} = require('../functions/registry.js');
 const {warn} = require('./racing_waits.js');
-const {codeOf} = require('./step_changes.js');
+const {codeOf} = require('./step_source.js');
 
 const STEP = '\\.(?:step|sleep|waitFor|waitAny|call|map|startOver)\\b';
 

@@ -197,9 +197,10 @@ class Journal {
     complete(name, ms, result, beside) {
         this.isChanged = true;
         this.open.delete(name);
+        const members = beside && jsonWrite(beside).slice(1, -1);
         return this.#exchange(`"op":"complete","brief":true,"name":${JSON.stringify(name)
             },"detail":"${ms} seen=${this.seen.get(name)}","value":{"result":${result}${
-            beside ? `,${jsonWrite(beside).slice(1, -1)}` : ''}}`, name);
+            members ? `,${members}` : ''}}`, name);
     }
 
     /** Returns the step as it stands after the operation. It may lack the value just sent.

@@ -8,7 +8,6 @@ const {executionAsyncId} = require('node:async_hooks');
 const {nextTick} = require('../base/real_timers.js');
 const {warn} = require('./racing_waits.js');
 const {nMembers} = require('./failed_alls.js');
-const {StepChanges} = require('./step_changes.js');
 const {StepInputs} = require('./step_inputs.js');
 
 /** @typedef {import('./journal.js').Step} Step */
@@ -41,7 +40,6 @@ class StepNames {
     /** @param {import('../worker/run.js').Run} run */
     constructor(run) {
         this.#run = run;
-        this.changes = new StepChanges(run);
         this.inputs = new StepInputs(run);
     }
 
@@ -65,7 +63,7 @@ class StepNames {
     /** Is told that a branch gets an outcome. A lone one may take its time.
      * @param {boolean} isBeside see `count` */
     turnNote(isBeside) {
-        this.changes.nOutcomes++;
+        this.inputs.nOutcomes++;
         const turn = this.#ordered = {};
         if (isBeside || nMembers.get(this.#run))
             RESOLVED.then(() => nextTick(() => {
@@ -77,11 +75,10 @@ class StepNames {
     /** @param {string} name of a run.step @param {Function} fn */
     functionNote(name, fn) {
         const first = this.#functions.get(name), source = String(fn);
-        this.inputs.note(this.nextOf(name), fn, source);
-        if (first === undefined) {
+        this.inputs.note(name, fn, source);
+        if (first === undefined)
             this.#functions.set(name, source);
-            this.changes.note(name, fn);
-        } else if (first !== null && first !== source) {
+        else if (first !== null && first !== source) {
             this.#functions.set(name, null);
             warn(this.#run, `steps at two places have the name ${name}. If a deployment removes ` +
                 'the first, workflows under way skip the second. Give each a name of its own.');

@@ -689,8 +689,8 @@ class Workflow {
             const tookMs = () => Math.floor(performance.now() - startMs);
             /** @type {any} */
             let completing;
-            let text, beside, changed;
-            const look = this.names.changes.watch(name, fn);
+            let text, beside, inputs;
+            const look = this.names.inputs.watch(name, fn);
             const complete = (written) => {
                 if (within.stray !== undefined) { // see uncaught.js
                     rules = {...rules, retryOn: []}; // It has done its work.
@@ -703,12 +703,11 @@ class Workflow {
                 }
                 [text, beside] = written;
                 const outlasted = longestFired(timers), filled = this.defaults?.take();
-                const digest = this.names.inputs.digests?.get(name);
-                completing = this.journal.complete(name, tookMs(), text, outlasted || filled || changed || digest
-                    ? {...beside, outlasted: outlasted || undefined, filled, changed, digest} : beside);
+                completing = this.journal.complete(name, tookMs(), text, outlasted || filled || inputs
+                    ? {...beside, outlasted: outlasted || undefined, filled, ...inputs} : beside);
             };
             const take = (value) => {
-                changed = look?.(value);
+                inputs = look?.(value);
                 return schema === undefined ? complete(plainText(run, name, value))
                     : typedText(run, schema, name, value).then(complete);
             };
@@ -734,8 +733,7 @@ class Workflow {
                 return decoded(this, schema, name, jsonRead(text ?? 'null'), beside);
         }
         if (step.status !== 'FAILED') {
-            this.names.changes.warn(name, step.changed);
-            this.names.inputs.check(step);
+            this.names.inputs.storedNote(step, fn);
             if (step.lost !== undefined)
                 responseNote(this.run, step.result);
             return decoded(this, schema, name, step.result ?? null, step);
