@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MIT
 """A child that runs workflows as worker/PROTOCOL.md describes it, with nothing
 but frames and the program stint. It notes the work of each step in the file
-`did`. The work of a step fails while a file `broken-NAME` exists."""
+`did`. The work of a step fails while a file `broken-NAME` exists, whose text
+ends the error."""
 
 import collections
 import hashlib
@@ -112,11 +113,13 @@ class Run:
             with open("did", "a") as did:
                 print(self.task["id"], name, self.key(name), file=did)
             if os.path.exists(f"broken-{name}"):
+                with open(f"broken-{name}", encoding="utf-8") as file:
+                    more = file.read()
                 return {
                     "op": "fail",
                     "detail": "0",
                     "value": {
-                        "error": f"{name} is <broken>",
+                        "error": f"{name} is <broken>{more}",
                         "error_class": "Broken",
                     },
                 }

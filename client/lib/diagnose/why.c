@@ -19,6 +19,7 @@
 
 enum {
     REASON_CAP = sizeof(((struct stint_why *)0)->reason),
+    OUTCOME_BYTES_MIN = 60,
     REF_CAP = STINT_NAME_LEN + STINT_ID_LEN + 16,
     PARENTS_MAX = 20, /* the most parents that one reason names */
     VALUES_MAX = 8    /* the most values of one reason */
@@ -312,6 +313,38 @@ static int cause_write(const struct explaining *e, char text[static REASON_CAP],
     return 0;
 }
 
+/* Returns 1 if they do not all fit. */
+static int reasons_write(struct explaining *e, const struct redisReply *reasons,
+                         char text[static REASON_CAP], struct stint_err *err)
+{
+    size_t len;
+    *text = '\0';
+    for (size_t i = 0; i < reply_n(reasons); i++) {
+        const struct redisReply *reason = reply_at(reasons, i);
+        if (reason_write(e, reason, text))
+            return 1;
+        const char *name = reply_str(reason, 0, &len);
+        if ((strstr(name, "_parents") || strstr(name, "_children")) &&
+            cause_write(e, text, err))
+            return -1;
+    }
+    return 0;
+}
+
+/* The status has the whole error, so it gives way to the advice behind it.
+ * Returns 0 if it is short already. */
+static int outcome_shorten(char outcome[static REASON_CAP])
+{
+    size_t len = strlen(outcome);
+    char shorter[REASON_CAP] = "";
+    if (len < OUTCOME_BYTES_MIN)
+        return 0;
+    sentence_append(shorter, len - sizeof("…"), outcome);
+    sentence_append(shorter, REASON_CAP, "…");
+    memcpy(outcome, shorter, REASON_CAP);
+    return 1;
+}
+
 static int why_tell(struct explaining *e, const struct redisReply *r,
                     struct stint_why *why, struct stint_err *err)
 {
@@ -328,16 +361,11 @@ static int why_tell(struct explaining *e, const struct redisReply *r,
         why->about_s = (double)why->ahead * 60 / (double)reply_i64(r, 3);
     if (status_has_ended(why->status) && outcome_read(e, err))
         return -1;
-    for (size_t i = 0; i < reply_n(reasons); i++) {
-        const struct redisReply *reason = reply_at(reasons, i);
-        if (reason_write(e, reason, why->reason))
-            break;
-        const char *name = reply_str(reason, 0, &len);
-        if ((strstr(name, "_parents") || strstr(name, "_children")) &&
-            cause_write(e, why->reason, err))
-            return -1;
-    }
-    return 0;
+    int rc;
+    do
+        rc = reasons_write(e, reasons, why->reason, err);
+    while (rc > 0 && outcome_shorten(e->outcome));
+    return rc < 0 ? -1 : 0;
 }
 
 static int why_look(stint *s, const char *group, const char *id,
