@@ -132,8 +132,9 @@ function childCause(thrown) {
 
 /** Returns the JSON, or undefined. What JSON drops is only worth a warning: the work is done, and
  * many functions return a value by accident. Errors are final: another try would repeat the work.
- * @param {unknown} value @param {(loss: string) => void} warn gets what follows "it" */
-function resultText(value, warn) {
+ * @param {unknown} value @param {(loss: string) => void} warn gets what follows "it"
+ * @param {string} remedy ends the error about a value that is too large */
+function resultText(value, warn, remedy = '') {
     let text, loss;
     if (isError(value))
         loss = `is an error (${value}). To fail the run, throw it`;
@@ -151,7 +152,7 @@ function resultText(value, warn) {
     const bytes = Buffer.byteLength(text ?? '');
     if (bytes > RESULT_BYTES_MAX)
         throw markFinal(new RangeError(`the result has ${bytes} bytes, more than ${
-            RESULT_BYTES_MAX}`));
+            RESULT_BYTES_MAX}${remedy}`));
     if (loss !== undefined)
         warn(loss);
     return text;

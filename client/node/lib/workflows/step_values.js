@@ -157,7 +157,7 @@ function storedText(json, warn) {
         if (why !== undefined)
             throw markFinal(new TypeError(`the result ${why}`));
         warn(loss);
-    }) ?? 'null';
+    }, '. Return ids, or one page in each step') ?? 'null';
 }
 
 /** Returns the first part of a value that comes back from JSON as something else, such as a Date

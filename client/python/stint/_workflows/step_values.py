@@ -320,8 +320,8 @@ def stored_form(flow: Workflow, fn: Callable[..., Any], name: str,
         loss = beside.get("lost")
         size = _size(text)
         if size > RESULT_BYTES_MAX:
-            raise Unfit("has %d bytes of JSON, more than %d"
-                        % (size, RESULT_BYTES_MAX))
+            raise Unfit("has %d bytes of JSON, more than %d. Return ids, or "
+                        "one page in each step" % (size, RESULT_BYTES_MAX))
         data = _json.loads(text)
         read = _read(codec, name, data, beside, [])
         if (codec._adapter is None or beside) and loss is None:
