@@ -29,6 +29,7 @@ async function outputWith(handler, before, after) {
 }
 
 const send = (run, row) => run.step('send', () => Boolean(row));
+const logged = (run, fn) => run.step('send', async () => fn(run.id));
 const loops = [
     async (run) => {
         for (const row of await query())
@@ -43,6 +44,11 @@ const loops = [
     },
     async (run) => {
         await Promise.all(table.map((row) => send(run, row)));
+        await run.sleep('night', 60);
+    },
+    async (run) => {
+        for (const row of await query())
+            await logged(run, () => Boolean(row));
         await run.sleep('night', 60);
     }];
 const children = [

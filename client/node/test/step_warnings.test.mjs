@@ -3,6 +3,7 @@
 // failure, of a minified class, of a step that changes a variable of its handler, of a finally, and
 // of a sleep that a step outlasts.
 import assert from 'node:assert/strict';
+import {EventEmitter} from 'node:events';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
@@ -171,14 +172,61 @@ test('so does one that adds to the history of an object, in any round', async ()
         }), /^stint: step a#30 changes the variable agent/);
 });
 
+test('so does one that sets a field of an object, also through a wrapper around run.step', async () => {
+    class Order {
+        payment = null;
+        nItems = 0;
+        charge() { this.payment = 'paid'; }
+        count() { this.nItems++; }
+    }
+    const logged = (run, name, fn) => run.step(name, async () => [name, await fn()]);
+    for (const method of ['charge', 'count'])
+        assert.match(await outputOf(async (run) => {
+            const order = new Order();
+            for (const name of 'abc')
+                await logged(run, name, () => order.nItems);
+            await logged(run, 'd', () => order[method]());
+        }), /^stint: step d changes the variable order/);
+    assert.match(await outputOf(async (run) => {
+        let id;
+        await logged(run, 'a', () => { id = 7; });
+        return id;
+    }), /^stint: step a changes the variable id/);
+});
+
+test('so does one that sets a field of this, unless the object outlasts the run', async () => {
+    class Flow {
+        charge() { this.payment = 'paid'; }
+        async go(run) {
+            await run.step('rates', () => { this.rateCache = 1; });
+            await run.step('a', () => this.charge());
+        }
+    }
+    const service = new Flow();
+    assert.match(await outputOf((run) => new Flow().go(run)), /^stint: step a changes the variable this.payment/);
+    assert.equal(await outputOf((run) => service.go(run)), '');
+});
+
+test('a step warns if it calls a task without the retries of that task', async () => {
+    const retried = task('retried', {retry_failed: 3}, () => 1), plain = task('plain', () => 1);
+    assert.match(await outputOf((run) => run.step('a', () => retried(run))), /step a calls retried as a plain/);
+    assert.equal(await outputOf(async (run) => {
+        await run.step('a', () => retried(run), {retry_failed: 3});
+        await run.step('b', () => plain(run));
+        retried(run);
+    }), '');
+});
+
 test('what a client or the handler changes during a step does not warn', async () => {
     const fake = {sent: [], send() { this.sent.push(1); }};
-    const use = (client) => client.cache.set(client.nCalls++, client._calls.push(1)).size;
+    const use = (client) => client.cache.set(client.accessToken = 'new', client._calls.push(1)).size;
     assert.equal(await outputOf(async (run) => {
-        const client = new class { _calls = []; nCalls = 0; cache = new Map(); }(), done = [];
+        const client = new class { _calls = []; accessToken = ''; cache = new Map(); }(), done = [];
         const lazy = {get row() { throw new Error('loaded'); }};
         await run.step('client', () => lazy && use(client));
         const rows = Object.assign([1], {values: [2]});
+        const connection = new EventEmitter(), row = new class { save() {} }();
+        await run.step('state', () => [connection, row].forEach((one) => Object.assign(one, {status: 1})));
         await run.step('rows', () => rows.length);
         await run.step('fake', () => fake.send());
         await Promise.all([run.step('slow', () => sleep(50, done.length)),

@@ -4,8 +4,10 @@ import asyncio
 import io
 import sqlite3
 import unittest
+from collections import UserList
 from dataclasses import dataclass, field
 from functools import cached_property, partial
+from threading import Semaphore
 
 from stint import current_run, task
 from workflow_case import Case
@@ -31,7 +33,7 @@ class Order:
     payment = None
 
     def __init__(self):
-        self.n_calls, self.label = 0, ""
+        self.cache, self.label = {}, ""
 
     def print(self):
         self.label = "A1"
@@ -44,7 +46,7 @@ class Order:
         return 5
 
     def look(self):
-        self.n_calls, self._cache = self.n_calls + 1, self.total
+        self.cache[1], self._client = self.total, object()
         self.token = "fetched"
 
 
@@ -54,6 +56,9 @@ class Trip:
 
     def pay(self):
         self.status = "paid"
+
+    def note(self):
+        self._undo = ["hotel"]
 
     def price(self):
         self.total = 42
@@ -92,6 +97,15 @@ def plans(run, is_wrapped, make=Trip):
     run.step("s", (lambda: trip.book()) if is_wrapped else trip.book)
 
 
+def logged(run, name, fn):
+    return run.step(name, lambda: [name, fn()])
+
+
+def prices(run):
+    trip = Trip()
+    logged(run, "s", lambda: trip.price())
+
+
 def pay(order):
     order["lines"][0]["paid"] = True
 
@@ -125,6 +139,11 @@ class Changes(Case):
                 ("its Trip", lambda run: run.step("s", Trip().pay)),
                 ("its Trip", partial(plans, is_wrapped=False)),
                 ("the variable trip", partial(plans, is_wrapped=True)),
+                ("its Trip", lambda run: run.step("s", Trip().price)),
+                ("its Trip", lambda run: run.step("s", Trip().note)),
+                ("the variable trip", prices),
+                ("its UserList", lambda run: run.step(
+                    "s", UserList().append, 1)),
                 ("its list", lambda run: run.step("s", [].append, 1)),
                 ("a dict among its arguments", lambda run: run.step(
                     "s", pay, order={"lines": [{"paid": False}]}))]:
@@ -162,6 +181,15 @@ class Changes(Case):
         self.assertEqual(first, "")
         self.assertIn("other arguments", replay)
 
+    def test_another_item_warns_behind_a_wrapper(self):
+        def mails(run, item):
+            logged(run, "send", lambda: item)
+
+        first, replay = self.outputs(lambda run: mails(run, self.passed()))
+        self.assertEqual(first, "")
+        self.assertIn("step send was stored with other arguments", replay)
+        self.assertEqual(self.outputs(lambda run: mails(run, 7)), ["", ""])
+
     def test_a_change_before_a_failure_warns(self):
         job = self.queue(lambda run: run.step(
             "s", lambda undos: undos.append("car") or 1 / 0, []))
@@ -179,6 +207,8 @@ class Changes(Case):
             run.step("b", len, circle)
             run.step("c", Order().look)
             run.step("d", fake.book)
+            run.step("e", fake.price)
+            run.step("f", Semaphore().release)  # the counter of a library
 
         self.assertEqual(self.outputs(reads), ["", ""])
 

@@ -14,6 +14,7 @@ const {argsRead, argsShorten, argsTrim, argsWrite,
 const {DELAY_NOTE, currentRun} = require('../runs/current.js');
 const {markFinal} = require('../runs/outcome.js');
 const {plainCall} = require('../workflows/start_over.js');
+const {plainCallCheck} = require('../workflows/step_retries.js');
 const {directRun} = require('./direct_call.js');
 const {optionsJoin} = require('./settings.js');
 
@@ -130,6 +131,7 @@ function callableMake(definition, clientGet) {
             runCheck(definition.name, args[0]);
         if (args[0] === undefined || args[0] !== currentRun() || args[0].function === definition.name)
             return definition.handler.apply(this, args);
+        plainCallCheck(definition.name, definition.defaults);
         return plainCall.run({run: args[0], name: definition.name},
                              () => definition.handler.apply(this, args));
     }

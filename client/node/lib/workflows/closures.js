@@ -61,13 +61,13 @@ const variablesIn = (scopes) => new Map(scopes.reverse().flatMap(({object}) => e
 /** @param {Function} fn */
 const variablesOf = (fn) => variablesIn(scopesOf(fn));
 
-/** Returns the function within which a step is written, if that is the handler or one that it wraps.
+/** Returns the function or the class within which a step is written, if the handler is that or leads to it.
  * @param {Function} handler @param {Function} fn @returns {Function | undefined} */
 function homeOf(handler, fn) {
     const functions = new Set([handler]);
     for (const one of functions) { // which grows
-        if (sourceOf(one).includes(sourceOf(fn)))
-            return one === fn ? undefined : one;
+        if (one !== fn && sourceOf(one).includes(sourceOf(fn)))
+            return one;
         const variables = variablesOf(one);
         for (const value of namesUsedBy(one).map((name) => variables.get(name))) {
             if (typeof value === 'function' && functions.size < CALLERS_MAX)
@@ -91,16 +91,16 @@ function countCalled(scopes) {
 /** Returns the variables of a step that do not outlast the run: those of the function within which it is
  * written. If that is unknown, `likely` has all but those of its module and from outside the handler.
  * @param {Function} handler @param {Function} fn
- * @returns {{certain: Map<string, unknown>, likely: string[]}} */
+ * @returns {{certain: Map<string, unknown>, likely: Map<string, unknown>, home?: Function}} */
 function localsOf(handler, fn) {
     const scopes = scopesOf(fn), home = homeOf(handler, fn), around = scopesOf(home ?? handler);
     const nOwn = home ? scopes.length - around.length : countCalled(scopes);
     const certain = variablesIn(scopes.filter((_, i) => i < nOwn));
     if (home)
-        return {certain, likely: [...certain.keys()]};
+        return {certain, likely: certain, home};
     const [own, outer] = [scopes, around]
         .map((all) => variablesIn(all.at(-1)?.description === 'Block' ? all : all.slice(0, -1)));
-    return {certain, likely: [...own.keys()].filter((name) => !outer.has(name))};
+    return {certain, likely: new Map([...own].filter(([name]) => certain.has(name) || !outer.has(name)))};
 }
 
 module.exports = {localsOf, variablesOf};

@@ -3,15 +3,27 @@
 // whether the step has changed one. Only warnings depend on this.
 'use strict';
 const {createHash} = require('node:crypto');
+const {EventEmitter} = require('node:events');
 const {isDate, isMap, isProxy, isSet} = require('node:util').types;
 
 const MEMBERS_MAX = 20; // of one object, for a checksum
 const PARTS_MAX = 200; // of one snapshot
 const SCALARS = ['string', 'number', 'bigint', 'boolean'];
+// These fields are private, or a client fetches them again when it lacks them.
+const NO_STATE = /^[_$]|cache|^(access_?)?token($|_?expir)/i;
 const NONE = {size: 0, first: [], isPlain: true};
 
-/** Returns how many members plain data has, and the first n. Of an object with methods, it returns only
- * the public arrays, such as a history, because the rest may be the state of a client. It calls no getter.
+/** @param {object} value */
+const hasNoClass = (value) => Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null;
+
+/** Returns true for a field of an object with methods that is data, and not a part of a client.
+ * @param {string} key @param {any} value */
+const isState = (key, value) => !NO_STATE.test(key) && (SCALARS.includes(typeof value) ||
+    (typeof value === 'object' && value !== null && !isProxy(value) &&
+     (Array.isArray(value) || isMap(value) || isSet(value) || isDate(value) || hasNoClass(value))));
+
+/** Returns how many members plain data has, and the first n. Of an object with methods, it returns the
+ * public data, unless that is a connection or a row. It calls no getter.
  * @param {any} value @param {number} n @returns {{size: number, first: unknown[], isPlain: boolean}} */
 function membersOf(value, n) {
     if (typeof value !== 'object' || value === null || isProxy(value) || ArrayBuffer.isView(value))
@@ -25,10 +37,11 @@ function membersOf(value, n) {
         }
         const keys = Object.keys(value);
         const first = keys.slice(0, n).map((key) => Object.getOwnPropertyDescriptor(value, key).value);
-        const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) === null &&
-            !first.some((one) => typeof one === 'function');
-        return isPlain ? {size: keys.length, first, isPlain}
-            : {size: 0, first: first.filter((one, i) => Array.isArray(one) && !/^[_$]/.test(keys[i])), isPlain};
+        if (hasNoClass(value) && !first.some((one) => typeof one === 'function'))
+            return {size: keys.length, first, isPlain: true};
+        const state = first.filter((one, i) => isState(keys[i], one));
+        return value instanceof EventEmitter || 'save' in value ? NONE
+            : {size: state.length, first: state, isPlain: false};
     } catch { // A look must not fail the step.
         return NONE;
     }
@@ -80,4 +93,4 @@ function digestOf(inputs) {
         checksumOf(inputs.map((one) => marksOf(one, 2).join('\0')));
 }
 
-module.exports = {digestOf, snapshotOf};
+module.exports = {NO_STATE, digestOf, snapshotOf};

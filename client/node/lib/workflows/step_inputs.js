@@ -6,36 +6,73 @@ const {registry} = require('../functions/registry.js');
 const {localsOf, variablesOf} = require('./closures.js');
 const {digestOf, snapshotOf} = require('./input_data.js');
 const {warn} = require('./racing_waits.js');
-const {namesUsedBy, sharedBy} = require('./step_source.js');
+const {fieldChangedBy, namesUsedBy, sharedBy, sourceOf} = require('./step_source.js');
 
 const ROUNDS_MAX = 2; // of a loop. The first item may be one that stays.
 const STEPS_MAX = 100; // of one handler
 const LOOK_MS = 1000, BURST_MS = 100 * LOOK_MS; // how often it looks at one of those
+const FUNCTIONS_MAX = 5; // of one look: the step and its helpers
 const NOTED_MAX = 5; // steps with other inputs, in one run
 
 /** @typedef {{nextMs: number}} Ration of looks: when the next one may be taken */
-/** @typedef {object} Known what a process knows of a step
+/** @typedef {object} Known what a process knows of a step, or of a helper
  * @property {string[]} names the variables that tell one of its rounds from another
  * @property {string[]} shared the variables that it must not change
  * @property {string | undefined} changed one of those that it does change
+ * @property {boolean} isWrapper a variable has a function, so it may do other work under each name
  * @property {Ration} fresh for when it runs
  * @property {Ration} replayed for when it is stored with a checksum */
+
+/** @typedef {{name: string, value: unknown, known: Known}} Input a variable, and the function that uses it */
+/** @typedef {{fresh: number, replayed: number, inputs?: Input[]}} Loop its rounds, and its last look */
 
 /** @type {WeakMap<Function, Map<string, Known>>} for each handler, by the source of a step */
 const handlers = new WeakMap();
 
-/** @param {Function} handler @param {Function} fn @param {string} source of fn */
-function knownOf(handler, fn, source) {
+/** @param {import('../worker/run.js').Run} run @param {Function} fn @param {string} source of fn */
+function knownOf(run, fn, source) {
+    const handler = registry.tasks.get(run.function)?.source;
+    if (typeof handler !== 'function')
+        return undefined;
     if (!handlers.has(handler))
         handlers.set(handler, new Map());
     const steps = handlers.get(handler);
     if (!steps.has(source) && steps.size < STEPS_MAX) {
-        const {certain, likely} = localsOf(handler, fn), used = namesUsedBy(fn);
-        steps.set(source, {...sharedBy(fn, certain), fresh: {nextMs: -Infinity}, replayed: {nextMs: -Infinity},
-                           names: likely.filter((one) => used.includes(one)).sort()});
+        const {certain, likely, home} = localsOf(handler, fn), used = namesUsedBy(fn);
+        const [own, names] = [certain, likely]
+            .map((all) => [...all.keys()].filter((one) => used.includes(one) && all.get(one) !== run).sort());
+        const {shared, changed = fieldChangedBy(fn, home)} = sharedBy(fn, own);
+        steps.set(source, {names, shared, changed, fresh: {nextMs: -Infinity}, replayed: {nextMs: -Infinity},
+                           isWrapper: names.some((one) => typeof likely.get(one) === 'function')});
     }
     return steps.get(source);
 }
+
+/** Returns the variables of a step, and those of the helpers among them.
+ * @param {import('../worker/run.js').Run} run @param {Function} fn @param {Known} step
+ * @returns {Input[]} */
+function inputsOf(run, fn, step) {
+    const functions = new Set([fn]), inputs = [];
+    for (const one of functions) { // which grows
+        const known = one === fn ? step : knownOf(run, one, sourceOf(one));
+        const names = one === fn ? step.names : known?.shared ?? [];
+        const variables = names.length > 0 && variablesOf(one);
+        for (const name of names) {
+            const value = variables.get(name);
+            if (typeof value !== 'function')
+                inputs.push({name, value, known});
+            else if (functions.size < FUNCTIONS_MAX)
+                functions.add(value);
+        }
+    }
+    return inputs;
+}
+
+/** @param {Input[]} inputs */
+const checksumOf = (inputs) => digestOf(inputs.map(({value}) => value));
+
+/** @param {string} name of a step */
+const loopOf = (name) => name.replace(/[#0-9]/g, '');
 
 /** Returns true if a step may be looked at now, and counts that look.
  * @param {Ration} ration @param {number} nowMs */
@@ -51,10 +88,8 @@ class StepInputs {
     #run;
     /** @type {Map<string, Known> | undefined} the steps that use variables, by their source */
     #known;
-    /** @type {Map<Ration, number> | undefined} how many rounds have asked for a look */
-    #rounds;
-    /** @type {Map<Known, Map<string, unknown>> | undefined} the variables at the last look */
-    #variables;
+    /** @type {Map<Known | string, Loop> | undefined} */
+    #loops;
     /** @type {string[]} the names of the steps with other inputs, without their rounds */
     #noted = [];
     #hasWarnedOfChange = false;
@@ -68,25 +103,27 @@ class StepInputs {
     /** Is told of each run.step, while its caller is on the stack.
      * @param {string} name @param {Function} fn @param {string} source of fn */
     note(name, fn, source) {
-        const handler = registry.tasks.get(this.#run.function)?.source;
-        const known = typeof handler === 'function' && knownOf(handler, fn, source);
-        if (known && known.names.length + known.shared.length > 0) {
+        const known = knownOf(this.#run, fn, source);
+        if (known?.names.length > 0)
             (this.#known ??= new Map()).set(source, known);
-            this.#changeWarn(name, known.changed);
-        }
+        this.#changeWarn(name, known?.changed);
     }
 
-    /** Returns the checksum of a step's variables. A look at them takes longer than an empty step, so a
-     * loop gets one only in its first rounds.
-     * @param {Function} fn @param {Known} known @param {Ration} ration */
-    #look(fn, known, ration) {
-        const round = (this.#rounds?.get(ration) ?? 0) + 1;
-        (this.#rounds ??= new Map()).set(ration, round);
-        if (round > ROUNDS_MAX || !lookTake(ration, performance.now()))
-            return undefined;
-        const variables = variablesOf(fn);
-        (this.#variables ??= new Map()).set(known, variables);
-        return digestOf(known.names.map((one) => variables.get(one)));
+    /** Returns the inputs of a step, if it looks at them, and those of the last look in its loop. A look
+     * takes longer than an empty step, so a loop gets one only in its first rounds.
+     * @param {string} name @param {Function} fn @param {'fresh' | 'replayed'} how
+     * @returns {{now?: Input[], last?: Input[]}} */
+    #look(name, fn, how) {
+        const known = this.#known?.get(String(fn));
+        if (known === undefined)
+            return {};
+        const key = known.isWrapper ? loopOf(name) : known;
+        const loop = this.#loops?.get(key) ?? {fresh: 0, replayed: 0};
+        (this.#loops ??= new Map()).set(key, loop);
+        if (++loop[how] > ROUNDS_MAX || !lookTake(known[how], performance.now()))
+            return {last: loop.inputs};
+        loop.inputs = inputsOf(this.#run, fn, known);
+        return {now: loop.inputs, last: loop.inputs};
     }
 
     /** Is told that a step is about to run. It may return a function that takes the step's value, and
@@ -94,17 +131,20 @@ class StepInputs {
      * @param {string} name @param {Function} fn
      * @returns {((value: unknown) => {digest?: number, changed?: string}) | undefined} */
     watch(name, fn) {
-        const known = this.#known?.get(String(fn)), {nOutcomes} = this;
-        const digest = known && this.#look(fn, known, known.fresh), variables = this.#variables?.get(known);
-        if (variables === undefined)
+        const {now, last} = this.#look(name, fn, 'fresh');
+        if (last === undefined)
             return undefined;
-        const before = known.shared.map((one) => snapshotOf(variables.get(one)));
-        return (value) => {
-            if (this.nOutcomes === nOutcomes)
-                known.changed ??= known.shared.find((one, n) => variables.get(one) !== value &&
-                    snapshotOf(variables.get(one)).some((part, i) => !Object.is(part, before[n][i])));
-            this.#changeWarn(name, known.changed);
-            return {digest, changed: known.changed};
+        const digest = now && checksumOf(now), {nOutcomes} = this;
+        const shared = last.filter((one) => one.known.shared.includes(one.name));
+        const before = shared.map(({value}) => snapshotOf(value));
+        return (returned) => {
+            const found = this.nOutcomes === nOutcomes && shared.find(({value}, n) => value !== returned &&
+                snapshotOf(value).some((part, i) => !Object.is(part, before[n][i])));
+            if (found)
+                found.known.changed ??= found.name;
+            const changed = shared.find(({known}) => known.changed)?.known.changed;
+            this.#changeWarn(name, changed);
+            return {digest, changed};
         };
     }
 
@@ -120,9 +160,9 @@ class StepInputs {
     /** @param {import('./journal.js').Step} step a stored run.step @param {Function} fn */
     storedNote(step, fn) {
         this.#changeWarn(step.name, step.changed);
-        const known = step.digest !== undefined && this.#known?.get(String(fn));
-        if (known)
-            this.check(step, this.#look(fn, known, known.replayed), known.names.join(' or '));
+        const now = step.digest !== undefined && this.#look(step.name, fn, 'replayed').now;
+        if (now)
+            this.check(step, checksumOf(now), now.map(({name}) => name).join(' or '));
     }
 
     /** @param {import('./journal.js').Step} step a stored one
@@ -130,7 +170,7 @@ class StepInputs {
     check(step, digest, inputs) {
         if (digest === undefined || (step.digest ?? digest) === digest || step.digest >> 16 !== digest >> 16)
             return;
-        const loop = step.name.replace(/[#0-9]/g, '');
+        const loop = loopOf(step.name);
         if (this.#noted.includes(loop) || this.#noted.length >= NOTED_MAX)
             return;
         this.#noted.push(loop);

@@ -5,6 +5,8 @@ const {TEN_YEARS_S} = require('../base/generated.js');
 const {timeRead} = require('../base/time.js');
 const {registry} = require('../functions/registry.js');
 const {valueRead} = require('../queueing/options.js');
+const {inside} = require('./branches.js');
+const {warn} = require('./racing_waits.js');
 
 const RETRY_OPTIONS = ['retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay'];
 const SPAN_OPTIONS = ['timeout', 'retry_delay', 'retry_max_delay'];
@@ -69,4 +71,13 @@ function raisedOption(run, rules, isTimeout) {
     return hasMore && rules.retries === undefined ? `retry_failed=${retries}` : undefined;
 }
 
-module.exports = {NO_RULES, RULE_OPTIONS, detailOf, raisedOption, rulesRead, secondsOf};
+/** Warns if a step without options calls a task that has some as a plain function.
+ * @param {string} name of the task @param {Record<string, unknown>} defaults its options */
+function plainCallCheck(name, defaults) {
+    const step = inside.getStore();
+    if (step?.rules === NO_RULES && !step.name.includes('#') && (defaults.timeout ?? defaults.retry_failed))
+        warn(step.flow.run, `step ${step.name} calls ${name} as a plain function, and so without its timeout ` +
+            'and retries. Pass these as options of the step, or use run.call.');
+}
+
+module.exports = {NO_RULES, RULE_OPTIONS, detailOf, plainCallCheck, raisedOption, rulesRead, secondsOf};

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 
 from .._functions.registry import handlers
 from .instances import is_kept
+from .object_fields import data_of, is_own
 from .orm_rows import is_table
 
 _SEEN_MAX = 200  # members of one input
@@ -25,10 +26,15 @@ Input = tuple[str, Any, tuple[list[int], list[Any]]]
 
 
 class _Fields(NamedTuple):
-    """Some attributes of an object, as an input."""
+    """The attributes of an object, as an input: all data if its class is the
+    application's own, and otherwise only the public lists."""
 
     owner: object
-    names: list[str]
+    is_own: bool
+
+    def values(self) -> list[Any]:
+        return [one for one in data_of(self.owner, with_private=self.is_own)
+                if self.is_own or type(one) is list]
 
 
 def _cells_of(fn: FunctionType,
@@ -51,10 +57,10 @@ def _cells_within(given: list[Any],
     return cells
 
 
-def variables_of(fn: object, caller: CodeType) -> Sequence[Any]:
+def variables_of(fn: object, names: Sequence[str]) -> Sequence[Any]:
     """Returns what a step has instead of arguments: the owner of a method, what
-    a partial binds, or the values that a lambda takes from the function that
-    calls the step."""
+    a partial binds, or the values of a lambda's variables with these names.
+    """
     if type(fn) is not FunctionType:
         return ([fn.__self__] if type(fn) is MethodType else
                 [*fn.args, *fn.keywords.values()] if type(fn) is partial
@@ -62,32 +68,17 @@ def variables_of(fn: object, caller: CodeType) -> Sequence[Any]:
     bound = fn.__defaults__ or () if "<" in fn.__qualname__ else ()
     if not fn.__closure__:
         return bound
-    return [*bound, *[value for _, cell in _cells_of(fn, caller.co_cellvars)
+    return [*bound, *[value for _, cell in _cells_of(fn, names)
                       for value in _members(cell)[1]]]
 
 
-def _is_public(name: object) -> bool:
-    """A client fetches its token again when it lacks one."""
-    return str(name)[:1] != "_" and name not in ("token", "access_token")
-
-
-def _attributes(value: object) -> Mapping[str, Any]:
-    """Does what `vars` does, but loads no lazy object."""
-    try:
-        fields = object.__getattribute__(value, "__dict__")
-    except Exception:  # A proxy may hide them.
-        return {}
-    return fields if isinstance(fields, dict) else {}
-
-
-def _count_set(value: object) -> int:
-    """Returns how many public attributes of an object have plain data. Counters
-    and the like do not change that, and descriptors may only load or cache."""
-    fields = list(islice(_attributes(value).items(), _SEEN_MAX))
-    return sum(type(one) in _DATA and one != "" and _is_public(name)
-               and not any(hasattr(type(vars(kind).get(name)), "__get__")
-                           for kind in type(value).__mro__)
-               for name, one in fields)
+def wrapped_variables(given: Sequence[Any], caller: FrameType,
+                      function: str) -> list[Any]:
+    """Returns the variables of the functions among a step's inputs, as when a
+    wrapper around run.step has got a lambda."""
+    names = _names_around(caller, function)
+    return [value for fn in given if type(fn) is FunctionType
+            for value in variables_of(fn, names)]
 
 
 def _members(value: Any) -> tuple[int, Iterator[Any]]:
@@ -98,7 +89,7 @@ def _members(value: Any) -> tuple[int, Iterator[Any]]:
         with contextlib.suppress(ValueError):  # it is empty
             return 1, iter([value.cell_contents])
     elif kind is _Fields:
-        return len(value.names), map(_attributes(value.owner).get, value.names)
+        return _members(value.values())
     elif issubclass(kind, dict):
         return dict.__len__(value), iter(dict.values(value))
     elif issubclass(kind, set):
@@ -108,7 +99,9 @@ def _members(value: Any) -> tuple[int, Iterator[Any]]:
     elif kind.__dictoffset__ and (is_kept(kind) or is_table(kind)):
         return _members(vars(value))
     elif kind.__dictoffset__ and not issubclass(kind, (type, ModuleType)):
-        return _count_set(value), iter(())
+        # A counter does not change how many attributes are set.
+        return sum(type(one) is not str or one != "" for one in
+                   data_of(value, with_private=False)), iter(())
     return 0, iter(())
 
 
@@ -137,24 +130,17 @@ def _is_local(value: object, caller: FrameType, function: str) -> bool:
                for name, one in caller.f_locals.items())
 
 
-def _fields_of(owner: object, caller: FrameType, function: str) -> list[Any]:
-    """Returns all attributes of an object that the workflow is a method of, the
-    public data of one whose class it names, or the public lists of one in its
-    variables. The rest may be the state of a client, or only a counter."""
-    kind, code = type(owner), caller.f_code
-    if not kind.__dictoffset__ or is_kept(kind):
+def _fields_of(one: Input, caller: FrameType, function: str) -> list[Any]:
+    """Returns the attributes of an object that the run may have made: one in
+    its variables, or one whose class it names."""
+    owner = value_of(one)
+    kind = type(owner)
+    if not kind.__dictoffset__ or is_kept(kind) or is_table(kind):
         return []
-    fields = _attributes(owner)
-    method = getattr(kind, "__dict__", {}).get(code.co_name)
-    if getattr(method, "__code__", None) is code:
-        return [fields]
-    is_named = kind.__name__ in code.co_names
-    kinds = (str, bool, dict, list, set) if is_named else (list,)
-    names = [name for name, one in islice(fields.items(), _SEEN_MAX)
-             if type(one) in kinds and _is_public(name)]
-    if names and (is_named or _is_local(owner, caller, function)):
-        return [_Fields(owner, names)]
-    return []
+    fields = _Fields(owner, is_own(kind, caller.f_globals.get("__name__", "")))
+    return [fields] if (fields.is_own or fields.values()) and (
+        type(one[1]) is CellType or kind.__name__ in caller.f_code.co_names
+        or _is_local(owner, caller, function)) else []
 
 
 def _variables_in(function: str) -> tuple[str, ...]:
@@ -162,6 +148,13 @@ def _variables_in(function: str) -> tuple[str, ...]:
     fn = getattr(handlers.get(function), "fn", None)
     code = getattr(getattr(fn, "__wrapped__", fn), "__code__", None)
     return code.co_cellvars if type(code) is CodeType else ()
+
+
+def _names_around(caller: FrameType, function: str) -> tuple[str, ...]:
+    """Adds those of the caller, and of its caller, since it may be a wrapper.
+    """
+    return (*_variables_in(function), *caller.f_code.co_cellvars,
+            *(caller.f_back.f_code.co_cellvars if caller.f_back else ()))
 
 
 def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
@@ -187,14 +180,14 @@ def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
                 found.append(("its " + type(owner).__name__, owner,
                               _snapshot(owner)))
         if functions:
-            names = caller.f_code.co_cellvars + _variables_in(function)
+            names = _names_around(caller, function)
             for name, cell in _cells_within(functions, names).items():
                 found.append(("the variable " + name, cell, _snapshot(cell)))
         for whole in found[:]:
             if type(value := value_of(whole)) not in _DATA:
                 objects.append(value)
                 found += [(whole[0], one, _snapshot(one))
-                          for one in _fields_of(value, caller, function)]
+                          for one in _fields_of(whole, caller, function)]
     except RuntimeError:  # Another thread changes it.
         return [], []
     return found, objects

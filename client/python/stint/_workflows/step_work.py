@@ -103,7 +103,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     rules = (rules_of(inner)
              if hasattr(inner, "options") or testing_switch.active else NONE)
     if shared and manner.is_async:
-        given, shared = shared, variables_of(fn, caller.f_code)
+        given, shared = shared, variables_of(fn, caller.f_code.co_cellvars)
         if any(map(operator.is_not, given, shared)):
             flow.names.warn_once(
                 "a step's function uses a variable that has changed since "

@@ -21,7 +21,7 @@ from .journal import Line, Manner
 from .sorted_sets import needs_sorting
 from .step_closures import of_this_round
 from .step_digests import digest_of
-from .step_inputs import variables_of
+from .step_inputs import variables_of, wrapped_variables
 from .step_work import do_step
 from .thread_waits import threaded_by
 from .workflow import Workflow
@@ -106,9 +106,11 @@ class Steps:
         if (args or vars or type(fn) is not FunctionType or fn.__closure__
                 ) and asyncio._get_running_loop():
             fn, args, vars = of_this_round(caller, fn, args, vars)
-        shared = variables_of(fn, code)
-        digest = (digest_of((*args, *shared), vars) if args or vars or shared
-                  else 0)
+        shared = variables_of(fn, code.co_cellvars)
+        given = (*args, *shared) if shared else args
+        if given and FunctionType in map(type, given):
+            given = *given, *wrapped_variables(given, caller, flow.run.function)
+        digest = digest_of(given, vars) if given or vars else 0
         work = partial(do_step, flow, fn, args, vars, caller, shared, digest)
         return flow.begin("step", name, work, self._is_async,
                           (code, caller.f_lineno))
