@@ -7,7 +7,7 @@ import {task} from '../index.js';
 import {lookTake} from '../lib/workflows/step_inputs.js';
 import {note, outputOf, runsOf, scenario, t} from './scenario.mjs';
 
-const OTHER = /step send\S* was stored with other values of (row|i or rows|its arguments)\./;
+const OTHER = /step send\S* was stored with other values of (row|i or rows|start or row|mailer|its arguments)\./;
 const child = task('child', () => 1);
 let nTasks = 0, table;
 const query = async () => table;
@@ -16,6 +16,11 @@ class Row {
     #id;
     constructor(id) { this.#id = id; }
     get id() { return this.#id; }
+}
+
+class Mailer {
+    constructor(row) { this.row = row; }
+    send() { return Boolean(this.row); }
 }
 
 // The table changes while the workflow sleeps.
@@ -29,7 +34,7 @@ async function outputWith(handler, before, after) {
 }
 
 const send = (run, row) => run.step('send', () => Boolean(row));
-const logged = (run, fn) => run.step('send', async () => fn(run.id));
+const logged = (run, fn, start = Date.now()) => run.step('send', async () => [fn(run.id), Date.now() - start]);
 const loops = [
     async (run) => {
         for (const row of await query())
@@ -49,6 +54,11 @@ const loops = [
     async (run) => {
         for (const row of await query())
             await logged(run, () => Boolean(row));
+        await run.sleep('night', 60);
+    },
+    async (run) => {
+        for (const mailer of table.map((row) => new Mailer(row)))
+            await run.step('send', () => mailer.send());
         await run.sleep('night', 60);
     }];
 const children = [

@@ -104,6 +104,7 @@ test('a step that changes a variable of its handler warns', async () => {
                      new RegExp(`step a changes the variable ${variable}\\. A replay`));
 });
 
+const logged = (run, name, fn) => run.step(name, async () => [name, await fn()]);
 const append = async (list) => list.push(await Promise.resolve('answer'));
 
 test('so does one that changes it through a helper', async () => {
@@ -179,7 +180,6 @@ test('so does one that sets a field of an object, also through a wrapper around 
         charge() { this.payment = 'paid'; }
         count() { this.nItems++; }
     }
-    const logged = (run, name, fn) => run.step(name, async () => [name, await fn()]);
     for (const method of ['charge', 'count'])
         assert.match(await outputOf(async (run) => {
             const order = new Order();
@@ -201,9 +201,11 @@ test('so does one that sets a field of this, unless the object outlasts the run'
             await run.step('rates', () => { this.rateCache = 1; });
             await run.step('a', () => this.charge());
         }
+        goLogged(run) { return logged(run, 'b', () => this.charge()); }
     }
     const service = new Flow();
     assert.match(await outputOf((run) => new Flow().go(run)), /^stint: step a changes the variable this.payment/);
+    assert.match(await outputOf((run) => new Flow().goLogged(run)), /^stint: step b changes the variable this/);
     assert.equal(await outputOf((run) => service.go(run)), '');
 });
 
@@ -314,8 +316,8 @@ test('a step behind a wrapper warns if it changes a variable of the wrapped func
         await run.step('a', () => { id = 7; });
         return id;
     }), /step a changes the variable id/);
-    const logged = (handler) => (...args) => handler(...args), outer = [];
-    assert.match(await wrapped(logged(async (run) => {
+    const traced = (handler) => (...args) => handler(...args), outer = [];
+    assert.match(await wrapped(traced(async (run) => {
         const sent = [];
         await run.step('outer', () => outer.push(1));
         await run.step('a', () => append(sent));

@@ -3,10 +3,11 @@
 import asyncio
 import io
 import sqlite3
+import time
 import unittest
 from collections import UserList
 from dataclasses import dataclass, field
-from functools import cached_property, partial
+from functools import cached_property, partial, wraps
 from threading import Semaphore
 
 from stint import current_run, task
@@ -97,8 +98,21 @@ def plans(run, is_wrapped, make=Trip):
     run.step("s", (lambda: trip.book()) if is_wrapped else trip.book)
 
 
-def logged(run, name, fn):
-    return run.step(name, lambda: [name, fn()])
+def logged(run, name, fn, *args):
+    start = time.time()
+    return run.step(name, lambda: [fn(*args), time.time() - start])
+
+
+def decorated(inner):
+    return wraps(inner)(lambda: inner())
+
+
+class Mailer:
+    def __init__(self, to):
+        self.to = to
+
+    def send(self):
+        return self.to
 
 
 def prices(run):
@@ -142,6 +156,9 @@ class Changes(Case):
                 ("its Trip", lambda run: run.step("s", Trip().price)),
                 ("its Trip", lambda run: run.step("s", Trip().note)),
                 ("the variable trip", prices),
+                ("its Trip", lambda run: logged(run, "s", Trip().price)),
+                ("a list among its arguments",
+                 lambda run: logged(run, "s", list.append, [], 1)),
                 ("its UserList", lambda run: run.step(
                     "s", UserList().append, 1)),
                 ("its list", lambda run: run.step("s", [].append, 1)),
@@ -181,14 +198,34 @@ class Changes(Case):
         self.assertEqual(first, "")
         self.assertIn("other arguments", replay)
 
-    def test_another_item_warns_behind_a_wrapper(self):
-        def mails(run, item):
-            logged(run, "send", lambda: item)
+    def test_another_item_warns_however_it_is_wrapped(self):
+        def outputs(mails, *items):
+            rest = iter(items)
+            return self.outputs(lambda run: mails(run, next(rest)))
 
-        first, replay = self.outputs(lambda run: mails(run, self.passed()))
-        self.assertEqual(first, "")
-        self.assertIn("step send was stored with other arguments", replay)
-        self.assertEqual(self.outputs(lambda run: mails(run, 7)), ["", ""])
+        for mails in (lambda run, to: logged(run, "s", lambda: to),
+                      lambda run, to: logged(run, "s", str, to),
+                      lambda run, to: logged(run, "s", Mailer(to).send),
+                      lambda run, to: run.step("s", Mailer(to).send),
+                      lambda run, to: run.step("s", decorated(lambda: to))):
+            self.assertIn("other arguments", outputs(mails, "a", "b")[1])
+            self.assertEqual(outputs(mails, "a", "a"), ["", ""])
+
+    def test_a_loop_warns_once_of_its_change(self):
+        first, _ = self.outputs(lambda run: [
+            run.step(f"s{n}", [].append, n) for n in range(3)])
+        self.assertEqual(first.count("has changed"), 1)
+
+    def test_a_wrapper_warns_if_it_hides_the_retries_of_a_task(self):
+        retried = task(name="retried", retry_failed=2)(lambda: 1)
+
+        def wrapper():
+            return retried()
+
+        self.assertIn("or a wrapper, and so without its timeout",
+                      self.outputs(lambda run: run.step("s", wrapper))[0])
+        wraps(retried)(wrapper)
+        self.assertFalse(any(self.outputs(lambda run: run.step("s", wrapper))))
 
     def test_a_change_before_a_failure_warns(self):
         job = self.queue(lambda run: run.step(
@@ -208,6 +245,7 @@ class Changes(Case):
             run.step("c", Order().look)
             run.step("d", fake.book)
             run.step("e", fake.price)
+            logged(run, "wrapped", fake.book)
             run.step("f", Semaphore().release)  # the counter of a library
 
         self.assertEqual(self.outputs(reads), ["", ""])

@@ -20,7 +20,8 @@ const hasNoClass = (value) => Object.getPrototypeOf(Object.getPrototypeOf(value)
  * @param {string} key @param {any} value */
 const isState = (key, value) => !NO_STATE.test(key) && (SCALARS.includes(typeof value) ||
     (typeof value === 'object' && value !== null && !isProxy(value) &&
-     (Array.isArray(value) || isMap(value) || isSet(value) || isDate(value) || hasNoClass(value))));
+     (Array.isArray(value) || isMap(value) || isSet(value) || isDate(value) || hasNoClass(value) ||
+      'id' in value)));
 
 /** Returns how many members plain data has, and the first n. Of an object with methods, it returns the
  * public data, unless that is a connection or a row. It calls no getter.
@@ -93,4 +94,12 @@ function digestOf(inputs) {
         checksumOf(inputs.map((one) => marksOf(one, 2).join('\0')));
 }
 
-module.exports = {NO_STATE, digestOf, snapshotOf};
+/** An object that the workflow makes, such as `new Mailer(row)`, stands for its fields.
+ * @param {any} value @param {string} source of the function that has it in a variable */
+function itemIn(value, source) {
+    const {first, isPlain} = membersOf(value, MEMBERS_MAX);
+    return !isPlain && first.length > 0 && !('id' in value) && source.includes(`${value.constructor?.name}(`)
+        ? first : value;
+}
+
+module.exports = {NO_STATE, digestOf, itemIn, snapshotOf};

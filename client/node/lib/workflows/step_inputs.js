@@ -4,7 +4,7 @@
 'use strict';
 const {registry} = require('../functions/registry.js');
 const {localsOf, variablesOf} = require('./closures.js');
-const {digestOf, snapshotOf} = require('./input_data.js');
+const {digestOf, itemIn, snapshotOf} = require('./input_data.js');
 const {warn} = require('./racing_waits.js');
 const {fieldChangedBy, namesUsedBy, sharedBy, sourceOf} = require('./step_source.js');
 
@@ -19,12 +19,14 @@ const NOTED_MAX = 5; // steps with other inputs, in one run
  * @property {string[]} names the variables that tell one of its rounds from another
  * @property {string[]} shared the variables that it must not change
  * @property {string | undefined} changed one of those that it does change
+ * @property {string} home the source of the function within which it is written, if that is known
  * @property {boolean} isWrapper a variable has a function, so it may do other work under each name
  * @property {Ration} fresh for when it runs
  * @property {Ration} replayed for when it is stored with a checksum */
 
 /** @typedef {{name: string, value: unknown, known: Known}} Input a variable, and the function that uses it */
-/** @typedef {{fresh: number, replayed: number, inputs?: Input[]}} Loop its rounds, and its last look */
+/** @typedef {{inputs: Input[], called: Known[]}} Look at a step and its helpers */
+/** @typedef {{fresh: number, replayed: number, last?: Look}} Loop its rounds, and its last look */
 
 /** @type {WeakMap<Function, Map<string, Known>>} for each handler, by the source of a step */
 const handlers = new WeakMap();
@@ -43,6 +45,7 @@ function knownOf(run, fn, source) {
             .map((all) => [...all.keys()].filter((one) => used.includes(one) && all.get(one) !== run).sort());
         const {shared, changed = fieldChangedBy(fn, home)} = sharedBy(fn, own);
         steps.set(source, {names, shared, changed, fresh: {nextMs: -Infinity}, replayed: {nextMs: -Infinity},
+                           home: sourceOf(home),
                            isWrapper: names.some((one) => typeof likely.get(one) === 'function')});
     }
     return steps.get(source);
@@ -50,12 +53,15 @@ function knownOf(run, fn, source) {
 
 /** Returns the variables of a step, and those of the helpers among them.
  * @param {import('../worker/run.js').Run} run @param {Function} fn @param {Known} step
- * @returns {Input[]} */
-function inputsOf(run, fn, step) {
-    const functions = new Set([fn]), inputs = [];
+ * @returns {Look} */
+function lookAt(run, fn, step) {
+    const functions = new Set([fn]), inputs = [], called = [];
     for (const one of functions) { // which grows
         const known = one === fn ? step : knownOf(run, one, sourceOf(one));
-        const names = one === fn ? step.names : known?.shared ?? [];
+        if (known === undefined)
+            continue;
+        called.push(known);
+        const names = one === fn ? known.names : known.shared;
         const variables = names.length > 0 && variablesOf(one);
         for (const name of names) {
             const value = variables.get(name);
@@ -65,11 +71,16 @@ function inputsOf(run, fn, step) {
                 functions.add(value);
         }
     }
-    return inputs;
+    return {inputs, called};
 }
 
+/** A wrapper may time its step, with Date.now or performance.now.
+ * @param {unknown} value */
+const isTime = (value) => typeof value === 'number' && (value > 1e12 || !Number.isInteger(value));
+
 /** @param {Input[]} inputs */
-const checksumOf = (inputs) => digestOf(inputs.map(({value}) => value));
+const checksumOf = (inputs) => digestOf(inputs.map(({value, known}) =>
+    known.isWrapper && isTime(value) ? 0 : itemIn(value, known.home)));
 
 /** @param {string} name of a step */
 const loopOf = (name) => name.replace(/[#0-9]/g, '');
@@ -109,10 +120,10 @@ class StepInputs {
         this.#changeWarn(name, known?.changed);
     }
 
-    /** Returns the inputs of a step, if it looks at them, and those of the last look in its loop. A look
+    /** Returns the inputs of a step, if it looks at them, and the last look in its loop. A look
      * takes longer than an empty step, so a loop gets one only in its first rounds.
      * @param {string} name @param {Function} fn @param {'fresh' | 'replayed'} how
-     * @returns {{now?: Input[], last?: Input[]}} */
+     * @returns {{now?: Input[], last?: Look}} */
     #look(name, fn, how) {
         const known = this.#known?.get(String(fn));
         if (known === undefined)
@@ -121,9 +132,9 @@ class StepInputs {
         const loop = this.#loops?.get(key) ?? {fresh: 0, replayed: 0};
         (this.#loops ??= new Map()).set(key, loop);
         if (++loop[how] > ROUNDS_MAX || !lookTake(known[how], performance.now()))
-            return {last: loop.inputs};
-        loop.inputs = inputsOf(this.#run, fn, known);
-        return {now: loop.inputs, last: loop.inputs};
+            return {last: loop.last};
+        loop.last = lookAt(this.#run, fn, known);
+        return {now: loop.last.inputs, last: loop.last};
     }
 
     /** Is told that a step is about to run. It may return a function that takes the step's value, and
@@ -135,14 +146,14 @@ class StepInputs {
         if (last === undefined)
             return undefined;
         const digest = now && checksumOf(now), {nOutcomes} = this;
-        const shared = last.filter((one) => one.known.shared.includes(one.name));
+        const shared = last.inputs.filter((one) => one.known.shared.includes(one.name));
         const before = shared.map(({value}) => snapshotOf(value));
         return (returned) => {
             const found = this.nOutcomes === nOutcomes && shared.find(({value}, n) => value !== returned &&
                 snapshotOf(value).some((part, i) => !Object.is(part, before[n][i])));
             if (found)
                 found.known.changed ??= found.name;
-            const changed = shared.find(({known}) => known.changed)?.known.changed;
+            const changed = last.called.find((known) => known.changed)?.changed;
             this.#changeWarn(name, changed);
             return {digest, changed};
         };

@@ -10,7 +10,7 @@ from datetime import date
 from decimal import Decimal
 from enum import Enum
 from itertools import islice
-from types import SimpleNamespace
+from types import FrameType, SimpleNamespace
 from typing import Any
 from uuid import UUID
 
@@ -21,9 +21,9 @@ _DATA = (str, int, float, dict, list, tuple, set, Decimal, date, Enum, UUID)
 _CACHED = re.compile("cache|^(access_)?token($|_expir)|^_.*(token$|expir)")
 
 
-def is_own(kind: type, module: str) -> bool:
-    """Tells whether a class is of the application that has that module."""
-    home = str(kind.__module__)
+def is_own(kind: type, caller: FrameType) -> bool:
+    """Tells whether a class is of the caller's application."""
+    home, module = str(kind.__module__), str(caller.f_globals.get("__name__"))
     if kind is SimpleNamespace or home.split(".")[0] == module.split(".")[0]:
         return True
     file = getattr(sys.modules.get(home), "__file__", None)
@@ -32,8 +32,9 @@ def is_own(kind: type, module: str) -> bool:
             and not home.startswith("stint."))
 
 
-def data_of(value: object, *, with_private: bool) -> list[Any]:
-    """Returns the attributes that have plain data. It leaves out those behind
+def data_of(value: object, *, with_private: bool,
+            kinds: tuple[type, ...] = _DATA) -> list[Any]:
+    """Returns the attributes of these kinds. It leaves out those behind
     a descriptor, which may only load or cache."""
     try:
         fields = list(islice(
@@ -41,7 +42,7 @@ def data_of(value: object, *, with_private: bool) -> list[Any]:
     except Exception:  # A proxy may hide them.
         return []
     return [one for name, one in fields
-            if issubclass(type(one), _DATA)
+            if issubclass(type(one), kinds)
             and (with_private or str(name)[:1] != "_")
             and not _CACHED.search(str(name))
             and not any(hasattr(type(vars(kind).get(name)), "__get__")

@@ -10,15 +10,19 @@ from datetime import date, datetime
 from decimal import Decimal
 from itertools import islice
 from pathlib import PosixPath
+from types import CellType, FrameType
 from typing import Any
 from uuid import UUID
 
 from .instances import is_kept
+from .object_fields import data_of, is_own
 from .orm_rows import hidden_fields, is_table
+from .step_reach import content_of, is_named
 
 _MEMBERS_MAX = 30
 _PARTS_MAX = 40  # With so many of an argument, it looks no deeper.
 _SCALARS = frozenset((str, int, float, bool))
+_DATA = _SCALARS | {dict, list}
 _PRINTED = frozenset((UUID, date, datetime, Decimal, PosixPath))
 # Those of SQLAlchemy, sqlite3, asyncpg and pandas. Any other sequence may load
 # its items when it is asked for them.
@@ -73,3 +77,26 @@ def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
                     continue
     # In version 2, the bytes do not depend on how the values were made.
     return zlib.crc32(marshal.dumps(marks, 2)) >> 16 if marks else 0
+
+
+def _item_in(value: object, caller: FrameType) -> object:
+    """An object that the workflow makes, such as Mailer(row), stands for its
+    attributes."""
+    kind = type(value)
+    if (is_named(kind, caller) and is_own(kind, caller)
+            and not digest_of([value], {})):
+        return data_of(value, with_private=False, kinds=(object,))
+    return value
+
+
+def digest_of_step(reached: list[tuple[str, Any]], caller: FrameType) -> int:
+    """Takes what `reached_by` returns."""
+    values = [one for _, one in reached]
+    if not _DATA.issuperset(map(type, values)):
+        is_wrapped = any(type(one) is CellType and callable(content_of(one))
+                         for one in values)
+        if is_wrapped:  # A wrapper may time its step.
+            values = [one for one in values if type(one) is not CellType
+                      or type(content_of(one)) is not float]
+        values = [_item_in(content_of(one), caller) for one in values]
+    return digest_of(values, {})

@@ -4,18 +4,16 @@ it lacks what the step has changed there. Only warnings depend on this."""
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from functools import partial
+from collections.abc import Iterator, Sequence
 from itertools import islice
 from operator import is_
-from types import (CellType, CodeType, FrameType, FunctionType, MethodType,
-                   ModuleType)
+from types import CellType, FrameType, ModuleType
 from typing import Any, NamedTuple
 
-from .._functions.registry import handlers
 from .instances import is_kept
 from .object_fields import data_of, is_own
 from .orm_rows import is_table
+from .step_reach import CALLABLES, content_of, is_local, is_named
 
 _SEEN_MAX = 200  # members of one input
 _SCALARS = frozenset((str, int, float, bool, type(None)))
@@ -35,50 +33,6 @@ class _Fields(NamedTuple):
     def values(self) -> list[Any]:
         return [one for one in data_of(self.owner, with_private=self.is_own)
                 if self.is_own or type(one) is list]
-
-
-def _cells_of(fn: FunctionType,
-              names: Sequence[str]) -> list[tuple[str, CellType]]:
-    """Returns the variables of a closure that have one of these names."""
-    return [one for one in zip(fn.__code__.co_freevars, fn.__closure__ or ())
-            if one[0] in names]
-
-
-def _cells_within(given: list[Any],
-                  names: Sequence[str]) -> dict[str, CellType]:
-    """Returns those of each closure that is given, and of their helpers."""
-    cells: dict[str, CellType] = {}
-    for fn in given:  # which grows
-        if type(fn) is FunctionType and fn.__closure__:
-            for name, cell in _cells_of(fn, names):
-                if name not in cells:
-                    cells[name] = cell
-                    given.extend(_members(cell)[1])
-    return cells
-
-
-def variables_of(fn: object, names: Sequence[str]) -> Sequence[Any]:
-    """Returns what a step has instead of arguments: the owner of a method, what
-    a partial binds, or the values of a lambda's variables with these names.
-    """
-    if type(fn) is not FunctionType:
-        return ([fn.__self__] if type(fn) is MethodType else
-                [*fn.args, *fn.keywords.values()] if type(fn) is partial
-                else ())
-    bound = fn.__defaults__ or () if "<" in fn.__qualname__ else ()
-    if not fn.__closure__:
-        return bound
-    return [*bound, *[value for _, cell in _cells_of(fn, names)
-                      for value in _members(cell)[1]]]
-
-
-def wrapped_variables(given: Sequence[Any], caller: FrameType,
-                      function: str) -> list[Any]:
-    """Returns the variables of the functions among a step's inputs, as when a
-    wrapper around run.step has got a lambda."""
-    names = _names_around(caller, function)
-    return [value for fn in given if type(fn) is FunctionType
-            for value in variables_of(fn, names)]
 
 
 def _members(value: Any) -> tuple[int, Iterator[Any]]:
@@ -123,13 +77,6 @@ def _snapshot(value: Any) -> tuple[list[int], list[Any]]:
     return sizes, parts
 
 
-def _is_local(value: object, caller: FrameType, function: str) -> bool:
-    """Tells whether a variable of the caller or of the task has the value."""
-    outer = set(caller.f_code.co_freevars).difference(_variables_in(function))
-    return any(one is value and name not in outer
-               for name, one in caller.f_locals.items())
-
-
 def _fields_of(one: Input, caller: FrameType, function: str) -> list[Any]:
     """Returns the attributes of an object that the run may have made: one in
     its variables, or one whose class it names."""
@@ -137,56 +84,28 @@ def _fields_of(one: Input, caller: FrameType, function: str) -> list[Any]:
     kind = type(owner)
     if not kind.__dictoffset__ or is_kept(kind) or is_table(kind):
         return []
-    fields = _Fields(owner, is_own(kind, caller.f_globals.get("__name__", "")))
+    fields = _Fields(owner, is_own(kind, caller))
     return [fields] if (fields.is_own or fields.values()) and (
-        type(one[1]) is CellType or kind.__name__ in caller.f_code.co_names
-        or _is_local(owner, caller, function)) else []
+        type(one[1]) is CellType or is_named(kind, caller)
+        or is_local(owner, caller, function)) else []
 
 
-def _variables_in(function: str) -> tuple[str, ...]:
-    """Returns the names of those that a task shares with its closures."""
-    fn = getattr(handlers.get(function), "fn", None)
-    code = getattr(getattr(fn, "__wrapped__", fn), "__code__", None)
-    return code.co_cellvars if type(code) is CodeType else ()
-
-
-def _names_around(caller: FrameType, function: str) -> tuple[str, ...]:
-    """Adds those of the caller, and of its caller, since it may be a wrapper.
-    """
-    return (*_variables_in(function), *caller.f_code.co_cellvars,
-            *(caller.f_back.f_code.co_cellvars if caller.f_back else ()))
-
-
-def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
-              vars: Mapping[str, Any], caller: FrameType,
+def inputs_of(reached: list[tuple[str, Any]], caller: FrameType,
               function: str) -> tuple[list[Input], list[Any]]:
     """Returns what the workflow shares with a step, before the step runs, and
     the objects among that which are no plain data. `function` is the name of
     its task."""
     found, objects = [], []
-    if type(fn) is partial and not hasattr(fn, "__self__"):  # not a method
-        args = *args, *fn.args, *fn.keywords.values()
-        fn = fn.func
-    functions = [fn] if type(fn) is FunctionType and fn.__closure__ else []
     try:
-        for value in (*args, *vars.values()) if vars else args:
-            if type(value) is FunctionType:  # as for asyncio.to_thread
-                functions.append(value)
-            elif type(value) not in _SCALARS:
-                found.append((f"a {type(value).__name__} among its arguments",
-                              value, _snapshot(value)))
-        if type(fn) is not FunctionType:
-            if (owner := getattr(fn, "__self__", None)) is not None:
-                found.append(("its " + type(owner).__name__, owner,
-                              _snapshot(owner)))
-        if functions:
-            names = _names_around(caller, function)
-            for name, cell in _cells_within(functions, names).items():
-                found.append(("the variable " + name, cell, _snapshot(cell)))
-        for whole in found[:]:
-            if type(value := value_of(whole)) not in _DATA:
-                objects.append(value)
-                found += [(whole[0], one, _snapshot(one))
+        for words, value in reached:
+            kind = type(value)
+            if kind in _SCALARS or kind in CALLABLES:
+                continue
+            whole = words, value, _snapshot(value)
+            found.append(whole)
+            if kind not in _DATA and type(content_of(value)) not in _DATA:
+                objects.append(value_of(whole))
+                found += [(words, one, _snapshot(one))
                           for one in _fields_of(whole, caller, function)]
     except RuntimeError:  # Another thread changes it.
         return [], []
@@ -196,8 +115,7 @@ def inputs_of(fn: Callable[..., Any], args: Sequence[Any],
 def defaults_of(fn: Any) -> list[Input]:
     """Returns the data among the defaults of a workflow's function."""
     fn = getattr(fn, "__wrapped__", fn)
-    return [("the %s that is a default argument" % type(one).__name__, one,
-             _snapshot(one))
+    return [("the {} that is a default argument", one, _snapshot(one))
             for one in (*(getattr(fn, "__defaults__", None) or ()),
                         *(getattr(fn, "__kwdefaults__", None) or {}).values())
             if type(one) in (dict, list, set) or is_kept(type(one))]
@@ -227,7 +145,9 @@ def change_of(inputs: list[Input], returned: Any) -> tuple[str, bool] | None:
         except RuntimeError:
             return None
         if sizes != sizes_now or not all(map(is_, parts, parts_now)):
-            if value_of((words, value, (sizes_now, parts_now))) is not returned:
+            now = value_of((words, value, (sizes_now, parts_now)))
+            words = words.format(type(now).__name__)
+            if now is not returned:
                 return words, False
             found = words, True
     return found

@@ -58,8 +58,9 @@ class StepNames:
         self._with_other_arguments: tuple[str, ...] = ()
 
     def warn_once(self, text: str) -> None:
-        if text not in self._warnings:
-            self._warnings.add(text)
+        """Warns once for all rounds of a loop."""
+        if (plain := _ROUND.sub("", text)) not in self._warnings:
+            self._warnings.add(plain)
             warn(self._run, text)
 
     def count(self, given: str, place: Place | None, working: Container[str],

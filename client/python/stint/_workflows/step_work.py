@@ -10,7 +10,7 @@ import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextvars import ContextVar
 from functools import partial
-from types import CodeType, CoroutineType, FrameType, FunctionType
+from types import CodeType, CoroutineType, FrameType
 from typing import TYPE_CHECKING, Any
 
 from .._base import stored_error
@@ -23,8 +23,9 @@ from . import failed_gathers, lost_races
 from .journal import Leaves, Manner, Step, Waits, next_turn
 from .orm_rows import is_loaded, is_unwritten, is_written
 from .step_inputs import (Input, change_of, has_transaction, inputs_of,
-                          number_among, stream_among, value_of, variables_of)
+                          number_among, stream_among, value_of)
 from .step_names import StepNames
+from .step_reach import CALLABLES, content_of, variables_of
 from .step_retries import NONE, Rules, detail_of, raised_option, rules_of
 from .step_values import codec_at, codec_of, decoded, stored_form
 from .thread_waits import TO_THREAD, threaded_by, unless_leaving
@@ -91,10 +92,10 @@ async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
 
 async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                   vars: Mapping[str, Any], caller: FrameType,
-                  shared: Sequence[Any], digest: int, manner: Manner,
-                  name: str) -> Any:
-    """shared, digest: what `variables_of` and `digest_of` have returned when
-    run.step was called."""
+                  shared: Sequence[Any], reached: list[tuple[str, Any]],
+                  digest: int, manner: Manner, name: str) -> Any:
+    """shared, reached, digest: what `variables_of`, `reached_by` and
+    `digest_of_step` have returned when run.step was called."""
     journal, cause = flow.journal, None
     step = journal.steps.get(name)
     threaded = threaded_by(fn, args) if args or type(fn) is partial else None
@@ -103,8 +104,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     rules = (rules_of(inner)
              if hasattr(inner, "options") or testing_switch.active else NONE)
     if shared and manner.is_async:
-        given, shared = shared, variables_of(fn, caller.f_code.co_cellvars)
-        if any(map(operator.is_not, given, shared)):
+        if any(map(operator.is_not, shared, variables_of(fn, caller))):
             flow.names.warn_once(
                 "a step's function uses a variable that has changed since "
                 "run.step, as in a loop, and so gets its later value. Pass it "
@@ -120,9 +120,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         if rules.unused:
             _note_unused(flow, name, rules)
         start = time.monotonic()
-        inputs, objects = (inputs_of(fn, args, vars, caller, flow.run.function)
-                           if args or vars or type(fn) is not FunctionType
-                           or fn.__closure__ else (None, None))
+        inputs, objects = (inputs_of(reached, caller, flow.run.function)
+                           if reached else (None, None))
         rows = objects and list(filter(is_loaded, objects))
         n_ended = flow.n_ended
         task = asyncio.current_task(manner.loop) if manner.is_async else None
@@ -163,7 +162,10 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                 _note_change(flow, name, change[0])
         else:
             if inputs and rows:  # A replay loads them again.
-                written = {id(row) for row in rows if is_written(row, inner)}
+                called = [inner, *(content_of(one) for _, one in reached
+                                   if type(content_of(one)) in CALLABLES)]
+                written = {id(row) for row in rows for one in called
+                           if is_written(row, one)}
                 inputs = [one for one in inputs
                           if id(value_of(one)) not in written]
             if objects:
@@ -202,8 +204,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     if "changed" in step:
         _note_change(flow, name, step["changed"])
     if n := step.get("outdated"):
-        for one in inputs_of(fn, args, vars, caller,
-                             flow.run.function)[0][n - 1:n]:
+        for one in inputs_of(reached, caller, flow.run.function)[0][n - 1:n]:
             flow.outdated = name, value_of(one)
     if threaded is not None and "typed" in step:
         fn = inner

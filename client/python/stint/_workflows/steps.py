@@ -20,8 +20,8 @@ from .children import Call, Callee, Children
 from .journal import Line, Manner
 from .sorted_sets import needs_sorting
 from .step_closures import of_this_round
-from .step_digests import digest_of
-from .step_inputs import variables_of, wrapped_variables
+from .step_digests import digest_of_step
+from .step_reach import reached_by, variables_of
 from .step_work import do_step
 from .thread_waits import threaded_by
 from .workflow import Workflow
@@ -106,12 +106,12 @@ class Steps:
         if (args or vars or type(fn) is not FunctionType or fn.__closure__
                 ) and asyncio._get_running_loop():
             fn, args, vars = of_this_round(caller, fn, args, vars)
-        shared = variables_of(fn, code.co_cellvars)
-        given = (*args, *shared) if shared else args
-        if given and FunctionType in map(type, given):
-            given = *given, *wrapped_variables(given, caller, flow.run.function)
-        digest = digest_of(given, vars) if given or vars else 0
-        work = partial(do_step, flow, fn, args, vars, caller, shared, digest)
+        shared = (variables_of(fn, caller)
+                  if type(fn) is FunctionType and fn.__closure__ else ())
+        reached = reached_by(fn, (*args, *vars.values()) if vars else args,
+                             caller, flow.run.function)
+        work = partial(do_step, flow, fn, args, vars, caller, shared, reached,
+                       digest_of_step(reached, caller) if reached else 0)
         return flow.begin("step", name, work, self._is_async,
                           (code, caller.f_lineno))
 

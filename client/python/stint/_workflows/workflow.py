@@ -871,11 +871,13 @@ class Workflow:
     def note_plain_call(self, fn: Callable[..., Any]) -> None:
         """Is told that the run calls a function under @task directly."""
         step = inside.get()
-        if (step and getattr(step[3], "__name__", "") == "<lambda>"
+        if (step and "<" in getattr(step[3], "__qualname__", "")
+                and step[2] == NONE
                 and rules_of(fn)._replace(unused=()) != NONE):
             self.names.warn_once(
-                "step %s calls %s in a lambda, and so without its timeout and "
-                "retries. Write run.step(name, %s, argument, ...)."
+                "step %s calls %s in a lambda or a wrapper, and so without its "
+                "timeout and retries. Write run.step(name, %s, argument, ...), "
+                "or use functools.wraps."
                 % (step[1].partition("#")[0], fn.__name__, fn.__name__))
 
     # ---- The waits ----------------------------------------------------------

@@ -116,6 +116,9 @@ def lists():
             editor.create_model(Number)
         Number.objects.bulk_create([Number(id=1), Number(id=2, half_id=1)])
 
+    def logged(name, fn, *args):
+        return run.step(name, lambda: fn(*args))
+
     run = stint.current_run()
     run.step("create", create)
     ids = run.step("ids", Number.objects.values_list, "id", flat=True)
@@ -135,6 +138,8 @@ def lists():
     run.step("fresh", lambda: [two.refresh_from_db(), two.save()])
     loaded = Number.objects.get(id=1)
     run.step("saved", lambda: [setattr(loaded, "half_id", 2), loaded.save()])
+    logged("wrapped", lambda row: [setattr(row, "half_id", 1), row.save()],
+           loaded)
     run.step("unsaved", setattr, loaded, "half_id", 4)
     run.step("new", Number().save)
     return [sorted(ids), sorted(row.pk for row in rows), is_related,
