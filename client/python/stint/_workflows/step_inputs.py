@@ -90,7 +90,7 @@ def _fields_of(one: Input, caller: FrameType, function: str) -> list[Any]:
         or is_local(owner, caller, function)) else []
 
 
-def inputs_of(reached: list[tuple[str, Any]], caller: FrameType,
+def inputs_of(reached: Sequence[tuple[str, Any]], caller: FrameType,
               function: str) -> tuple[list[Input], list[Any]]:
     """Returns what the workflow shares with a step, before the step runs, and
     the objects among that which are no plain data. `function` is the name of
