@@ -54,6 +54,13 @@ task('saga', async (run, how) => {
 task('blocks', (run, throws) => run.step('convert', () => throws
     ? execSync('sleep 600') : spawnSync('sleep', ['600']).pid, {timeout: 0.5})
     .catch((err) => err.status));
+task('stalls', (run, file) => spawnSync('sleep', ['3']) && note(file, 'stalled'));
+task('suffers', {retry_on: [TypeError]}, (run, file, nFailures, isFinal) => run.step('get', async () => {
+    const n = note(file, run.id);
+    while (!readFileSync(file, 'utf8').includes('stalled'))
+        await sleep(10);
+    return run.isLastAttempt && n > nFailures ? 'got' : isFinal ? BigInt(0.5) : null.x;
+}).catch(() => run.step('undo', () => 'undone')));
 task('crashesBeside', (run) => Promise.all([run.step('a', () => sleep(1e6)),
     run.step('b', () => process.kill(process.pid, 9))]).catch((err) => err.error));
 task('orders', async (run) => {
@@ -305,6 +312,23 @@ test('loading the driver for the first child is no stall', async (context) => {
     assert.match(readFileSync(file, 'utf8'), /load/);
     assert.doesNotMatch(worker.log, /event=stall|blocked the event loop/);
     await client.stopTask(beside);
+});
+
+test('a step loses no try to a stall, unless its failure is final', async (context) => {
+    const file = path.join(server.folder, 'stall'), client = new Client(server.url), group = 'stall';
+    server.worker('--node', path.join(server.folder, 'tasks.mjs'),
+                  '--group', group, '--concurrency', '4', '--processes', '1');
+    context.after(() => client.close());
+    const ids = await Promise.all([[1, false], [9, false], [1, true]]
+        .map((args) => client.queueTask('suffers', [file, ...args], {group})));
+    const triesOf = (id) => existsSync(file) ? readFileSync(file, 'utf8').split(id).length - 1 : 0;
+    while (!ids.every(triesOf))
+        await sleep(10);
+    await client.queueTask('stalls', [file], {group});
+    await Promise.all(ids.map((id) => client.wait(id, {timeout: 100})));
+    const ends = await Promise.all(ids.map((id) => client.taskStatus(id, {output: true})));
+    assert.deepEqual(ends.map(({result}) => result), ['got', 'undone', 'undone']);
+    assert.deepEqual(ids.map(triesOf), [2, 2, 1]);
 });
 
 test('a worker that shuts down begins no step', async (context) => {

@@ -72,6 +72,15 @@ class Workflows(WithServer):
         self.assertEqual(self.result(self.job("loads_slowly")), 1)
         self.assertNotIn("event=stall", (self.folder / "log").read_text())
 
+    def test_a_step_loses_no_try_to_the_stall_of_another_run(self):
+        file = self.folder / "stall"
+        self.worker("--concurrency", "2", "--processes", "1")
+        job = self.job("suffers", str(file))
+        self.until(file.exists)
+        self.job("stalls", str(file))
+        self.assertEqual(self.result(job), 1)
+        self.assertEqual(file.read_text().split(), ["get", "stalled", "get"])
+
     def test_branches_that_time_out_disturb_no_other_run(self):
         self.worker("--concurrency", "3", "--processes", "1")
         for job in [self.job("hangs_in_branches", timeout=n) for n in (1, 3)]:

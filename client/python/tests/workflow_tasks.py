@@ -29,6 +29,26 @@ def double(x):
 
 
 @task
+async def stalls(path):
+    time.sleep(3)
+    note(path, "stalled")
+
+
+@task(retry_on=ZeroDivisionError)
+async def suffers(path):
+    async def get():
+        n = note(path, "get")
+        while "stalled" not in Path(path).read_text():
+            await asyncio.sleep(0.01)
+        return current_run().is_last_attempt / (n - 1)
+
+    try:
+        return await current_run().step("get", get)
+    except stint.StepFailed:
+        return "undone"
+
+
+@task
 async def drops_a_signal(is_over=False):
     run = current_run()
     if not is_over:

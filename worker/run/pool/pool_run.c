@@ -349,6 +349,8 @@ static void pool_run_deliver(struct pool_run *e, struct run_result *result)
     if ((result->outcome == RUN_FAILED || result->outcome == RUN_TIMEOUT) &&
         result->retry != RETRY_NEVER)
         result->disturbance = e->disturbance;
+    if (result->outcome == RUN_FAILED && e->spared_for != NULL)
+        result->disturbance = e->spared_for; /* whatever retry_on says */
     result->progress = e->waits != NULL ? &e->own_progress : &e->progress;
     result->output = output.len > 0 ? output.data : NULL;
     result->output_len = output.len;

@@ -2,10 +2,19 @@
 /* Passes the frames "step" of a workflow's run to the worker, and the worker's
  * answers back. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "err.h"
 #include "pools.h"
 #include "run/step_ask.h"
+
+static void step_refuse(const struct pool_run *e, const struct step_ask *ask,
+                        const struct stint_err *why)
+{
+    char *answer = step_error_write(why);
+    pools_stepped(NULL, e->run, ask->n, answer);
+    free(answer);
+}
 
 /* Refuses the outcome of a step if the run's cancel has ended programs. A step
  * that blocks on one goes on before its process can read of the cancel. */
@@ -16,10 +25,24 @@ static int is_cut_short(struct pool_run *e, const struct step_ask *ask)
         (ask->op != STEP_OP_COMPLETE && ask->op != STEP_OP_FAIL))
         return 0;
     err_set(&why, STINT_STATE, "the run is cancelled");
-    char *answer = step_error_write(&why);
-    pools_stepped(NULL, e->run, ask->n, answer);
-    free(answer);
+    step_refuse(e, ask, &why);
     return 1;
+}
+
+/* A step loses no try to a disturbed process. The refusal of its failure fails
+ * the run, which then goes back as pool_disturb.c says. */
+static void step_spare(struct pool_run *e, struct step_ask *ask)
+{
+    struct stint_err why = {0};
+    if (e->disturbance == NULL || ask->op != STEP_OP_FAIL ||
+        strstr(ask->detail, "never") != NULL)
+        return;
+    err_set(&why, STINT_STATE,
+            "step %s has failed in a disturbed process, and loses no try: %s",
+            ask->name, e->disturbance);
+    step_refuse(e, ask, &why);
+    e->spared_for = e->disturbance;
+    ask->op = STEP_OP_ABANDON;
 }
 
 void pool_run_take_step(struct pool_run *e, const char *json,
@@ -33,15 +56,15 @@ void pool_run_take_step(struct pool_run *e, const char *json,
         /* Only the step that was disturbed has to be alone. */
         if (ask.op == STEP_OP_COMPLETE && e->run->is_alone && e->is_concurrent)
             pools_leave(NULL, e->run);
-        if (!is_cut_short(e, &ask))
+        if (!is_cut_short(e, &ask)) {
+            step_spare(e, &ask);
             o->on_step(e->run, &ask, o->arg);
+        }
         free(ask.children);
     } else if (ask.n < 0) {
         resident_break(&e->place->resident, why.text);
     } else {
-        char *answer = step_error_write(&why);
-        pools_stepped(NULL, e->run, ask.n, answer);
-        free(answer);
+        step_refuse(e, &ask, &why);
     }
 }
 

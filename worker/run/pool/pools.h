@@ -59,6 +59,8 @@ struct pool_run {
     /* What has disturbed its process while it ran, or NULL. */
     const char *disturbance;
     int64_t disturbed_ms; /* when that last happened */
+    /* The disturbance for which the failure of a step was not stored. */
+    const char *spared_for;
     /* The word that tells Redis what it waits for, or NULL. */
     const char *waits;
     /* Its last frame, if that must wait until the work that the run has left
