@@ -126,11 +126,11 @@ scenario('a handler that has never run a step still warns of its change', async 
     assert.deepEqual((await runsOf(job)).map((run) => /changes the variable sent/.test(run.output)), [true, true]);
 });
 
-test('a busy step gets about 100 looks at once, and then one a second', () => {
+test('a busy step gets about 100 looks at once, and then ten a second', () => {
     const ration = {nextMs: -Infinity};
     const looksIn = (second) => Array.from({length: 1000}, (_, ms) => second * 1000 + ms)
         .filter((nowMs) => lookTake(ration, nowMs)).length;
-    assert.deepEqual([0, 1, 2, 3600].map(looksIn), [101, 1, 1, 101]);
+    assert.deepEqual([0, 1, 2, 3600].map(looksIn), [110, 10, 10, 110]);
 });
 
 scenario('the replays of a busy step check the checksums that its first runs have stored', async () => {

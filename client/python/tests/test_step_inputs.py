@@ -5,13 +5,12 @@ import io
 import sqlite3
 import time
 import unittest
-from collections import UserList
+from collections import UserDict, UserList
 from dataclasses import dataclass, field
 from functools import cached_property, partial, wraps
 from threading import Semaphore
 
 from stint import current_run, task
-from stint._workflows.look_ration import Ration
 from workflow_case import Case
 
 
@@ -160,6 +159,8 @@ class Changes(Case):
                 ("its Trip", lambda run: logged(run, "s", Trip().price)),
                 ("a list among its arguments",
                  lambda run: logged(run, "s", list.append, [], 1)),
+                ("its UserDict", lambda run: run.step(
+                    "s", UserDict().setdefault, 1)),
                 ("its UserList", lambda run: run.step(
                     "s", UserList().append, 1)),
                 ("its list", lambda run: run.step("s", [].append, 1)),
@@ -211,20 +212,6 @@ class Changes(Case):
                       lambda run, to: run.step("s", decorated(lambda: to))):
             self.assertIn("other arguments", outputs(mails, "a", "b")[1])
             self.assertEqual(outputs(mails, "a", "a"), ["", ""])
-
-    def test_a_busy_step_gets_1000_looks_and_then_20_a_second(self):
-        ration = Ration()
-        for second, n in (0, 1020), (1, 20), (2, 20), (3600, 1020):
-            self.assertAlmostEqual(n, sum(
-                ration.take(second + i / 5000) for i in range(5000)), delta=1)
-
-    def test_a_loop_beyond_its_looks_warns_only_of_other_items(self):
-        first, replay = self.outputs(lambda run: [
-            (run.step("same", str, to),
-             run.step("other", str, to + self.passed())) for to in range(1300)])
-        self.assertEqual(first, "")
-        self.assertEqual(replay.count("other arguments"), 1)
-        self.assertIn("step other ", replay)
 
     def test_a_loop_warns_once_of_its_change(self):
         first, _ = self.outputs(lambda run: [

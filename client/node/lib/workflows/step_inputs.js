@@ -10,7 +10,7 @@ const {fieldChangedBy, namesUsedBy, sharedBy, sourceOf} = require('./step_source
 
 const ROUNDS_MAX = 2; // of a loop. The first item may be one that stays.
 const STEPS_MAX = 100; // of one handler
-const LOOK_MS = 1000, BURST_MS = 100 * LOOK_MS; // how often it looks at one of those
+const LOOK_MS = 100, BURST_MS = 100 * LOOK_MS; // how often it looks at one of those
 const FUNCTIONS_MAX = 5; // of one look: the step and its helpers
 const NOTED_MAX = 5; // steps with other inputs, in one run
 

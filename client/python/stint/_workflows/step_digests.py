@@ -22,6 +22,7 @@ from .step_reach import content_of, is_named
 _MEMBERS_MAX = 30
 _PARTS_MAX = 40  # With so many of an argument, it looks no deeper.
 _SCALARS = frozenset((str, int, float, bool))
+_DATA = _SCALARS | {dict, list}
 _PRINTED = frozenset((UUID, date, datetime, Decimal, PosixPath))
 # Those of SQLAlchemy, sqlite3, asyncpg and pandas. Any other sequence may load
 # its items when it is asked for them.
@@ -32,9 +33,9 @@ def _members_of(value: Any) -> Iterable[Any]:
     """Returns what tells one item of a loop from another: the id of an object,
     or else the members of plain data."""
     kind = type(value)
-    if issubclass(kind, dict):
+    if kind is dict or issubclass(kind, dict):
         fields = value
-    elif issubclass(kind, (list, tuple)):
+    elif kind is list or issubclass(kind, (list, tuple)):
         return [len(value), *value[:_MEMBERS_MAX]]
     elif is_table(kind) and (key := hidden_fields(value)):
         return [key["pk"]] if "pk" in key else list(key.values())
@@ -61,7 +62,7 @@ def digest_of(args: Sequence[Any], vars: Mapping[str, Any]) -> int:
     argument, or 0. It is short, because it is stored, and an argument may be a
     secret."""
     marks = []
-    for value in (*args, *vars.values()):
+    for value in (*args, *vars.values()) if vars else args:
         parts = [value]
         for part in parts:  # which grows
             kind = type(part)
@@ -82,7 +83,7 @@ def _item_in(value: object, caller: FrameType) -> object:
     """An object that the workflow makes, such as Mailer(row), stands for its
     attributes."""
     kind = type(value)
-    if (kind.__dictoffset__ and is_named(kind, caller) and is_own(kind, caller)
+    if (is_named(kind, caller) and is_own(kind, caller)
             and not digest_of([value], {})):
         return data_of(value, with_private=False, kinds=(object,))
     return value
@@ -91,8 +92,11 @@ def _item_in(value: object, caller: FrameType) -> object:
 def digest_of_step(reached: list[tuple[str, Any]], caller: FrameType) -> int:
     """Takes what `reached_by` returns."""
     values = [one for _, one in reached]
-    if any(type(one) is CellType and callable(content_of(one))
-           for one in values):  # A wrapper may time its step.
-        values = [one for one in values if type(one) is not CellType
-                  or type(content_of(one)) is not float]
-    return digest_of([_item_in(content_of(one), caller) for one in values], {})
+    if not _DATA.issuperset(map(type, values)):
+        is_wrapped = any(type(one) is CellType and callable(content_of(one))
+                         for one in values)
+        if is_wrapped:  # A wrapper may time its step.
+            values = [one for one in values if type(one) is not CellType
+                      or type(content_of(one)) is not float]
+        values = [_item_in(content_of(one), caller) for one in values]
+    return digest_of(values, {})

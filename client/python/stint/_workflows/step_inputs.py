@@ -25,14 +25,15 @@ Input = tuple[str, Any, tuple[list[int], list[Any]]]
 
 class _Fields(NamedTuple):
     """The attributes of an object, as an input: all data if its class is the
-    application's own, and otherwise only the public lists."""
+    application's own, and otherwise only the public data of these kinds."""
 
     owner: object
     is_own: bool
+    kinds: tuple[type, ...]
 
     def values(self) -> list[Any]:
         return [one for one in data_of(self.owner, with_private=self.is_own)
-                if self.is_own or type(one) is list]
+                if self.is_own or type(one) in self.kinds]
 
 
 def _members(value: Any) -> tuple[int, Iterator[Any]]:
@@ -84,13 +85,15 @@ def _fields_of(one: Input, caller: FrameType, function: str) -> list[Any]:
     kind = type(owner)
     if not kind.__dictoffset__ or is_kept(kind) or is_table(kind):
         return []
-    fields = _Fields(owner, is_own(kind, caller))
+    named = is_named(kind, caller)
+    fields = _Fields(owner, is_own(kind, caller),
+                     (str, bool, dict, list, set) if named else (list,))
     return [fields] if (fields.is_own or fields.values()) and (
-        type(one[1]) is CellType or is_named(kind, caller)
+        type(one[1]) is CellType or named
         or is_local(owner, caller, function)) else []
 
 
-def inputs_of(reached: Sequence[tuple[str, Any]], caller: FrameType,
+def inputs_of(reached: list[tuple[str, Any]], caller: FrameType,
               function: str) -> tuple[list[Input], list[Any]]:
     """Returns what the workflow shares with a step, before the step runs, and
     the objects among that which are no plain data. `function` is the name of

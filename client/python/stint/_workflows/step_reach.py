@@ -92,6 +92,10 @@ def reached_by(fn: object, given: Sequence[Any], caller: FrameType,
     """Returns each input, with words for it in which {} stands for its class.
     It gives a variable as its cell. `function` is the name of the task."""
     found = [(ARGUMENT, one) for one in given]
+    is_bare = type(fn) is type or type(fn) is FunctionType and not (
+        fn.__closure__ or fn.__defaults__)
+    if is_bare and CALLABLES.isdisjoint(map(type, given)):
+        return found
     names = _variables_in(function)
     for frame in _frames(caller):
         names += frame.f_code.co_cellvars

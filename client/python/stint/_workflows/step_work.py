@@ -92,11 +92,10 @@ async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
 
 async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                   vars: Mapping[str, Any], caller: FrameType,
-                  shared: Sequence[Any], reached: Sequence[tuple[str, Any]],
-                  digest: int | None, manner: Manner, name: str) -> Any:
+                  shared: Sequence[Any], reached: list[tuple[str, Any]],
+                  digest: int, manner: Manner, name: str) -> Any:
     """shared, reached, digest: what `variables_of`, `reached_by` and
-    `digest_of_step` have returned when run.step was called, if it has looked.
-    """
+    `digest_of_step` have returned when run.step was called."""
     journal, cause = flow.journal, None
     step = journal.steps.get(name)
     threaded = threaded_by(fn, args) if args or type(fn) is partial else None
@@ -200,7 +199,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         if cause is not None:
             flow.raised.append((failure, cause))
         raise failure
-    if digest is not None and step.get("digest", digest) != digest:
+    if step.get("digest", digest) != digest:
         flow.names.note_other_arguments(name)
     if "changed" in step:
         _note_change(flow, name, step["changed"])

@@ -8,7 +8,6 @@ import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 from functools import lru_cache, partial
-from time import monotonic
 from types import FrameType, FunctionType
 from typing import Any
 
@@ -19,7 +18,6 @@ from .._runs import outcome
 from .._runs.run import Run
 from .children import Call, Callee, Children
 from .journal import Line, Manner
-from .look_ration import ration_at
 from .sorted_sets import needs_sorting
 from .step_closures import of_this_round
 from .step_digests import digest_of_step
@@ -79,16 +77,6 @@ def _check_listed(names: Sequence[str]) -> None:
             " and tell the signals apart by their data" % STEP_NAME_BYTES_MAX))
 
 
-def _may_look(flow: Workflow, name: str, file: str, line: int) -> bool:
-    """A replay looks at the inputs of a step only if the first run has."""
-    steps = flow.journal.steps
-    step = steps.get(flow.names.next_of(str(name))) if steps else None
-    if step is None or step["status"] == "RETRYING":
-        return ration_at(file, line, False).take(monotonic())
-    return (("digest" in step or "outdated" in step)
-            and ration_at(file, line, True).take(monotonic()))
-
-
 class Steps:
     """is_async True: the methods return coroutines. None: they do so only where
     an event loop runs."""
@@ -110,26 +98,22 @@ class Steps:
                     "a Task of Django: use run.call"
                     if hasattr(fn, "enqueue") else "its result: write "
                     "run.step(name, function, argument, ...)")))
-        flow, code, line = self._flow, caller.f_code, caller.f_lineno
+        flow, code = self._flow, caller.f_code
         inner = args and threaded_by(fn, args) or fn
         if (type(inner) is FunctionType and inner.__closure__
-                and inner.__code__.co_firstlineno != line):
+                and inner.__code__.co_firstlineno != caller.f_lineno):
             flow.late_closures.check(inner, code)
-        shared: Sequence[Any] = ()
-        reached = digest = None
         if (args or vars or type(fn) is not FunctionType or fn.__closure__
-                or fn.__defaults__):
-            if asyncio._get_running_loop():
-                fn, args, vars = of_this_round(caller, fn, args, vars)
-                if type(fn) is FunctionType and fn.__closure__:
-                    shared = variables_of(fn, caller)
-            if _may_look(flow, name, code.co_filename, line):
-                reached = reached_by(fn, (*args, *vars.values()), caller,
-                                     flow.run.function)
-                digest = digest_of_step(reached, caller)
-        work = partial(do_step, flow, fn, args, vars, caller, shared,
-                       reached or (), digest)
-        return flow.begin("step", name, work, self._is_async, (code, line))
+                ) and asyncio._get_running_loop():
+            fn, args, vars = of_this_round(caller, fn, args, vars)
+        shared = (variables_of(fn, caller)
+                  if type(fn) is FunctionType and fn.__closure__ else ())
+        reached = reached_by(fn, (*args, *vars.values()) if vars else args,
+                             caller, flow.run.function)
+        work = partial(do_step, flow, fn, args, vars, caller, shared, reached,
+                       digest_of_step(reached, caller) if reached else 0)
+        return flow.begin("step", name, work, self._is_async,
+                          (code, caller.f_lineno))
 
     def sleep(self, name: str,
               until: float | str | timedelta | datetime) -> Any:
