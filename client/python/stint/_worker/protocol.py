@@ -49,6 +49,7 @@ NAG_S = 0.1     # repeats the signal: one just before a system call is missed
 GRACE_S = 5.0   # unless the worker names its own
 SETTLE_S = 1.0  # for what a failed run has left to end by itself
 BRIEF_MS = 1    # An event loop with only one step waits so long for Redis.
+_READ_BYTES = 65536
 _SAVED = b'{"type":"saved","run":"%s",'  # as the worker writes it
 _STEPPED = b'{"type":"stepped","run":"%s","n":%d,'
 _FORKED = "a forked process is not part of the run"
@@ -271,6 +272,8 @@ class Session:
                         return None
                     data = self._sock.recv(1024, socket.MSG_PEEK)
                     size = 4 + int.from_bytes(data[:4], "big")
+                    if len(data) < size <= _READ_BYTES:  # as for a replay
+                        data = self._sock.recv(size, socket.MSG_PEEK)
                     if len(data) >= size and data.startswith(head, 4):
                         return self._sock.recv(size)[4:]
                 except OSError:  # the reader will tell
@@ -378,7 +381,7 @@ class Session:
     def _receive(self) -> bool:
         """Returns False at the end of the socket."""
         try:
-            data = self._sock.recv(65536, socket.MSG_DONTWAIT)
+            data = self._sock.recv(_READ_BYTES, socket.MSG_DONTWAIT)
         except BlockingIOError:  # the other thread has been quicker
             return True
         if not data and self._frames.rest:
