@@ -22,7 +22,7 @@ from .step_reach import content_of, is_named
 _MEMBERS_MAX = 30
 _PARTS_MAX = 40  # With so many of an argument, it looks no deeper.
 _SCALARS = frozenset((str, int, float, bool))
-_DATA = _SCALARS | {dict, list}
+PLAIN = _SCALARS | {dict, list, type(None)}
 _PRINTED = frozenset((UUID, date, datetime, Decimal, PosixPath))
 # Those of SQLAlchemy, sqlite3, asyncpg and pandas. Any other sequence may load
 # its items when it is asked for them.
@@ -92,7 +92,7 @@ def _item_in(value: object, caller: FrameType) -> object:
 def digest_of_step(reached: list[tuple[str, Any]], caller: FrameType) -> int:
     """Takes what `reached_by` returns."""
     values = [one for _, one in reached]
-    if not _DATA.issuperset(map(type, values)):
+    if not PLAIN.issuperset(map(type, values)):
         is_wrapped = any(type(one) is CellType and callable(content_of(one))
                          for one in values)
         if is_wrapped:  # A wrapper may time its step.

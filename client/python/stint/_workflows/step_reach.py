@@ -87,14 +87,18 @@ def _within(fn: Any, names: Sequence[str],
     return [*[(ARGUMENT, one) for one in given], *found]
 
 
+def is_bare(fn: object) -> bool:
+    """Tells whether a function has no inputs but its arguments."""
+    return type(fn) is type or type(fn) is FunctionType and not (
+        fn.__closure__ or fn.__defaults__)
+
+
 def reached_by(fn: object, given: Sequence[Any], caller: FrameType,
                function: str) -> list[tuple[str, Any]]:
     """Returns each input, with words for it in which {} stands for its class.
     It gives a variable as its cell. `function` is the name of the task."""
     found = [(ARGUMENT, one) for one in given]
-    is_bare = type(fn) is type or type(fn) is FunctionType and not (
-        fn.__closure__ or fn.__defaults__)
-    if is_bare and CALLABLES.isdisjoint(map(type, given)):
+    if is_bare(fn) and CALLABLES.isdisjoint(map(type, given)):
         return found
     names = _variables_in(function)
     for frame in _frames(caller):

@@ -20,11 +20,11 @@ from .children import Call, Callee, Children
 from .journal import Line, Manner
 from .sorted_sets import needs_sorting
 from .step_closures import of_this_round
-from .step_digests import digest_of_step
-from .step_reach import reached_by, variables_of
+from .step_digests import PLAIN, digest_of, digest_of_step
+from .step_reach import ARGUMENT, is_bare, reached_by, variables_of
 from .step_work import do_step
 from .thread_waits import threaded_by
-from .workflow import Workflow
+from .workflow import Work, Workflow
 
 
 def _span(seconds: Any, what: str) -> str:
@@ -98,22 +98,32 @@ class Steps:
                     "a Task of Django: use run.call"
                     if hasattr(fn, "enqueue") else "its result: write "
                     "run.step(name, function, argument, ...)")))
-        flow, code = self._flow, caller.f_code
-        inner = args and threaded_by(fn, args) or fn
+        flow = self._flow
+        given = (*args, *vars.values()) if vars else args
+        if is_bare(fn) and PLAIN.issuperset(map(type, given)):  # for speed
+            work: Work = partial(do_step, flow, fn, args, vars, caller, (),
+                                 [(ARGUMENT, one) for one in given],
+                                 digest_of(given, {}) if given else 0)
+        else:
+            work = self._work_of(caller, fn, args, vars)
+        return flow.begin("step", name, work, self._is_async,
+                          (caller.f_code, caller.f_lineno))
+
+    def _work_of(self, caller: FrameType, fn: Callable[..., Any],
+                 args: Sequence[Any], vars: Mapping[str, Any]) -> Work:
+        """For a step that may share variables or objects with the workflow."""
+        flow, inner = self._flow, args and threaded_by(fn, args) or fn
         if (type(inner) is FunctionType and inner.__closure__
                 and inner.__code__.co_firstlineno != caller.f_lineno):
-            flow.late_closures.check(inner, code)
-        if (args or vars or type(fn) is not FunctionType or fn.__closure__
-                ) and asyncio._get_running_loop():
+            flow.late_closures.check(inner, caller.f_code)
+        if asyncio._get_running_loop():
             fn, args, vars = of_this_round(caller, fn, args, vars)
         shared = (variables_of(fn, caller)
                   if type(fn) is FunctionType and fn.__closure__ else ())
-        reached = reached_by(fn, (*args, *vars.values()) if vars else args,
-                             caller, flow.run.function)
-        work = partial(do_step, flow, fn, args, vars, caller, shared, reached,
-                       digest_of_step(reached, caller) if reached else 0)
-        return flow.begin("step", name, work, self._is_async,
-                          (code, caller.f_lineno))
+        reached = reached_by(fn, (*args, *vars.values()), caller,
+                             flow.run.function)
+        return partial(do_step, flow, fn, args, vars, caller, shared, reached,
+                       digest_of_step(reached, caller))
 
     def sleep(self, name: str,
               until: float | str | timedelta | datetime) -> Any:
