@@ -6,6 +6,8 @@ const {namesUsedBy, sourceOf} = require('./step_source.js');
 
 const CALLERS_MAX = 20;
 const KEY = 'stint.closure';
+/** @type {any} the global object that the inspector sees. A test under Jest has another. */
+let main;
 
 /** From Node.js 22 on, a variable throws if the code has not come to its declaration.
  * @param {any} scope @returns {[string, unknown][]} */
@@ -28,9 +30,9 @@ function scopesOf(fn) {
     /** @type {{fn: Function, scopes: Scope[]}} */
     const box = {fn, scopes: []};
     const path = `globalThis[Symbol.for('${KEY}')]`;
-    let session, main;
+    let session;
     try {
-        main = require('node:vm').runInThisContext('globalThis'); // A test under Jest has its own.
+        main ??= require('node:vm').runInThisContext('globalThis');
         main[Symbol.for(KEY)] = box;
         session = new (require('node:inspector').Session)();
         session.connect();
