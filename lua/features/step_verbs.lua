@@ -124,10 +124,11 @@ end
 local function check_size(r)
     if tonumber(r.step_count) > bounds.STEPS_MAX then
         return redis.error_reply('TOOBIG a workflow can have at most ' .. num(bounds.STEPS_MAX)
-            .. ' steps')
+            .. ' steps, so a plain requeue fails again. Let a long loop call start_over')
     elseif tonumber(r.journal_bytes) > bounds.JOURNAL_MAX then
         return redis.error_reply('TOOBIG the steps of a workflow can store at most '
-            .. num(bounds.JOURNAL_MAX) .. ' bytes')
+            .. num(bounds.JOURNAL_MAX)
+            .. ' bytes, so a plain requeue fails again. Let a long loop call start_over')
     end
 end
 

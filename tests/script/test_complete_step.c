@@ -108,7 +108,8 @@ TEST(test_the_bounds_of_a_journal)
     rules_redis("HSET {stint:main}:state a %s",
                 rules_text("%s steps=9999 bytes=1", head));
     DONE("last");
-    STEP_REFUSED("-TOOBIG a workflow can have at most 10000 steps",
+    STEP_REFUSED("-TOOBIG a workflow can have at most 10000 steps, so a plain "
+                 "requeue fails again. Let a long loop call start_over",
                  "complete_step", "z", "0", "{}");
 }
 

@@ -77,7 +77,7 @@ const SENTENCES = {
     "running": "It has been running on {worker} for {past:span}, since {since:time}.",
     "running_everywhere": "It has been running on all workers for {past:span}, since {since:time}; {ended} of {copies} have ended.",
     "run_waits_turn": "Its run has not begun: it waits for a process to itself, because its last run was disturbed.",
-    "run_lingers": "Its run {doing:phrase}, but some of its work goes on. It is reported when that work has ended, or else when the other runs of its process have. In Node.js, pass run.signal to what the function awaits.",
+    "run_lingers": "Its run {doing:phrase}, but some of its work goes on. It is reported when that work has ended, or else when the other runs of its process have. In Node.js, pass run.signal to what the function awaits. In Python, give a call that blocks a thread a timeout of its own.",
     "step_is_under_way": "Step {step} is under way.",
     "step_is_late": "Step {step} is over its timeout. It is cancelled when the steps under way beside it have ended.",
     "step_has_timed_out": "Step {step} has timed out.",
