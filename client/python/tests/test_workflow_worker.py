@@ -81,6 +81,21 @@ class Workflows(WithServer):
         self.assertEqual(self.result(job), 1)
         self.assertEqual(file.read_text().split(), ["get", "stalled", "get"])
 
+    def test_a_stall_excuses_only_the_timeout_of_a_run_on_a_thread(self):
+        file = self.folder / "threads"
+        file.touch()
+        self.worker("--threads", "4", "--concurrency", "4")
+        jobs = [self.job("outlasts_stall", str(file), how, timeout=seconds)
+                for how, seconds in [("step", 60), ("task", 60), ("hangs", 8)]]
+        self.until(lambda: len(file.read_text().split()) == 3)
+        self.job("holds_interpreter", str(file))
+        for job in jobs[:2]:
+            with self.assertRaisesRegex(stint.Error, "division by zero"):
+                self.result(job)
+        self.assertEqual(self.result(jobs[2]), 1)
+        self.assertCountEqual(file.read_text().split(),
+                              ["step", "task", "hangs", "stalled", "hangs"])
+
     def test_branches_that_time_out_disturb_no_other_run(self):
         self.worker("--concurrency", "3", "--processes", "1")
         for job in [self.job("hangs_in_branches", timeout=n) for n in (1, 3)]:

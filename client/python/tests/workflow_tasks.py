@@ -2,6 +2,7 @@
 """The functions of test_workflow_worker.py."""
 import asyncio
 import contextlib
+import ctypes
 import os
 import signal
 import sys
@@ -32,6 +33,25 @@ def double(x):
 async def stalls(path):
     time.sleep(3)
     note(path, "stalled")
+
+
+@task
+def holds_interpreter(path):
+    ctypes.PyDLL(None).sleep(3)
+    note(path, "stalled")
+
+
+@task
+def outlasts_stall(path, how):
+    def charge():
+        n = note(path, how)
+        while "stalled" not in Path(path).read_text():
+            time.sleep(0.01)
+        while how == "hangs" and n == 1:
+            time.sleep(0.01)
+        return 1 / (n - 1)
+
+    return current_run().step("charge", charge) if how == "step" else charge()
 
 
 @task(retry_on=ZeroDivisionError)

@@ -7,7 +7,9 @@
  * its outcome counts.
  *
  * The worker sees a stall by pings, which it sends while runs share a
- * process. */
+ * process. Busy threads also make a pong late, but no timer of an event loop
+ * fails their work. So a stall explains only the timeout of a run on a thread. */
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -18,7 +20,8 @@
 
 #define WATCH_MS 250  /* from a pong to the next ping */
 #define LOAD_MS  5000 /* that a process may block to load its driver */
-#define STALLED  "the event loop has stalled"
+
+static const char stalled[] = "the event loop has stalled";
 
 static void run_mark(struct pool_run *e, const char *why)
 {
@@ -26,7 +29,11 @@ static void run_mark(struct pool_run *e, const char *why)
     if (e->answer != NULL || e->lingers || e->run->is_alone ||
         e->run->collection != NULL)
         return;
-    e->disturbance = why;
+    if (why == stalled &&
+        json_object_get(e->place->hello.threaded, e->run->function) != NULL)
+        e->delay = "the process was too busy to answer";
+    else
+        e->disturbance = why;
     e->disturbed_ms = clock_mono_ms();
 }
 
@@ -76,11 +83,12 @@ static void stall_log(const struct place *p)
     log_warn(p->pool->pools->o.log, log_event("stall"),
              log_n("pid", p->resident.kid.pid),
              log_text("functions", names + 1),
-             log_text("text", "an event loop has stood still for 0.5 s while "
+             log_text("text", "a process has not answered for 0.5 s while "
                               "runs shared it. Give a function that blocks "
                               "{concurrent: false} in Node.js, or make it a "
                               "plain def in Python. In an async workflow, pass "
-                              "the step to asyncio.to_thread"));
+                              "the step to asyncio.to_thread. If threads "
+                              "compute much, raise --processes"));
 }
 
 void stall_look(struct place *p, int64_t now_ms)
@@ -95,7 +103,7 @@ void stall_look(struct place *p, int64_t now_ms)
         stall_log(p);
     p->is_stalled = p->was_stalled = 1;
     p->watch_ms = INT64_MAX;
-    place_disturb(p, STALLED, NULL);
+    place_disturb(p, stalled, NULL);
 }
 
 void stall_on_loading(struct place *p, int64_t now_ms)

@@ -613,9 +613,9 @@ static void place_hear(struct place *p, const struct heard *h,
         json_is_true(json_object_get(frame, "unsure")))
         place_spoil(p, "an error may have come from any run", NULL);
     const json_t *last = json_object_get(frame, "last");
-    if (h->is_answer && e->disturbance != NULL && json_is_number(last) &&
+    if (h->is_answer && json_is_number(last) &&
         json_number_value(last) <= (double)(clock_mono_ms() - e->disturbed_ms))
-        e->disturbance = NULL;
+        e->disturbance = e->delay = NULL;
     if (h->is_step && call != NULL)
         resident_break(&p->resident, AGAIN_COLLECTS);
     else if (m != NULL && h->hear != pool_run_on_progress)

@@ -348,7 +348,10 @@ static void pool_run_deliver(struct pool_run *e, struct run_result *result)
     capture_close(&e->output);
     if ((result->outcome == RUN_FAILED || result->outcome == RUN_TIMEOUT) &&
         result->retry != RETRY_NEVER)
-        result->disturbance = e->disturbance;
+        result->disturbance =
+            e->disturbance == NULL && result->outcome == RUN_TIMEOUT
+                ? e->delay
+                : e->disturbance;
     if (result->outcome == RUN_FAILED && e->spared_for != NULL)
         result->disturbance = e->spared_for; /* whatever retry_on says */
     result->progress = e->waits != NULL ? &e->own_progress : &e->progress;

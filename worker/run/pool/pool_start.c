@@ -120,6 +120,7 @@ void abilities_forget(struct abilities *a)
 {
     json_decref(a->functions);
     json_decref(a->concurrent);
+    json_decref(a->threaded);
     *a = (struct abilities){0};
 }
 
@@ -131,6 +132,7 @@ static void abilities_read(struct abilities *a, const json_t *frame)
     a->functions = names_read(json_object_get(frame, "functions"));
     a->concurrent =
         json_is_true(concurrent) ? json_true() : names_read(concurrent);
+    a->threaded = names_read(json_object_get(frame, "threaded"));
 }
 
 /* Returns what is wrong with a hello, or NULL. */

@@ -59,6 +59,8 @@ struct pool_run {
     /* What has disturbed its process while it ran, or NULL. */
     const char *disturbance;
     int64_t disturbed_ms; /* when that last happened */
+    /* The same for what explains its timeout, but no error of its own. */
+    const char *delay;
     /* The disturbance for which the failure of a step was not stored. */
     const char *spared_for;
     /* The word that tells Redis what it waits for, or NULL. */
@@ -94,7 +96,8 @@ struct abilities {
     /* The functions whose runs can share a process. It may also be true for
      * all, or NULL. */
     struct json_t *concurrent;
-    int cannot_collect; /* It does not take many tasks in one call. */
+    struct json_t *threaded; /* those of them that use no event loop, or NULL */
+    int cannot_collect;      /* It does not take many tasks in one call. */
 };
 
 struct place {

@@ -622,6 +622,8 @@ class Session:
             "name": "python %d.%d.%d" % sys.version_info[:3],
             "functions": list(handlers), "collect": True,
             "concurrent": self._overlapping,
+            "threaded": [name for name in self._overlapping
+                         if not handlers[name].is_async],
             **({"url": url} if url else {}),
             "settings": {name: dict(h.settings, source=_checksum(h.origin.file))
                          for name, h in handlers.items()}}))
