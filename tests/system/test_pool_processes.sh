@@ -73,14 +73,29 @@ all_say_so() {
     ((n + $(count_notes "run c") == 12))
 }
 until_true 30 "each of the others says what it waits for" all_say_so
-if ((kept > 1)); then
-    queue fresh shared '["pid"]'
-    ends COMPLETED fresh
-fi
+queue fresh shared '["pid"]'
+ends COMPLETED fresh
 touch go4
 ends COMPLETED c{1..6}
 (($(count_notes load) - loads <= kept + 1)) || fail "too many processes"
 touch go5
+leave
+
+# A worker with one process takes new work meanwhile, and starts only one more.
+serve single --python x --threads 40
+queue_many 6 t shared '["wait", "go7"]'
+until_true 10 "six runs share its process" noted "run t" 6
+loads=$(count_notes load)
+kill -KILL "$(last_note "run t")"
+until_true 30 "one of them runs again" noted "run t" 7
+queue_many 3 n shared '["wait", "go8"]'
+until_true 30 "new runs begin beside it" noted "run n" 3
+equal "in one process, while the others wait" "1 7" \
+    "$(processes_of n) $(count_notes "run t")"
+touch go7
+ends COMPLETED t{1..6}
+equal "two processes were enough" $((loads + 2)) "$(count_notes load)"
+touch go8
 leave
 
 # Frames and reports gather while runs are quick. None stays behind.

@@ -5,7 +5,8 @@
  *   fewest runs.
  * - A run whose function cannot share gets a further process if none is idle.
  * - A run that must be alone because it was disturbed takes its turn in one of
- *   the n_kept. If there are several, one of them stays for the other runs.
+ *   the n_kept. One process stays for the other runs, so a pool that keeps only
+ *   one has two meanwhile.
  * - A retired process may need long to finish its runs. So it does not count
  *   among the n_kept, and gets a successor meanwhile. */
 #include <jansson.h>
@@ -77,6 +78,8 @@ struct census sharing_census(const struct pool *pool)
         if (p->state == PLACE_BUSY && p->run != NULL && p->run->is_concurrent)
             census_add_shared(&c, p);
     }
+    if (pool->n_kept == 1 && c.n_alone + pool->n_waiting_alone > 0)
+        c.n_vacant += pool->n_places > 1;
     c.n_vacant = MAX(c.n_vacant, 0);
     if (pool->fault[0] != '\0')
         c.n_coming = 0;
