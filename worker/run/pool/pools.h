@@ -59,7 +59,7 @@ struct pool_run {
     /* What has disturbed its process while it ran, or NULL. */
     const char *disturbance;
     int64_t disturbed_ms; /* when that last happened */
-    /* The same for what explains its timeout, but no error of its own. */
+    /* What has held up its thread, or NULL. It goes back if it times out. */
     const char *delay;
     /* The disturbance for which the failure of a step was not stored. */
     const char *spared_for;
