@@ -92,8 +92,13 @@ queue_many 3 n shared '["wait", "go8"]'
 until_true 30 "new runs begin beside it" noted "run n" 3
 equal "in one process, while the others wait" "1 7" \
     "$(processes_of n) $(count_notes "run t")"
+doctor_warns() {
+    [[ $("$STINT" doctor 2>&1) == *"wait for their turns"* ]]
+}
+until_true 30 "doctor tells of their wait" doctor_warns
 touch go7
 ends COMPLETED t{1..6}
+until_true 30 "that trouble ends" logged single "it is over"
 equal "two processes were enough" $((loads + 2)) "$(count_notes load)"
 touch go8
 leave

@@ -85,6 +85,10 @@ static int trouble_note(struct worker *w, const struct room_query *q)
         trouble_set(w, "tasks",
                     "it takes no tasks until the runs of a retired process, "
                     "or runs that must be alone, have ended");
+    else if (q->has_turns)
+        trouble_set(w, "tasks",
+                    "runs of a disturbed process wait for their turns to run "
+                    "alone. With more --processes, more of them run at once");
     else
         return 0;
     return 1;

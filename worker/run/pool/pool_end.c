@@ -100,7 +100,9 @@ static void linger_tell(struct pool_run *e)
         ends[e->ending].text, (int)e->place->resident.kid.pid);
     log_warn(e->pool->pools->o.log, log_event("linger"),
              log_text("id", e->run->id), log_text("function", e->run->function),
-             log_text("text", text));
+             log_text("text", text),
+             log_text("risk", "that work keeps its locks, so runs that need "
+                              "them may time out"));
     pool_run_say_wait(e, ends[e->ending].word, text);
 }
 

@@ -15,9 +15,6 @@
 #include "pools.h"
 #include "time/clock.h"
 
-/* How long a run that must be alone waits for a process. */
-#define TURN_MS 5000
-
 static int can_share(const struct pool_run *e, const json_t *concurrent)
 {
     const struct child_pool *how = e->pool->how;

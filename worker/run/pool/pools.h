@@ -30,6 +30,8 @@
 #define WAIT_MS    500 /* between two looks at the runs that wait for a process */
 /* A process is stalled if a ping has no pong after this time. */
 #define STALL_MS 500
+/* How long a run that must be alone may wait before the pool acts on that. */
+#define TURN_MS 5000
 
 struct member;
 struct place;
