@@ -109,7 +109,8 @@ class Run:
         send(type="retire", reason="its loop has died", broken=True)
         return self.do_wait("never")
 
-    def do_linger(self):
+    def do_linger(self, gate="."):
+        self.do_deaf(gate)
         return {"type": "failed", "error": "a thread is left", "lingers": True}
 
     def do_draft(self, result, gate):

@@ -78,6 +78,7 @@ equal "all wait" "100 QUEUED" "$(count_status RUNNING) $(field status next)"
 until_true 20 "why says that it has timed out" why_says deaf "has timed out, but"
 contains "and so does its status" "has timed out, but" "$("$STINT" task-status deaf)"
 contains "and the log" "event=linger id=deaf" "$(<one.log)"
+contains "which warns of its locks" "keeps its locks" "$(<one.log)"
 until_true 20 "why names the cause" why_says next "runs of a retired process"
 touch go3
 ends TIMEOUT deaf
@@ -109,6 +110,28 @@ ends FAILED large
 equal "a child's result that is too large fails once" 1 \
     "$(field times_failed large)"
 leave
+
+# A shutdown gives back only the runs that it ends, after one signal or two.
+for n in 1 2; do
+    serve "stops$n" --python x --concurrency 9 --processes 1 --grace 1 \
+        --shutdown $((n == 1 ? 1 : 900)) --group "s$n"
+    queue "healthy$n" shared '["deaf", "never"]' --timeout 900 --group "s$n"
+    queue "failed$n" shared "[\"linger\", \"fail$n\"]" --group "s$n"
+    until_true 20 "two runs begin" noted "run (healthy|failed)$n" 2
+    queue "hung$n" shared '["deaf", "never"]' --timeout 0.2 --group "s$n"
+    until_true 20 "a third times out" logged "stops$n" "event=linger id=hung"
+    touch "fail$n"
+    until_true 20 "and one fails" logged "stops$n" "event=linger id=failed"
+    if ((n == 2)); then
+        kill -TERM "$worker_pid"
+        until_true 20 "it shuts down" logged stops2 status=TERMINATING
+    fi
+    leave
+    equal "their outcomes count" "QUEUED FAILED TIMEOUT" "$(
+        for id in healthy failed hung; do
+            "$STINT" task-status "$id$n" --group "s$n"
+        done | awk '$1 == "status" {print $2}' | xargs)"
+done
 
 # A worker that was away ends only the runs that others can repeat.
 serve away --python x --concurrency 2 --heartbeat 0.3

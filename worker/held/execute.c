@@ -171,10 +171,10 @@ int64_t held_recall_all(struct worker *w)
                                ? h->run.settings.grace_ms
                                : w->times.grace_ms;
         next = h->next;
-        if (h->is_released)
+        if (h->run.is_recalled)
             continue;
         longest_ms = grace_ms > longest_ms ? grace_ms : longest_ms;
-        h->is_released = h->run.is_recalled = 1;
+        h->run.is_recalled = 1;
         held_halt(w, h, 0);
     }
     return longest_ms;
@@ -186,7 +186,7 @@ void held_kill_all(struct worker *w)
     for (struct held *h = w->held.in[HELD_RUNNING].first; h; h = next) {
         next = h->next;
         if (!h->is_killed) {
-            h->is_killed = h->is_released = h->run.is_recalled = 1;
+            h->is_killed = h->run.is_recalled = 1;
             held_halt(w, h, 1);
         }
     }
@@ -254,6 +254,8 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
         held_free(w, h);
     } else {
         char told[RESULT_UNRUN_CAP];
+        /* With any other outcome, it had ended before the shutdown came. */
+        h->is_released |= h->run.is_recalled && result->outcome == RUN_STOPPED;
         if (result->disturbance != NULL && !h->is_released &&
             !common_signal_is_certain(w, result))
             held_try_alone(w, h, result->disturbance);

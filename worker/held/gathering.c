@@ -241,8 +241,8 @@ static void member_part(const struct worker *w, struct member *m,
                         const struct run_result *r)
 {
     struct held *h = (struct held *)m->run;
-    if (m->collection->n == 1 || !member_is_open(m) || h->is_released ||
-        r->is_unrun || (r->outcome != RUN_FAILED && r->outcome != RUN_TIMEOUT))
+    if (m->collection->n == 1 || !member_is_open(m) || r->is_unrun ||
+        (r->outcome != RUN_FAILED && r->outcome != RUN_TIMEOUT))
         return;
     log_info(w->log, log_event("release"), log_text("id", h->run.id),
              log_text("function", h->run.function),
@@ -260,7 +260,7 @@ static void member_deliver(struct worker *w, struct member *m,
     struct buf output;
     if (member_judge(m, call, &result))
         /* It is done, although the worker has killed the call. */
-        h->is_released = 0;
+        h->run.is_recalled = 0;
     member_part(w, m, &result);
     buf_init(&output, OUTPUT_BYTES_MAX);
     (void)member_output(m, call->output, call->output_len, &output); /* all */

@@ -51,10 +51,10 @@ void held_stop(struct worker *w, struct held *h);
  * reports nothing. */
 void held_drop(struct worker *w, struct held *h);
 /* For a shutdown: cancels all runs, and releases their tasks when they have
- * ended. Returns the longest grace period of the runs that this call
- * cancels. */
+ * ended. A run that has its outcome already keeps that. Returns the longest
+ * grace period of the runs that this call cancels. */
 int64_t held_recall_all(struct worker *w);
-/* For a shutdown: kills all runs at once, and releases their tasks. */
+/* Does the same, but kills the runs at once. */
 void held_kill_all(struct worker *w);
 /* These are callbacks of the executors. `arg` is the worker. */
 void held_on_done(struct run *run, const struct run_result *result, void *arg);
