@@ -104,6 +104,14 @@ test('a failed run is reported when the siblings in its Promise.all have ended',
     await d.end();
 });
 
+test('but before its timeout can replace its error', async () => {
+    const d = await started(true, {STINT_CHILD_OPTIONS: '{"grace":600}'});
+    d.send({type: 'run', run: 'short', concurrent: true, drafts: true, step_clock: true,
+            timeout: 2, deadline: 2000, task: {function: 'gathers', args: ['never']}});
+    assert.deepEqual(brief(await d.next()), ['failed', 'Error: one', true]);
+    await d.end();
+});
+
 test('and it lingers if they take long', async () => {
     const d = await started();
     const run = 'slow';

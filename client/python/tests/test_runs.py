@@ -418,6 +418,18 @@ class WithAsync(InEachMode):
 
 
 class DefAlone(WithDef, Case):
+    def test_the_wait_for_a_thread_ends_before_the_timeout(self):
+        slow = ("\nimport stint._worker.protocol\n"
+                "stint._worker.protocol.SETTLE_S = 600\n")
+        d = Driver(files={"tasks.py": TASKS + slow}, options={"grace": 2400})
+        self.addCleanup(d.close)
+        d.get()
+        d.send(type="run", run="t@1", timeout=4,
+               task={"function": "leaves_thread", "args": [False, True],
+                     "vars": {}, "id": "t"})
+        got = d.get()
+        self.assertEqual((got["error"], got["lingers"]), ("KeyError", True))
+
     def test_hello_has_the_settings(self):
         origin = {"module": "tasks", "source": binascii.crc32(TASKS.encode())}
         self.assertEqual(self.hello["settings"]["many"], {

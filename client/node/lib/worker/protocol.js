@@ -454,9 +454,13 @@ class Child {
         return this.#runs.size === 1 ? [...this.#runs.values()][0].run : undefined;
     }
 
-    /** Ends the run with that error unless its handler settles in time.
+    /** Ends the run with that error unless its handler settles in time. It does so before
+     * the timeout, which would replace the error, if the worker can end what is left.
      * @param {Going} going @param {unknown} error @param {number} ms */
     #giveUpAfter(going, error, ms) {
+        const leftMs = Run.leftMs(going.run);
+        if (!this.#host.isGuest && leftMs > 0)
+            ms = Math.min(ms, leftMs / 2);
         going.timer ??= setTimeout(() => going.giveUp?.(error), ms).unref();
     }
 

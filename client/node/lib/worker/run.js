@@ -331,6 +331,13 @@ class Run {
         return run.#steps !== undefined;
     }
 
+    /** For this package: returns the time until its timeout.
+     * @param {Run} run */
+    static leftMs(run) {
+        return run.#clockOffsetMs === undefined ? Infinity
+            : run.deadline - run.#clockOffsetMs - performance.now();
+    }
+
     /** For this package: tells whether steps are at work.
      * @param {Run} run */
     static hasOpenSteps(run) {

@@ -520,6 +520,9 @@ class Session:
         run = active.run
         grace = active.handler.settings.get("grace", self._grace)
         seconds = min(SETTLE_S, grace / 4)
+        if (left := run.time_left()) and not self.is_guest:
+            # Both waits end before the timeout, which would replace the error.
+            seconds = min(seconds, left / 4)
         if self.is_guest and run._flow and run._reason == "timeout":
             # An undo may follow. After the grace, the worker logs an overstay.
             seconds = grace + SETTLE_S
