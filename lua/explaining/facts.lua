@@ -45,6 +45,12 @@ function facts.of_group(t)
             ended = ended, paused_since = reads.paused_since(base)}
 end
 
+-- Returns true if the lease of the task's worker has ended, and no reaper has acted on that yet.
+function facts.has_lost_worker(t)
+    local ends = redis.call('ZSCORE', t.base .. keys.WORKERS, t.r.worker)
+    return ends and tonumber(ends) < t.now
+end
+
 -- Returns PART/ID of some of the parents that the task waits for.
 function facts.parents(t, most)
     return redis.call('SRANDMEMBER', t.base .. keys.PARENTS_OF .. t.id, most)

@@ -282,7 +282,7 @@ local function explain_held(e)
     else
         say(e, 'assigned', {worker = r.worker})
     end
-    if r.worker == e.fleet.dead_worker then
+    if r.worker == e.fleet.dead_worker or facts.has_lost_worker(e.t) then
         say(e, 'worker_dead')
     end
     local signals = count(r.signals_sent) - count(r.signals_heard)

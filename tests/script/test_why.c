@@ -204,4 +204,16 @@ TEST(test_only_its_own_worker_counts_as_dead)
                         "ASSIGNED   [[assigned,worker,w1],[worker_dead]]");
 }
 
+/* A worker whose application has died leaves no record in the fleet. */
+TEST(test_a_worker_whose_lease_has_ended_counts_as_dead)
+{
+    rules_bring("a", "ASSIGNED", "");
+    ASK("heartbeat", "w1", "1000", "0");
+    assert_string_equal(reasons("a", "00000", ""),
+                        "ASSIGNED   [[assigned,worker,w1]]");
+    rules_now += 1001;
+    assert_string_equal(reasons("a", "00000", ""),
+                        "ASSIGNED   [[assigned,worker,w1],[worker_dead]]");
+}
+
 RULES_MAIN()
