@@ -8,6 +8,7 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -125,6 +126,16 @@ static void signal_stop(int number)
     errno = e;
 }
 
+/* A signal to all processes reaches an attached worker twice: directly, and
+ * through its application. It counts only once. */
+static void signal_stop_attached(int number, siginfo_t *info, void *context)
+{
+    static atomic_int lead; /* the application's signals, less the others */
+    (void)context;
+    if (info->si_pid == getppid() ? ++lead > 0 : --lead < 0)
+        signal_stop(number);
+}
+
 static void signal_reload(int number)
 {
     (void)number;
@@ -137,13 +148,17 @@ static void signal_reload(int number)
     errno = e;
 }
 
-static void signals_set(void (*handler)(int))
+static void signals_set(void (*handler)(int), int is_attached)
 {
     struct sigaction a = {.sa_handler = handler};
+    if (is_attached)
+        a = (struct sigaction){.sa_sigaction = signal_stop_attached,
+                               .sa_flags = SA_SIGINFO};
     sigemptyset(&a.sa_mask);
     sigaction(SIGTERM, &a, NULL);
     sigaction(SIGINT, &a, NULL);
     /* A signal before the start or after the end does nothing. */
+    a.sa_flags = 0;
     a.sa_handler = handler == signal_stop ? signal_reload : SIG_IGN;
     sigaction(SIGHUP, &a, NULL);
 }
@@ -192,19 +207,20 @@ static int64_t redis_wait_ms(const struct stint_worker_options *o,
     return url && *url && !o->drain && !is_attached ? REDIS_WAIT_MS : 0;
 }
 
-static int worker_serve(const struct stint_worker_options *o, int64_t wait_ms)
+static int worker_serve(const struct stint_worker_options *o, int64_t wait_ms,
+                        int is_attached)
 {
     struct stint_err err = {0};
     stint_worker *w = stint_worker_new(o, &err);
     if (!w)
         return error_print(&err);
     signalled_worker = w;
-    signals_set(signal_stop);
+    signals_set(signal_stop, is_attached);
     int status = run_when_redis_is_there(w, NULL, o, wait_ms);
-    signals_set(SIG_IGN);
+    signals_set(SIG_IGN, 0);
     signalled_worker = NULL;
     stint_worker_free(w);
-    signals_set(SIG_DFL);
+    signals_set(SIG_DFL, 0);
     return status;
 }
 
@@ -218,12 +234,12 @@ static int worker_supervise(const struct stint_worker_options *o,
     if (!s)
         return error_print(&err);
     signalled_supervisor = s;
-    signals_set(signal_stop);
+    signals_set(signal_stop, 0);
     int status = run_when_redis_is_there(NULL, s, o, wait_ms);
-    signals_set(SIG_IGN);
+    signals_set(SIG_IGN, 0);
     signalled_supervisor = NULL;
     stint_supervisor_free(s);
-    signals_set(SIG_DFL);
+    signals_set(SIG_DFL, 0);
     return status;
 }
 
@@ -439,9 +455,10 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         o.log = log_print;
         o.log_arg = &how;
         o.log_runs = how.most == STINT_LOG_DEBUG;
-        int64_t wait_ms = redis_wait_ms(&o, g.child.attach != INT64_MIN);
+        int is_attached = g.child.attach != INT64_MIN;
+        int64_t wait_ms = redis_wait_ms(&o, is_attached);
         status = g.supervise ? worker_supervise(&o, wait_ms)
-                             : worker_serve(&o, wait_ms);
+                             : worker_serve(&o, wait_ms, is_attached);
     }
     words_free_copies(&groups);
     words_free(&asked_groups);

@@ -386,6 +386,20 @@ class Inside(Case):
         self.assertEqual(self.status("b")["status"], "COMPLETED")
         self.assertEqual(self.count("stopped.*"), 1)
 
+    def test_a_signal_to_all_processes_and_close_count_as_one(self):
+        self.run_app('''
+            def status():
+                return stint.default_client().workers()[0]["status"]
+            with Worker(shutdown=60) as worker:
+                tasks.block.options(id="b").delay()
+                until("blocks.b")
+                os.system("kill %d" % worker._process.pid)
+                while status() == "ACTIVE":
+                    time.sleep(0.05)
+                threading.Timer(1, os.mkdir, ["go"]).start()
+            ''')
+        self.assertEqual(self.status("b")["status"], "COMPLETED")
+
     def test_what_keeps_it_from_starting_is_raised(self):
         for text, said in (
                 ("Worker(concurrency=0).start()", "ended with status 2"),
