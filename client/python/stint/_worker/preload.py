@@ -159,7 +159,8 @@ def fork_children(sock: socket.socket,
         if not poll.poll(SIGNAL_S * 1000):
             continue
         # Whatever this loop touches costs each fork a page, too. So it does
-        # without socket.recv_fds, which goes through an import at each call.
+        # without socket.recv_fds, which goes through an import at each call,
+        # and without the encoder of JSON.
         data, passed, _, _ = sock.recvmsg(65536, room)
         for _, _, numbers in passed:
             fds += memoryview(numbers).cast("i")
@@ -172,17 +173,18 @@ def fork_children(sock: socket.socket,
                 on_terminating()
             if o["type"] != "fork":
                 continue
-            answer: dict[str, Any]
             try:
                 if len(fds) != _DESCRIPTORS:
                     raise OSError("the worker's file descriptors have not "
                                   "arrived")
-                answer = {"pid": _fork()}
+                pid = _fork()
+                answer = '{"type":"forked","pid":%d}' % pid
             except OSError as why:
-                answer = {"error": str(why)}
-            if answer.get("pid") == 0:
+                pid = -1
+                answer = _json.dumps({"type": "forked", "error": str(why)})
+            if pid == 0:
                 _become_child(sock, fds, o.get("env", {}))
                 return
             while fds:
                 os.close(fds.pop())
-            _send(sock, type="forked", **answer)
+            sock.sendall(frame(answer))
