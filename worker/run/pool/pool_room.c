@@ -81,7 +81,8 @@ void pool_room(struct pool *pool, struct room_query *q)
     q->n_taken = pool->n_held + pool->n_waiting;
     q->is_loading = pool->noted_ms != 0 && pool->room.n_live == 0;
     q->is_stalled = pool->room.is_stalled;
-    q->has_turns = pool->first != NULL && pool->first->run->is_alone &&
+    q->has_turns = pool->how->attach_fd == 0 && pool->first != NULL &&
+                   pool->first->run->is_alone &&
                    clock_mono_ms() >= pool->first->came_ms + TURN_MS;
     q->is_brisk = pool->room.is_brisk;
     q->n_ahead = q->collects ? 0 : pool->n_ahead;
