@@ -85,6 +85,12 @@ static void doubt_end(struct worker *w, struct held *h)
     w->held.n_doubted--;
 }
 
+int common_signal_has_hit_all(void *arg)
+{
+    const struct worker_driver *driver = &((struct worker *)arg)->driver;
+    return driver->is_signalled != NULL && driver->is_signalled(driver->arg);
+}
+
 int common_signal_is_certain(const struct worker *w, const struct run_result *r)
 {
     return r->outcome == RUN_FAILED && w->stop.n_asked > 0 &&
@@ -94,13 +100,11 @@ int common_signal_is_certain(const struct worker *w, const struct run_result *r)
 int common_signal_judge(struct worker *w, struct held *h,
                         const struct run_result *r)
 {
-    const struct worker_driver *driver = &w->driver;
     if (r->outcome != RUN_FAILED || r->retry == RETRY_NEVER || h->is_stopping ||
         h->type->runs_on == EXECUTOR_THREAD)
         return 0; /* signals do not end threads one by one */
     int number = signal_of(r);
-    int are_all =
-        driver->is_signalled != NULL && driver->is_signalled(driver->arg);
+    int are_all = common_signal_has_hit_all(w);
     if (number == 0 && !are_all)
         return 0;
     if (worker_got(w, number)) {

@@ -202,6 +202,8 @@ int64_t zones_tick(struct worker *w, int64_t now_ms);
 
 /* ---- common_signal.c ----------------------------------------------------- */
 
+/* Returns 1 if the guard has got SIGTERM or SIGINT. `arg` is the worker. */
+int common_signal_has_hit_all(void *arg);
 /* Returns 1 if the run has died by the signal that shuts its worker down. Then
  * no other run of its process is to blame. */
 int common_signal_is_certain(const struct worker *w,

@@ -252,6 +252,8 @@ struct executor_options {
      * run. */
     executor_run_fn on_return;
     void (*on_child)(void *arg); /* A pool has news, or more room. */
+    /* Returns 1 if a signal has gone to all processes of the service. */
+    int (*is_signalled)(void *arg);
     void *arg;
     /* The worker's Redis, for the clients of C functions on threads, or
      * NULL. */

@@ -400,6 +400,55 @@ class Inside(Case):
             ''')
         self.assertEqual(self.status("b")["status"], "COMPLETED")
 
+    def test_a_step_loses_no_try_to_a_signal_to_all_processes(self):
+        self.run_app('''
+            import pathlib, subprocess
+            def signal_all():
+                if not os.path.exists("signalled"):
+                    pid = worker._process.pid
+                    subprocess.run(["sh", "-c", "mkdir signalled; kill $* $$",
+                                    "sh", str(pid), *children(pid)], check=True)
+            def children(pid):
+                for path in pathlib.Path("/proc").glob("[0-9]*/status"):
+                    try:
+                        if f"PPid:\\t{pid}\\n" in path.read_text():
+                            yield path.parent.name
+                    except OSError:
+                        pass
+            @stint.task(name="flow")
+            def flow():
+                stint.current_run().step("convert", signal_all)
+            with Worker() as worker:
+                job = flow.options(id="f").delay()
+                worker.wait()
+            with Worker():
+                job.get(60)
+            ''')
+        self.assertEqual(self.status("f")["times_failed"], 0)
+
+    def test_a_run_loses_no_attempt_to_the_end_of_the_event_loop(self):
+        self.run_app('''
+            async def ship():
+                if not os.path.exists("begun"):
+                    os.mkdir("begun")
+                    await asyncio.sleep(600)
+                return "shipped"
+            @stint.task(name="flow")
+            async def flow():
+                return await stint.current_run().step("ship", ship)
+            async def lifespan():
+                async with Worker():
+                    await asyncio.sleep(600)
+            async def main():
+                main.task = asyncio.create_task(lifespan())
+                await asyncio.to_thread(until, "begun")
+            job = flow.options(id="f").delay()
+            asyncio.run(main())  # cancels all tasks, as a forced quit does
+            with Worker():
+                assert job.get(60) == "shipped"
+            ''')
+        self.assertEqual(self.status("f")["times_failed"], 0)
+
     def test_what_keeps_it_from_starting_is_raised(self):
         for text, said in (
                 ("Worker(concurrency=0).start()", "ended with status 2"),

@@ -33,9 +33,15 @@ static int is_cut_short(struct pool_run *e, const struct step_ask *ask)
  * the run, which then goes back as pool_disturb.c says. */
 static void step_spare(struct pool_run *e, struct step_ask *ask)
 {
+    const struct executor_options *o = &e->pool->pools->o;
     struct stint_err why = {0};
-    if (e->disturbance == NULL || ask->op != STEP_OP_FAIL ||
-        strstr(ask->detail, "never") != NULL)
+    if (ask->op != STEP_OP_FAIL || strstr(ask->detail, "never") != NULL)
+        return;
+    /* The step may fail before the worker has read its own signal. */
+    if ((e->run->must_leave || !e->run->is_alone) && o->is_signalled != NULL &&
+        o->is_signalled(o->arg))
+        e->disturbance = "a signal has gone to all processes of the service";
+    if (e->disturbance == NULL)
         return;
     err_set(&why, STINT_STATE,
             "step %s has failed in a disturbed process, and loses no try: %s",

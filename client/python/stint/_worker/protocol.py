@@ -38,6 +38,7 @@ from .._runs.outcome import Frame
 from .._runs.run import Run
 from .._workflows import branch_order
 from .._workflows.journal import deliver
+from .._workflows.step_work import may_be_cancelled
 from .._workflows.steps import steps_of
 from . import cancel, cancel_shield, invoke, output
 from .cancel import Gate
@@ -554,6 +555,10 @@ class Session:
         except GeneratorExit:
             raise  # the process ends
         except BaseException as e:
+            if (self.is_guest and isinstance(e, asyncio.CancelledError)
+                    and may_be_cancelled()):
+                self._send({"type": "retire", "broken": True, "reason":
+                            "the application has cancelled a run"})
             out = self._raised(active, e)
         if self._has_left_some(active, out):
             out = await self._clear_up(active, out)

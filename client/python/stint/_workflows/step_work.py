@@ -43,7 +43,7 @@ inside: ContextVar[tuple[Workflow, str, Rules, object] | None] = ContextVar(
     "stint.step", default=None)
 
 
-def _may_be_cancelled() -> bool:
+def may_be_cancelled() -> bool:
     """Has somebody cancelled the current task? Python 3.10 does not tell."""
     cancelling = getattr(asyncio.current_task(), "cancelling", None)
     return cancelling is None or cancelling() > 0
@@ -82,7 +82,7 @@ async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
         raise RuntimeError("it has called sys.exit(%r)" % (e.code,)) from e
     except asyncio.CancelledError as e:
         flow.journal.check()
-        if manner.is_async and _may_be_cancelled():
+        if manner.is_async and may_be_cancelled():
             raise
         raise RuntimeError("it has awaited something that was "
                            "cancelled") from e
