@@ -62,7 +62,7 @@ struct executor *executor_make(stint_worker *sw, struct config *c,
                                  .on_progress = held_on_progress,
                                  .on_return = held_on_return,
                                  .on_child = on_child,
-                                 .is_signalled = common_signal_has_hit_all,
+                                 .is_signalled = common_signal_has_hit,
                                  .arg = &sw->w,
                                  .n_threads = c->concurrency,
                                  .conf = &sw->conf,
@@ -101,9 +101,14 @@ static void kernel_check(const stint_worker *sw)
  * are threads: also if only a later configuration has processes. */
 static int watchers_start(stint_worker *sw, struct stint_err *err)
 {
-    sw->guard = guard_start(sw->w.name, &sw->guard_fd, err);
+    /* Ctrl-C is for the application, but it also hits the programs of its runs.
+     * So the guard stays in their process group, and the worker leaves it. */
+    int leaves = executors_are_attached(sw) && getenv("STINT_SETSID") != NULL;
+    sw->guard = guard_start(sw->w.name, leaves, &sw->guard_fd, err);
     if (sw->guard < 0)
         return -1;
+    if (leaves)
+        (void)setsid();
     sw->children = children_new(sw->base, sw->w.name, err);
     if (sw->children == NULL)
         return -1;

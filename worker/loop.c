@@ -108,10 +108,13 @@ static void loop_want_tick(void *arg)
     event_active(sw->timer, 0, 0);
 }
 
-static int loop_is_signalled(void *arg)
+static int64_t loop_signalled_ms(void *arg)
 {
-    const stint_worker *sw = arg;
-    return sw->guard > 0 && guard_is_signalled(sw->guard);
+    stint_worker *sw = arg;
+    if (sw->guard > 0)
+        sw->guard_signalled_ms =
+            guard_signalled_ms(sw->guard, sw->guard_fd, sw->guard_signalled_ms);
+    return sw->guard_signalled_ms;
 }
 
 static double loop_load(void)
@@ -241,7 +244,7 @@ static void worker_fill(stint_worker *sw)
     w->clock.mono_us = clock_mono_us;
     w->clock.wall_ms = clock_wall_ms;
     w->driver.want_tick = loop_want_tick;
-    w->driver.is_signalled = loop_is_signalled;
+    w->driver.signalled_ms = loop_signalled_ms;
     w->driver.arg = sw;
     w->record.started_wall_ms = clock_wall_ms();
     w->record.load = loop_load;

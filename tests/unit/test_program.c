@@ -807,7 +807,7 @@ TEST(test_guard)
     char *env[] = {(char *)"A=1", (char *)"STINT_WORKER=guard.test", NULL};
     struct stint_err err = {STINT_OK, ""};
     int fd, status;
-    pid_t guard = guard_start("guard.test", &fd, &err), child;
+    pid_t guard = guard_start("guard.test", 0, &fd, &err), child;
 
     assert_true(guard > 0);
     child = fork();

@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 /* Runs that a signal ends together with their worker. A service manager that
  * stops a service (systemd by default), or a container, sends SIGTERM to all of
- * its processes. How such a run fails says nothing about its task, so the
- * worker releases the task: another worker runs it, and it keeps its attempt.
+ * its processes, and Ctrl-C sends SIGINT to the programs of an application. How
+ * such a run fails says nothing about its task, so the worker releases the
+ * task: it runs again, and keeps its attempt.
  *
  * Two signs tell such a run from one that failed by itself:
- * - it died by a signal, or says so by an exit status over 128;
- * - the guard (guard.c) got SIGTERM or SIGINT. Nobody has a reason to
- *   signal the guard alone. Then every failure counts, as programs that handle
- *   the signal exit with any status.
- *
- * The signal may reach a run before the worker. So while the worker has not got
- * one, the report of a run with such a sign waits for TOGETHER_MS. SIGHUP,
- * which makes the worker reload, is treated alike. */
+ * - the guard (guard.c) got SIGTERM or SIGINT during the run. Then every
+ *   failure counts, as programs that handle the signal exit with any status;
+ * - it died by a signal, or says so by an exit status over 128, and the worker
+ *   got one too. The signal may reach a run before the worker, so the report
+ *   of such a run waits for TOGETHER_MS. SIGHUP, which makes the worker reload,
+ *   is treated alike. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,9 +55,10 @@ static void release_log(const struct worker *w, const struct held *h,
              log_text("function", h->run.function),
              log_text("group", h->group->shown),
              log_n_if(number > 0, "signal", number),
-             log_text("text", "it ended by a signal to its worker, and runs "
-                              "again. Signal the worker alone, as systemd does "
-                              "with KillMode=mixed"));
+             log_text("text", "it ended by a signal to its worker or its "
+                              "application, and runs again. Signal only the "
+                              "main process, as systemd does with "
+                              "KillMode=mixed"));
 }
 
 static void doubt_begin(struct worker *w, struct held *h,
@@ -85,10 +85,22 @@ static void doubt_end(struct worker *w, struct held *h)
     w->held.n_doubted--;
 }
 
-int common_signal_has_hit_all(void *arg)
+/* A run may begin while a service manager goes through the processes. */
+int common_signal_has_hit(const struct run *run, void *arg)
 {
-    const struct worker_driver *driver = &((struct worker *)arg)->driver;
-    return driver->is_signalled != NULL && driver->is_signalled(driver->arg);
+    const struct worker *w = arg;
+    const struct held *h = (const struct held *)run;
+    int64_t at_ms = w->driver.signalled_ms != NULL
+                        ? w->driver.signalled_ms(w->driver.arg)
+                        : 0;
+    return at_ms > 0 && h->run_mono_ms < at_ms + TOGETHER_MS;
+}
+
+void common_signal_await(struct worker *w, struct held *h,
+                         const struct run_result *r)
+{
+    if (w->stop.n_asked == 0 && common_signal_has_hit(&h->run, w))
+        doubt_begin(w, h, r);
 }
 
 int common_signal_is_certain(const struct worker *w, const struct run_result *r)
@@ -104,14 +116,12 @@ int common_signal_judge(struct worker *w, struct held *h,
         h->type->runs_on == EXECUTOR_THREAD)
         return 0; /* signals do not end threads one by one */
     int number = signal_of(r);
-    int are_all = common_signal_has_hit_all(w);
-    if (number == 0 && !are_all)
-        return 0;
-    if (worker_got(w, number)) {
+    if (common_signal_has_hit(&h->run, w) ||
+        (number != 0 && worker_got(w, number))) {
         release_log(w, h, number);
         return 1;
     }
-    if (are_all || number == SIGTERM || number == SIGINT || number == SIGHUP)
+    if (number == SIGTERM || number == SIGINT || number == SIGHUP)
         doubt_begin(w, h, r);
     return 0;
 }
@@ -134,12 +144,15 @@ int64_t common_signal_tick(struct worker *w, int64_t now_ms)
             continue;
         int number = signal_of(&h->doubt->end);
         if (worker_got(w, number)) {
-            release_log(w, h, number);
+            if (!h->is_released)
+                release_log(w, h, number);
             held_release(w, h);
             doubt_end(w, h);
         } else if (now_ms >= h->doubt->until_ms) {
-            held_note_end(w, h, &h->doubt->end);
-            step_end_blame(w, h, &h->doubt->end);
+            if (!h->is_released) {
+                held_note_end(w, h, &h->doubt->end);
+                step_end_blame(w, h, &h->doubt->end);
+            }
             doubt_end(w, h);
         } else if (h->doubt->until_ms < next) {
             next = h->doubt->until_ms;

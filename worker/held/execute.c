@@ -76,7 +76,8 @@ void held_run(struct worker *w, struct held *h)
 {
     h->run.deadline_wall_ms = worker_redis_ms(w) + h->run.timeout_ms;
     held_move(&w->held, h, HELD_RUNNING);
-    h->live_mono_ms = w->clock.mono_ms() + h->live_ms;
+    h->run_mono_ms = w->clock.mono_ms();
+    h->live_mono_ms = h->run_mono_ms + h->live_ms;
     w->held.n_live += h->live_ms > 0;
     if (h->is_stopping) {
         held_end(w, h, RUN_STOPPED, "stopped");
@@ -277,6 +278,8 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
         step_end_keep_progress(w, h, result);
         if (!h->is_released)
             held_count_end(w, h, result);
+        else
+            common_signal_await(w, h, result);
         held_move(&w->held, h, HELD_DONE);
     }
     worker_wake(w);

@@ -252,8 +252,8 @@ struct executor_options {
      * run. */
     executor_run_fn on_return;
     void (*on_child)(void *arg); /* A pool has news, or more room. */
-    /* Returns 1 if a signal has gone to all processes of the service. */
-    int (*is_signalled)(void *arg);
+    /* Returns 1 if a signal to all processes may have hit the run. */
+    int (*is_signalled)(const struct run *run, void *arg);
     void *arg;
     /* The worker's Redis, for the clients of C functions on threads, or
      * NULL. */

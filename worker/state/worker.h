@@ -127,6 +127,7 @@ struct held {
      * end. */
     int64_t live_ms;
     int64_t live_mono_ms; /* when that is due next */
+    int64_t run_mono_ms;  /* when it began to be RUNNING */
     /* The rest is for a task in HELD_DONE. */
     int lacks_zone; /* It is released for a worker that has its time zone. */
     int is_missed;  /* The run of its schedule is left out. */
@@ -479,9 +480,9 @@ struct worker_driver {
      * already. */
     int (*open_wait)(struct worker_wait *wait, void *arg,
                      struct stint_err *err);
-    /* Returns 1 if our other processes have got SIGTERM or SIGINT. This is NULL
-     * if the driver cannot know. */
-    int (*is_signalled)(void *arg);
+    /* Returns when our other processes last got SIGTERM or SIGINT, or 0. This
+     * is NULL if the driver cannot know. */
+    int64_t (*signalled_ms)(void *arg);
     void *arg;
 };
 

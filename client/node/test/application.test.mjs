@@ -67,6 +67,8 @@ task('program', (run, file) => promisify(execFile)('sh', ['-c',
     file], {signal: run.signal}));
 task('executes', (run, file) => promisify(execFile)('sh', ['-c',
     'echo $$ >"$0.new"; mv "$0.new" "$0"; exec sleep 999', file]));
+task('interrupted', (run, file) => run.step('convert', () => promisify(execFile)('sh', ['-c',
+    'trap "exit 1" INT; ! mkdir "$0" || kill -INT 0', file])));
 task('spawns', (run, file) => once(spawn('sh', ['-c',
     'trap "" TERM; echo $$ >"$0.new"; mv "$0.new" "$0"; exec sleep 999', file]), 'exit', run));
 // One program serves all runs, and the first starts it.
@@ -190,7 +192,7 @@ test('a worker takes only the runs that it can start', async (t) => {
 });
 
 // Starts an application. It has `worker`, and closes it at SIGTERM.
-function application(t, options = {}, more = '') {
+function application(t, options = {}, more = '', how = {}) {
     const all = space(t), file = at(`${all.namespace}.mjs`);
     writeFileSync(file, `
     import './tasks.mjs';
@@ -205,7 +207,7 @@ function application(t, options = {}, more = '') {
         console.log('closed'); });
     console.log('ready', worker.pid);
     ${more}`);
-    const app = spawn(process.execPath, [file]), said = {stdout: '', stderr: ''};
+    const app = spawn(process.execPath, [file], how), said = {stdout: '', stderr: ''};
     for (const name of Object.keys(said))
         app[name].on('data', (text) => { said[name] += text; });
     t.after(() => app.kill('SIGKILL'));
@@ -306,6 +308,16 @@ test('startWorker runs tasks in the application, and close() waits', async (t) =
     assert.match(said.stdout, /^start\nready \d+\nholds a\nclosing\nleaves a\nstop\nclosed\n$/);
     const {status, output} = await ended('a');
     assert.deepEqual([status, output], ['COMPLETED', 'holds a\nleaves a\n']);
+});
+
+test('Ctrl-C costs no try of a step whose program it ends, and spares the worker', async (t) => {
+    const env = {...process.env, PATH: `${path.dirname(STINT)}:${process.env.PATH}`};
+    const {end, gate, says} = application(t, {program: undefined},
+        `process.on('SIGINT', () => console.log('pressed'));`, {detached: true, env});
+    await says(/ready/);
+    const {status, times_failed} = await end('interrupted', [gate]);
+    assert.deepEqual([status, times_failed], ['COMPLETED', 0]);
+    await says(/pressed/);
 });
 
 test('a run that outlasts close() is cancelled, and keeps its attempt', async (t) => {

@@ -426,6 +426,36 @@ class Inside(Case):
             ''')
         self.assertEqual(self.status("f")["times_failed"], 0)
 
+    def test_ctrl_c_costs_no_try_and_excuses_no_later_failure(self):
+        self.run_app('''
+            import signal, subprocess
+            os.setsid()
+            signal.signal(signal.SIGINT, lambda *_: None)
+            os.environ["PATH"] = os.pathsep.join([os.path.dirname(
+                Worker.keywords["program"]), os.environ["PATH"]])
+            tries = []
+            @stint.task(name="convert")
+            def convert(n_presses):
+                tries.append(n_presses)
+                if len(tries) <= n_presses:
+                    subprocess.run("trap 'exit 1' INT; kill -INT 0",
+                                   shell=True, check=True)
+                return 1 / n_presses
+            @stint.task(name="flow")
+            def flow(n_presses):
+                return stint.current_run().step("convert", convert, n_presses)
+            with Worker(program=None):
+                for f in convert, flow:
+                    assert f.delay(2).get(60) == 0.5
+                    time.sleep(2)  # A signal counts for half a second.
+                    job = f.options(id=f.__name__).delay(0)
+                    stint.default_client().wait([job.id], 60)
+                    assert tries == [2, 2, 2, 0], tries
+                    tries.clear()
+            ''')
+        for name in "convert", "flow":
+            self.assertEqual(self.status(name)["status"], "FAILED")
+
     def test_a_run_loses_no_attempt_to_the_end_of_the_event_loop(self):
         self.run_app('''
             async def ship():

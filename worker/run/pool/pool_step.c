@@ -37,10 +37,9 @@ static void step_spare(struct pool_run *e, struct step_ask *ask)
     struct stint_err why = {0};
     if (ask->op != STEP_OP_FAIL || strstr(ask->detail, "never") != NULL)
         return;
-    /* The step may fail before the worker has read its own signal. */
-    if ((e->run->must_leave || !e->run->is_alone) && o->is_signalled != NULL &&
-        o->is_signalled(o->arg))
-        e->disturbance = "a signal has gone to all processes of the service";
+    if (o->is_signalled != NULL && o->is_signalled(e->run, o->arg))
+        e->disturbance = "Ctrl-C or a service manager has signalled all "
+                         "processes";
     if (e->disturbance == NULL)
         return;
     err_set(&why, STINT_STATE,

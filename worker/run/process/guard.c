@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /* Kills what a dead worker left behind: every process with a sign of it
  * (orphan.h), wherever it moved to. Neither the worker nor the guard has such a
- * sign. */
-#define _GNU_SOURCE /* pipe2 */
+ * sign. Until then it tells the worker when it gets SIGTERM or SIGINT. */
 #include "guard.h"
 
 #include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -23,6 +23,7 @@
 #include "run/base/proc_file.h"
 #include "run/sandbox/cgroup.h"
 #include "run/sandbox/grant.h"
+#include "time/clock.h"
 
 #define PASS_PAUSE_NS 5000000 /* SIGKILL takes a moment */
 
@@ -92,40 +93,59 @@ static void cgroups_sweep(pid_t parent)
         cgroup_base_sweep(base, parent);
 }
 
-static _Noreturn void guard_run(const char *worker, int fd)
+/* Sends the time of each signal, until the worker's end closes. A signal stays
+ * pending until its time is sent, so that the worker always sees one of them. */
+static void signals_tell(int fd)
+{
+    struct signalfd_siginfo info;
+    sigset_t told;
+
+    sigemptyset(&told);
+    sigaddset(&told, SIGTERM);
+    sigaddset(&told, SIGINT);
+    struct pollfd ends[] = {{fd, POLLIN, 0},
+                            {signalfd(-1, &told, 0), POLLIN, 0}};
+    while (ends[0].revents == 0) {
+        if (poll(ends, 2, -1) <= 0 || ends[1].revents == 0)
+            continue;
+        const int64_t now_ms = clock_mono_ms();
+        (void)send(fd, &now_ms, sizeof(now_ms), MSG_DONTWAIT);
+        if (read(ends[1].fd, &info, sizeof(info)) < 0)
+            ends[1].fd = -1;
+    }
+}
+
+static _Noreturn void guard_run(const char *worker, int stays, int fd)
 {
     const pid_t parent = getppid();
-    char byte;
-    ssize_t n;
 
     prctl(PR_SET_NAME, "stint-guard");
     orphan_mark_set(orphan_mark_of(worker));
-    setsid();
+    if (!stays)
+        setsid();
     if (fd > 0)
         process_fds_close(0, (unsigned)fd - 1);
     process_fds_close((unsigned)fd + 1, ~0U);
-    do {
-        n = read(fd, &byte, 1);
-    } while (n > 0 || (n < 0 && errno == EINTR));
+    signals_tell(fd);
     orphans_kill(worker, 20);
     cgroups_sweep(parent);
     grant_sweep(worker);
     _exit(0);
 }
 
-int guard_start(const char *worker, int *fd, struct stint_err *err)
+int guard_start(const char *worker, int stays, int *fd, struct stint_err *err)
 {
     sigset_t all, old;
     int ends[2];
     pid_t pid;
 
-    if (pipe2(ends, O_CLOEXEC) < 0)
-        return err_errno(err, "pipe");
-    sigfillset(&all); /* the guard keeps them blocked: guard_is_signalled */
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
+        return err_errno(err, "socketpair");
+    sigfillset(&all); /* the guard keeps them blocked */
     sigprocmask(SIG_SETMASK, &all, &old);
     pid = fork();
     if (pid == 0)
-        guard_run(worker, ends[0]);
+        guard_run(worker, stays, ends[0]);
     sigprocmask(SIG_SETMASK, &old, NULL);
     close(ends[0]);
     if (pid < 0) {
@@ -137,10 +157,14 @@ int guard_start(const char *worker, int *fd, struct stint_err *err)
     return (int)pid;
 }
 
-/* The guard blocks its signals, so they stay pending, and /proc shows them. */
-int guard_is_signalled(pid_t guard)
+int64_t guard_signalled_ms(pid_t guard, int fd, int64_t known_ms)
 {
     const uint64_t wanted = 1U << (SIGTERM - 1) | 1U << (SIGINT - 1);
+    int64_t told_ms;
 
-    return (proc_file_number(guard, "status", "\nShdPnd:", 16) & wanted) != 0;
+    if ((proc_file_number(guard, "status", "\nShdPnd:", 16) & wanted) != 0)
+        return clock_mono_ms();
+    while (recv(fd, &told_ms, sizeof(told_ms), MSG_DONTWAIT) == sizeof(told_ms))
+        known_ms = told_ms;
+    return known_ms;
 }

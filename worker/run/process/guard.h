@@ -10,12 +10,14 @@
 int orphans_kill(const char *worker, int passes);
 
 /* Starts the guard, a small process that outlives the worker by a moment. When
- * the worker's end of a pipe closes, however the worker died, it kills what
- * that left behind and exits. Call it before there are threads. Returns its
- * pid, to be reaped, or -1. *fd is the worker's end of the pipe. */
-int guard_start(const char *worker, int *fd, struct stint_err *err);
-/* Did the guard get SIGTERM or SIGINT? Nobody has a reason to signal it alone,
- * so all processes of the worker got it. */
-int guard_is_signalled(pid_t guard);
+ * the worker's end of a socket closes, however the worker died, it kills what
+ * that left behind and exits. With `stays`, it stays in our process group. Call
+ * it before there are threads. Returns its pid, to be reaped, or -1. *fd is the
+ * worker's end of the socket. */
+int guard_start(const char *worker, int stays, int *fd, struct stint_err *err);
+/* Returns when the guard last got SIGTERM or SIGINT. Nobody has a reason to
+ * signal it alone, so the programs of runs got that too. known_ms is what the
+ * last call returned, and at first 0. */
+int64_t guard_signalled_ms(pid_t guard, int fd, int64_t known_ms);
 
 #endif

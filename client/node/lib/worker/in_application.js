@@ -74,15 +74,18 @@ async function hooksLeave() {
 }
 
 /** @param {Record<string, any>} options */
-function programStart({program = ownProgram() ?? 'stint', url, ...options}) {
+function programStart({program, url, ...options}) {
     const given = {concurrency: 1, ...options, group: groupOf(options)};
     const flags = FLAGS.filter((name) => given[name] !== undefined).flatMap((name) =>
         [`--${name.replace('_', '-')}`, String(given[name])]);
-    // In a session of its own, Ctrl-C reaches only the application. Other users
-    // can read the arguments, so the URL goes into the environment.
-    return spawn(program, ['worker', '--attach', '3', ...flags], {
-        detached: true, stdio: ['ignore', 'inherit', 'pipe', 'pipe'],
-        env: {...process.env, ...url !== undefined && {STINT_URL: url}}});
+    // Ctrl-C is for the application, so the worker needs a session of its own. A given
+    // program may be a wrapper, which would not make one. Other users can read the
+    // arguments, so the URL goes into the environment.
+    const detached = program !== undefined;
+    return spawn(program ?? ownProgram() ?? 'stint', ['worker', '--attach', '3', ...flags], {
+        detached, stdio: ['ignore', 'inherit', 'pipe', 'pipe'],
+        env: {...process.env, ...!detached && {STINT_SETSID: '1'},
+              ...url !== undefined && {STINT_URL: url}}});
 }
 
 /** Returns why the program failed once it has ended, or undefined.

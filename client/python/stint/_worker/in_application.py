@@ -111,11 +111,15 @@ class Worker:
         env = dict(os.environ)
         if self._url is not None:  # a password must not show in `ps`
             env["STINT_URL"] = self._url
-        # In a session of its own, since Ctrl-C is for the application.
+        # Ctrl-C is for the application, so the worker needs a session of its
+        # own. A given program may be a wrapper, which would not make one.
+        if not self._program:
+            env["STINT_SETSID"] = "1"
         return subprocess.Popen(
             [self._program or _program(), "worker", "--attach",
-             str(sock.fileno()), *self._words], env=env, start_new_session=True,
-            stdin=subprocess.DEVNULL, pass_fds=[sock.fileno()])
+             str(sock.fileno()), *self._words], env=env,
+            start_new_session=bool(self._program), stdin=subprocess.DEVNULL,
+            pass_fds=[sock.fileno()])
 
     def _client_make(self) -> Client:
         return Client(self._url or os.environ.get("STINT_URL")
