@@ -36,6 +36,8 @@ task('pid', () => process.pid);
 task('rejects', async (run) => { Promise.reject(new Error('mine'));
                                  await once(run.signal, 'abort'); });
 task('deaf', async (run, file) => { await until(file); });
+task('declined', (run, file) => Promise.all([Promise.reject(new Error('declined')),
+    once(run.signal, 'abort'), sleep(100).then(() => file && writeFileSync(file, ''))]));
 task('nan', () => NaN);
 task('blocks', async (run, isLate) => {
     if (isLate && !run.signal.aborted) await once(run.signal, 'abort');
@@ -318,6 +320,17 @@ test('Ctrl-C costs no try of a step whose program it ends, and spares the worker
     const {status, times_failed} = await end('interrupted', [gate]);
     assert.deepEqual([status, times_failed], ['COMPLETED', 0]);
     await says(/pressed/);
+});
+
+test('a failure outlasts a later timeout or shutdown', async (t) => {
+    const {app, exit, client, end, gate} = application(t, {shutdown: 0.1, grace: 60});
+    const late = await end('declined', [], {timeout: 3});
+    await client.queueTask('declined', [gate], {id: 'a'});
+    await until(() => existsSync(gate));
+    app.kill();
+    assert.equal(await exit, 0);
+    for (const {status, error} of [late, await client.taskStatus('a', {output: true})])
+        assert.deepEqual([status, error], ['FAILED', 'Error: declined']);
 });
 
 test('a run that outlasts close() is cancelled, and keeps its attempt', async (t) => {

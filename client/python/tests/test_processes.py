@@ -456,6 +456,29 @@ class Inside(Case):
         for name in "convert", "flow":
             self.assertEqual(self.status(name)["status"], "FAILED")
 
+    def test_a_failure_outlasts_a_later_timeout_or_shutdown(self):
+        self.run_app('''
+            import stint._worker.protocol
+            stint._worker.protocol.SETTLE_S = 600
+            @stint.task(name="pay")
+            async def pay():
+                async def rest(run):
+                    await asyncio.sleep(0.1)
+                    os.mkdir(run.id)
+                    while not run.cancelled:
+                        await asyncio.sleep(0.05)
+                pay.rest = asyncio.create_task(rest(stint.current_run()))
+                raise stint.NoRetry("declined")
+            with Worker(shutdown=0.1, grace=200):
+                pay.options(id="timeout", timeout=3).delay()
+                stint.default_client().wait(["timeout"], 60)
+                pay.options(id="shutdown").delay()
+                until("shutdown")
+            ''')
+        for status in map(self.status, ("timeout", "shutdown")):
+            self.assertEqual(status["status"], "FAILED")
+            self.assertIn("declined", status["error"])
+
     def test_a_run_loses_no_attempt_to_the_end_of_the_event_loop(self):
         self.run_app('''
             async def ship():

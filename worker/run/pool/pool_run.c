@@ -416,6 +416,9 @@ void pool_run_on_failed(struct pool_run *e, const struct json_t *frame,
     struct resident *r = &e->place->resident;
     struct run_result result = result_of_failed(frame, e->error);
     struct buf tail;
+    if (json_is_true(json_object_get(frame, "before_cancel")) &&
+        (e->ending == RUN_TIMEOUT || e->run->is_recalled))
+        e->ending = RUN_COMPLETED;
     resident_drain(r);
     output_add(e, json_object_get(frame, "traceback"));
     buf_init(&tail, STDERR_SHOWN);

@@ -54,6 +54,8 @@ const NEVER_SET = new Int32Array(new SharedArrayBuffer(4)); // to sleep on
  * @property {(error: unknown) => void} [giveUp] ends the wait for its handler; it
  *     is there as long as the handler goes on
  * @property {boolean} [hasErred] An error of its own does not excuse its timeout.
+ * @property {boolean} [hasFailed] It only waits for the rest of a Promise.all.
+ * @property {boolean} [isCancelLate] Its first cancel came after that.
  * @property {NodeJS.Timeout} [timer] calls giveUp */
 
 /** @param {boolean} isGuest a guest has told its worker which Redis to serve */
@@ -252,6 +254,8 @@ class Child {
      * @param {string} runId @param {string} reason */
     #cancel(runId, reason) {
         const named = this.#runs.get(runId);
+        if (named)
+            named.isCancelLate ??= named.hasFailed === true;
         if (named && reason === 'timeout' && !named.fault && !named.hasErred) {
             named.disturbance ??= this.#erred; // it may have ended a loop that runs wait for
             this.#excuse(named);
@@ -356,6 +360,8 @@ class Child {
         if (last.startsWith(FAILED)) {
             if (!going.fault)
                 this.#excuse(going);
+            if (going.isCancelLate)
+                last = `{"before_cancel":true,${last.slice(1)}`;
             const readMs = Run.readLastMs(run);
             if (readMs !== undefined)
                 last = `{"last":${Math.floor(performance.now() - readMs)},${last.slice(1)}`;
@@ -393,6 +399,7 @@ class Child {
             const ending = siblingsEnd(going.run);
             if (ending === undefined)
                 return settle(reject, err);
+            going.hasFailed = true;
             this.#giveUpAfter(going, err, this.#host.graceMs);
             return void ending.then(() => settle(reject, err));
         };

@@ -518,11 +518,11 @@ class Session:
                     and leftovers.of(run))
 
     async def _clear_up(self, active: _Active, out: Frame) -> Frame:
-        run = active.run
+        run, was_cancelled = active.run, bool(active.run._reason)
         grace = active.handler.settings.get("grace", self._grace)
         seconds = min(SETTLE_S, grace / 4)
         if (left := run.time_left()) and not self.is_guest:
-            # Both waits end before the timeout, which would replace the error.
+            # Both waits end before the timeout, which may disturb the process.
             seconds = min(seconds, left / 4)
         if self.is_guest and run._flow and run._reason == "timeout":
             # An undo may follow. After the grace, the worker logs an overstay.
@@ -539,6 +539,8 @@ class Session:
             lingers = await leftovers.linger(run, seconds)
         if lingers and run._overlaps and not self.is_guest:
             self._tell_when_settled(run)
+        if run._reason and not was_cancelled:
+            out = dict(out, before_cancel=True)
         return dict(out, lingers=True) if lingers else out
 
     def _tell_when_settled(self, run: Run) -> None:
