@@ -51,7 +51,7 @@ static int worker_got(const struct worker *w, int number)
 static void release_log(const struct worker *w, const struct held *h,
                         int number)
 {
-    log_info(w->log, log_event("release"), log_text("id", h->run.id),
+    log_warn(w->log, log_event("release"), log_text("id", h->run.id),
              log_text("function", h->run.function),
              log_text("group", h->group->shown),
              log_n_if(number > 0, "signal", number),
@@ -96,29 +96,28 @@ int common_signal_has_hit(const struct run *run, void *arg)
     return at_ms > 0 && h->run_mono_ms < at_ms + TOGETHER_MS;
 }
 
-void common_signal_await(struct worker *w, struct held *h,
-                         const struct run_result *r)
+int common_signal_is_certain(struct worker *w, const struct held *h,
+                             const struct run_result *r)
 {
-    if (w->stop.n_asked == 0 && common_signal_has_hit(&h->run, w))
-        doubt_begin(w, h, r);
-}
-
-int common_signal_is_certain(const struct worker *w, const struct run_result *r)
-{
-    return r->outcome == RUN_FAILED && w->stop.n_asked > 0 &&
-           (signal_of(r) == SIGTERM || signal_of(r) == SIGINT);
+    return r->outcome == RUN_FAILED &&
+           (common_signal_has_hit(&h->run, w) ||
+            (w->stop.n_asked > 0 &&
+             (signal_of(r) == SIGTERM || signal_of(r) == SIGINT)));
 }
 
 int common_signal_judge(struct worker *w, struct held *h,
                         const struct run_result *r)
 {
-    if (r->outcome != RUN_FAILED || r->retry == RETRY_NEVER || h->is_stopping ||
+    int is_final = r->retry == RETRY_NEVER && r->disturbance == NULL;
+    if (r->outcome != RUN_FAILED || is_final || h->is_stopping ||
         h->type->runs_on == EXECUTOR_THREAD)
         return 0; /* signals do not end threads one by one */
     int number = signal_of(r);
     if (common_signal_has_hit(&h->run, w) ||
         (number != 0 && worker_got(w, number))) {
         release_log(w, h, number);
+        if (!worker_got(w, number))
+            doubt_begin(w, h, r); /* or it takes the task again, and stops */
         return 1;
     }
     if (number == SIGTERM || number == SIGINT || number == SIGHUP)

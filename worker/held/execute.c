@@ -258,7 +258,7 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
         /* With any other outcome, it had ended before the shutdown came. */
         h->is_released |= h->run.is_recalled && result->outcome == RUN_STOPPED;
         if (result->disturbance != NULL && !h->is_released &&
-            !common_signal_is_certain(w, result))
+            !common_signal_is_certain(w, h, result))
             held_try_alone(w, h, result->disturbance);
         if (result->is_unrun && !h->is_released)
             log_warn(
@@ -278,8 +278,6 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
         step_end_keep_progress(w, h, result);
         if (!h->is_released)
             held_count_end(w, h, result);
-        else
-            common_signal_await(w, h, result);
         held_move(&w->held, h, HELD_DONE);
     }
     worker_wake(w);

@@ -205,13 +205,9 @@ int64_t zones_tick(struct worker *w, int64_t now_ms);
 /* Returns 1 if the guard has got SIGTERM or SIGINT during the run of a held
  * task. `arg` is the worker. */
 int common_signal_has_hit(const struct run *run, void *arg);
-/* Lets the release of such a run wait a moment for the worker's own signal, or
- * the worker would take the task again just before it stops. */
-void common_signal_await(struct worker *w, struct held *h,
-                         const struct run_result *r);
 /* Returns 1 if the run has died by the signal that shuts its worker down. Then
  * no other run of its process is to blame. */
-int common_signal_is_certain(const struct worker *w,
+int common_signal_is_certain(struct worker *w, const struct held *h,
                              const struct run_result *r);
 /* Returns 1 if the task must be released, because one Unix signal has hit both
  * the run and the worker. Returns 0 if the run is to be reported. If that is

@@ -427,7 +427,7 @@ class Inside(Case):
         self.assertEqual(self.status("f")["times_failed"], 0)
 
     def test_ctrl_c_costs_no_try_and_excuses_no_later_failure(self):
-        self.run_app('''
+        done = self.run_app('''
             import signal, subprocess
             os.setsid()
             signal.signal(signal.SIGINT, lambda *_: None)
@@ -453,6 +453,8 @@ class Inside(Case):
                     assert tries == [2, 2, 2, 0], tries
                     tries.clear()
             ''')
+        self.assertIn("event=release", done.stderr)
+        self.assertNotIn("runs alone", done.stderr)
         for name in "convert", "flow":
             self.assertEqual(self.status(name)["status"], "FAILED")
 
