@@ -24,12 +24,13 @@
 static int env_is_hidden(const char *entry)
 {
     static const char *const names[] = {
-        "STINT_URL=",      "STINT_RUN_ID=",        "STINT_WORKER=",
-        "STINT_TASK_ID=",  "STINT_FENCE=",         "STINT_ATTEMPT=",
-        "STINT_FUNCTION=", "STINT_DEADLINE=",      "STINT_RESULT_FD=",
-        "NOTIFY_SOCKET=",  "WATCHDOG_USEC=",       "WATCHDOG_PID=",
-        "TRACEPARENT=",    "TRACESTATE=",          "STINT_KEY_FILE=",
-        "STINT_RUN=",      "STINT_SCHEDULED_TIME="};
+        "STINT_URL=",      "STINT_RUN_ID=",         "STINT_WORKER=",
+        "STINT_TASK_ID=",  "STINT_FENCE=",          "STINT_ATTEMPT=",
+        "STINT_FUNCTION=", "STINT_DEADLINE=",       "STINT_RESULT_FD=",
+        "NOTIFY_SOCKET=",  "WATCHDOG_USEC=",        "WATCHDOG_PID=",
+        "TRACEPARENT=",    "TRACESTATE=",           "STINT_KEY_FILE=",
+        "STINT_RUN=",      "STINT_SCHEDULED_TIME=", "NODE_CHANNEL_FD=",
+        "STINT_SETSID="};
 
     for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
         if (strncmp(entry, names[i], strlen(names[i])) == 0)
