@@ -24,6 +24,7 @@
 
 #define LOOK_MS        2 /* between two looks, because SIGKILL takes a moment */
 #define LOOKS_MAX      500
+#define PASSES_MAX     3
 #define PROGRAMS_ENDED "programs of a run had to be ended"
 
 static int is_attached(const struct pool_run *e)
@@ -63,6 +64,24 @@ static struct offspring programs_signal(struct pool_run *e, int signal_number)
         place_retire(e->place, PROGRAMS_ENDED);
     }
     return found;
+}
+
+/* A script may start its next program before it is killed itself. */
+static void orphans_end(const struct pool_run *e, const char *name)
+{
+    struct offspring found = {.run = name, .n_own = 1};
+    for (int i = 0; i < PASSES_MAX && found.n_own > 0; i++) {
+        found.age_ms = clock_mono_ms() - e->came_ms;
+        offspring_signal(&found, SIGKILL);
+    }
+}
+
+void place_kill_orphans(const struct pool_run *e)
+{
+    char kept[sizeof(e->name) + sizeof(" kept")];
+    snprintf(kept, sizeof(kept), "%s kept", e->name);
+    orphans_end(e, e->name);
+    orphans_end(e, kept);
 }
 
 /* ---- Runs that linger ---------------------------------------------------- */

@@ -353,6 +353,8 @@ static void place_desert(struct place *p)
            log_text("error", p->resident.fault[0] != '\0'
                                  ? p->resident.fault
                                  : "it has closed its socket"));
+    for (const struct pool_run *e = p->run; e != NULL; e = e->next)
+        place_kill_orphans(e);
     (void)resident_close(&p->resident, 1);
     p->state = PLACE_EMPTY;
     ps->is_deserted = 1;

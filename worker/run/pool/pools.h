@@ -289,6 +289,8 @@ void template_forget_ask(struct pool *pool);
 
 /* Asks a run and its programs to end within the grace period. */
 void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms);
+/* Kills the programs of a run whose application is gone. */
+void place_kill_orphans(const struct pool_run *e);
 /* Ends it without a grace period. */
 void place_cut(struct pool_run *e, int64_t now_ms);
 /* Returns 1 if the answer must wait until the work that the run has left behind

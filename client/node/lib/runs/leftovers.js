@@ -3,7 +3,8 @@
 // (worker/PROTOCOL.md). Nobody replaces an application's process, and a library may keep
 // a program for the life of that process. So there only those programs get the mark that
 // end with one call: those of exec() and execFile(), and those with an AbortSignal. Of
-// the others, a cancel ends those whose end somebody waits for.
+// the others, a cancel ends those whose end somebody waits for. They count as "kept", so
+// the worker ends them only if the application dies during the run.
 'use strict';
 const {ChildProcess} = require('node:child_process');
 
@@ -62,13 +63,14 @@ function programsMark(isGuest) {
         // exec() and execFile() pass the key `signal` even if they have none.
         const isMarked = run !== undefined && Array.isArray(options?.envPairs) &&
             (!isGuest || 'signal' in options);
-        if (run !== undefined && !isMarked && !options?.detached)
+        const isKept = run !== undefined && !isMarked && !options?.detached;
+        if (isKept)
             programNote(run, this);
-        return plain.call(this, !isMarked
+        return plain.call(this, !(isMarked || isKept) || !Array.isArray(options?.envPairs)
             ? options
             : {...options, envPairs: [
                 ...options.envPairs.filter((pair) => !pair.startsWith(MARK)),
-                MARK + run.runId]});
+                MARK + run.runId + (isKept ? ' kept' : '')]});
     };
 }
 

@@ -9,7 +9,8 @@ task that has failed or was cancelled. A run that completes may leave anything.
   is replaced when its other runs have ended, and then the run is reported.
 - Nobody replaces an application's process, and a library may keep a program
   for the life of that process. So there a program is ended only if the run
-  waits for its end, and so is an asyncio task.
+  waits for its end, and so is an asyncio task. Other programs are marked as
+  "kept", and end only if the application dies during the run.
 
 Python has no hooks for the start of threads and programs, so `install` wraps
 the calls that start them. Outside a run the wrappers change nothing."""
@@ -140,11 +141,13 @@ def _is_run_to_its_end() -> bool:
 def _popen(plain: Callable[..., None], popen: Any, /, *args: Any,
            **named: Any) -> None:
     run = _run.owner()
-    if (run is not None and run._overlaps and len(args) <= _ENV_AT
-            and (not run._is_guest or _is_run_to_its_end())):
-        env = named.get("env")
-        named["env"] = {**(os.environ if env is None else env),
-                        "STINT_RUN": run.run_id}
+    if run is not None and run._overlaps and len(args) <= _ENV_AT:
+        is_kept = run._is_guest and not _is_run_to_its_end()
+        if not (is_kept and named.get("start_new_session")):
+            env = named.get("env")
+            named["env"] = {
+                **(os.environ if env is None else env),
+                "STINT_RUN": run.run_id + (" kept" if is_kept else "")}
     plain(popen, *args, **named)
 
 
@@ -161,7 +164,7 @@ def _wait_for_program(plain: Callable[..., Any], popen: Any, /, *args: Any,
 
 
 def kill_awaited(run: Run) -> None:
-    """Kills the programs without STINT_RUN that a guest's run is blocked on."""
+    """Kills the "kept" programs that a guest's run is blocked on."""
     for popen in run._awaited.copy():
         run._knows_cancel = True
         with contextlib.suppress(OSError):  # it may be another user's
