@@ -6,8 +6,9 @@
  * task: it runs again, and keeps its attempt.
  *
  * Two signs tell such a run from one that failed by itself:
- * - the guard (guard.c) got SIGTERM or SIGINT during the run. Then every
- *   failure counts, as programs that handle the signal exit with any status;
+ * - the guard (guard.c) got a signal to stop during the run, or shortly before.
+ *   Then every failure counts, as programs that handle the signal exit with any
+ *   status;
  * - it died by a signal, or says so by an exit status over 128, and the worker
  *   got one too. The signal may reach a run before the worker, so the report
  *   of such a run waits for TOGETHER_MS. SIGHUP, which makes the worker reload,
@@ -39,6 +40,11 @@ static int signal_of(const struct run_result *r)
     return number > 0 && number < NSIG ? number : 0;
 }
 
+static int stops_worker(int number)
+{
+    return number == SIGTERM || number == SIGINT || number == SIGUSR2;
+}
+
 /* Returns 1 if the worker has got the signal, too. After a reload, only SIGHUP
  * counts. */
 static int worker_got(const struct worker *w, int number)
@@ -62,11 +68,11 @@ static void release_log(const struct worker *w, const struct held *h,
 }
 
 static void doubt_begin(struct worker *w, struct held *h,
-                        const struct run_result *r)
+                        const struct run_result *r, int64_t wait_ms)
 {
     h->doubt = calloc(1, sizeof(*h->doubt));
     check(h->doubt != NULL);
-    h->doubt->until_ms = w->clock.mono_ms() + TOGETHER_MS;
+    h->doubt->until_ms = w->clock.mono_ms() + wait_ms;
     h->doubt->end.outcome = r->outcome;
     h->doubt->end.has_exit = r->has_exit;
     h->doubt->end.exit_status = r->exit_status;
@@ -85,7 +91,13 @@ static void doubt_end(struct worker *w, struct held *h)
     w->held.n_doubted--;
 }
 
-/* A run may begin while a service manager goes through the processes. */
+/* Returns how long a signal counts. An application may finish its requests
+ * before it stops the worker, and its helpers are dead meanwhile. */
+static int64_t aftermath_ms(const struct worker *w)
+{
+    return TOGETHER_MS + w->times.shutdown_ms;
+}
+
 int common_signal_has_hit(const struct run *run, void *arg)
 {
     const struct worker *w = arg;
@@ -93,7 +105,7 @@ int common_signal_has_hit(const struct run *run, void *arg)
     int64_t at_ms = w->driver.signalled_ms != NULL
                         ? w->driver.signalled_ms(w->driver.arg)
                         : 0;
-    return at_ms > 0 && h->run_mono_ms < at_ms + TOGETHER_MS;
+    return at_ms > 0 && h->run_mono_ms < at_ms + aftermath_ms(w);
 }
 
 int common_signal_is_certain(struct worker *w, const struct held *h,
@@ -101,8 +113,7 @@ int common_signal_is_certain(struct worker *w, const struct held *h,
 {
     return r->outcome == RUN_FAILED &&
            (common_signal_has_hit(&h->run, w) ||
-            (w->stop.n_asked > 0 &&
-             (signal_of(r) == SIGTERM || signal_of(r) == SIGINT)));
+            (w->stop.n_asked > 0 && stops_worker(signal_of(r))));
 }
 
 int common_signal_judge(struct worker *w, struct held *h,
@@ -117,11 +128,11 @@ int common_signal_judge(struct worker *w, struct held *h,
         (number != 0 && worker_got(w, number))) {
         release_log(w, h, number);
         if (!worker_got(w, number))
-            doubt_begin(w, h, r); /* or it takes the task again, and stops */
+            doubt_begin(w, h, r, aftermath_ms(w));
         return 1;
     }
-    if (number == SIGTERM || number == SIGINT || number == SIGHUP)
-        doubt_begin(w, h, r);
+    if (stops_worker(number) || number == SIGHUP)
+        doubt_begin(w, h, r, TOGETHER_MS);
     return 0;
 }
 

@@ -202,8 +202,8 @@ int64_t zones_tick(struct worker *w, int64_t now_ms);
 
 /* ---- common_signal.c ----------------------------------------------------- */
 
-/* Returns 1 if the guard has got SIGTERM or SIGINT during the run of a held
- * task. `arg` is the worker. */
+/* Returns 1 if the guard has got a signal to stop during the run of a held
+ * task, or shortly before. `arg` is the worker. */
 int common_signal_has_hit(const struct run *run, void *arg);
 /* Returns 1 if the run has died by the signal that shuts its worker down. Then
  * no other run of its process is to blame. */

@@ -480,7 +480,7 @@ struct worker_driver {
      * already. */
     int (*open_wait)(struct worker_wait *wait, void *arg,
                      struct stint_err *err);
-    /* Returns when our other processes last got SIGTERM or SIGINT, or 0. This
+    /* Returns when our other processes last got a signal to stop, or 0. This
      * is NULL if the driver cannot know. */
     int64_t (*signalled_ms)(void *arg);
     void *arg;

@@ -110,7 +110,7 @@ const char cmd_worker_usage[] =
 /* For the signal handler only. */
 static stint_worker *volatile signalled_worker;
 static stint_supervisor *volatile signalled_supervisor;
-static volatile sig_atomic_t is_stopped;
+static volatile sig_atomic_t is_stopped, has_terminal;
 
 static void signal_stop(int number)
 {
@@ -136,10 +136,15 @@ static void signal_stop_attached(int number, siginfo_t *info, void *context)
         signal_stop(number);
 }
 
-static void signal_reload(int number)
+/* When a terminal is closed, the kernel and the shell send SIGHUP to its
+ * foreground. The two may arrive as one. */
+static void signal_reload(int number, siginfo_t *info, void *context)
 {
-    (void)number;
+    (void)context;
     int e = errno;
+    if (has_terminal && !is_stopped && tcgetpgrp(STDIN_FILENO) < 0 &&
+        (info->si_code == SI_KERNEL || info->si_pid == getsid(0)))
+        signal_stop(number);
     stint_worker *w = signalled_worker;
     if (w)
         stint_worker_reload(w);
@@ -157,9 +162,14 @@ static void signals_set(void (*handler)(int), int is_attached)
     sigemptyset(&a.sa_mask);
     sigaction(SIGTERM, &a, NULL);
     sigaction(SIGINT, &a, NULL);
+    sigaction(SIGUSR2, &a, NULL); /* as nodemon restarts a service */
     /* A signal before the start or after the end does nothing. */
-    a.sa_flags = 0;
-    a.sa_handler = handler == signal_stop ? signal_reload : SIG_IGN;
+    a = (struct sigaction){.sa_handler = SIG_IGN};
+    if (handler == signal_stop)
+        a = (struct sigaction){.sa_sigaction = signal_reload,
+                               .sa_flags = SA_SIGINFO};
+    sigemptyset(&a.sa_mask);
+    has_terminal = tcgetpgrp(STDIN_FILENO) == getpgrp(); /* not under nohup */
     sigaction(SIGHUP, &a, NULL);
 }
 

@@ -314,7 +314,7 @@ test('startWorker runs tasks in the application, and close() waits', async (t) =
 
 test('Ctrl-C costs no try of a step whose program it ends, and spares the worker', async (t) => {
     const env = {...process.env, PATH: `${path.dirname(STINT)}:${process.env.PATH}`};
-    const {end, gate, says} = application(t, {program: undefined},
+    const {end, gate, says} = application(t, {program: undefined, shutdown: 1},
         `process.on('SIGINT', () => console.log('pressed'));`, {detached: true, env});
     await says(/ready/);
     const {status, times_failed} = await end('interrupted', [gate]);
@@ -331,6 +331,24 @@ test('a failure outlasts a later timeout or shutdown', async (t) => {
     assert.equal(await exit, 0);
     for (const {status, error} of [late, await client.taskStatus('a', {output: true})])
         assert.deepEqual([status, error], ['FAILED', 'Error: declined']);
+});
+
+test('the programs of runs end when their application dies', async (t) => {
+    const {app, client, gate} = application(t), names = ['spawns', 'executes'];
+    for (const name of names) {
+        await client.queueTask(name, [gate + name], {timeout: 900});
+        await until(() => existsSync(gate + name));
+    }
+    app.kill('SIGKILL');
+    for (const name of names)
+        await until(() => !existsSync(`/proc/${Number(readFileSync(gate + name))}/cwd`));
+});
+
+test('a worker starts under a service manager that is written in Node.js', async (t) => {
+    process.env.NODE_CHANNEL_FD = '3';
+    const {end} = served(t);
+    delete process.env.NODE_CHANNEL_FD;
+    assert.equal((await end('pid')).status, 'COMPLETED');
 });
 
 test('a run that outlasts close() is cancelled, and keeps its attempt', async (t) => {

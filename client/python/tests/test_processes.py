@@ -358,6 +358,19 @@ class Inside(Case):
                 assert tasks.converts.delay(".").get(60) == 7
             ''')
 
+    def test_the_programs_of_runs_end_when_the_application_dies(self):
+        self.run_app('''
+            with Worker():
+                for f, how in (tasks.waits, "run"), (tasks.awaits, "wait"):
+                    f.delay(how)
+                    until("program")
+                    os.rename("program", how)
+                os._exit(3)
+            ''', 3)  # It reads until the programs have closed their output.
+        for how in "run", "wait":
+            pid = int((self.dir / how).read_text())
+            self.assertFalse(os.path.exists(f"/proc/{pid}/exe"))
+
     def test_ctrl_c_in_wait_lets_runs_finish(self):
         self.run_app('''
             import signal, sys, traceback
@@ -444,10 +457,12 @@ class Inside(Case):
             @stint.task(name="flow")
             def flow(n_presses):
                 return stint.current_run().step("convert", convert, n_presses)
-            with Worker(program=None):
+            with Worker(program=None, shutdown=1):
                 for f in convert, flow:
+                    began = time.monotonic()
                     assert f.delay(2).get(60) == 0.5
-                    time.sleep(2)  # A signal counts for half a second.
+                    assert time.monotonic() - began > 2, "it came back at once"
+                    time.sleep(2)  # A signal counts for the shutdown time.
                     job = f.options(id=f.__name__).delay(0)
                     stint.default_client().wait([job.id], 60)
                     assert tries == [2, 2, 2, 0], tries
@@ -457,6 +472,28 @@ class Inside(Case):
         self.assertNotIn("runs alone", done.stderr)
         for name in "convert", "flow":
             self.assertEqual(self.status(name)["status"], "FAILED")
+
+    def test_a_run_between_ctrl_c_and_the_close_loses_no_attempt(self):
+        self.run_app('''
+            import signal, subprocess
+            os.setsid()
+            signal.signal(signal.SIGINT, lambda *_: None)
+            os.environ["PATH"] = os.path.dirname(Worker.keywords["program"])
+            helper = subprocess.Popen(["/bin/sleep", "900"])
+            @stint.task(name="convert")
+            def convert():
+                os.mkdir("begun")
+                assert helper.poll() is None
+            with Worker(program=None, shutdown=600):
+                os.killpg(0, signal.SIGINT)
+                helper.wait()
+                time.sleep(1)
+                convert.options(id="c").delay()
+                until("begun")
+            ''')
+        status = self.status("c")
+        self.assertEqual((status["status"], status["times_failed"]),
+                         ("QUEUED", 0))
 
     def test_a_failure_outlasts_a_later_timeout_or_shutdown(self):
         self.run_app('''

@@ -81,7 +81,7 @@ static void stall_log(const struct place *p)
     }
     names[strlen(names) - 1] = '\0';
     log_warn(p->pool->pools->o.log, log_event("stall"),
-             log_n("pid", p->resident.kid.pid),
+             log_n("pid", MAX(p->resident.kid.pid, p->resident.peer)),
              log_text("functions", names + 1),
              log_text("text", "a process has not answered for 0.5 s while "
                               "runs shared it. Give a function that blocks "

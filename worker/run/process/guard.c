@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Kills what a dead worker left behind: every process with a sign of it
  * (orphan.h), wherever it moved to. Neither the worker nor the guard has such a
- * sign. Until then it tells the worker when it gets SIGTERM or SIGINT. */
+ * sign. Until then it tells the worker when it gets a signal to stop. */
 #include "guard.h"
 
 #include <dirent.h>
@@ -103,6 +103,7 @@ static void signals_tell(int fd)
     sigemptyset(&told);
     sigaddset(&told, SIGTERM);
     sigaddset(&told, SIGINT);
+    sigaddset(&told, SIGUSR2);
     struct pollfd ends[] = {{fd, POLLIN, 0},
                             {signalfd(-1, &told, 0), POLLIN, 0}};
     while (ends[0].revents == 0) {
@@ -159,7 +160,8 @@ int guard_start(const char *worker, int stays, int *fd, struct stint_err *err)
 
 int64_t guard_signalled_ms(pid_t guard, int fd, int64_t known_ms)
 {
-    const uint64_t wanted = 1U << (SIGTERM - 1) | 1U << (SIGINT - 1);
+    const uint64_t wanted =
+        1U << (SIGTERM - 1) | 1U << (SIGINT - 1) | 1U << (SIGUSR2 - 1);
     int64_t told_ms;
 
     if ((proc_file_number(guard, "status", "\nShdPnd:", 16) & wanted) != 0)

@@ -15,7 +15,7 @@ int orphans_kill(const char *worker, int passes);
  * it before there are threads. Returns its pid, to be reaped, or -1. *fd is the
  * worker's end of the socket. */
 int guard_start(const char *worker, int stays, int *fd, struct stint_err *err);
-/* Returns when the guard last got SIGTERM or SIGINT. Nobody has a reason to
+/* Returns when the guard last got a signal to stop. Nobody has a reason to
  * signal it alone, so the programs of runs got that too. known_ms is what the
  * last call returned, and at first 0. */
 int64_t guard_signalled_ms(pid_t guard, int fd, int64_t known_ms);
