@@ -595,6 +595,20 @@ class Ending(ChildCase):
         self.d.process.send_signal(signal.SIGINT)
         self.assert_ends(130)
 
+    def test_the_exit_of_a_signal_handler_completes_no_run(self):
+        for parameters in "*_", "number, frame":
+            d = self.start(files={"tasks.py": textwrap.dedent("""
+                import signal, stint, sys
+                signal.signal(signal.SIGTERM, lambda %s: sys.exit(0))
+                @stint.task
+                def f():
+                    signal.raise_signal(signal.SIGTERM)
+                """ % parameters)})
+            d.send(type="run", run="t@1", timeout=60,
+                   task={"function": "f", "args": [], "vars": {}, "id": "t"})
+            got = d.get()
+            self.assertEqual((got["type"], got["signal"]), ("failed", 15))
+
     def test_a_signal_that_does_not_wake_the_main_thread(self):
         """One that arrives just before the main thread waits acts alike."""
         module = textwrap.dedent("""

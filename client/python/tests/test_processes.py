@@ -495,6 +495,26 @@ class Inside(Case):
         self.assertEqual((status["status"], status["times_failed"]),
                          ("QUEUED", 0))
 
+    def test_the_exit_of_a_signal_handler_in_a_pool_completes_no_step(self):
+        self.run_app('''
+            import multiprocessing, signal, sys, warnings
+            from concurrent.futures import ProcessPoolExecutor
+            warnings.filterwarnings("ignore", ".*multi-threaded")
+            signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+            pool = ProcessPoolExecutor(1, multiprocessing.get_context("fork"))
+            pool.submit(int).result()
+            @stint.task(name="flow")
+            def flow():
+                step = stint.current_run().step
+                step("own", lambda: pool.submit(sys.exit, 0).result())
+                step("cut", lambda: pool.submit(signal.raise_signal,
+                                                signal.SIGTERM).result())
+            with Worker(), pool:
+                flow.options(id="f").delay()
+                stint.default_client().wait(["f"], 60)
+            ''')
+        self.assertRegex(self.status("f")["error"], "step cut failed.*143")
+
     def test_a_failure_outlasts_a_later_timeout_or_shutdown(self):
         self.run_app('''
             import stint._worker.protocol

@@ -20,6 +20,7 @@ from .._base.files import PACKAGE
 from .._base.generated import ERROR_BYTES_MAX, JSON_DEPTH_MAX, RESULT_BYTES_MAX
 from .._functions.registry import Errors, Handler
 from .._functions.typed_values import Codec
+from .exits import exit_code
 from .run import NO_STEPS, Again, NoRetry, Retry, Run
 
 Frame = dict[str, Any]
@@ -143,14 +144,15 @@ def failed(e: BaseException, retry_on: Errors | None = None,
 
 def _exited(e: SystemExit) -> Frame:
     """Treats sys.exit like the end of a program."""
-    if e.code is None or (isinstance(e.code, int) and e.code == 0):
+    code = exit_code(e)
+    if code is None or (isinstance(code, int) and code == 0):
         return {"type": "done"}
-    if isinstance(e.code, int):
-        out: Frame = {"type": "failed", "error": "exit status %d" % e.code}
-        if e.code > 128:  # a signal, as shells write it
-            out["signal"] = e.code - 128
+    if isinstance(code, int):
+        out: Frame = {"type": "failed", "error": "exit status %d" % code}
+        if code > 128:  # a signal, as shells write it
+            out["signal"] = code - 128
         return out
-    return {"type": "failed", "error": clean(str(e.code), ERROR_BYTES_MAX)}
+    return {"type": "failed", "error": clean(str(code), ERROR_BYTES_MAX)}
 
 
 def raised(e: BaseException, run: Run, handler: Handler) -> Frame:

@@ -19,6 +19,7 @@ from .._connection import testing_switch
 from .._functions.registry import handlers
 from .._functions.typed_values import Codec
 from .._runs import outcome
+from .._runs.exits import exit_code
 from . import failed_gathers, lost_races
 from .journal import Leaves, Manner, Step, Waits, next_turn
 from .orm_rows import is_loaded, is_unwritten, is_written
@@ -77,9 +78,9 @@ async def _call(flow: Workflow, manner: Manner, name: str, rules: Rules,
         return value
     except SystemExit as e:  # it ends the step, not the workflow
         flow.journal.check()
-        if e.code is None or e.code == 0:
+        if (code := exit_code(e)) is None or code == 0:
             return None
-        raise RuntimeError("it has called sys.exit(%r)" % (e.code,)) from e
+        raise RuntimeError("it has called sys.exit(%r)" % (code,)) from e
     except asyncio.CancelledError as e:
         flow.journal.check()
         if manner.is_async and may_be_cancelled():
