@@ -110,11 +110,8 @@ static void loop_want_tick(void *arg)
 
 static int64_t loop_signalled_ms(void *arg)
 {
-    stint_worker *sw = arg;
-    if (sw->guard > 0)
-        sw->guard_signalled_ms =
-            guard_signalled_ms(sw->guard, sw->guard_fd, sw->guard_signalled_ms);
-    return sw->guard_signalled_ms;
+    const stint_worker *sw = arg;
+    return sw->guard > 0 ? guard_signalled_ms(sw->guard, sw->guard_fd) : 0;
 }
 
 static double loop_load(void)

@@ -122,7 +122,6 @@ struct stint_worker {
     struct echo *echo;
     int guard_fd;
     pid_t guard;
-    int64_t guard_signalled_ms;
 
     /* The loop, from loop_open to its end: loop.c */
     struct event_base *base; /* borrowed */

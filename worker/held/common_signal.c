@@ -55,16 +55,18 @@ static int worker_got(const struct worker *w, int number)
 }
 
 static void release_log(const struct worker *w, const struct held *h,
-                        int number)
+                        const struct run_result *r)
 {
+    int number = signal_of(r);
     log_warn(w->log, log_event("release"), log_text("id", h->run.id),
              log_text("function", h->run.function),
              log_text("group", h->group->shown),
              log_n_if(number > 0, "signal", number),
-             log_text("text", "it ended by a signal to its worker or its "
-                              "application, and runs again. Signal only the "
-                              "main process, as systemd does with "
-                              "KillMode=mixed"));
+             log_text("error", held_may_show_error(w, h, r) ? r->error : NULL),
+             log_text("text", "it has failed while all processes were told to "
+                              "end, so it runs again and loses no attempt. A "
+                              "service manager should signal only the main "
+                              "process, as systemd does with KillMode=mixed"));
 }
 
 static void doubt_begin(struct worker *w, struct held *h,
@@ -98,14 +100,23 @@ static int64_t aftermath_ms(const struct worker *w)
     return TOGETHER_MS + w->times.shutdown_ms;
 }
 
+void common_signal_note(void *arg)
+{
+    struct worker *w = arg;
+    w->signalled_mono_ms = w->clock.mono_ms();
+}
+
 int common_signal_has_hit(const struct run *run, void *arg)
 {
-    const struct worker *w = arg;
+    struct worker *w = arg;
     const struct held *h = (const struct held *)run;
     int64_t at_ms = w->driver.signalled_ms != NULL
                         ? w->driver.signalled_ms(w->driver.arg)
                         : 0;
-    return at_ms > 0 && h->run_mono_ms < at_ms + aftermath_ms(w);
+    if (at_ms > w->signalled_mono_ms)
+        w->signalled_mono_ms = at_ms;
+    return w->signalled_mono_ms > 0 &&
+           h->run_mono_ms < w->signalled_mono_ms + aftermath_ms(w);
 }
 
 int common_signal_is_certain(struct worker *w, const struct held *h,
@@ -126,7 +137,7 @@ int common_signal_judge(struct worker *w, struct held *h,
     int number = signal_of(r);
     if (common_signal_has_hit(&h->run, w) ||
         (number != 0 && worker_got(w, number))) {
-        release_log(w, h, number);
+        release_log(w, h, r);
         if (!worker_got(w, number))
             doubt_begin(w, h, r, aftermath_ms(w));
         return 1;
@@ -155,7 +166,7 @@ int64_t common_signal_tick(struct worker *w, int64_t now_ms)
         int number = signal_of(&h->doubt->end);
         if (worker_got(w, number)) {
             if (!h->is_released)
-                release_log(w, h, number);
+                release_log(w, h, &h->doubt->end);
             held_release(w, h);
             doubt_end(w, h);
         } else if (now_ms >= h->doubt->until_ms) {

@@ -66,6 +66,9 @@ void held_on_return(struct run *run, void *arg);
 /* Fills h->status and h->payload. */
 void held_set_outcome(struct worker *w, struct held *h,
                       const struct run_result *result);
+/* Returns 1 if the log may have the error of a run. */
+int held_may_show_error(const struct worker *w, const struct held *h,
+                        const struct run_result *r);
 /* Counts and logs the end of a run. */
 void held_note_end(struct worker *w, const struct held *h,
                    const struct run_result *r);
@@ -202,6 +205,8 @@ int64_t zones_tick(struct worker *w, int64_t now_ms);
 
 /* ---- common_signal.c ----------------------------------------------------- */
 
+/* Counts as a signal to the guard. `arg` is the worker. */
+void common_signal_note(void *arg);
 /* Returns 1 if the guard has got a signal to stop during the run of a held
  * task, or shortly before. `arg` is the worker. */
 int common_signal_has_hit(const struct run *run, void *arg);

@@ -251,8 +251,8 @@ void held_set_outcome(struct worker *w, struct held *h,
 /* An error may quote what is encrypted, and that of a process quotes its stderr.
  * These are logged only if the user asked for such output, or for a log of
  * runs. */
-static int error_may_show(const struct worker *w, const struct held *h,
-                          const struct run_result *r)
+int held_may_show_error(const struct worker *w, const struct held *h,
+                        const struct run_result *r)
 {
     return w->log_runs || h->run.is_echoed ||
            (!h->run.is_secret && !r->has_exit);
@@ -278,5 +278,5 @@ void held_note_end(struct worker *w, const struct held *h,
            log_n("attempt", h->run.attempt),
            log_n_if(r->has_exit == 1, "exit_status", r->exit_status),
            log_n_if(r->has_exit == 2, "signal", r->signal),
-           log_text("error", error_may_show(w, h, r) ? r->error : NULL));
+           log_text("error", held_may_show_error(w, h, r) ? r->error : NULL));
 }

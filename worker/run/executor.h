@@ -251,7 +251,8 @@ struct executor_options {
     /* A function that overstayed has returned, so the worker may free its
      * run. */
     executor_run_fn on_return;
-    void (*on_child)(void *arg); /* A pool has news, or more room. */
+    void (*on_child)(void *arg);   /* A pool has news, or more room. */
+    void (*on_exiting)(void *arg); /* An attached application begins to exit. */
     /* Returns 1 if a signal to all processes may have hit the run. */
     int (*is_signalled)(const struct run *run, void *arg);
     void *arg;

@@ -480,8 +480,7 @@ struct worker_driver {
      * already. */
     int (*open_wait)(struct worker_wait *wait, void *arg,
                      struct stint_err *err);
-    /* Returns when our other processes last got a signal to stop, or 0. This
-     * is NULL if the driver cannot know. */
+    /* See guard_signalled_ms. This is NULL if the driver has no guard. */
     int64_t (*signalled_ms)(void *arg);
     void *arg;
 };
@@ -495,6 +494,7 @@ struct worker {
     enum echo_mode log_output; /* for functions that set none */
     int is_disabled;           /* It takes no new tasks. */
     int64_t reload_mono_ms;    /* when SIGHUP last came, or 0 */
+    int64_t signalled_mono_ms; /* the same for a signal to all processes */
     struct keyring keys;       /* of STINT_KEY_FILE, as last read */
     struct worker_driver driver;
     struct worker_clock clock;

@@ -69,8 +69,8 @@ task('program', (run, file) => promisify(execFile)('sh', ['-c',
     file], {signal: run.signal}));
 task('executes', (run, file) => promisify(execFile)('sh', ['-c',
     'echo $$ >"$0.new"; mv "$0.new" "$0"; exec sleep 999', file]));
-task('interrupted', (run, file) => run.step('convert', () => promisify(execFile)('sh', ['-c',
-    'trap "exit 1" INT; ! mkdir "$0" || kill -INT 0', file])));
+task('interrupted', (run, ...args) => run.step('convert', () => promisify(execFile)('sh', ['-c',
+    'trap "exit 1" $1; ! mkdir "$0" || kill -$1 0', ...args])));
 task('spawns', (run, file) => once(spawn('sh', ['-c',
     'trap "" TERM; echo $$ >"$0.new"; mv "$0.new" "$0"; exec sleep 999', file]), 'exit', run));
 // One program serves all runs, and the first starts it.
@@ -312,15 +312,19 @@ test('startWorker runs tasks in the application, and close() waits', async (t) =
     assert.deepEqual([status, output], ['COMPLETED', 'holds a\nleaves a\n']);
 });
 
-test('Ctrl-C costs no try of a step whose program it ends, and spares the worker', async (t) => {
+async function sparesStep(t, signal) {
     const env = {...process.env, PATH: `${path.dirname(STINT)}:${process.env.PATH}`};
     const {end, gate, says} = application(t, {program: undefined, shutdown: 1},
-        `process.on('SIGINT', () => console.log('pressed'));`, {detached: true, env});
+        `process.removeAllListeners('SIGTERM').on('SIG${signal}', () => console.log('pressed'));`,
+        {detached: true, env});
     await says(/ready/);
-    const {status, times_failed} = await end('interrupted', [gate]);
+    const {status, times_failed} = await end('interrupted', [gate, signal]);
     assert.deepEqual([status, times_failed], ['COMPLETED', 0]);
     await says(/pressed/);
-});
+}
+
+test('a signal to its group costs no try of a step, and spares the worker', (t) =>
+    Promise.all(['INT', 'TERM', 'HUP', 'USR2'].map((signal) => sparesStep(t, signal))));
 
 test('a failure outlasts a later timeout or shutdown', async (t) => {
     const {app, exit, client, end, gate} = application(t, {shutdown: 0.1, grace: 60});

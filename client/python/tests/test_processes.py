@@ -515,6 +515,42 @@ class Inside(Case):
             ''')
         self.assertRegex(self.status("f")["error"], "step cut failed.*143")
 
+    def test_ctrl_c_excuses_nothing_in_an_interactive_session(self):
+        self.run_app('''
+            import signal, sys
+            sys.ps1 = ">>> "
+            os.setsid()
+            signal.signal(signal.SIGINT, lambda *_: None)
+            os.environ["PATH"] = os.path.dirname(Worker.keywords["program"])
+            @stint.task(name="typo")
+            def typo():
+                raise ValueError
+            with Worker(program=None, shutdown=600):
+                os.killpg(0, signal.SIGINT)
+                typo.options(id="t").delay()
+                stint.default_client().wait(["t"], 60)
+            ''')
+        self.assertEqual(self.status("t")["status"], "FAILED")
+
+    def test_a_step_loses_no_try_to_the_exit_of_python(self):
+        self.run_app('''
+            import atexit, concurrent.futures
+            def upload():
+                os.mkdir("begun")
+                until("exits")
+                concurrent.futures.ThreadPoolExecutor().submit(int)
+            @stint.task(name="flow")
+            def flow():
+                stint.current_run().step("upload", upload)
+            atexit.register(Worker().start().close)
+            atexit.register(os.mkdir, "exits")
+            flow.options(id="f").delay()
+            until("begun")
+            ''')
+        status = self.status("f")
+        self.assertEqual((status["status"], status["times_failed"]),
+                         ("QUEUED", 0))
+
     def test_a_failure_outlasts_a_later_timeout_or_shutdown(self):
         self.run_app('''
             import stint._worker.protocol

@@ -665,6 +665,8 @@ void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
         place_settle(place_find_named(p, frame));
     } else if (strcmp(type, "retire") == 0) {
         place_on_retire(p, frame);
+    } else if (strcmp(type, "exiting") == 0 && resident_is_attached(r)) {
+        p->pool->pools->o.on_exiting(p->pool->pools->o.arg);
     } else if (strcmp(type, "forked") == 0 && p == p->pool->template) {
         template_on_forked(p->pool, frame);
     }

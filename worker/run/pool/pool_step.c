@@ -38,8 +38,7 @@ static void step_spare(struct pool_run *e, struct step_ask *ask)
     if (ask->op != STEP_OP_FAIL || strstr(ask->detail, "never") != NULL)
         return;
     if (o->is_signalled != NULL && o->is_signalled(e->run, o->arg))
-        e->disturbance = "Ctrl-C or a service manager has signalled all "
-                         "processes";
+        e->disturbance = "all processes were told to end";
     if (e->disturbance == NULL)
         return;
     err_set(&why, STINT_STATE,

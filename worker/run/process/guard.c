@@ -104,6 +104,7 @@ static void signals_tell(int fd)
     sigaddset(&told, SIGTERM);
     sigaddset(&told, SIGINT);
     sigaddset(&told, SIGUSR2);
+    sigaddset(&told, SIGHUP);
     struct pollfd ends[] = {{fd, POLLIN, 0},
                             {signalfd(-1, &told, 0), POLLIN, 0}};
     while (ends[0].revents == 0) {
@@ -116,6 +117,18 @@ static void signals_tell(int fd)
     }
 }
 
+/* Apart from an application, SIGHUP is no signal to stop: the worker reloads. */
+static void group_leave(void)
+{
+    sigset_t hangup;
+
+    setsid();
+    signal(SIGHUP, SIG_IGN);
+    sigemptyset(&hangup);
+    sigaddset(&hangup, SIGHUP);
+    sigprocmask(SIG_UNBLOCK, &hangup, NULL);
+}
+
 static _Noreturn void guard_run(const char *worker, int stays, int fd)
 {
     const pid_t parent = getppid();
@@ -123,7 +136,7 @@ static _Noreturn void guard_run(const char *worker, int stays, int fd)
     prctl(PR_SET_NAME, "stint-guard");
     orphan_mark_set(orphan_mark_of(worker));
     if (!stays)
-        setsid();
+        group_leave();
     if (fd > 0)
         process_fds_close(0, (unsigned)fd - 1);
     process_fds_close((unsigned)fd + 1, ~0U);
@@ -158,15 +171,15 @@ int guard_start(const char *worker, int stays, int *fd, struct stint_err *err)
     return (int)pid;
 }
 
-int64_t guard_signalled_ms(pid_t guard, int fd, int64_t known_ms)
+int64_t guard_signalled_ms(pid_t guard, int fd)
 {
-    const uint64_t wanted =
-        1U << (SIGTERM - 1) | 1U << (SIGINT - 1) | 1U << (SIGUSR2 - 1);
-    int64_t told_ms;
+    const uint64_t wanted = 1U << (SIGTERM - 1) | 1U << (SIGINT - 1) |
+                            1U << (SIGUSR2 - 1) | 1U << (SIGHUP - 1);
+    int64_t told_ms, last_ms = 0;
 
     if ((proc_file_number(guard, "status", "\nShdPnd:", 16) & wanted) != 0)
         return clock_mono_ms();
     while (recv(fd, &told_ms, sizeof(told_ms), MSG_DONTWAIT) == sizeof(told_ms))
-        known_ms = told_ms;
-    return known_ms;
+        last_ms = told_ms;
+    return last_ms;
 }

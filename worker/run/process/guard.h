@@ -15,9 +15,9 @@ int orphans_kill(const char *worker, int passes);
  * it before there are threads. Returns its pid, to be reaped, or -1. *fd is the
  * worker's end of the socket. */
 int guard_start(const char *worker, int stays, int *fd, struct stint_err *err);
-/* Returns when the guard last got a signal to stop. Nobody has a reason to
- * signal it alone, so the programs of runs got that too. known_ms is what the
- * last call returned, and at first 0. */
-int64_t guard_signalled_ms(pid_t guard, int fd, int64_t known_ms);
+/* Returns when the guard has got a signal to stop, or 0 if it has got none since
+ * the last call. Nobody has a reason to signal it alone, so the programs of runs
+ * have got that too. */
+int64_t guard_signalled_ms(pid_t guard, int fd);
 
 #endif
