@@ -3,6 +3,7 @@
 unless it is woken, so a lost wake-up fails the test."""
 import asyncio
 import os
+import socket
 import threading
 import time
 import unittest
@@ -160,6 +161,20 @@ class Troubles(Tools):
         self.server.stop()
         self.server.start()
         self.stop(ids, ended)
+
+    def test_a_new_connection_that_redis_resets(self):
+        def resetting(plain):
+            def read(sock, *args):
+                if resets and sock.gettimeout() == 0:  # The pool tests it.
+                    raise resets.pop()
+                return plain(sock, *args)
+            return read
+
+        resets, kind = [ConnectionResetError()], socket.socket
+        with mock.patch.multiple(kind, recv=resetting(kind.recv),
+                                 recv_into=resetting(kind.recv_into)):
+            self.assertEqual(len(self.queue(1)), 1)
+        self.assertEqual(resets, [])
 
     def test_a_reader_whose_time_is_up(self):
         first, second = self.queue(2)

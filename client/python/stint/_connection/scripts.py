@@ -93,6 +93,9 @@ def classify(e: Exception) -> Failed:
         return Failed(word if word in _OTHERS else "ERR", text)
     if names & _GIVEN_UP:
         return Failed("UNKNOWN", text or type(e).__name__)
+    # redis-py 4 looks for the host of a unix socket to describe its error.
+    if text.endswith("no attribute 'host'") and e.__context__ is not None:
+        return Failed("UNKNOWN", repr(e.__context__))
     raise e
 
 
