@@ -551,6 +551,21 @@ class Inside(Case):
         self.assertEqual((status["status"], status["times_failed"]),
                          ("QUEUED", 0))
 
+    def test_the_end_of_the_main_thread_excuses_nothing(self):
+        self.run_app('''
+            @stint.task(name="typo")
+            async def typo():
+                raise ValueError
+            def serve():
+                threading.main_thread().join()
+                typo.options(id="t").delay()
+                stint.default_client().wait(["t"], 60)
+                worker.close()
+            worker = Worker(shutdown=600).start()
+            threading.Thread(target=serve).start()
+            ''')
+        self.assertEqual(self.status("t")["status"], "FAILED")
+
     def test_a_failure_outlasts_a_later_timeout_or_shutdown(self):
         self.run_app('''
             import stint._worker.protocol

@@ -42,6 +42,7 @@ _ENV_AT = 10  # the place of env among the arguments of Popen
 
 # Threads that a pool makes belong to no run. Their work does.
 _is_submitting = contextvars.ContextVar("stint.submitting", default=False)
+_has_told_of_exit = threading.Event()
 
 
 # The asyncio tasks that runs have started. Later runs may depend on them.
@@ -186,12 +187,26 @@ async def _await_program(plain: Callable[..., Any], program: Any, /,
         raise
 
 
+def _tell_of_exit(e: RuntimeError) -> None:
+    """Python refuses threads while a hook of atexit closes the worker. That
+    counts only once, since other threads may keep the application alive."""
+    run = _run.owner()
+    if (run is not None and run._is_guest and "interpreter shutdown" in str(e)
+            and not _has_told_of_exit.is_set()):
+        run._send(run, {"type": "exiting"})
+        _has_told_of_exit.set()
+
+
 def _wrap(kind: type, name: str, wrapper: Callable[..., Any]) -> None:
     plain = getattr(kind, name)
 
     @functools.wraps(plain)
     def method(*args: Any, **named: Any) -> Any:
-        return wrapper(plain, *args, **named)
+        try:
+            return wrapper(plain, *args, **named)
+        except RuntimeError as e:
+            _tell_of_exit(e)
+            raise
 
     setattr(kind, name, method)
 

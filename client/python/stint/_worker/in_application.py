@@ -29,27 +29,16 @@ from .protocol import GRACE_S, Session
 
 _one = threading.Lock()  # the hooks of a process are for one worker at a time
 _sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
-_guests: set[_Guest] = set()  # whose workers are ready
 
 
 def _close_sockets() -> None:
     """The worker ends when its socket closes, so a fork must not keep that."""
     for sock in _sockets:
         sock.close()
-    _guests.clear()
-
-
-def _tell_of_exit() -> None:
-    """Python closes its pools of threads before it calls the hooks of atexit,
-    so runs may fail while such a hook closes the worker."""
-    for guest in _guests.copy():
-        guest._send({"type": "exiting"})
 
 
 if hasattr(os, "register_at_fork"):  # Windows has no fork
     os.register_at_fork(after_in_child=_close_sockets)
-with contextlib.suppress(KeyError, RuntimeError):  # as these pools register
-    vars(threading)["_register_atexit"](_tell_of_exit)
 
 
 def _program() -> str:
@@ -72,7 +61,6 @@ class _Guest(Session):
     def _ready(self, worker: str) -> None:
         schedule_sync.own_worker = worker
         self._declare()  # in the worker's name
-        _guests.add(self)
         self._started.set_result(None)
 
     def _declare(self) -> None:
@@ -152,7 +140,6 @@ class Worker:
                 guest.client = functools.cache(self._client_make)
             guest.start()
             stack.callback(guest.stop)
-            stack.callback(_guests.discard, guest)
             if self._closing.is_set():
                 return
             process = self._process = self._spawn(theirs)
