@@ -117,7 +117,7 @@ static void signals_tell(int fd)
     }
 }
 
-/* Apart from an application, SIGHUP is no signal to stop: the worker reloads. */
+/* SIGHUP only reloads a worker of its own, so its guard ignores that. */
 static void group_leave(void)
 {
     sigset_t hangup;
