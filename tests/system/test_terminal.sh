@@ -4,10 +4,11 @@
 # and the SIGUSR2 of nodemon. Both let its runs finish.
 . "$(dirname "$0")/pool_lib.sh"
 
-# in_terminal NAME [nohup]: a worker with a run, whose terminal is then closed
+# in_terminal NAME [PREFIX...]: a worker with a run, whose terminal is then closed
 in_terminal() {
     python3 -c '
-import os, pty, sys, time
+import os, pty, signal, sys, time
+signal.signal(signal.SIGHUP, signal.SIG_DFL)
 pid, _ = pty.fork()
 if pid == 0:
     os.execvp("sh", ["sh", "-c", "exec \"$@\" >$0.log 2>&1", *sys.argv[1:]])
@@ -38,6 +39,15 @@ kill -USR2 "$worker_pid"
 until_true 10 "it shuts down at SIGUSR2" logged kept TERMINATING
 touch kept.go
 ends COMPLETED kept
+until_true 10 "it ends" gone "$worker_pid"
+forget "$worker_pid"
+
+in_terminal deaf env --ignore-signal=HUP
+until_true 10 "it only reloads if SIGHUP was ignored" logged deaf reload
+touch deaf.go
+queue later shared '["wait", "deaf.go"]'
+ends COMPLETED deaf later
+kill "$worker_pid"
 until_true 10 "it ends" gone "$worker_pid"
 forget "$worker_pid"
 fsck_clean

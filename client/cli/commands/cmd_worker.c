@@ -169,7 +169,6 @@ static void signals_set(void (*handler)(int), int is_attached)
         a = (struct sigaction){.sa_sigaction = signal_reload,
                                .sa_flags = SA_SIGINFO};
     sigemptyset(&a.sa_mask);
-    has_terminal = tcgetpgrp(STDIN_FILENO) == getpgrp(); /* not under nohup */
     sigaction(SIGHUP, &a, NULL);
 }
 
@@ -407,7 +406,8 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
     struct celery celery = {0};
     json_t *django = NULL;
     char *tasks = NULL, dir[PATH_MAX], directory[PATH_MAX];
-    signal(SIGHUP, SIG_IGN);
+    has_terminal = signal(SIGHUP, SIG_IGN) != SIG_IGN && /* as under nohup */
+                   tcgetpgrp(STDIN_FILENO) == getpgrp();
     closed_streams_fill();
     int status =
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
