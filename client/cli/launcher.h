@@ -9,8 +9,8 @@
  * thread that sends us SIGTERM when that process has ended. */
 void launcher_watch(void);
 
-/* Call it when a signal has begun the shutdown: a second one would cut it
- * short. Safe in a signal handler. */
+/* Ends that watch. Call it when a signal has begun the shutdown: a second one
+ * would cut it short. Safe in a signal handler. */
 void launcher_forget(void);
 
 #endif

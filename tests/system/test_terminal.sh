@@ -50,5 +50,18 @@ ends COMPLETED deaf later
 kill "$worker_pid"
 until_true 10 "it ends" gone "$worker_pid"
 forget "$worker_pid"
+
+sleep 900 &
+npx=$!
+pids+=("$npx")
+STINT_LAUNCHER_PID=$npx in_terminal launched nohup env --default-signal=HUP
+until_true 10 "it reloads under nohup and npx" logged launched reload
+kill_hard "$npx"
+touch launched.go
+queue last shared '["wait", "launched.go"]' --start-time +1s
+ends COMPLETED launched last
+kill "$worker_pid"
+until_true 10 "it ends" gone "$worker_pid"
+forget "$worker_pid"
 fsck_clean
 passed

@@ -110,7 +110,7 @@ const char cmd_worker_usage[] =
 /* For the signal handler only. */
 static stint_worker *volatile signalled_worker;
 static stint_supervisor *volatile signalled_supervisor;
-static volatile sig_atomic_t is_stopped, has_terminal;
+static volatile sig_atomic_t is_stopped, has_terminal, is_under_nohup;
 
 static void signal_stop(int number)
 {
@@ -137,14 +137,24 @@ static void signal_stop_attached(int number, siginfo_t *info, void *context)
 }
 
 /* When a terminal is closed, the kernel and the shell send SIGHUP to its
- * foreground. The two may arrive as one. */
+ * jobs. The two may arrive as one. */
+static int is_hang_up(const siginfo_t *info)
+{
+    int terminal = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (terminal >= 0)
+        close(terminal);
+    return terminal < 0 &&
+           (info->si_code == SI_KERNEL || info->si_pid == getsid(0));
+}
+
 static void signal_reload(int number, siginfo_t *info, void *context)
 {
     (void)context;
     int e = errno;
-    if (has_terminal && !is_stopped && tcgetpgrp(STDIN_FILENO) < 0 &&
-        (info->si_code == SI_KERNEL || info->si_pid == getsid(0)))
+    if (has_terminal && !is_stopped && is_hang_up(info))
         signal_stop(number);
+    if (is_under_nohup && is_hang_up(info))
+        launcher_forget(); /* Node.js undoes nohup, so npx dies now. */
     stint_worker *w = signalled_worker;
     if (w)
         stint_worker_reload(w);
@@ -408,6 +418,8 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
     char *tasks = NULL, dir[PATH_MAX], directory[PATH_MAX];
     has_terminal = signal(SIGHUP, SIG_IGN) != SIG_IGN && /* as under nohup */
                    tcgetpgrp(STDIN_FILENO) == getpgrp();
+    /* nohup replaces the terminal by an input that cannot be read. */
+    is_under_nohup = (fcntl(STDIN_FILENO, F_GETFL) & O_ACCMODE) == O_WRONLY;
     closed_streams_fill();
     int status =
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
