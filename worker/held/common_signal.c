@@ -6,9 +6,9 @@
  * task: it runs again, and keeps its attempt.
  *
  * Two signs tell such a run from one that failed by itself:
- * - the guard (guard.c) got a signal to stop during the run, or shortly before.
- *   Then every failure counts, as programs that handle the signal exit with any
- *   status;
+ * - the guard (guard.c) got a signal to stop during the run. Then every failure
+ *   is excused, as programs that handle the signal exit with any status. A run
+ *   that began shortly after that signal is excused only if the worker stops;
  * - it died by a signal, or says so by an exit status over 128, and the worker
  *   got one too. The signal may reach a run before the worker, so the report
  *   of such a run waits for TOGETHER_MS. SIGHUP, which makes the worker reload,
@@ -27,6 +27,7 @@
 
 struct doubt {
     int64_t until_ms;
+    int is_excused; /* even if the worker goes on */
     /* How the run ended. Of its texts, only `error` is kept. */
     struct run_result end;
     char error[LOG_VALUE_MAX + 8];
@@ -67,6 +68,17 @@ static void release_log(const struct worker *w, const struct held *h,
                               "end, so it runs again and loses no attempt. A "
                               "service manager should signal only the main "
                               "process, as systemd does with KillMode=mixed"));
+}
+
+static void doubt_log(const struct worker *w, const struct held *h,
+                      int64_t wait_ms)
+{
+    log_warn(w->log, log_event("release"), log_text("id", h->run.id),
+             log_text("function", h->run.function),
+             log_text("group", h->group->shown), log_s("wait_s", wait_ms),
+             log_text("text", "it has failed after all processes were "
+                              "told to end. That counts only if this "
+                              "worker does not stop within the wait"));
 }
 
 static void doubt_begin(struct worker *w, struct held *h,
@@ -135,12 +147,23 @@ int common_signal_judge(struct worker *w, struct held *h,
         h->type->runs_on == EXECUTOR_THREAD)
         return 0; /* signals do not end threads one by one */
     int number = signal_of(r);
-    if (common_signal_has_hit(&h->run, w) ||
-        (number != 0 && worker_got(w, number))) {
+    int has_hit = common_signal_has_hit(&h->run, w);
+    if ((has_hit || number != 0) && worker_got(w, number)) {
         release_log(w, h, r);
-        if (!worker_got(w, number))
-            doubt_begin(w, h, r, aftermath_ms(w));
         return 1;
+    }
+    if (has_hit) {
+        int64_t wait_ms =
+            w->signalled_mono_ms + aftermath_ms(w) - w->clock.mono_ms();
+        wait_ms = wait_ms > TOGETHER_MS ? wait_ms : TOGETHER_MS;
+        doubt_begin(w, h, r, wait_ms);
+        h->doubt->is_excused = h->run_mono_ms <= w->signalled_mono_ms;
+        if (h->doubt->is_excused)
+            release_log(w, h, r);
+        else
+            doubt_log(w, h, wait_ms);
+        /* A workflow learns of its step's failure in a replay. */
+        return h->doubt->is_excused || r->disturbance != NULL;
     }
     if (stops_worker(number) || number == SIGHUP)
         doubt_begin(w, h, r, TOGETHER_MS);
@@ -165,11 +188,13 @@ int64_t common_signal_tick(struct worker *w, int64_t now_ms)
             continue;
         int number = signal_of(&h->doubt->end);
         if (worker_got(w, number)) {
-            if (!h->is_released)
+            if (!h->doubt->is_excused)
                 release_log(w, h, &h->doubt->end);
             held_release(w, h);
             doubt_end(w, h);
         } else if (now_ms >= h->doubt->until_ms) {
+            if (!h->doubt->is_excused)
+                held_count_doubted_steps(w, h);
             if (!h->is_released) {
                 held_note_end(w, h, &h->doubt->end);
                 step_end_blame(w, h, &h->doubt->end);

@@ -121,6 +121,8 @@ void held_on_step(struct run *run, const struct step_ask *ask, void *arg);
  * borrowed. */
 void held_add_step_call(struct worker *w, struct held *h,
                         const struct step_ask *ask);
+/* Queues the failures that were held back, as step_ask.is_doubted says. */
+void held_count_doubted_steps(struct worker *w, struct held *h);
 /* Tells all runs to begin no new step, because the worker shuts down. */
 void held_leave_steps(struct worker *w);
 /* Returns 1 if its report must wait until Redis has its steps. */

@@ -56,16 +56,6 @@ static struct step_caller *caller_get(struct worker *w, struct held *h)
     return h->step.caller;
 }
 
-void held_forget_steps(struct held *h)
-{
-    struct step_caller *caller = h->step.caller;
-    step_clock_close(&caller->clock);
-    if (caller->n_calls > 0)
-        caller->held = NULL;
-    else
-        free(caller);
-}
-
 static void held_answer(struct held *h, int64_t n, const char *answer)
 {
     struct executor *e = h->config->executors[h->type->runs_on];
@@ -87,16 +77,33 @@ int step_call_is_needed(const struct step_call *call)
                                         : h != NULL && !h->is_lost;
 }
 
+static void step_call_drop(struct step_call *call)
+{
+    free(call->ask.children);
+    free(call->value);
+    free(call->answer);
+    free(call);
+}
+
 static void step_call_free(struct step_call *call)
 {
     struct step_caller *caller = call->caller;
     caller->bytes -= call->bytes;
     if (--caller->n_calls == 0 && caller->held == NULL)
         free(caller);
-    free(call->ask.children);
-    free(call->value);
-    free(call->answer);
-    free(call);
+    step_call_drop(call);
+}
+
+void held_forget_steps(struct held *h)
+{
+    struct step_caller *caller = h->step.caller;
+    step_clock_close(&caller->clock);
+    while (caller->doubted.first != NULL)
+        step_call_drop(step_list_take(&caller->doubted));
+    if (caller->n_calls > 0)
+        caller->held = NULL;
+    else
+        free(caller);
 }
 
 void step_call_end(struct step_call *call)
@@ -136,6 +143,15 @@ static size_t children_len(const struct step_ask *ask)
     return ask->children != NULL ? strlen(ask->children) : 0;
 }
 
+static void step_call_queue(struct worker *w, struct step_call *call)
+{
+    call->caller->n_calls++;
+    step_list_add(call->caller->replicas > 0 ? &w->steps.durable.unsent
+                                             : &w->steps.unsent,
+                  call);
+    worker_wake(w);
+}
+
 void held_add_step_call(struct worker *w, struct held *h,
                         const struct step_ask *ask)
 {
@@ -147,12 +163,20 @@ void held_add_step_call(struct worker *w, struct held *h,
     call->value = held_seal(w, h, text_copy(ask->value, ask->value_len));
     call->ask.value = NULL;
     call->ask.children = text_copy(ask->children, children_len(ask));
-    caller->n_calls++;
-    caller->bytes += bytes;
-    step_list_add(caller->replicas > 0 ? &w->steps.durable.unsent
-                                       : &w->steps.unsent,
-                  call);
-    worker_wake(w);
+    if (ask->is_doubted) {
+        call->ask.op = STEP_OP_FAIL;
+        call->bytes += sizeof(*call); /* which bounds their number */
+        step_list_add(&caller->doubted, call);
+    } else {
+        step_call_queue(w, call);
+    }
+    caller->bytes += call->bytes;
+}
+
+void held_count_doubted_steps(struct worker *w, struct held *h)
+{
+    while (h->step.caller != NULL && h->step.caller->doubted.first != NULL)
+        step_call_queue(w, step_list_take(&h->step.caller->doubted));
 }
 
 void held_on_step(struct run *run, const struct step_ask *ask, void *arg)
@@ -165,7 +189,7 @@ void held_on_step(struct run *run, const struct step_ask *ask, void *arg)
     if (is_for_redis &&
         (caller->n_calls >= JOURNAL_STEPS_MAX || bytes > JOURNAL_BYTES_MAX))
         held_refuse_step(h, ask->n);
-    else if (is_for_redis)
+    else if (is_for_redis || (ask->is_doubted && bytes <= JOURNAL_BYTES_MAX))
         held_add_step_call(w, h, ask);
     step_clock_hear(w, h, ask);
 }

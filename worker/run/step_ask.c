@@ -139,6 +139,7 @@ int step_ask_read(struct step_ask *ask, const char *json,
     struct frame_text all[N_MEMBERS];
     members_find(all, json, plain);
     ask->children = NULL;
+    ask->is_doubted = 0;
     ask->n = whole_read(all[N]);
     if (ask->n < 0)
         return err_set(err, STINT_INVALID, "a step without a whole number n");

@@ -33,6 +33,9 @@ struct step_ask {
     int64_t n; /* The answer repeats this. It is -1 if the frame has none. */
     enum step_op op;
     int is_brief; /* The answer may be "stored". */
+    /* This ABANDON stands for a FAIL that a signal to all processes may
+     * excuse. */
+    int is_doubted;
     /* The timeout of a step that begins. 0 means that of its task. */
     int64_t timeout_ms;
     char name[STINT_STEP_NAME_LEN + 1];

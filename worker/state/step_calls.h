@@ -39,13 +39,20 @@ struct step_clock {
     int has_news; /* Redis has not been told of a change of these two. */
 };
 
+/* First in, first out. */
+struct step_list {
+    struct step_call *first, *last;
+};
+
 /* A run that has made such calls. It outlives its task until these have
  * ended. */
 struct step_caller {
     struct worker *worker;
     struct held *held; /* NULL if the worker has dropped the task */
     int n_calls; /* How many calls have not ended. The report waits for them. */
-    size_t bytes; /* the size of those calls */
+    /* Failures that are sent only if common_signal.c lets them count. */
+    struct step_list doubted;
+    size_t bytes; /* the size of all these calls */
     /* How many replicas must have a step before the run hears of it. */
     int replicas;
     struct step_clock clock;
@@ -60,11 +67,6 @@ struct step_call {
     size_t bytes;
     /* The answer while it waits for the replicas. It is owned, or NULL. */
     char *answer;
-};
-
-/* First in, first out. */
-struct step_list {
-    struct step_call *first, *last;
 };
 
 struct step_calls {

@@ -473,6 +473,37 @@ class Inside(Case):
         for name in "convert", "flow":
             self.assertEqual(self.status(name)["status"], "FAILED")
 
+    def test_a_failure_after_ctrl_c_runs_once_if_the_application_goes_on(self):
+        done = self.run_app('''
+            import signal
+            os.setsid()
+            signal.signal(signal.SIGINT, lambda *_: None)
+            os.environ["PATH"] = os.path.dirname(Worker.keywords["program"])
+            tries = []
+            @stint.task(name="charge")
+            def charge(card):
+                tries.append(card)
+                raise KeyError(card)
+            @stint.task(name="flow")
+            def flow(card):
+                try:
+                    stint.current_run().step("charge", lambda: charge(card))
+                except stint.StepFailed as e:
+                    return repr(e.cause)
+            with Worker(program=None, shutdown=5):
+                os.killpg(0, signal.SIGINT)
+                time.sleep(1)
+                charge.options(id="c").delay(0)
+                jobs = [flow.options(retry_failed=n - 1, retry_delay=0.1)
+                        .delay(n) for n in (1, 2)]
+                assert [job.get(60) for job in jobs] == [
+                    "KeyError(1)", "KeyError(2)"]
+                stint.default_client().wait(["c"], 60)
+            assert sorted(tries) == [0, 1, 2, 2], tries
+            ''')
+        self.assertIn("does not stop within the wait", done.stderr)
+        self.assertEqual(self.status("c")["error"], "KeyError: 0")
+
     def test_a_run_between_ctrl_c_and_the_close_loses_no_attempt(self):
         self.run_app('''
             import signal, subprocess
@@ -481,19 +512,24 @@ class Inside(Case):
             os.environ["PATH"] = os.path.dirname(Worker.keywords["program"])
             helper = subprocess.Popen(["/bin/sleep", "900"])
             @stint.task(name="convert")
-            def convert():
-                os.mkdir("begun")
+            def convert(name):
+                os.mkdir(name)
                 assert helper.poll() is None
+            @stint.task(name="flow")
+            def flow(name):
+                stint.current_run().step("convert", convert, name)
             with Worker(program=None, shutdown=600):
                 os.killpg(0, signal.SIGINT)
                 helper.wait()
                 time.sleep(1)
-                convert.options(id="c").delay()
-                until("begun")
+                for f, name in (flow, "f"), (convert, "c"):
+                    f.options(id=name).delay(name)
+                    until(name)
+            assert not stint.default_client().task_steps("f")
             ''')
-        status = self.status("c")
-        self.assertEqual((status["status"], status["times_failed"]),
-                         ("QUEUED", 0))
+        for status in map(self.status, "fc"):
+            self.assertEqual((status["status"], status["times_failed"]),
+                             ("QUEUED", 0))
 
     def test_the_exit_of_a_signal_handler_in_a_pool_completes_no_step(self):
         self.run_app('''

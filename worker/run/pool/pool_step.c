@@ -33,12 +33,14 @@ static int is_cut_short(struct pool_run *e, const struct step_ask *ask)
  * the run, which then goes back as pool_disturb.c says. */
 static void step_spare(struct pool_run *e, struct step_ask *ask)
 {
+    static const char signalled[] = "all processes were told to end";
     const struct executor_options *o = &e->pool->pools->o;
     struct stint_err why = {0};
     if (ask->op != STEP_OP_FAIL || strstr(ask->detail, "never") != NULL)
         return;
-    if (o->is_signalled != NULL && o->is_signalled(e->run, o->arg))
-        e->disturbance = "all processes were told to end";
+    if (e->disturbance == NULL && o->is_signalled != NULL &&
+        o->is_signalled(e->run, o->arg))
+        e->disturbance = signalled;
     if (e->disturbance == NULL)
         return;
     err_set(&why, STINT_STATE,
@@ -47,6 +49,7 @@ static void step_spare(struct pool_run *e, struct step_ask *ask)
     step_refuse(e, ask, &why);
     e->spared_for = e->disturbance;
     ask->op = STEP_OP_ABANDON;
+    ask->is_doubted = e->disturbance == signalled;
 }
 
 void pool_run_take_step(struct pool_run *e, const char *json,
