@@ -6,11 +6,15 @@ pkg_check_modules(cmocka REQUIRED IMPORTED_TARGET cmocka)
 set(tests_dir ${CMAKE_CURRENT_SOURCE_DIR})
 set(python /usr/bin/python3) # the system's, for which Debian has redis-py
 
-# Some hundred programs link all objects, which mold does several times faster.
+# Some hundred programs link all objects. That is several times faster with gold, and
+# without the data for a debugger, which only a Debug build and the sanitizers keep.
 include(CheckLinkerFlag)
-check_linker_flag(C -fuse-ld=mold has_mold)
-if(has_mold AND CMAKE_C_COMPILER_ID STREQUAL GNU)
-  add_link_options(-fuse-ld=mold -Wl,--no-threads)
+check_linker_flag(C -fuse-ld=gold has_gold)
+if(has_gold AND CMAKE_C_COMPILER_ID STREQUAL GNU)
+  add_link_options(-fuse-ld=gold)
+endif()
+if(NOT STINT_SANITIZE)
+  add_link_options($<$<NOT:$<CONFIG:Debug>>:LINKER:--strip-debug>)
 endif()
 
 include(sizes.cmake)

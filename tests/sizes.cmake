@@ -93,7 +93,7 @@ set(alone_tests script/test_store "system/test_(clock|idle_calls|together)" fuzz
 set(alone_properties RUN_SERIAL ON)
 
 # The longest begin first, so that none is left to run by itself at the end.
-set(first_tests install/build "lint/(python|shell|tidy)" model/spin
+set(first_tests install/build "lint/(python|shell|tidy)" model/spin hosted/urls
   "torture/.*campaign" "python/test_(celery_.*|child)"
   "script/test_(calls|nomem|random_both|spool|wire)" unit/test_testing "sim/fleet.*"
   "system/test_(acl|broker_auth|cluster|collect|drain|evalsha|golden|guides|packages)"

@@ -29,11 +29,12 @@ trap 'status=$?; service_stop; (exit $status); cleanup' EXIT
 
 # builds_share: every build is a real one, but ccache lets the compiler run only once.
 # For that all must call it by one name: each Python has a name of its own for it.
+# They also have the flags of tests/run, which has filled the cache.
 builds_share() {
     mkdir "$tmp/tmp"
     export CC=${CC:-gcc} TMPDIR=$tmp/tmp npm_config_cache=$tmp/npm CMAKE_GENERATOR=Ninja \
         CMAKE_C_COMPILER_LAUNCHER=ccache CCACHE_DIR=${CCACHE_DIR:-$dist/work/ccache} \
-        CCACHE_BASEDIR=$tmp CCACHE_NOHASHDIR=1 STINT_BUILD_DIR=build/dist
+        CCACHE_BASEDIR=$tmp CCACHE_NOHASHDIR=1 STINT_BUILD_DIR=build/dist CFLAGS=-Werror
 }
 
 # packages_find: sets $wheel and $archive to what build.sh has left in $dist
