@@ -112,6 +112,23 @@ scenario('a failure waits for the retries beside it', async () => {
     assert.deepEqual(times, {hotel: [0], car: [0, 3600], undo: [3600]});
 });
 
+scenario('each step that waits for its retry shows its error once', async () => {
+    const job = await queue((run) => Promise.all(['a', 'b'].map((name) => run.step(name, work(name, 1), SLOW))));
+    await job.result();
+    assert.deepEqual((await outputOf(job)).match(/step . has failed:\n/g), ['step b has failed:\n']);
+});
+
+scenario('a retry that is due blames no branch for missing the pause', async () => {
+    const {write} = process.stderr, written = [];
+    process.stderr.write = (text) => written.push(text);
+    await resultOf((run) => Promise.all([
+        run.step('a', work('a', 1), {retry_failed: 1, retry_delay: 10.1}),
+        run.sleep('nap', 10).then(() => sleep(300)).then(() => run.step('b', work('b'))),
+    ])).finally(() => process.stderr.write = write);
+    assert.doesNotMatch(written.join(), /went on after/);
+    assert.equal(times.b.length, 1);
+});
+
 scenario('a loop of steps gives way to a retry that is due', async () => {
     await resultOf(async (run) => {
         let isDone = false;

@@ -127,6 +127,16 @@ class Retries(Case):
         self.assertEqual(self.times, {"hotel": [0], "car": [0, 3600],
                                       "undo": [3600]})
 
+    def test_each_step_that_waits_for_its_retry_shows_its_error_once(self):
+        async def both(run):
+            await asyncio.gather(*[run.step(name, slow, self.work(name, 1))
+                                   for name in "ab"])
+
+        job = self.queue(both)
+        job.get()
+        self.assertRegex(self.output(job), "step b has failed:(?s:.*)in call")
+        self.assertEqual(self.output(job).count("Traceback"), 2)
+
     def test_a_loop_of_steps_gives_way_to_a_retry_that_is_due(self):
         async def watch(run):
             work = asyncio.create_task(run.step("work", self.work("work", 1)))

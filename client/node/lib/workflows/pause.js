@@ -39,7 +39,7 @@ class Pause {
     /** Returns the outcome of a run that pauses.
      * @returns {import('./workflow.js').Outcome} */
     begin() {
-        this.#warnsIfLate = true;
+        this.#warnsIfLate = !this.#host.hasOutcome(); // A retry that is due waits for no branch.
         return {again: PAUSE};
     }
 

@@ -568,12 +568,11 @@ class Workflow {
         return outcome;
     }
 
-    #thrownShow() {
-        for (const [{step}, cause] of this.#thrown) {
-            const {traceback} = failureFrame(cause);
-            if (traceback)
-                this.run.log(`step ${step} has failed:\n${traceback.trimEnd()}\n`);
-        }
+    /** @param {string} name of a step @param {unknown} err */
+    #show(name, err) {
+        const {traceback} = failureFrame(err);
+        if (traceback)
+            this.run.log(`step ${name} has failed:\n${traceback.trimEnd()}\n`);
     }
 
     // A round may leave a deadline unused. But one that awaits none of its waits would spin.
@@ -620,7 +619,10 @@ class Workflow {
         const outcome = this.#trouble ?? (this.#ending?.again === LEFT
             ? this.#ending : this.#withFailures(this.#ending ?? this.#outcome));
         if (this.#trouble || !('error' in (outcome ?? {}))) // Otherwise the run's stack has them.
-            this.#thrownShow();
+            this.#thrown.forEach((cause, {step}) => this.#show(step, cause));
+        for (const [name, failure] of this.#retrying ?? [])
+            if (failure && failure.error !== outcome?.error)
+                this.#show(name, failure.error);
         if (this.#outcome === undefined && !this.run.isCancelled)
             finallyCheck(this.run, this.#startsOver);
         if (this.#failures.size > 0 && this.#outcome?.error instanceof TypeError)

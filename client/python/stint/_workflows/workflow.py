@@ -804,6 +804,9 @@ class Workflow:
             failure.__cause__ = cause
             if pause or raised is None:  # Otherwise the run's traceback has it.
                 self._show(failure.step, cause)
+        for name, error in list(self.retrying.items()):
+            if error is not None and pause and error is not pause.error:
+                self._show(name, error)
         self.enforce_pause(raised)
         is_own_error = (isinstance(raised, Exception)
                         and not isinstance(raised, StepFailed))
