@@ -80,12 +80,34 @@ static int is_stored(const struct redisReply *reply)
            strcmp(head.status, "COMPLETED") == 0;
 }
 
+static void failure_log(const struct worker *w, const struct step_call *call,
+                        const struct redisReply *reply)
+{
+    const struct held *h = call->caller->held;
+    struct journal_head head;
+    size_t len;
+    const char *text = reply_str(reply, 2, &len);
+    if (h == NULL || journal_head_read(&head, text, len) != 0 ||
+        strcmp(head.status, "COMPLETED") == 0)
+        return;
+    if (call->caller->attempt == 0 && strcmp(head.status, "RETRYING") == 0)
+        call->caller->attempt = head.attempts;
+    log_info(w->log, log_event("step_failed"), log_text("id", h->run.id),
+             log_text("function", h->run.function),
+             log_text("group", h->group->shown), log_text("step", head.name),
+             log_text("step_status", head.status),
+             log_n_if(head.attempts > 0, "attempt", head.attempts),
+             log_text("error", call->error));
+}
+
 static void step_heard(struct worker *w, struct step_call *call,
                        const struct redisReply *reply)
 {
     struct held *h = call->caller->held;
     size_t len;
     int is_awaited = step_call_is_awaited(call);
+    if (call->ask.op == STEP_OP_FAIL)
+        failure_log(w, call, reply);
     if (is_awaited && strcmp(reply_str(reply, 1, &len), "STALE") == 0)
         held_drop(w, h);
     else if (is_awaited && call->ask.is_brief && is_stored(reply))

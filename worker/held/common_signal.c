@@ -55,6 +55,23 @@ static int worker_got(const struct worker *w, int number)
             w->clock.mono_ms() - w->reload_mono_ms <= TOGETHER_MS);
 }
 
+/* Returns when the run began, or in a workflow its latest steps. */
+static int64_t began_ms(const struct held *h)
+{
+    int64_t step_ms =
+        h->step.caller != NULL ? h->step.caller->clock.began_ms : 0;
+    return step_ms > 0 ? step_ms : h->run_mono_ms;
+}
+
+/* The error of a workflow's run only says that the step's was refused. */
+static const char *error_shown(const struct worker *w, const struct held *h,
+                               const struct run_result *r)
+{
+    if (h->step.caller != NULL && h->step.caller->doubted.first != NULL)
+        return h->step.caller->doubted.first->error;
+    return held_may_show_error(w, h, r) ? r->error : NULL;
+}
+
 static void release_log(const struct worker *w, const struct held *h,
                         const struct run_result *r)
 {
@@ -63,7 +80,7 @@ static void release_log(const struct worker *w, const struct held *h,
              log_text("function", h->run.function),
              log_text("group", h->group->shown),
              log_n_if(number > 0, "signal", number),
-             log_text("error", held_may_show_error(w, h, r) ? r->error : NULL),
+             log_text("error", error_shown(w, h, r)),
              log_text("text", "it has failed while all processes were told to "
                               "end, so it runs again and loses no attempt. A "
                               "service manager should signal only the main "
@@ -71,11 +88,12 @@ static void release_log(const struct worker *w, const struct held *h,
 }
 
 static void doubt_log(const struct worker *w, const struct held *h,
-                      int64_t wait_ms)
+                      const struct run_result *r, int64_t wait_ms)
 {
     log_warn(w->log, log_event("release"), log_text("id", h->run.id),
              log_text("function", h->run.function),
              log_text("group", h->group->shown), log_s("wait_s", wait_ms),
+             log_text("error", error_shown(w, h, r)),
              log_text("text", "it has failed after all processes were "
                               "told to end. That counts only if this "
                               "worker does not stop within the wait"));
@@ -128,7 +146,7 @@ int common_signal_has_hit(const struct run *run, void *arg)
     if (at_ms > w->signalled_mono_ms)
         w->signalled_mono_ms = at_ms;
     return w->signalled_mono_ms > 0 &&
-           h->run_mono_ms < w->signalled_mono_ms + aftermath_ms(w);
+           began_ms(h) < w->signalled_mono_ms + aftermath_ms(w);
 }
 
 int common_signal_is_certain(struct worker *w, const struct held *h,
@@ -157,11 +175,11 @@ int common_signal_judge(struct worker *w, struct held *h,
             w->signalled_mono_ms + aftermath_ms(w) - w->clock.mono_ms();
         wait_ms = wait_ms > TOGETHER_MS ? wait_ms : TOGETHER_MS;
         doubt_begin(w, h, r, wait_ms);
-        h->doubt->is_excused = h->run_mono_ms <= w->signalled_mono_ms;
+        h->doubt->is_excused = began_ms(h) <= w->signalled_mono_ms;
         if (h->doubt->is_excused)
             release_log(w, h, r);
         else
-            doubt_log(w, h, wait_ms);
+            doubt_log(w, h, r, wait_ms);
         /* A workflow learns of its step's failure in a replay. */
         return h->doubt->is_excused || r->disturbance != NULL;
     }

@@ -268,6 +268,7 @@ void held_note_end(struct worker *w, const struct held *h,
     /* The estimate of Redis's clock may have gone back during a short run. */
     int64_t run_ms =
         worker_redis_ms(w) - (h->run.deadline_wall_ms - h->run.timeout_ms);
+    int64_t of_step = h->step.caller != NULL ? h->step.caller->attempt : 0;
     log_at(w->log, is_well ? STINT_LOG_DEBUG : STINT_LOG_INFO,
            log_event("report"), log_text("id", h->run.id),
            log_text("function", h->run.function),
@@ -275,7 +276,7 @@ void held_note_end(struct worker *w, const struct held *h,
            log_text("status", outcome_word(r->outcome)),
            log_text("step", step_end_culprit(h, r)),
            log_s("run_s", run_ms > 0 ? run_ms : 0),
-           log_n("attempt", h->run.attempt),
+           log_n("attempt", of_step > 0 ? of_step : h->run.attempt),
            log_n_if(r->has_exit == 1, "exit_status", r->exit_status),
            log_n_if(r->has_exit == 2, "signal", r->signal),
            log_text("error", held_may_show_error(w, h, r) ? r->error : NULL));

@@ -9,6 +9,7 @@
 
 #include "err.h"
 #include "held/held.h"
+#include "text/json_text.h"
 
 /* ---- Lists --------------------------------------------------------------- */
 
@@ -81,6 +82,7 @@ static void step_call_drop(struct step_call *call)
 {
     free(call->ask.children);
     free(call->value);
+    free(call->error);
     free(call->answer);
     free(call);
 }
@@ -143,6 +145,22 @@ static size_t children_len(const struct step_ask *ask)
     return ask->children != NULL ? strlen(ask->children) : 0;
 }
 
+/* Returns the error of a failure for the log, or NULL. The caller frees it. */
+static char *error_copy(const struct worker *w, const struct held *h,
+                        const struct step_ask *ask)
+{
+    /* An unseen failure may be a crash, whose error quotes stderr. */
+    struct run_result end = {.has_exit = strstr(ask->detail, "unseen") != NULL};
+    if (ask->value == NULL || !held_may_show_error(w, h, &end))
+        return NULL;
+    json_t *value = json_read(ask->value, ask->value_len,
+                              JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+    char *error = text_copy(json_string_value(json_object_get(value, "error")),
+                            LOG_VALUE_MAX + 8);
+    json_decref(value);
+    return error;
+}
+
 static void step_call_queue(struct worker *w, struct step_call *call)
 {
     call->caller->n_calls++;
@@ -163,6 +181,8 @@ void held_add_step_call(struct worker *w, struct held *h,
     call->value = held_seal(w, h, text_copy(ask->value, ask->value_len));
     call->ask.value = NULL;
     call->ask.children = text_copy(ask->children, children_len(ask));
+    if (ask->op == STEP_OP_FAIL || ask->is_doubted)
+        call->error = error_copy(w, h, ask);
     if (ask->is_doubted) {
         call->ask.op = STEP_OP_FAIL;
         call->bytes += sizeof(*call); /* which bounds their number */

@@ -136,6 +136,8 @@ void step_clock_hear(const struct worker *w, struct held *h,
     if (is_up(clock, now_ms))
         return;
     enum step_op op = ask != NULL ? ask->op : STEP_OP_LOAD;
+    if (op == STEP_OP_BEGIN && clock->n_open == 0)
+        clock->began_ms = now_ms;
     if ((op == STEP_OP_BEGIN || op == STEP_OP_BEGIN_CALL) &&
         clock->n_open < JOURNAL_STEPS_MAX)
         open_add(clock, ask,

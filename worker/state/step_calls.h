@@ -29,6 +29,8 @@ struct step_clock {
     int n_open;
     /* When a step has last ended for which a later one may have waited. */
     int64_t freed_ms;
+    /* When a step has last begun while no other was under way, or 0. */
+    int64_t began_ms;
     /* The timeout that holds while no step is under way. */
     int64_t stretch_due_ms;
     int64_t saving_ms; /* since when a state waits for Redis, or 0 */
@@ -55,6 +57,9 @@ struct step_caller {
     size_t bytes; /* the size of all these calls */
     /* How many replicas must have a step before the run hears of it. */
     int replicas;
+    /* The attempt of the first step that is to be retried, or 0. The run fails
+     * with the error of that step. */
+    int64_t attempt;
     struct step_clock clock;
 };
 
@@ -63,6 +68,7 @@ struct step_call {
     struct step_caller *caller;
     struct step_ask ask; /* Its value is in `value`. */
     char *value;         /* as Redis may keep it; owned, or NULL */
+    char *error; /* of a failure, as the log may show it; owned, or NULL */
     /* The size of its value and children, as the run has sent them. */
     size_t bytes;
     /* The answer while it waits for the replicas. It is owned, or NULL. */

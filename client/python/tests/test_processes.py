@@ -501,8 +501,27 @@ class Inside(Case):
                 stint.default_client().wait(["c"], 60)
             assert sorted(tries) == [0, 1, 2, 2], tries
             ''')
-        self.assertIn("does not stop within the wait", done.stderr)
+        for card in 0, 1:
+            self.assertRegex(done.stderr, f"KeyError: {card}.* does not stop")
         self.assertEqual(self.status("c")["error"], "KeyError: 0")
+
+    def test_ctrl_c_excuses_no_later_step_of_its_run(self):
+        self.run_app('''
+            import signal
+            os.setsid()
+            signal.signal(signal.SIGINT, lambda *_: None)
+            os.environ["PATH"] = os.path.dirname(Worker.keywords["program"])
+            tries = []
+            @stint.task(name="flow")
+            def flow():
+                run = stint.current_run()
+                run.step("press", os.killpg, 0, signal.SIGINT)
+                run.step("work", time.sleep, 1)
+                run.step("fail", lambda: tries.append(1) or 1 / 0)
+            with Worker(program=None, shutdown=1):
+                stint.default_client().wait([flow.delay().id], 60)
+            assert tries == [1], tries
+            ''')
 
     def test_a_run_between_ctrl_c_and_the_close_loses_no_attempt(self):
         self.run_app('''

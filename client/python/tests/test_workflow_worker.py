@@ -315,6 +315,26 @@ class Workflows(WithServer):
             [step["status"] for step in self.client.task_steps(job.id)],
             ["COMPLETED"] * 6 + ["FAILED"])
 
+    def log_of_failed_steps(self):
+        self.worker()
+        self.result(self.job("fails_twice", retry_failed=1, retry_delay=0.1))
+        log = (self.folder / "log").read_text()
+        self.assertEqual(log.count("event=step_failed"), 6)
+        return log
+
+    def test_the_log_has_each_failed_try_of_a_step(self):
+        log = self.log_of_failed_steps()
+        for name in "abc":
+            for n, status in (1, "RETRYING"), (2, "FAILED"):
+                self.assertIn(f"step={name} step_status={status} attempt={n} "
+                              f"error=\"KeyError: '{name}-{n}'\"", log)
+        self.assertRegex(log, "event=report .* attempt=1 .*c-1")
+
+    def test_the_log_has_no_error_of_an_encrypted_step(self):
+        keys = str(HERE.parents[2] / "tests" / "vectors" / "seal.keys")
+        with mock.patch.dict(os.environ, STINT_KEY_FILE=keys):
+            self.assertNotIn("KeyError", self.log_of_failed_steps())
+
     def test_why_names_the_step_that_is_under_way(self):
         self.worker()
         path = self.folder / "notes"

@@ -585,3 +585,13 @@ async def outlasts_async(path, way):
 
     await (current_run().step("a", catch) if way == "catches"
            else current_run().step("a", outlast, path, way))
+
+
+@task(name="fails_twice")
+async def fails_twice():
+    def fail(name):
+        raise KeyError(f"{name}-{current_run().attempt}")
+
+    for names in "ab", "c":
+        await asyncio.gather(*[current_run().step(name, fail, name)
+                               for name in names], return_exceptions=True)
