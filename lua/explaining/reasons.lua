@@ -333,7 +333,9 @@ end
 -- Says where a workflow stands, unless an earlier reason has done so.
 local function explain_step(e)
     local base, id, r = e.t.base, e.t.id, e.r
-    local failed = journal.at(base, id, r, r.failed_step or r.open_failure)
+    -- Of several failures, a workflow gets the first.
+    local failed = journal.at(base, id, r, records.ENDED[r.status] and r.open_failure
+        or r.failed_step or r.open_failure)
     if failed and r.retry_at and not records.ENDED[r.status] then
         explain_retry(e, failed)
         return

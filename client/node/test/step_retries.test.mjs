@@ -118,6 +118,12 @@ scenario('each step that waits for its retry shows its error once', async () => 
     assert.deepEqual((await outputOf(job)).match(/step . has failed:\n/g), ['step b has failed:\n']);
 });
 
+scenario('a workflow that fails shows the failures beside the first', async () => {
+    const job = await queue((run) => Promise.all(['a', 'b'].map((name) => run.step(name, work(name, 1)))));
+    await assert.rejects(job.result(), /step a failed/);
+    assert.deepEqual((await outputOf(job)).match(/step . has failed:\n/g), ['step b has failed:\n']);
+});
+
 scenario('a retry that is due blames no branch for missing the pause', async () => {
     const {write} = process.stderr, written = [];
     process.stderr.write = (text) => written.push(text);

@@ -137,6 +137,17 @@ class Retries(Case):
         self.assertRegex(self.output(job), "step b has failed:(?s:.*)in call")
         self.assertEqual(self.output(job).count("Traceback"), 2)
 
+    def test_a_workflow_that_fails_shows_the_failures_beside_the_first(self):
+        async def both(run):
+            await asyncio.gather(*[run.step(name, self.work(name, 1))
+                                   for name in "ab"])
+
+        job = self.queue(both)
+        self.assertRegex(self.failure(job).error, "step a failed")
+        self.assertIn("Step a has failed", self.client.why(job.id)["reason"])
+        self.assertRegex(self.output(job), "step b has failed:(?s:.*)in call")
+        self.assertEqual(self.output(job).count("in call"), 2)
+
     def test_a_loop_of_steps_gives_way_to_a_retry_that_is_due(self):
         async def watch(run):
             work = asyncio.create_task(run.step("work", self.work("work", 1)))

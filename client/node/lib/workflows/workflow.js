@@ -618,8 +618,9 @@ class Workflow {
             Object.defineProperty(failure, 'cause', {value: cause});
         const outcome = this.#trouble ?? (this.#ending?.again === LEFT
             ? this.#ending : this.#withFailures(this.#ending ?? this.#outcome));
-        if (this.#trouble || !('error' in (outcome ?? {}))) // Otherwise the run's stack has them.
-            this.#thrown.forEach((cause, {step}) => this.#show(step, cause));
+        for (const [failure, cause] of this.#thrown)
+            if (failure !== outcome?.error) // which is in the run's stack
+                this.#show(failure.step, cause);
         for (const [name, failure] of this.#retrying ?? [])
             if (failure && failure.error !== outcome?.error)
                 this.#show(name, failure.error);

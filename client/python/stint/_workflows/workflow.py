@@ -82,6 +82,17 @@ def _is_unbegun(step: Coroutine[Any, Any, Any]) -> bool:
     return inspect.getcoroutinestate(step) == inspect.CORO_CREATED
 
 
+def _shows(raised: BaseException | None, failure: StepFailed) -> bool:
+    """Tells whether the traceback of the run surely has the failure."""
+    if raised is None:
+        return False
+    is_group = type(raised).__name__ == "ExceptionGroup"
+    return any(one is failure for one in (
+        raised, raised.__cause__,
+        None if raised.__suppress_context__ else raised.__context__,
+        *(getattr(raised, "exceptions", ()) if is_group else ())))
+
+
 def _not_awaited(name: str) -> BaseException:
     return outcome.final(RuntimeError(
         "step %s has not run: in an async def, await it" % name))
@@ -802,7 +813,7 @@ class Workflow:
                 pause.error = trouble.error
         for failure, cause in self.raised:  # for the traceback
             failure.__cause__ = cause
-            if pause or raised is None:  # Otherwise the run's traceback has it.
+            if pause or not _shows(raised, failure):
                 self._show(failure.step, cause)
         for name, error in list(self.retrying.items()):
             if error is not None and pause and error is not pause.error:
