@@ -104,7 +104,8 @@ static int watchers_start(stint_worker *sw, struct stint_err *err)
 {
     /* Ctrl-C is for the application, but it also hits the programs of its runs.
      * So the guard stays in their process group, and the worker leaves it. */
-    int leaves = executors_are_attached(sw) && getenv("STINT_SETSID") != NULL;
+    sw->w.is_attached = executors_are_attached(sw);
+    int leaves = sw->w.is_attached && getenv("STINT_SETSID") != NULL;
     sw->guard = guard_start(sw->w.name, leaves, &sw->guard_fd, err);
     if (sw->guard < 0)
         return -1;

@@ -90,14 +90,12 @@ static void failure_log(const struct worker *w, const struct step_call *call,
     if (h == NULL || journal_head_read(&head, text, len) != 0 ||
         strcmp(head.status, "COMPLETED") == 0)
         return;
-    if (call->caller->attempt == 0 && strcmp(head.status, "RETRYING") == 0)
-        call->caller->attempt = head.attempts;
-    log_info(w->log, log_event("step_failed"), log_text("id", h->run.id),
-             log_text("function", h->run.function),
-             log_text("group", h->group->shown), log_text("step", head.name),
-             log_text("step_status", head.status),
-             log_n_if(head.attempts > 0, "attempt", head.attempts),
-             log_text("error", call->error));
+    log_at(w->log, held_failure_level(w), log_event("step_failed"),
+           log_text("id", h->run.id), log_text("function", h->run.function),
+           log_text("group", h->group->shown), log_text("step", head.name),
+           log_text("step_status", head.status),
+           log_n_if(head.attempts > 0, "attempt", head.attempts),
+           log_text("error", call->error));
 }
 
 static void step_heard(struct worker *w, struct step_call *call,

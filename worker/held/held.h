@@ -69,6 +69,8 @@ void held_set_outcome(struct worker *w, struct held *h,
 /* Returns 1 if the log may have the error of a run. */
 int held_may_show_error(const struct worker *w, const struct held *h,
                         const struct run_result *r);
+/* An application may show only the warnings of its worker. */
+enum stint_log_level held_failure_level(const struct worker *w);
 /* Counts and logs the end of a run. */
 void held_note_end(struct worker *w, const struct held *h,
                    const struct run_result *r);

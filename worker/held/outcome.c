@@ -254,8 +254,13 @@ void held_set_outcome(struct worker *w, struct held *h,
 int held_may_show_error(const struct worker *w, const struct held *h,
                         const struct run_result *r)
 {
-    return w->log_runs || h->run.is_echoed ||
-           (!h->run.is_secret && !r->has_exit);
+    return w->log_runs == 1 || h->run.is_echoed ||
+           (!h->run.is_secret && (w->log_runs || !r->has_exit));
+}
+
+enum stint_log_level held_failure_level(const struct worker *w)
+{
+    return w->is_attached ? STINT_LOG_WARN : STINT_LOG_INFO;
 }
 
 void held_note_end(struct worker *w, const struct held *h,
@@ -268,15 +273,14 @@ void held_note_end(struct worker *w, const struct held *h,
     /* The estimate of Redis's clock may have gone back during a short run. */
     int64_t run_ms =
         worker_redis_ms(w) - (h->run.deadline_wall_ms - h->run.timeout_ms);
-    int64_t of_step = h->step.caller != NULL ? h->step.caller->attempt : 0;
-    log_at(w->log, is_well ? STINT_LOG_DEBUG : STINT_LOG_INFO,
+    log_at(w->log, is_well ? STINT_LOG_DEBUG : held_failure_level(w),
            log_event("report"), log_text("id", h->run.id),
            log_text("function", h->run.function),
            log_text("group", h->group->shown),
            log_text("status", outcome_word(r->outcome)),
            log_text("step", step_end_culprit(h, r)),
            log_s("run_s", run_ms > 0 ? run_ms : 0),
-           log_n("attempt", of_step > 0 ? of_step : h->run.attempt),
+           log_n("attempt", h->run.attempt),
            log_n_if(r->has_exit == 1, "exit_status", r->exit_status),
            log_n_if(r->has_exit == 2, "signal", r->signal),
            log_text("error", held_may_show_error(w, h, r) ? r->error : NULL));

@@ -57,9 +57,6 @@ struct step_caller {
     size_t bytes; /* the size of all these calls */
     /* How many replicas must have a step before the run hears of it. */
     int replicas;
-    /* The attempt of the first step that is to be retried, or 0. The run fails
-     * with the error of that step. */
-    int64_t attempt;
     struct step_clock clock;
 };
 

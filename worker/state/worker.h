@@ -491,6 +491,7 @@ struct worker {
     struct config *config;     /* New runs use it. It is borrowed. */
     const struct log *log;     /* borrowed */
     int log_runs;              /* It logs the start and end of each run. */
+    int is_attached;           /* It works within an application. */
     enum echo_mode log_output; /* for functions that set none */
     int is_disabled;           /* It takes no new tasks. */
     int64_t reload_mono_ms;    /* when SIGHUP last came, or 0 */

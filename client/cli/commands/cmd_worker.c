@@ -476,7 +476,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
             g.child.attach == INT64_MIN;
         o.log = log_print;
         o.log_arg = &how;
-        o.log_runs = how.most == STINT_LOG_DEBUG;
+        o.log_runs = how.most == STINT_LOG_DEBUG ? 2 : 0;
         int is_attached = g.child.attach != INT64_MIN;
         int64_t wait_ms = redis_wait_ms(&o, is_attached);
         status = g.supervise ? worker_supervise(&o, wait_ms)

@@ -279,7 +279,8 @@ struct stint_worker_options {
     /* With 1, the log has a line at STINT_LOG_DEBUG for the start and the end
      * of each run, and the error of each failed run. With 0, it has a line only
      * for a run that did not complete. That line lacks the error if the task is
-     * encrypted, or if the error quotes output that log_output keeps out. */
+     * encrypted, or if the error quotes output that log_output keeps out. 2 is
+     * like 1, but without the errors of encrypted tasks. */
     int log_runs;
     /* With 1, the worker reports READY, STATUS, RELOADING, STOPPING and
      * WATCHDOG to the service manager, as by stint_notify. Use it if the

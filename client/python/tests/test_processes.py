@@ -501,6 +501,8 @@ class Inside(Case):
                 stint.default_client().wait(["c"], 60)
             assert sorted(tries) == [0, 1, 2, 2], tries
             ''')
+        self.assertRegex(done.stderr, "event=report .*KeyError: 0")
+        self.assertRegex(done.stderr, "event=step_failed .*KeyError: 1")
         for card in 0, 1:
             self.assertRegex(done.stderr, f"KeyError: {card}.* does not stop")
         self.assertEqual(self.status("c")["error"], "KeyError: 0")

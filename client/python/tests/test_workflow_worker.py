@@ -316,7 +316,7 @@ class Workflows(WithServer):
             ["COMPLETED"] * 6 + ["FAILED"])
 
     def log_of_failed_steps(self):
-        self.worker()
+        self.worker("--log-level", "debug")
         self.result(self.job("fails_twice", retry_failed=1, retry_delay=0.1))
         log = (self.folder / "log").read_text()
         self.assertEqual(log.count("event=step_failed"), 6)
@@ -328,7 +328,6 @@ class Workflows(WithServer):
             for n, status in (1, "RETRYING"), (2, "FAILED"):
                 self.assertIn(f"step={name} step_status={status} attempt={n} "
                               f"error=\"KeyError: '{name}-{n}'\"", log)
-        self.assertRegex(log, "event=report .* attempt=1 .*c-1")
 
     def test_the_log_has_no_error_of_an_encrypted_step(self):
         keys = str(HERE.parents[2] / "tests" / "vectors" / "seal.keys")
