@@ -94,10 +94,10 @@ set(alone_properties RUN_SERIAL ON)
 
 # The longest begin first, so that none is left to run by itself at the end.
 set(first_tests install/build "lint/(python|shell|tidy)" model/spin hosted/urls
-  "torture/.*campaign" "python/test_(celery_.*|child)"
+  "torture/.*campaign" "python/test_(celery_.*|child|workflow_worker)"
   "script/test_(calls|nomem|random_both|spool|wire)" unit/test_testing "sim/fleet.*"
   "system/test_(acl|broker_auth|cluster|collect|drain|evalsha|golden|guides|packages)"
-  "node/(application|child|overlap)" "released/.*")
+  "node/(application|child|overlap|workflow_worker)" "released/.*")
 set(first_properties COST 100)
 
 # Chromium, a broker and two workers compute where other tests wait, so they count as five
