@@ -175,7 +175,10 @@ int common_signal_judge(struct worker *w, struct held *h,
             w->signalled_mono_ms + aftermath_ms(w) - w->clock.mono_ms();
         wait_ms = wait_ms > TOGETHER_MS ? wait_ms : TOGETHER_MS;
         doubt_begin(w, h, r, wait_ms);
-        h->doubt->is_excused = began_ms(h) <= w->signalled_mono_ms;
+        /* The worker hears of a step only after that has begun. */
+        h->doubt->is_excused =
+            h->run_mono_ms <= w->signalled_mono_ms &&
+            began_ms(h) <= w->signalled_mono_ms + TOGETHER_MS;
         if (h->doubt->is_excused)
             release_log(w, h, r);
         else

@@ -507,6 +507,29 @@ class Inside(Case):
             self.assertRegex(done.stderr, f"KeyError: {card}.* does not stop")
         self.assertEqual(self.status("c")["error"], "KeyError: 0")
 
+    def test_ctrl_c_excuses_a_step_of_which_the_worker_hears_late(self):
+        self.run_app('''
+            import signal
+            os.setsid()
+            signal.signal(signal.SIGINT, lambda *_: None)
+            os.environ["PATH"] = os.path.dirname(Worker.keywords["program"])
+            tries = []
+            def convert():
+                tries.append(1)
+                if len(tries) == 1:
+                    os.killpg(0, signal.SIGINT)
+                    time.sleep(0.03)
+                worker._process.send_signal(signal.SIGCONT)
+                assert len(tries) == 2
+            @stint.task(name="flow")
+            def flow():
+                if not tries:
+                    worker._process.send_signal(signal.SIGSTOP)
+                stint.current_run().step("convert", convert)
+            with Worker(program=None, shutdown=1) as worker:
+                flow.delay().get(60)
+            ''')
+
     def test_ctrl_c_excuses_no_later_step_of_its_run(self):
         self.run_app('''
             import signal
