@@ -207,6 +207,9 @@ size_t text_print(FILE *to, const char *text);
 /* Does the same, but keeps line feeds and tabs. It indents the lines after the
  * first by `indent` blanks, which must be above 0. */
 size_t text_print_lines(FILE *to, const char *text, int indent);
+/* Puts one blank in the place of each line break and of the indent behind it, for
+ * an error that has to fit into one line. Returns `text`. */
+char *text_unwrap(char *text);
 /* As text_print on stdout, filled with blanks to `width` columns. */
 void cell_print(const char *text, size_t width);
 /* field_print prints "key  value" in one or more lines. It prints nothing for

@@ -313,14 +313,25 @@ local function explain_child(e)
     end
 end
 
+-- Names a step that has failed. `left` is the time until its retry, if that is to be told. The
+-- client adds the step's error, which may be encrypted, unless the task has ended with an error.
+local function explain_failure(e, step, left)
+    local with_error = e.r.status ~= 'FAILED' and e.r.status ~= 'TIMEOUT' and 1 or nil
+    if step.kind == 'call' then -- Each child counts its own tries.
+        say(e, 'call_has_failed', {step = step.name, with_error = with_error})
+    elseif left then
+        say(e, 'step_retry_due', {step = step.name, attempts = step.attempts, left = left,
+                                  with_error = with_error})
+    else
+        say(e, 'step_has_failed', {step = step.name, attempts = step.attempts,
+                                   with_error = with_error})
+    end
+end
+
 -- Names the step that is tried again next, and a failure that has to wait for it.
 local function explain_retry(e, step)
     local r, left = e.r, e.r.retry_at - e.t.now
-    if r.awaits and left > 0 then
-        say(e, 'step_retry_due', {step = step.name, attempts = step.attempts, left = left})
-    else
-        say(e, 'step_has_failed', {step = step.name, attempts = step.attempts})
-    end
+    explain_failure(e, step, r.awaits and left > 0 and left)
     if r.status == 'RUNNING' then
         say(e, 'retry_waits')
     end
@@ -339,14 +350,14 @@ local function explain_step(e)
     if failed and r.retry_at and not records.ENDED[r.status] then
         explain_retry(e, failed)
         return
-    elseif e.has_named_step or r.status == 'COMPLETED' then
+    elseif e.has_named_step then
         return
     end
     local last = journal.at(base, id, r, num(r.step_count - 1))
     if e.step and r.status == 'QUEUED' then
         say(e, 'goes_on_at_step', {step = name_step(e)})
     elseif failed then
-        say(e, 'step_has_failed', {step = failed.name, attempts = failed.attempts})
+        explain_failure(e, failed)
         if r.status == 'RUNNING' and failed.status == 'FAILED' and last
             and last.index ~= failed.index then
             say(e, 'failure_waits')
@@ -361,6 +372,14 @@ local function explain_step(e)
         say(e, 'failure_stays', {step = kept.name})
     elseif r.status == 'FAILED' and not failed and last and last.status == 'COMPLETED' then
         say(e, 'failed_between_steps')
+    end
+end
+
+-- A saga that has undone its work is COMPLETED too, so this names the failure that it has caught.
+local function explain_caught(e)
+    local step = journal.at(e.t.base, e.t.id, e.r, e.r.open_failure or e.r.kept_failure)
+    if step and step.status == 'FAILED' then
+        explain_failure(e, step)
     end
 end
 
@@ -409,7 +428,9 @@ function reasons.choose(t, fleet)
     else
         say(e, 'broken')
     end
-    if r.step_count then
+    if r.step_count and r.status == 'COMPLETED' then
+        explain_caught(e)
+    elseif r.step_count then
         explain_step(e)
     end
     if r.has_branches and r.status == 'QUEUED' then

@@ -821,6 +821,26 @@ TEST(test_why_tells_that_a_failure_waits_for_other_steps)
     assert_false(why_has("failure_waits"));
 }
 
+TEST(test_why_names_the_failure_that_a_completed_saga_has_caught)
+{
+    flow_start("");
+    STEP_OK("fail_step", "hotel", "0", "e");
+    DONE("undo");
+    ENDS("COMPLETED");
+    assert_why("step_has_failed,attempts,1,step,hotel,with_error,1");
+}
+
+TEST(test_why_counts_no_tries_of_a_call_and_repeats_no_error)
+{
+    flow_start("");
+    flow_call("c");
+    STEP_OK("fail_step", "c", "0", "e");
+    assert_why("call_has_failed,step,c,with_error,1");
+    ENDS("FAILED");
+    assert_why("call_has_failed,step,c");
+    assert_false(why_has("with_error"));
+}
+
 TEST(test_why_names_the_step_and_what_it_waits_for)
 {
     flow_start("retry=1 delay=5");

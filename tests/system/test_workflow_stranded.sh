@@ -59,6 +59,14 @@ STINT_KEY_FILE=keys s queue-task nothing --id sealed
 strand locked '{"function": "nothing", "depends_on": ["main/sealed"]}'
 until_true 20 "a key" says locked ".* knows function nothing and has key $key\."
 
+s queue-task saga --id undone
+ends COMPLETED undone
+exits "why" 0 "$STINT" why undone
+equal "a caught failure" "pay has failed 1 time. The error of step pay: ValueError: no card." \
+    "${out#*Step }"
+exits "the steps" 0 "$STINT" task-status undone
+[[ $out == *"ValueError: no card"* ]] || fail "the error is not in one line: $out"
+
 ids=(failing locked off unknown paused unserved circle member owner)
 reasons=$(for id in "${ids[@]}"; do "$STINT" why "$id" --json; done | python3 -c '
 import json, sys

@@ -24,6 +24,18 @@ def echo(word: str) -> str:
     return word
 
 
+def decline() -> None:
+    raise ValueError("no\n  card")
+
+
+@stint.task
+def saga() -> None:
+    try:
+        stint.current_run().step("pay", decline)
+    except stint.StepFailed:
+        stint.current_run().step("undo", nothing)
+
+
 @stint.task
 def spreads(children: list[dict[str, object]], last: str) -> list[object]:
     """Maps each kind of child over eight words, and then waits for a signal."""

@@ -37,6 +37,13 @@ TEST(nothing_steers_the_terminal)
     assert_int_equal(text_columns("\x1b[2J"), 7);
 }
 
+TEST(an_error_of_several_lines_fits_into_one)
+{
+    char text[] = "1 error\nn\r\n\n \tis  bad\x1b\n", empty[] = "";
+    assert_string_equal(text_unwrap(text), "1 error n is  bad\x1b");
+    assert_string_equal(text_unwrap(empty), "");
+}
+
 TEST(what_is_no_utf8_is_escaped)
 {
     piece_is("\xff", 1, "\\xff", 4);

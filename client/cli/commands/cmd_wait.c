@@ -129,7 +129,7 @@ static void reason_ask(struct waited *w)
     if (stint_why(w->s, w->group, w->ids->at[i], &why, &ignored))
         return;
     snprintf(note, sizeof note, "%s%s%s", w->ids->n > 1 ? w->ids->at[i] : "",
-             w->ids->n > 1 ? ": " : "", why.reason);
+             w->ids->n > 1 ? ": " : "", text_unwrap(why.reason));
     progress_note(&w->bar, note);
 }
 

@@ -43,7 +43,7 @@ static int why_show(const struct common *common, const char *group)
         why_json(id, &why);
     else {
         printf("%s: ", why.status);
-        cell_print(why.reason, 0);
+        cell_print(text_unwrap(why.reason), 0);
         putchar('\n');
     }
     stint_close(s);

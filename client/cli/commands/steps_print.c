@@ -49,7 +49,8 @@ static char *value_describe(const struct stint_step *step, bool is_whole)
     if (step->until_ms)
         time_text_write(step->until_ms, until);
     if (step->error)
-        return text_join("", step->error, is_whole ? most : 4 * most);
+        return text_unwrap(
+            text_join("", step->error, is_whole ? most : 4 * most));
     if (step->result)
         return text_join("", step->result, most);
     if (step->locked)

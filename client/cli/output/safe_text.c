@@ -87,6 +87,20 @@ size_t text_print(FILE *to, const char *text)
     return text_print_lines(to, text, 0);
 }
 
+char *text_unwrap(char *text)
+{
+    char *to = text;
+    for (const char *at = text; *at;) {
+        size_t gap = *at == '\n' || *at == '\r' ? strspn(at, "\r\n\t ") : 0;
+        if (gap == 0)
+            *to++ = *at++;
+        else if (*(at += gap))
+            *to++ = ' ';
+    }
+    *to = '\0';
+    return text;
+}
+
 void cell_print(const char *text, size_t width)
 {
     size_t columns = text_print(stdout, text);

@@ -46,6 +46,7 @@ struct explaining {
     group_name group, part;
     struct fleet fleet;
     char outcome[REASON_CAP]; /* ends the sentence about an ended task */
+    const char *failed_step;  /* the step whose error ends the text, or NULL */
 };
 
 /* ---- The workers --------------------------------------------------------- */
@@ -250,8 +251,7 @@ static int outcome_read(struct explaining *e, struct stint_err *err)
 
 /* Appends a reason: its name, and then the name and text of each value. Returns
  * -1 if the text is full. */
-static int reason_write(const struct explaining *e,
-                        const struct redisReply *reason,
+static int reason_write(struct explaining *e, const struct redisReply *reason,
                         char text[static REASON_CAP])
 {
     enum { OWN = 4 };
@@ -271,6 +271,8 @@ static int reason_write(const struct explaining *e,
             value->text = parents;
         }
     }
+    if (*sentence_value(values, "with_error") != '\0')
+        e->failed_step = sentence_value(values, "step");
     if (*text != '\0' && sentence_append(text, REASON_CAP, " "))
         return -1;
     return sentence_write(text, REASON_CAP, reply_str(reason, 0, &len), values);
@@ -293,6 +295,30 @@ static void failure_write(stint *s, const char *ref,
         sentence_write(text, REASON_CAP, "caused_by_failure", values);
     }
     stint_status_free(t);
+}
+
+/* A stint_step_fn. It keeps the error of the failed step as the outcome. */
+static int step_error_keep(const struct stint_step *step, void *arg)
+{
+    struct explaining *e = arg;
+    int is_found = strcmp(step->name, e->failed_step) == 0;
+    if (is_found && step->error != NULL && *step->error != '\0')
+        outcome_write(e->outcome, step->error);
+    return is_found;
+}
+
+/* Appends the error of the failed step, if it can be read. It comes last, so
+ * that a long one takes no room from the reasons. */
+static void step_error_write(struct explaining *e, char text[static REASON_CAP])
+{
+    struct stint_err ignored = {0};
+    const struct sentence_value values[] = {
+        {"step", e->failed_step}, {"outcome", e->outcome}, {NULL, NULL}};
+    *e->outcome = '\0';
+    if (stint_task_steps(e->s, e->group, e->id, step_error_keep, e, &ignored) >=
+            0 &&
+        *e->outcome != '\0' && sentence_append(text, REASON_CAP, " ") == 0)
+        sentence_write(text, REASON_CAP, "step_error", values);
 }
 
 /* Appends the sentence about the first cause. A parent that is running needs
@@ -365,6 +391,8 @@ static int why_tell(struct explaining *e, const struct redisReply *r,
     do
         rc = reasons_write(e, reasons, why->reason, err);
     while (rc > 0 && outcome_shorten(e->outcome));
+    if (rc == 0 && e->failed_step != NULL)
+        step_error_write(e, why->reason);
     return rc < 0 ? -1 : 0;
 }
 

@@ -57,6 +57,18 @@ scenario('a success beside it does not restart the backoff', async () => {
     assert.ok(times[4].at(-1) >= 0.75 * (10 + 30 + 90 + 270), String(times[4]));
 });
 
+scenario('why gives the error of a retry, and of a caught failure', async () => {
+    const job = await queue(async (run) => {
+        await run.step('car', work('car'));
+        await run.step('hotel', work('hotel', 9, new Error('full')), SLOW)
+            .catch(() => run.step('undo', work('undo')));
+    });
+    await t.advance(60);
+    assert.match((await t.client.why(job.id)).reason, /1 time. The error of step hotel: Error: full.$/);
+    await job.result();
+    assert.match((await t.client.why(job.id)).reason, /3 times. The error of step hotel: Error: full.$/);
+});
+
 scenario('each step knows its attempt', async () => {
     const job = await queue((run) => Promise.all(
         [run.step('a', work('a', 1)), run.step('b', work('b', 99))]), {retry_failed: 2});

@@ -9,7 +9,7 @@ from unittest import mock
 from collections import defaultdict
 from functools import partial
 
-from stint import Retry, StepFailed, current_run, task
+from stint import Again, Retry, StepFailed, current_run, task
 from workflow_case import Case, broken, done, double, note
 
 
@@ -62,6 +62,33 @@ class Retries(Case):
 
         self.queue(sync, retry_failed=4, retry_backoff=3).get()
         self.assertGreaterEqual(self.times[4][-1], 0.75 * (10 + 30 + 90 + 270))
+
+    def test_why_gives_the_error_of_a_retry_and_of_a_caught_failure(self):
+        def saga(run):
+            run.step("car", self.work("car"))
+            try:
+                run.step("hotel", slow, self.work("hotel", 9, OSError("full")))
+            except StepFailed:
+                run.step("undo", self.work("undo"))
+
+        job = self.queue(saga)
+        for seconds, count in (60, "1 time"), (7200, "3 times"):
+            self.t.advance(seconds)
+            self.assertRegex(self.client.why(job.id)["reason"],
+                             f"{count}. The error of step hotel: OSError: full")
+        self.assertEqual(self.times["undo"], [7200])
+
+    def test_a_failure_shows_if_its_handler_raises_again(self):
+        def poll(run):
+            try:
+                run.step("ask", self.work("ask", 1))
+            except StepFailed as e:
+                if run.state is None:
+                    raise Again(state=1) from e
+
+        job = self.queue(poll)
+        job.get()
+        self.assertRegex(self.output(job), "ask has failed:(?s:.*)in call")
 
     def test_each_step_knows_its_attempt(self):
         async def send(run):

@@ -8,7 +8,7 @@ const {groupOfPart} = require('../base/ids.js');
 const {span, timeWrite} = require('../base/time.js');
 const {memory} = require('../connection/testing_switch.js');
 const {firstCause} = require('./graph.js');
-const {hasEnded, stateRead} = require('./status.js');
+const {hasEnded, stateRead, stepsRead} = require('./status.js');
 const {SENTENCES} = require('./why_sentences.js');
 
 /** @typedef {import('../connection/scripts.js').Caller} Caller */
@@ -51,18 +51,21 @@ async function parentText(client, caller, ref) {
     return sentence('parent_task', {task: `${groupOfPart(part)}/${id}`, status});
 }
 
+/** @param {string[]} reason its name, and then the name and text of each value
+ * @returns {Record<string, string>} */
+const valuesOf = ([, ...pairs]) =>
+    Object.fromEntries(pairs.flatMap((text, i) => i % 2 ? [[pairs[i - 1], text]] : []));
+
 /** @param {object} client
  * @param {Caller} caller
- * @param {string[]} reason its name, and then the name and text of each value
+ * @param {string[]} reason
  * @param {Record<string, string>} known the values that the script does not have */
-async function reasonText(client, caller, [name, ...pairs], known) {
-    const values = {...known};
-    for (let i = 0; i + 1 < pairs.length; i += 2)
-        values[pairs[i]] = pairs[i + 1];
+async function reasonText(client, caller, reason, known) {
+    const values = {...known, ...valuesOf(reason)};
     if (values.parents)
         values.parents = (await Promise.all(values.parents.split(' ').map(
             (ref) => parentText(client, caller, ref)))).join(', ');
-    return sentence(name, values);
+    return sentence(reason[0], values);
 }
 
 /** Returns what the script asks about the workers, and the values for the sentence
@@ -113,6 +116,14 @@ async function failureText(client, ref) {
         ? ` ${sentence('caused_by_failure', {outcome: outcomeText(task.error)})}` : '';
 }
 
+/** Returns the sentence about the error of a step, if it can be read.
+ * @param {Caller} caller @param {string} part @param {string} id @param {string} name */
+async function stepError(caller, part, id, name) {
+    const steps = await stepsRead(caller, part, id).catch(() => []);
+    return steps.filter((step) => step.name === name && step.error)
+        .map(({error}) => sentence('step_error', {step: name, outcome: outcomeText(error)}));
+}
+
 /** Ends the sentence about an ended task.
  * @param {string} reason */
 function outcomeText(reason) {
@@ -145,6 +156,8 @@ async function whyRead(client, caller, part, id) {
         await reasonText(client, caller, reason, known) +
         (/_(parents|children)$/.test(reason[0])
             ? await causeText(client, caller, `${part}/${id}`) : '')));
+    for (const {step} of reasons.map(valuesOf).filter((values) => values.with_error))
+        sentences.push(...await stepError(caller, part, id, step));
     return {id, status, reason: sentences.join(' '), ahead: ahead ? Number(ahead) : null,
             about_s: ended ? Math.round(ahead * 600 / ended) / 10 : null};
 }

@@ -17,6 +17,7 @@ const SENTENCES = {
     "also_waits_at_step": "It also waits at step {step}.",
     "goes_on_at_step": "It will go on at step {step}.",
     "step_has_failed": "Step {step} has failed {attempts:time|times}.",
+    "call_has_failed": "Step {step}, which calls other tasks, has failed.",
     "step_retry_due": "Step {step} has failed {attempts:time|times}, and is tried again in {left:span}.",
     "retry_waits": "Its retry begins only when no other step is under way.",
     "failure_awaits_retry": "Step {step} has failed for the last time, and the workflow gets that failure after the retries of the other steps. No new step begins before.",
@@ -117,6 +118,7 @@ const SENTENCES = {
     "parent_batch": "batch {batch} ({status}; {ended} of {total} tasks have ended)",
     "parent_open_batch": "batch {batch} (open until somebody closes it; {ended} of {total} tasks have ended)",
     "parent_unknown_batch": "batch {batch} (?)",
+    "step_error": "The error of step {step}{outcome}",
     "unknown_reason": "A newer version of Stint can explain the reason {name}.",
 };
 

@@ -15,7 +15,7 @@ from .._connection.routing import Link
 from .batches import Batch
 from .fleet import workers
 from .graph import first_cause
-from .status import ENDED, State
+from .status import ENDED, State, steps_read
 from .why_sentences import SENTENCES
 
 _PLACEHOLDER = re.compile(r"\{(\w+):?([^}]*)\}")
@@ -103,6 +103,17 @@ def _failure(link: Link, ref: str, status_of: StatusOf) -> list[str]:
             ] if error else []
 
 
+def _step_error(link: Link, part: str, id: str, name: str) -> list[str]:
+    """Returns the sentence about the error of a step, if it can be read."""
+    try:
+        steps = steps_read(link, part, id)
+    except Error:
+        return []
+    return [_sentence(link, "step_error",
+                      {"step": name, "outcome": _outcome(step["error"])})
+            for step in steps if step["name"] == name and step.get("error")]
+
+
 def _cause(link: Link, part: str, id: str, status_of: StatusOf) -> list[str]:
     """Returns the sentence about the first cause, if there is more to say than
     that a parent is running."""
@@ -137,13 +148,15 @@ def explain(link: Link, part: str, id: str,
                     "library load", "PROTOCOL")
     if status in ENDED:
         known["outcome"] = _outcome(status_of(group, id)["reason"])
-    sentences = []
+    sentences, errors = [], []
     for name, *pairs in reasons:
         values = {**dict(zip(pairs[::2], pairs[1::2])), **known}
         sentences.append(_sentence(link, name, values))
         if name.endswith(("_parents", "_children")):
             sentences += _cause(link, part, id, status_of)
-    text = " ".join(sentences)
+        if "with_error" in values:
+            errors += _step_error(link, part, id, values["step"])
+    text = " ".join(sentences + errors)
     about_s = round(int(ahead) * 60 / int(ended), 1) if ended else None
     return {"id": id, "status": status, "reason": text,
             "ahead": int(ahead) if ahead else None, "about_s": about_s}

@@ -84,7 +84,7 @@ def _is_unbegun(step: Coroutine[Any, Any, Any]) -> bool:
 
 def _shows(raised: BaseException | None, failure: StepFailed) -> bool:
     """Tells whether the traceback of the run surely has the failure."""
-    if raised is None:
+    if raised is None or isinstance(raised, (Again, SystemExit)):
         return False
     is_group = type(raised).__name__ == "ExceptionGroup"
     return any(one is failure for one in (
