@@ -423,3 +423,16 @@ test('a failure names the option that a deployment has raised', async (context) 
         assert.equal(/keeps the (\S+)/.exec(output)?.[1], Object.entries(old)[0]?.join('='));
     }
 });
+
+test('a test, which shows no output, gets each warning', async (context) => {
+    const {mock} = context.mock.method(process, 'emitWarning', () => {});
+    await outputOf(async (run) => {
+        await run.step('look', () => ({Müller: new WeakMap()}));
+        if ((run.state ?? 0) < 3)
+            run.again({state: (run.state ?? 0) + 1});
+    });
+    await outputOf((run) => void run.sleep('night', 60));
+    const shown = mock.calls.map((call) => call.arguments[0]).join('\n');
+    assert.match(shown, /could not be stored whole[^]*calls again\(\)[^]*returned while step night waits/);
+    assert.doesNotMatch(shown, /Müller/);
+});

@@ -13,7 +13,8 @@ const {answerFrame} = require('../worker/invoke.js');
 const {Run} = require('../worker/run.js');
 const {siblingsWatch} = require('../worker/sibling_promises.js');
 const {allsWatch} = require('../workflows/failed_alls.js');
-const {racesWatch, warn} = require('../workflows/racing_waits.js');
+const {racesWatch} = require('../workflows/racing_waits.js');
+const {warn} = require('../workflows/warn.js');
 
 const STATUSES = {done: 'COMPLETED', failed: 'FAILED', again: 'CONTINUED',
                   timeout: 'TIMEOUT', stopped: 'STOPPED'};

@@ -11,11 +11,12 @@ const {DELAY_NOTE} = require('../runs/current.js');
 const {markFinal, markUnrun} = require('../runs/outcome.js');
 const {endNote, inside, restartNote, workflowNote} = require('../workflows/branches.js');
 const {Journal, Trouble} = require('../workflows/journal.js');
-const {OVERLAPS, warn} = require('../workflows/racing_waits.js');
+const {OVERLAPS} = require('../workflows/racing_waits.js');
 const {Replay} = require('../workflows/replay.js');
 const {Steps} = require('../workflows/steps.js');
 const {ARGUMENTS, Defaults} = require('../workflows/stored_defaults.js');
 const {Workflow} = require('../workflows/workflow.js');
+const {warn} = require('../workflows/warn.js');
 
 const PROGRESS_MS = 100; // people do not read faster
 const TEXT_CHARS = 256 * 1024; // of a frame: all escaped, 1.5 MiB
@@ -303,9 +304,9 @@ class Run {
         if (outcome.again !== undefined)
             this.#again = outcome.again;
         else if (this.#again !== null && journal?.steps.size > 0 && !journal.isChanged)
-            this.log(`stint: ${this.function} has only replayed its steps, and calls again() ` +
+            warn(this, `${this.function} has only replayed its steps, and calls again() ` +
                      'once more. again() keeps the steps, so they do not run again. To poll, ' +
-                     'loop with run.sleep, or use run.startOver.\n');
+                     'loop with run.sleep, or use run.startOver.');
         if ('value' in outcome && !this.#steps?.flow.names.counts.size && this.#again === null)
             this.#replay?.skipNote();
         if ('value' in outcome)

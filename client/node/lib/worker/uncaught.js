@@ -14,7 +14,7 @@ const {failureFrame, isFinal} = require('../runs/outcome.js');
 const {sharedCaller} = require('../runs/shared_callbacks.js');
 const {inside} = require('../workflows/branches.js');
 const {rejectionNote} = require('../workflows/cut_off_steps.js');
-const {warn} = require('../workflows/racing_waits.js');
+const {warn} = require('../workflows/warn.js');
 const {uncaughtLog} = require('./protocol.js');
 
 /** @typedef {import('./protocol.js').Child} Child */

@@ -33,9 +33,9 @@ const {causeRead, failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfter
 const {digestOf} = require('./input_data.js');
 const {Trouble, WAITS} = require('./journal.js');
 const {calleeOfMock, isMock} = require('./mocked_tasks.js');
-const {warn} = require('./racing_waits.js');
 const {decoded} = require('./step_values.js');
 const {stepKey} = require('./workflow.js');
+const {warn} = require('./warn.js');
 
 /** @typedef {import('./child_tasks.js').Outcome} Outcome */
 /** @typedef {import('../client/client.js').Client} Client */

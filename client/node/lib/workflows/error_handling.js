@@ -3,8 +3,8 @@
 // a pause leaves out. It reads the source of the handler, so only a warning may depend on it.
 'use strict';
 const {registry} = require('../functions/registry.js');
-const {warn} = require('./racing_waits.js');
 const {codeOf} = require('./step_source.js');
+const {warn} = require('./warn.js');
 
 const STEP = '\\.(?:step|sleep|waitFor|waitAny|call|map|startOver)\\b';
 
@@ -99,8 +99,8 @@ function catchCheck(run, {step, cause, errorClass, errorClasses}) {
  * @param {import('../worker/run.js').Run} run */
 function copyNote(run) {
     if (/\bcause\b/.test(handlerOf(run)?.code ?? ''))
-        run.log("stint: the cause of a StepFailed is a copy, with the error's plain fields. To " +
-                'use its methods or other fields, catch the error inside the step.\n');
+        warn(run, "the cause of a StepFailed is a copy, with the error's plain fields. To " +
+                'use its methods or other fields, catch the error inside the step.');
 }
 
 module.exports = {catchCheck, copyNote, finallyCheck};

@@ -6,7 +6,8 @@
 const {clearTimeout, nextTick, setTimeout} = require('../base/real_timers.js');
 const {currentRun} = require('../runs/current.js');
 const {inside, isWatched} = require('./branches.js');
-const {OVERLAPS, warn} = require('./racing_waits.js');
+const {OVERLAPS} = require('./racing_waits.js');
+const {warn} = require('./warn.js');
 
 /** For each run, the Promise.all that has failed since its handler last got an outcome.
  * @type {WeakMap<object, {nOpen: number}>} */

@@ -7,7 +7,7 @@
 const {clearTimeout, nextTick, setTimeout} = require('../base/real_timers.js');
 const {hasTime, inside, isDeadline, isFileBusy, isOutside, LOOK_MS,
        PATIENCE_MS} = require('./branches.js');
-const {warn} = require('./racing_waits.js');
+const {warn} = require('./warn.js');
 
 const FILE_LOOKS = 200; // how long a pause waits for files
 const PAUSE = '{"type":"again","workflow":true}';
@@ -99,8 +99,8 @@ class Pause {
             return nLooks < FILE_LOOKS && isFileBusy();
         if (nLooks * LOOK_MS < PATIENCE_MS && hasTime(run))
             return true;
-        run.log(`stint: ${run.function} pauses although something that it has started outside ` +
-                'a step is still under way. Move that into a step.\n');
+        warn(run, `${run.function} pauses although something that it has started outside ` +
+                'a step is still under way. Move that into a step.');
         return false;
     }
 }

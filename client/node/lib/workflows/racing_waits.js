@@ -4,12 +4,11 @@
 // while the handler waits for something else. Every replay sees the same, so the last run reports
 // it, too.
 'use strict';
-const {warnOnce} = require('../base/warn.js');
-const {memory} = require('../connection/testing_switch.js');
 const {currentRun} = require('../runs/current.js');
 const {inside} = require('./branches.js');
 const {OpenBranches} = require('./open_branches.js');
 const {StepPromise, raceOf, stepsIn} = require('./step_promise.js');
+const {warn} = require('./warn.js');
 
 // Under this key, a run that has begun a step gives its Overlaps. A WeakMap would keep each run until
 // a full collection.
@@ -28,14 +27,6 @@ function racesWatch() {
         const members = [...args[0]];
         return overlaps.race(members, () => Reflect.apply(plain, self, [members]));
     }});
-}
-
-/** Neither a test nor a worker within an application shows anybody the output of a run.
- * @param {import('../worker/run.js').Run} run @param {string} text */
-function warn(run, text) {
-    run.log(`stint: ${text} (task ${run.id})\n`);
-    if (memory.active || process.env.STINT_WORKER === undefined)
-        warnOnce(`${run.function}: ${text}`);
 }
 
 /** @param {string} name */
@@ -206,4 +197,4 @@ class Overlaps {
     }
 }
 
-module.exports = {OVERLAPS, Overlaps, givenOf, racesWatch, warn};
+module.exports = {OVERLAPS, Overlaps, givenOf, racesWatch};

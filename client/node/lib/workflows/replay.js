@@ -8,7 +8,7 @@
 'use strict';
 const {nextTick} = require('../base/real_timers.js');
 const {inside} = require('./branches.js');
-const {warn} = require('./racing_waits.js');
+const {warn} = require('./warn.js');
 
 /** @typedef {import('./journal.js').Step} Step */
 

@@ -5,8 +5,8 @@
 const {registry} = require('../functions/registry.js');
 const {localsOf, variablesOf} = require('./closures.js');
 const {digestOf, itemIn, snapshotOf} = require('./input_data.js');
-const {warn} = require('./racing_waits.js');
 const {fieldChangedBy, namesUsedBy, sharedBy, sourceOf} = require('./step_source.js');
+const {warn} = require('./warn.js');
 
 const ROUNDS_MAX = 2; // of a loop. The first item may be one that stays.
 const STEPS_MAX = 100; // of one handler

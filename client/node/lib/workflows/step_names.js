@@ -6,9 +6,9 @@
 const {executionAsyncId} = require('node:async_hooks');
 
 const {nextTick} = require('../base/real_timers.js');
-const {warn} = require('./racing_waits.js');
 const {nMembers} = require('./failed_alls.js');
 const {StepInputs} = require('./step_inputs.js');
+const {warn} = require('./warn.js');
 
 /** @typedef {import('./journal.js').Step} Step */
 
@@ -147,11 +147,11 @@ class StepNames {
         const missed = replay?.hasReadState // The handler may skip steps because of that.
             ? strays.filter((name) => this.counts.has(name.split('#')[0])) : strays;
         if (missed.length >= STRAYS_MIN && hasNew)
-            this.#run.log(`stint: this run has begun a new step, and has not come to ${
+            warn(this.#run, `this run has begun a new step, and has not come to ${
                 missed.length} stored steps, such as ${
                 missed.at(-1)}. Does a name differ from run to run? Does the handler read the ` +
                 'clock or other data outside a step? Otherwise a deployment has sent it into another ' +
-                `branch. It may rely on work that those steps have undone. (task ${this.#run.id})\n`);
+                'branch. It may rely on work that those steps have undone.');
         else if (missed.length > 0 && isOver)
             warn(this.#run, `this run has not come to the stored step ${missed[0]}. It may have ` +
                 'repeated, undone or skipped work if the handler reads data outside a step, or if a ' +

@@ -6,7 +6,7 @@ const {timeRead} = require('../base/time.js');
 const {registry} = require('../functions/registry.js');
 const {valueRead} = require('../queueing/options.js');
 const {inside} = require('./branches.js');
-const {warn} = require('./racing_waits.js');
+const {warn} = require('./warn.js');
 
 const RETRY_OPTIONS = ['retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay'];
 const SPAN_OPTIONS = ['timeout', 'retry_delay', 'retry_max_delay'];

@@ -13,9 +13,9 @@ const {filledIn, toStore} = require('../functions/schema_defaults.js');
 const {valueRead, valueWrite} = require('../functions/typed_values.js');
 const {markFinal, resultText} = require('../runs/outcome.js');
 const {Trouble} = require('./journal.js');
-const {warn: warnOfRun} = require('./racing_waits.js');
 const {withErrors, withoutErrors} = require('./returned_errors.js');
 const {Defaults} = require('./stored_defaults.js');
+const {warn: warnOfRun, warnOfValue} = require('./warn.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
 
@@ -181,8 +181,7 @@ function changedIn(value) {
 /** @param {import('../worker/run.js').Run} run @param {string} name of the step
  * @returns {(loss: string) => void} */
 function lossWarner(run, name) {
-    return (loss) => run.log(
-        `stint: warning: the value of step ${name} could not be kept: it ${loss}\n`);
+    return (loss) => warnOfValue(run, `the value of step ${name} could not be kept: it ${loss}`);
 }
 
 /** Warns of a value that JSON changes, once in the output of each run, and once in the log of the

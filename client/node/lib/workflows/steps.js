@@ -12,8 +12,8 @@ const {defaultClient} = require('../client/default_client.js');
 const {schemaCheck} = require('../functions/typed_values.js');
 const {markFinal} = require('../runs/outcome.js');
 const {calleeRead, Children} = require('./children.js');
-const {warn} = require('./racing_waits.js');
 const {NO_RULES, RULE_OPTIONS, rulesRead, secondsOf} = require('./step_retries.js');
+const {warn} = require('./warn.js');
 
 /** Returns +MS. A span that is over already counts as none.
  * @param {unknown} span seconds, or a text such as 90s or +2h @param {string} what */

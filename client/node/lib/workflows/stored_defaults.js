@@ -14,7 +14,7 @@ const {RESULT_BYTES_MAX} = require('../base/generated.js');
 const {jsonWrite} = require('../base/json.js');
 const {filledIn, isRenamed, piecesOf, toStore, withDefaults,
        withStored} = require('../functions/schema_defaults.js');
-const {warn} = require('./racing_waits.js');
+const {warn} = require('./warn.js');
 
 /** @typedef {import('./journal.js').Journal} Journal */
 /** @typedef {(json: any) => Promise<any>} Read */

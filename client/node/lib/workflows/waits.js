@@ -7,8 +7,9 @@
 // yield to each other.
 'use strict';
 const {WAITS} = require('./journal.js');
-const {givenOf, warn} = require('./racing_waits.js');
+const {givenOf} = require('./racing_waits.js');
 const {StoredWaits} = require('./wait_signals.js');
+const {warn} = require('./warn.js');
 
 /** @typedef {import('./journal.js').Step} Step */
 /** @typedef {import('./step_promise.js').StepPromise} StepPromise */

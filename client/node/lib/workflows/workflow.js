@@ -21,7 +21,7 @@ const {catchCheck, copyNote, finallyCheck} = require('./error_handling.js');
 const {failedAlls, restEnd, undoCheck} = require('./failed_alls.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
-const {Overlaps, warn} = require('./racing_waits.js');
+const {Overlaps} = require('./racing_waits.js');
 const {Turns} = require('./replay.js');
 const {plainCall, startOverFrame} = require('./start_over.js');
 const {StepNames} = require('./step_names.js');
@@ -32,6 +32,7 @@ const {decoded, plainText, responseNote, typedText} = require('./step_values.js'
 const {transactionTake} = require('./transactions.js');
 const {Wait} = require('./wait_signals.js');
 const {Waits} = require('./waits.js');
+const {warn} = require('./warn.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
 /** @typedef {{error?: unknown, value?: unknown, again?: string}} Outcome of a handler, or the
@@ -451,10 +452,10 @@ class Workflow {
         const last = this.replay?.last;
         if (last?.kind === 'step' && last.status === 'COMPLETED' &&
             !this.names.hasComeTo(last.name))
-            this.run.log(`stint: step ${name} begins, although this run has not come to step ${
+            warn(this.run, `step ${name} begins, although this run has not come to step ${
                 last.name}, which ran last. If that step has undone work after an error ` +
                 'outside the steps, the workflow now relies on that work. Undo work only after ' +
-                'StepFailed.\n');
+                'StepFailed.');
     }
 
     /** Is told that the handler gets the outcome of a step. After the handler has ended, a
@@ -647,9 +648,9 @@ class Workflow {
                 '--from-step runs a step and all later ones again, also those that undo work.');
         if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome &&
             !this.#openCall && !this.#overlaps.isOutrun(this.#pause.wait))
-            this.run.log(`stint: ${this.run.function} has returned while step ${
+            warn(this.run, `${this.run.function} has returned while step ${
                 this.#pause.wait} waits, and ends without it. Is an await missing, or has that ` +
-                'step lost a race? A wait never wins against a run.step that is under way.\n');
+                'step lost a race? A wait never wins against a run.step that is under way.');
         if (this.#pause.wait !== undefined && !this.#stop && failedAlls.has(this.run) &&
             this.#outcome?.error instanceof StepFailed)
             warn(this.run, `a Promise.all has failed while step ${this.#pause.wait} waits. Its ` +

@@ -18,7 +18,7 @@ from .._functions.registry import handlers
 from .._queueing.encryption import keys_load
 from .._runs.outcome import answered, clean
 from .._runs.run import Run
-from .._workflows.racing_waits import warn
+from .._workflows.warn import warn
 from .._workflows.steps import steps_of
 from .fake_redis import ResponseError, Server
 

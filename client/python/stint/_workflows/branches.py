@@ -15,6 +15,7 @@ from typing import Any
 
 from .._runs.leftovers import is_watched
 from .._runs.run import Run
+from .warn import warn
 
 PATIENCE_S = 5.0  # a task that is outside for longer may be a service
 POLL_S = 0.02
@@ -142,11 +143,11 @@ class Branches:
         if now < self._patient_until and (left is None or left > _LAST_S):
             self._next_look = now + POLL_S / 2
             return True
-        self._run.log(
-            "stint: %s pauses although %s still awaits something outside a "
-            "step. Move that into a step." % (
-                self._run.function, "it" if outside is main
-                else getattr(outside.get_coro(), "__qualname__", "a task")))
+        warn(self._run,
+             "%s pauses although %s still awaits something outside a step. "
+             "Move that into a step." % (
+                 self._run.function, "it" if outside is main
+                 else getattr(outside.get_coro(), "__qualname__", "a task")))
         return False
 
     def _fail_gathers(self, tasks: set[asyncio.Task[Any]],

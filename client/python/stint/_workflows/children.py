@@ -41,10 +41,10 @@ from . import model_defaults
 from .annotation_form import form_of
 from .journal import Manner, Step, Trouble, Waits
 from .mocked_tasks import task_replaced_by, with_mock
-from .racing_waits import warn
 from .step_digests import digest_of
 from .step_values import decoded, generated, warn_of_dropped
 from .workflow import Workflow, step_key
+from .warn import warn
 
 FULL_S = 1.0
 _FULL = ("OOM", "MISCONF")

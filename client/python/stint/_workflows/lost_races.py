@@ -24,9 +24,9 @@ from typing import Any
 
 from .._runs.run import Run
 from .journal import CANCEL, Journal, Manner, Step
-from .racing_waits import warn
 from .replay import Turns
 from .step_names import StepNames
+from .warn import warn
 
 _SLACK_S = 1.0
 

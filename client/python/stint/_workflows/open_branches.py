@@ -17,8 +17,8 @@ from .._runs.leftovers import has_died
 from .._runs.run import Run
 from .failed_gathers import futures_above, gathers_above, goes_on
 from .lost_races import waiters
-from .racing_waits import warn
 from .wait_task import WaitTask
+from .warn import warn
 
 
 def _ends_early(callback: Any) -> bool:

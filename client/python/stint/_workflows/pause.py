@@ -16,8 +16,8 @@ from typing import Any, NoReturn
 
 from .._base.errors import StepFailed
 from .._runs.run import Again, Cancelled, Run
-from .racing_waits import warn
 from .replay import SETTLE_TURNS
+from .warn import warn
 
 CATCHES_MAX = 20  # then the pause is raised in the handler that catches it
 _NOT_THE_USERS = ("stint", "asyncio", "threading", "concurrent")
@@ -98,7 +98,7 @@ class Pause:
             logging.getLogger("stint").warning(
                 "%s (task %s) %s", self._run.function, self._run.id, text)
         else:
-            self._run.log("stint: %s %s" % (self._run.function, text))
+            warn(self._run, "%s %s" % (self._run.function, text))
 
     def note_step(self) -> None:
         """Is told that the function begins another step. That is no fault in

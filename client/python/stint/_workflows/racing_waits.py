@@ -6,26 +6,9 @@ sees the same, so the last run reports it, too."""
 from __future__ import annotations
 
 import asyncio
-import functools
-import logging
 
-from .._connection import testing_switch
 from .._runs.run import Run
-
-
-@functools.lru_cache(maxsize=1000)
-def _log_once(text: str) -> None:
-    logging.getLogger("stint").warning("%s", text)
-
-
-def warn(run: Run, text: str) -> None:
-    """The worker's log mixes the output of all tasks. A test shows none, nor
-    does a worker within an application."""
-    run.log("stint: %s (task %s)" % (text, run.id))
-    if testing_switch.active is not None:
-        testing_switch.active._warn(run.function, text)
-    elif run._is_guest:
-        _log_once("%s: %s" % (run.function, text))
+from .warn import warn
 
 
 def _given(name: str) -> str:

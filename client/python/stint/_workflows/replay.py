@@ -16,7 +16,7 @@ from typing import Any
 from .._base.errors import StepFailed
 from .._runs.run import Run
 from .journal import Awaiting, Step
-from .racing_waits import warn
+from .warn import warn
 
 SETTLE_TURNS = 8  # of the loop, for an outcome to pass through gather and such
 _LOOK_S = 0.005
@@ -266,11 +266,11 @@ class Replay:
         if (self._run.task.get("times_failed") and not self._has_noted_pass
                 and (last["kind"], last["status"]) == ("step", "COMPLETED")):
             self._has_noted_pass = True
-            self._run.log(
-                "stint: step %s begins, although this run has not come to step "
-                "%s, which ran last. If that step has undone work after an "
-                "error outside the steps, the workflow now relies on that work."
-                " Undo work only after StepFailed." % (name, self.last))
+            warn(self._run,
+                 "step %s begins, although this run has not come to step %s, "
+                 "which ran last. If that step has undone work after an error "
+                 "outside the steps, the workflow now relies on that work. "
+                 "Undo work only after StepFailed." % (name, self.last))
 
     def is_at_passed_place(self) -> bool:
         """Call it when the stored outcomes have had their turns."""

@@ -15,8 +15,8 @@ from typing import Any
 
 from .._runs.run import Run
 from .journal import Step
-from .racing_waits import warn
 from .replay import Replay
+from .warn import warn
 
 _STRAYS_MIN = 3
 _NOTED_MAX = 5  # steps with other arguments, in one run
@@ -152,13 +152,13 @@ class StepNames:
             strays = [name for name in strays
                       if name.partition("#")[0] in self.counts]
         if len(strays) >= _STRAYS_MIN and has_new:
-            self._run.log(
-                "stint: this run has begun a new step, and has not come to %d "
-                "stored steps, such as %s. Does a name differ from run to run? "
-                "Does the function read the clock or other data outside a "
-                "step? Otherwise a deployment has sent it into another branch. "
-                "It may rely on work that those steps have undone. (task %s)"
-                % (len(strays), strays[-1], self._run.id))
+            warn(self._run,
+                 "this run has begun a new step, and has not come to %d "
+                 "stored steps, such as %s. Does a name differ from run to "
+                 "run? Does the function read the clock or other data outside "
+                 "a step? Otherwise a deployment has sent it into another "
+                 "branch. It may rely on work that those steps have undone."
+                 % (len(strays), strays[-1]))
         elif strays and is_over:
             warn(self._run,
                  "this run has not come to the stored step %s. It may have "

@@ -41,8 +41,8 @@ from .annotation_form import form_of
 from .dropped_parts import Part
 from .journal import Trouble
 from .orm_rows import SAVED
-from .racing_waits import warn
 from .tagged_values import RELATED_MAX, Tagger, is_mock, untagged
+from .warn import warn, warn_of_value
 
 if TYPE_CHECKING:
     from .workflow import Workflow
@@ -246,8 +246,8 @@ def parts_written(run: Run, whole: str, parts: Iterable[Part],
                 continue
         lost.append(dropped_parts.words_for(place, part))
     if lost:
-        run.log("stint: warning: %s in %s is not stored, so each run gets what "
-                "the annotation makes of the rest." % (lost[0], whole))
+        warn_of_value(run, "%s in %s is not stored, so each run gets what the "
+                      "annotation makes of the rest." % (lost[0], whole))
     return written
 
 
@@ -342,5 +342,5 @@ def stored_form(flow: Workflow, fn: Callable[..., Any], name: str,
         return "null", {"lost": loss}, stand_ins.lost(name, loss)
     finally:
         if loss is not None:
-            run.log("stint: warning: the value of step %s could not be kept: "
-                    "it %s" % (name, loss))
+            warn_of_value(run, "the value of step %s could not be kept: it %s"
+                          % (name, loss))

@@ -30,6 +30,7 @@ from .step_reach import CALLABLES, content_of, variables_of
 from .step_retries import NONE, Rules, detail_of, raised_option, rules_of
 from .step_values import codec_at, codec_of, decoded, stored_form
 from .thread_waits import TO_THREAD, threaded_by, unless_leaving
+from .warn import warn
 
 if TYPE_CHECKING:
     from .workflow import Workflow
@@ -306,9 +307,9 @@ def _check_options(flow: Workflow, name: str, vars: Mapping[str, Any],
     """Other queues take the options of a step as keyword arguments."""
     for key in vars if type(error) is TypeError else ():
         if key.startswith(("timeout", "retr")) and repr(key) in str(error):
-            flow.run.log("stint: run.step passes %s to the function of step %s."
-                         " For options of the step, put that function under "
-                         "@task(timeout=..., retry_failed=...)." % (key, name))
+            warn(flow.run, "run.step passes %s to the function of step %s. "
+                 "For options of the step, put that function under "
+                 "@task(timeout=..., retry_failed=...)." % (key, name))
 
 
 def _note_unused(flow: Workflow, name: str, rules: Rules) -> None:

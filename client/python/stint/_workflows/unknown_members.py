@@ -12,7 +12,7 @@ from typing import Any
 from .._functions.signature import Arguments, Signature, WrongCall
 from .._functions.typed_values import _is_same
 from .._runs.run import Run
-from .racing_waits import warn
+from .warn import warn
 
 
 def _unknown(queued: Any, known: Any) -> Iterator[str]:

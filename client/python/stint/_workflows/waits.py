@@ -19,9 +19,10 @@ from .._base import json as _json
 from .._base.generated import JOURNAL_STEPS_MAX
 from .._runs.run import Run
 from .journal import Journal, Manner, Step, Trouble, Waits
-from .racing_waits import Overlaps, is_left_alone, is_raced, warn
+from .racing_waits import Overlaps, is_left_alone, is_raced
 from .replay import Turns
 from .wait_task import WaitTask
+from .warn import warn
 
 STOP_THEM = "To stop them, call start_over, as the recipe for a fan-out does."
 _NEVER = 10**14  # the date of a stored wait without one, beside dated waits

@@ -32,7 +32,7 @@ from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
 from .late_closures import LateClosures
 from .open_branches import OpenBranches
 from .pause import Pause, Paused
-from .racing_waits import Overlaps, is_raced, warn
+from .racing_waits import Overlaps, is_raced
 from .replay import SETTLE_TURNS, Replay, Turns
 from .start_over import next_arguments
 from .step_inputs import change_of, defaults_of
@@ -44,6 +44,7 @@ from .thread_waits import ThreadWait
 from .wait_signals import LONG_AGO, StoredWaits, Wait
 from .wait_task import WaitTask
 from .waits import STOP_THEM, Waiting
+from .warn import warn
 
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
 _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
@@ -840,10 +841,10 @@ class Workflow:
         if raised is None or is_again:
             self.replay.end()
         if is_again and self.journal.steps and not self.journal.is_changed:
-            self.run.log("stint: %s has only replayed its steps, and raises "
-                         "Again once more. Again keeps the steps, so they do "
-                         "not run again. To poll, loop with run.sleep, or use "
-                         "run.start_over." % self.run.function)
+            warn(self.run, "%s has only replayed its steps, and raises Again "
+                 "once more. Again keeps the steps, so they do not run again. "
+                 "To poll, loop with run.sleep, or use run.start_over."
+                 % self.run.function)
         if (is_own_error and not self._seen and self.replay.last
                 and not self.journal.is_changed):
             warn(self.run, "this run has only replayed its steps, and fails. "
@@ -851,11 +852,10 @@ class Workflow:
                  "step. To fail on purpose, raise NoRetry. --from-step runs a "
                  "step and all later ones again, also those that undo work.")
         if self._overlaps.level and raised is None and not self._open_call:
-            self.run.log("stint: %s has returned while step %s waits, and ends "
-                         "without it. A wait never wins against a run.step "
-                         "that is under way." % (
-                             self.run.function,
-                             next(iter(self._overlaps.level))))
+            warn(self.run, "%s has returned while step %s waits, and ends "
+                 "without it. A wait never wins against a run.step that is "
+                 "under way." % (self.run.function,
+                                 next(iter(self._overlaps.level))))
         if forgotten and raised is None:
             raise _not_awaited(forgotten[0])
 
