@@ -14,7 +14,7 @@ set(quick_system
   why workflow_steering)
 set(quick_python
   aio calling child client control earlier_programs gather package queueing readme seal
-  vectors workflow_worker)
+  vectors workflow_threads workflow_timeouts workflow_worker)
 set(quick_node
   client context earlier_programs gather job json readme reply_order schedules seal
   vectors worker workflow_worker)
@@ -94,9 +94,10 @@ set(alone_properties RUN_SERIAL ON)
 
 # The longest begin first, so that none is left to run by itself at the end.
 set(first_tests install/build "lint/(python|shell|tidy)" model/spin hosted/urls
-  "torture/.*campaign" "python/test_(celery_.*|child|workflow_worker)"
+  "torture/.*campaign" "python/test_(celery_.*|child|workflow_(threads|timeouts|worker))"
   "script/test_(calls|nomem|random_both|spool|wire)" unit/test_testing "sim/fleet.*"
-  "system/test_(acl|broker_auth|cluster|collect|drain|evalsha|golden|guides|packages)"
+  "system/test_(acl|broker_auth|cluster|collect|doctor|drain|evalsha|golden|guides)"
+  system/test_packages
   "node/(application|child|overlap|workflow_worker)" "released/.*")
 set(first_properties COST 100)
 

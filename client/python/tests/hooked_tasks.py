@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The functions of test_workflow_worker.py, with a hook around them."""
+"""The functions of workflow_tasks.py, with a hook around them."""
 import stint
 from workflow_tasks import note
 

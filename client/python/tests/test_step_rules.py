@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The rules of docs/guides/workflows.md, within stint.testing().
 client/node/test/step_rules.test.mjs has the same cases, and
-test_workflow_worker.py those that need a real worker."""
+test_workflow_timeouts.py those that need a real worker."""
 import asyncio
 import time
 import unittest

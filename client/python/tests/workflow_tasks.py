@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The functions of test_workflow_worker.py."""
+"""The functions that the workers of worker_case.py serve."""
 import asyncio
 import contextlib
 import ctypes
