@@ -261,6 +261,12 @@ def _text(value: Any) -> str:
     return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
 
 
+def _refused(why: Refused) -> dict[str, Any]:
+    return {"error": outcome.clean("a child was refused: %s" % why,
+                                   ERROR_BYTES_MAX),
+            "error_class": "stint.Refused", "parts": 0}
+
+
 def returned(flow: Workflow, name: str, callee: Callee,
              stored: list[tuple[int, Outcome]], step: Step) -> Any:
     """Returns what the step returns, or raises ChildFailed. `stored` has each
@@ -332,10 +338,7 @@ class Children:
             try:
                 step = await self._go_on()
             except Refused as why:
-                step = await self._end("fail", {
-                    "error": outcome.clean("a child was refused: %s" % why,
-                                           ERROR_BYTES_MAX),
-                    "error_class": "stint.Refused", "parts": 0})
+                step = await self._end("fail", _refused(why))
             except Error as why:
                 await self._give_up(why)
         if step.get("parts"):
@@ -382,7 +385,23 @@ class Children:
     def _part(self, what: str, k: int) -> Step:
         return self._journal.steps.get(self._part_name(what, k), {})
 
+    async def _refuse(self, why: Refused) -> Step:
+        """Fails the step for the arguments of a child, before any is queued. It
+        stores no count and no digest, so a requeue may bring other items."""
+        kind = {k: v for k, v in self._kind.items() if k != "digest"}
+        value = {**_refused(why), **kind}
+        await self._journal.ask(self._manner, "call", self._name, "",
+                                _text(kind))
+        self._waits.last = await self._journal.ask(
+            self._manner, "fail", self._name, "0 never", _text(value))
+        return {**value, **self._waits.last}
+
     async def _go_on(self) -> Step:
+        if "count" not in self._stored:
+            try:
+                self._arguments  # noqa: B018
+            except Refused as why:
+                return await self._refuse(why)
         chunks: list[list[str]] = [
             list(self._part("ids", k).get("children", []))
             for k in range(-(-self._count // CHUNK_TASKS_MAX))]
@@ -458,7 +477,9 @@ class Children:
         try:
             encoded = [signature.encode(*one) for one in self._calls]
         except Refused as why:
-            raise Trouble(why) from None
+            if "count" not in self._stored:
+                raise
+            raise Trouble(why) from None  # Some children may be under way.
         typed = [(one, data) for one, data in zip(self._calls, encoded)
                  if not _are_json(*one[0], *one[1].values())]
         with contextlib.suppress(Refused):  # The child says why.
