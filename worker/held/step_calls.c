@@ -149,14 +149,18 @@ static size_t children_len(const struct step_ask *ask)
 static char *error_copy(const struct worker *w, const struct held *h,
                         const struct step_ask *ask)
 {
-    /* An unseen failure may be a crash, whose error quotes stderr. */
-    struct run_result end = {.has_exit = strstr(ask->detail, "unseen") != NULL};
-    if (ask->value == NULL || !held_may_show_error(w, h, &end))
+    if (ask->value == NULL)
         return NULL;
     json_t *value = json_read(ask->value, ask->value_len,
                               JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
-    char *error = text_copy(json_string_value(json_object_get(value, "error")),
-                            LOG_VALUE_MAX + 8);
+    /* The error of a crash quotes stderr. */
+    struct run_result end = {.has_exit =
+                                 strstr(ask->detail, "unseen") != NULL &&
+                                 !json_object_get(value, "timeout")};
+    char *error = NULL;
+    if (held_may_show_error(w, h, &end))
+        error = text_copy(json_string_value(json_object_get(value, "error")),
+                          LOG_VALUE_MAX + 8);
     json_decref(value);
     return error;
 }

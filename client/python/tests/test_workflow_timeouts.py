@@ -37,6 +37,15 @@ class Timeouts(WithWorker):
                 stint.TaskFailed, "%s: step hotel failed" % status, self.result,
                 self.job("saga", how, False))
 
+    def test_a_log_without_output_has_a_timeout_but_not_a_crash(self):
+        self.worker("--log-output", "off")
+        log = self.folder / "log"
+        for how in "hang", "crash":
+            self.assertRaises(stint.TaskFailed, self.result,
+                              self.job("saga", how, False))
+        self.assertRegex(log.read_text(), 'step_failed .* error="timeout after')
+        self.assertNotRegex(log.read_text(), "step_failed .*signal 9")
+
     def test_a_late_step_does_not_repeat_the_steps_beside_it(self):
         self.worker()
         path = self.folder / "notes"
