@@ -436,3 +436,9 @@ test('a test, which shows no output, gets each warning', async (context) => {
     assert.match(shown, /could not be stored whole[^]*calls again\(\)[^]*returned while step night waits/);
     assert.doesNotMatch(shown, /Müller/);
 });
+
+test('allSettled does not hide that a step was refused', async () => {
+    assert.match(await outputOf(async (run) => {
+        await Promise.allSettled([run.step('a#top', () => 1), run.step('b', () => 1, {retries: 3})]);
+    }), /^stint: a step was refused: .*a#top.*\nstint: a step was refused: .*retries/);
+});

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The warnings of a workflow reach a test, which shows no output."""
+import asyncio
 import unittest
 import warnings
 
@@ -20,6 +21,15 @@ class Warn(Case):
                 raise Again(state=(run.state or 0) + 1)
 
         self.assertEqual(self.shown(poll).count("Again keeps the steps"), 1)
+
+    def test_a_refused_step_whose_error_is_hidden(self):
+        async def crawl(run):
+            async def fetch(url):
+                await run.step(url, int)
+
+            await asyncio.gather(fetch("a#top"), return_exceptions=True)
+
+        self.assertIn("a step was refused", self.shown(crawl))
 
     def test_a_lost_value_without_its_data(self):
         def look(run):

@@ -95,6 +95,12 @@ class Threads(WithWorker):
             self.result(self.job("undoes_a_thread", str(path), timeout=0.2))
         self.assertEqual(path.read_text().split(), ["booked", "undone"])
 
+    def test_a_step_that_blocks_the_loop_of_an_application_warns(self):
+        with self.assertLogs("stint") as logs, stint.Worker(
+                url=self.server.url, program=PROGRAM):
+            self.result(self.job("blocks_alone"))
+        self.assertIn("has blocked the event loop", str(logs.output))
+
     def test_a_hundred_steps_that_hang_hold_no_slot_of_an_application(self):
         def hang(n):
             return [self.job("undoes_a_hang", timeout=2) for _ in range(n)]

@@ -91,6 +91,11 @@ async def undoes_a_thread(path):
 
 
 @task
+async def blocks_alone():
+    await current_run().step("tool", time.sleep, 0.6)
+
+
+@task
 async def gives_up_a_thread():
     done = []
 

@@ -10,10 +10,9 @@ const {TIME_MS_MAX, dateRead} = require('../base/time.js');
 const {warnOfMilliseconds, warnOnce} = require('../base/warn.js');
 const {defaultClient} = require('../client/default_client.js');
 const {schemaCheck} = require('../functions/typed_values.js');
-const {markFinal} = require('../runs/outcome.js');
 const {calleeRead, Children} = require('./children.js');
 const {NO_RULES, RULE_OPTIONS, rulesRead, secondsOf} = require('./step_retries.js');
-const {warn} = require('./warn.js');
+const {refusal, warn} = require('./warn.js');
 
 /** Returns +MS. A span that is over already counts as none.
  * @param {unknown} span seconds, or a text such as 90s or +2h @param {string} what */
@@ -59,16 +58,6 @@ function deadlineWrite(options) {
         : endWrite(options.timeout, 'the timeout');
 }
 
-/** A wrong argument rejects the step's promise, and is not worth another try.
- * @param {() => Promise<any>} begin */
-function checked(begin) {
-    try {
-        return begin();
-    } catch (err) {
-        return Promise.reject(markFinal(err));
-    }
-}
-
 class Steps {
     /** @param {import('./workflow.js').Workflow} flow
      * @param {() => import('../client/client.js').Client} clientGet */
@@ -77,10 +66,20 @@ class Steps {
         this.clientGet = clientGet;
     }
 
+    /** A wrong argument rejects the step's promise, and is not worth another try.
+     * @param {() => Promise<any>} begin */
+    #checked(begin) {
+        try {
+            return begin();
+        } catch (err) {
+            return Promise.reject(refusal(this.flow.run, err));
+        }
+    }
+
     /** @param {string} name @param {(step: {key: string}) => unknown} fn
      * @param {{result?: import('../functions/typed_values.js').Schema}} [options] */
     step(name, fn, options) {
-        return checked(() => {
+        return this.#checked(() => {
             if (typeof fn !== 'function')
                 throw new TypeError(`step ${name} needs a function, not its result: ` +
                                     'write run.step(name, () => …)');
@@ -107,7 +106,7 @@ class Steps {
 
     /** @param {string} name @param {number | string | Date} until */
     sleep(name, until) {
-        return checked(() => {
+        return this.#checked(() => {
             const detail = endWrite(until, 'a sleep');
             return this.flow.begin('sleep', name,
                                    (counted) => this.flow.waits.sleep(counted, detail));
@@ -116,7 +115,7 @@ class Steps {
 
     /** @param {string} name @param {WaitOptions} options */
     waitFor(name, options = {}) {
-        return checked(() => {
+        return this.#checked(() => {
             const detail = deadlineWrite(options);
             if (options.step !== undefined)
                 listCheck([name]);
@@ -126,7 +125,7 @@ class Steps {
 
     /** @param {any[]} given the names, in an array or not, and perhaps WaitOptions */
     waitAny(...given) {
-        return checked(() => {
+        return this.#checked(() => {
             const hasOptions = given.length > 1 && typeof given.at(-1) !== 'string';
             const options = (hasOptions ? given.pop() : undefined) ?? {};
             const names = given.length === 1 ? given.flat() : given;
@@ -142,7 +141,7 @@ class Steps {
 
     /** @param {unknown[]} args */
     startOver(...args) {
-        return checked(() => this.flow.startOver(args));
+        return this.#checked(() => this.flow.startOver(args));
     }
 
     /** @param {string} name @param {import('./children.js').Callee} callee
@@ -165,7 +164,7 @@ class Steps {
 
     /** @param {string} name @param {unknown} task @param {unknown[]} args */
     call(name, task, ...args) {
-        return checked(() => this.#children(name, task, [args], false));
+        return this.#checked(() => this.#children(name, task, [args], false));
     }
 
     /** @param {string} name @param {unknown} task @param {Iterable<unknown>} items
@@ -174,7 +173,7 @@ class Steps {
         if (options !== undefined)
             warnOnce('run.map ignores a fourth argument. Give the options to the task, as in ' +
                      'run.map(name, task.options({…}), items), and bound a fan-out with limits');
-        return checked(() => this.#children(name, task, [...items].map((one) => [one]), true));
+        return this.#checked(() => this.#children(name, task, [...items].map((one) => [one]), true));
     }
 }
 

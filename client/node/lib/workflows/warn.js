@@ -4,6 +4,7 @@
 'use strict';
 const {warnOnce} = require('../base/warn.js');
 const {memory} = require('../connection/testing_switch.js');
+const {markFinal} = require('../runs/outcome.js');
 
 /** @typedef {import('../worker/run.js').Run} Run */
 
@@ -27,4 +28,13 @@ function warnOfValue(run, text) {
     passOn(run, 'a value could not be stored whole. The output of the run says which, and why.');
 }
 
-module.exports = {warn, warnOfValue};
+/** Returns the error about a wrong name or argument of a step, for the caller to throw. It also warns,
+ * because Promise.allSettled would hide the error, and no stored step tells of it.
+ * @param {Run} run @param {Error} err */
+function refusal(run, err) {
+    run.log(`stint: a step was refused: ${err.message} (task ${run.id})\n`);
+    passOn(run, 'a step was refused, and has not run. The output of the run says why.');
+    return markFinal(err);
+}
+
+module.exports = {refusal, warn, warnOfValue};

@@ -32,7 +32,7 @@ const {decoded, plainText, responseNote, typedText} = require('./step_values.js'
 const {transactionTake} = require('./transactions.js');
 const {Wait} = require('./wait_signals.js');
 const {Waits} = require('./waits.js');
-const {warn} = require('./warn.js');
+const {refusal, warn} = require('./warn.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
 /** @typedef {{error?: unknown, value?: unknown, again?: string}} Outcome of a handler, or the
@@ -57,13 +57,15 @@ function stepKey(task, name) {
         .digest('hex').slice(0, 32);
 }
 
-/** @param {unknown} name of a step */
-function nameCheck(name) {
-    if (!(typeof name === 'string' && /^[ -"$-~\x80-\uffff]+$/.test(name) &&
-          name.search(HALVES) < 0 && Buffer.byteLength(name) <= STEP_NAME_BYTES_MAX))
-        throw markFinal(new TypeError(`the name of a step must be 1 to ${
-            STEP_NAME_BYTES_MAX} bytes of text without # and control characters, not ${
-            String(name).slice(0, 120)}`));
+/** Returns the error about a name that no step may have.
+ * @param {unknown} name */
+function nameError(name) {
+    if (typeof name === 'string' && /^[ -"$-~\x80-\uffff]+$/.test(name) &&
+        name.search(HALVES) < 0 && Buffer.byteLength(name) <= STEP_NAME_BYTES_MAX)
+        return undefined;
+    return new TypeError(`the name of a step must be 1 to ${
+        STEP_NAME_BYTES_MAX} bytes of text without # and control characters, not ${
+        String(name).slice(0, 120)}`);
 }
 
 /** @param {import('../worker/run.js').Run} run @param {string} name
@@ -185,8 +187,9 @@ class Workflow {
     /** Checks a name, and returns it with its count.
      * @param {string} name */
     counted(name) {
-        if (!this.names.counts.has(name))
-            nameCheck(name);
+        const wrong = !this.names.counts.has(name) && nameError(name);
+        if (wrong)
+            throw refusal(this.run, wrong);
         this.#outsideCheck(name);
         if (transactionTake(this.run))
             warn(this.run, `step ${name} is inside a transaction. After a pause, a retry or a ` +
@@ -822,8 +825,9 @@ class Workflow {
     /** @param {ConstructorParameters<typeof Wait>} given */
     wait(...given) {
         const wait = new Wait(...given);
-        if (wait.isAny || wait.own !== undefined)
-            nameCheck(wait.listed);
+        const wrong = (wait.isAny || wait.own !== undefined) && nameError(wait.listed);
+        if (wrong)
+            throw wrong;
         return wait.promise = /** @type {StepPromise} */ (
             this.begin('signal', wait.given, (name) => this.waits.signal(wait, name), wait));
     }

@@ -130,7 +130,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         waiters = task and lost_races.waiters(task)
         found: dict[str, Any] = {"digest": digest} if digest else {}
         turns: list[None] = []  # of the event loop, while the step is at work
-        if is_shared := manner.is_async and len(journal.open) > 1:
+        if is_shared := manner.is_async and (len(journal.open) > 1
+                                             or flow.run._is_guest):
             asyncio.get_running_loop().call_soon(turns.append, None)
         try:
             returned = await _call(flow, manner, name, rules, fn, args, vars)
@@ -150,9 +151,9 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
         ms = int((time.monotonic() - start) * 1000)
         if is_shared and not turns and ms >= _BLOCKED_MS:
             flow.names.warn_once(
-                "a step has blocked the event loop. The steps beside it stood "
-                "still, and their timeouts went on. Pass a slow call to a "
-                "thread: run.step(name, asyncio.to_thread, fn, ...).")
+                "a step has blocked the event loop. All other work on that "
+                "loop stood still, and its timeouts went on. Pass a slow call "
+                "to a thread: run.step(name, asyncio.to_thread, fn, ...).")
         outlasted = (lost_races.age_ms(flow.run) if waiters
                      and lost_races.has_one_left(task, waiters) else 0)
         if cause is not None:

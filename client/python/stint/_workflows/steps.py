@@ -14,7 +14,6 @@ from typing import Any
 from .._base.generated import MAP_CHILDREN_MAX, STEP_NAME_BYTES_MAX, TEN_YEARS_S
 from .._base.time import date_read, time_read
 from .._queueing.options import Wrong, _time
-from .._runs import outcome
 from .._runs.run import Run
 from .children import Call, Callee, Children
 from .journal import Line, Manner
@@ -24,6 +23,7 @@ from .step_digests import PLAIN, digest_of, digest_of_step
 from .step_reach import ARGUMENT, is_bare, reached_by, variables_of
 from .step_work import do_step
 from .thread_waits import threaded_by
+from .warn import refusal
 from .workflow import Work, Workflow
 
 
@@ -36,7 +36,7 @@ def _span(seconds: Any, what: str) -> str:
         seconds = found[0] / 1000
     if (isinstance(seconds, bool) or not isinstance(seconds, (int, float))
             or not seconds <= TEN_YEARS_S):
-        raise outcome.final(ValueError(
+        raise refusal(ValueError(
             "%s must be seconds or a timedelta, or a text such as 90s, 5m, 2h "
             "or 7d, at most ten years, or a time with a zone, not %.40r"
             % (what, seconds)))
@@ -57,7 +57,7 @@ def _end(until: Any, what: str) -> str:
     try:
         return _time(until)
     except Wrong as why:
-        raise outcome.final(ValueError("the end of %s %s" % (
+        raise refusal(ValueError("the end of %s %s" % (
             what, str(why) or "needs a time zone"))) from None
 
 
@@ -68,11 +68,11 @@ def _deadline(timeout: Any) -> str:
 def _check_listed(names: Sequence[str]) -> None:
     if not names or not all(isinstance(one, str) and one and "|" not in one
                             for one in names):
-        raise outcome.final(ValueError(
+        raise refusal(ValueError(
             "the wait takes one or more names without |, and its timeout as "
             "timeout=, not %.120r" % (names,)))
     if len("|".join(set(names)).encode(errors="replace")) > STEP_NAME_BYTES_MAX:
-        raise outcome.final(ValueError(
+        raise refusal(ValueError(
             "the signals of a wait may have %d bytes together. Use fewer names,"
             " and tell the signals apart by their data" % STEP_NAME_BYTES_MAX))
 
@@ -91,7 +91,7 @@ class Steps:
     def step_from(self, caller: FrameType, name: str, fn: Callable[..., Any],
                   args: Sequence[Any], vars: Mapping[str, Any]) -> Any:
         if not callable(fn) and not callable(name):  # `begin` checks the name.
-            raise outcome.final(TypeError(
+            raise refusal(TypeError(
                 "step %s needs a function, not %s" % (
                     name, "options(): give them to its @task, or use run.call"
                     if hasattr(fn, "delay") else
@@ -148,7 +148,7 @@ class Steps:
         _check_listed(names)
         if (len(given) > 1 and timeout is None and names[-1][-1].isalpha()
                 and time_read("+" + names[-1])):
-            raise outcome.final(ValueError(
+            raise refusal(ValueError(
                 "wait_any takes its timeout as timeout=%r. If that is the name "
                 "of a signal, pass the names as a list" % names[-1]))
         return self._flow.wait(sorted(set(names)), step, _deadline(timeout),
@@ -162,7 +162,7 @@ class Steps:
                 raise ValueError("a map has at most %d items, not %d"
                                  % (MAP_CHILDREN_MAX, len(calls)))
         except (TypeError, ValueError) as why:
-            raise outcome.final(why) from None
+            raise refusal(why) from None
         if callee.options.get("detached"):
             self._flow.detached.add(str(name))
         return self._flow.begin(

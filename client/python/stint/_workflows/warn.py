@@ -7,7 +7,8 @@ import functools
 import logging
 
 from .._connection import testing_switch
-from .._runs.run import Run
+from .._runs import outcome
+from .._runs.run import Run, _running
 
 
 @functools.lru_cache(maxsize=1000)
@@ -33,3 +34,14 @@ def warn_of_value(run: Run, text: str) -> None:
     run.log("stint: warning: " + text)
     _pass_on(run, "a value could not be stored whole. The output of the run "
              "says which, and why.")
+
+
+def refusal(error: Exception) -> Exception:
+    """Returns the error about a wrong name or argument of a step, for the
+    caller to raise. It also warns, because return_exceptions=True would hide
+    the error, and no stored step tells of it."""
+    if run := _running():
+        run.log("stint: a step was refused: %s (task %s)" % (error, run.id))
+        _pass_on(run, "a step was refused, and has not run. The output of the "
+                 "run says why.")
+    return outcome.final(error)

@@ -44,7 +44,7 @@ from .thread_waits import ThreadWait
 from .wait_signals import LONG_AGO, StoredWaits, Wait
 from .wait_task import WaitTask
 from .waits import STOP_THEM, Waiting
-from .warn import warn
+from .warn import refusal, warn
 
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
 _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
@@ -74,7 +74,7 @@ def _is_name(name: str) -> bool:
 
 
 def _wrong_name(given: object) -> BaseException:
-    return outcome.final(ValueError(
+    return refusal(ValueError(
         "the name of a step must be 1 to %d bytes of text without # and "
         "control characters, not %.120r" % (STEP_NAME_BYTES_MAX, given)))
 
