@@ -313,25 +313,30 @@ local function explain_child(e)
     end
 end
 
--- Names a step that has failed. `left` is the time until its retry, if that is to be told. The
--- client adds the step's error, which may be encrypted, unless the task has ended with an error.
-local function explain_failure(e, step, left)
-    local with_error = e.r.status ~= 'FAILED' and e.r.status ~= 'TIMEOUT' and 1 or nil
-    if step.kind == 'call' then -- Each child counts its own tries.
-        say(e, 'call_has_failed', {step = step.name, with_error = with_error})
-    elseif left then
-        say(e, 'step_retry_due', {step = step.name, attempts = step.attempts, left = left,
-                                  with_error = with_error})
+-- Adds a reason about a step that has failed. The client adds its error, which may be encrypted.
+local function say_failure(e, name, values)
+    e.has_named_failure, values.with_error = true, 1
+    say(e, name, values)
+end
+
+local function explain_failure(e, step)
+    if step.kind ~= 'call' then
+        say_failure(e, 'step_has_failed', {step = step.name, attempts = step.attempts})
+    elseif step.attempts > 1 and e.r.status == 'FAILED' then -- A call counts only its requeues.
+        say_failure(e, 'call_has_failed_again', {step = step.name})
     else
-        say(e, 'step_has_failed', {step = step.name, attempts = step.attempts,
-                                   with_error = with_error})
+        say_failure(e, 'call_has_failed', {step = step.name})
     end
 end
 
 -- Names the step that is tried again next, and a failure that has to wait for it.
 local function explain_retry(e, step)
     local r, left = e.r, e.r.retry_at - e.t.now
-    explain_failure(e, step, r.awaits and left > 0 and left)
+    if r.awaits and left > 0 then
+        say_failure(e, 'step_retry_due', {step = step.name, attempts = step.attempts, left = left})
+    else
+        explain_failure(e, step)
+    end
     if r.status == 'RUNNING' then
         say(e, 'retry_waits')
     end
@@ -350,7 +355,7 @@ local function explain_step(e)
     if failed and r.retry_at and not records.ENDED[r.status] then
         explain_retry(e, failed)
         return
-    elseif e.has_named_step then
+    elseif e.has_named_step or r.status == 'COMPLETED' then
         return
     end
     local last = journal.at(base, id, r, num(r.step_count - 1))
@@ -369,13 +374,13 @@ local function explain_step(e)
     local kept = (r.status == 'FAILED' or r.status == 'TIMEOUT' or r.requeues) and not failed
         and journal.at(base, id, r, r.kept_failure)
     if kept then
-        say(e, 'failure_stays', {step = kept.name})
+        say_failure(e, 'failure_stays', {step = kept.name})
     elseif r.status == 'FAILED' and not failed and last and last.status == 'COMPLETED' then
         say(e, 'failed_between_steps')
     end
 end
 
--- A saga that has undone its work is COMPLETED too, so this names the failure that it has caught.
+-- Names the last failure that the workflow has caught, as a saga does before it undoes its work.
 local function explain_caught(e)
     local step = journal.at(e.t.base, e.t.id, e.r, e.r.open_failure or e.r.kept_failure)
     if step and step.status == 'FAILED' then
@@ -428,9 +433,7 @@ function reasons.choose(t, fleet)
     else
         say(e, 'broken')
     end
-    if r.step_count and r.status == 'COMPLETED' then
-        explain_caught(e)
-    elseif r.step_count then
+    if r.step_count then
         explain_step(e)
     end
     if r.has_branches and r.status == 'QUEUED' then
@@ -445,6 +448,9 @@ function reasons.choose(t, fleet)
     local unset = facts.unset_limit(t)
     if unset then
         say(e, 'limit_unset', {limit = unset})
+    end
+    if r.step_count and not e.has_named_failure then
+        explain_caught(e)
     end
     return {status = r.status, reasons = e.reasons, ahead = e.ahead, ended = e.ended}
 end

@@ -830,7 +830,7 @@ TEST(test_why_names_the_failure_that_a_completed_saga_has_caught)
     assert_why("step_has_failed,attempts,1,step,hotel,with_error,1");
 }
 
-TEST(test_why_counts_no_tries_of_a_call_and_repeats_no_error)
+TEST(test_why_counts_no_tries_of_a_call_and_explains_its_requeue)
 {
     flow_start("");
     flow_call("c");
@@ -838,7 +838,12 @@ TEST(test_why_counts_no_tries_of_a_call_and_repeats_no_error)
     assert_why("call_has_failed,step,c,with_error,1");
     ENDS("FAILED");
     assert_why("call_has_failed,step,c");
-    assert_false(why_has("with_error"));
+    REQUEUES("0");
+    TAKES("a");
+    flow_call("c");
+    STEP_OK("fail_step", "c", "0", "e");
+    ENDS("FAILED");
+    assert_why("call_has_failed_again,step,c");
 }
 
 TEST(test_why_names_the_step_and_what_it_waits_for)

@@ -62,7 +62,8 @@ until_true 20 "a key" says locked ".* knows function nothing and has key $key\."
 s queue-task saga --id undone
 ends COMPLETED undone
 exits "why" 0 "$STINT" why undone
-equal "a caught failure" "pay has failed 1 time. The error of step pay: ValueError: no card." \
+equal "a caught failure" \
+    "pay has failed 1 time. In all, 2 steps have failed. The error of step pay: ValueError: no card." \
     "${out#*Step }"
 exits "the steps" 0 "$STINT" task-status undone
 [[ $out == *"ValueError: no card"* ]] || fail "the error is not in one line: $out"

@@ -30,10 +30,11 @@ def decline() -> None:
 
 @stint.task
 def saga() -> None:
-    try:
-        stint.current_run().step("pay", decline)
-    except stint.StepFailed:
-        stint.current_run().step("undo", nothing)
+    for name in "try", "pay":
+        try:
+            stint.current_run().step(name, decline)
+        except stint.StepFailed:
+            stint.current_run().step("undo", nothing)
 
 
 @stint.task

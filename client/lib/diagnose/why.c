@@ -297,30 +297,6 @@ static void failure_write(stint *s, const char *ref,
     stint_status_free(t);
 }
 
-/* A stint_step_fn. It keeps the error of the failed step as the outcome. */
-static int step_error_keep(const struct stint_step *step, void *arg)
-{
-    struct explaining *e = arg;
-    int is_found = strcmp(step->name, e->failed_step) == 0;
-    if (is_found && step->error != NULL && *step->error != '\0')
-        outcome_write(e->outcome, step->error);
-    return is_found;
-}
-
-/* Appends the error of the failed step, if it can be read. It comes last, so
- * that a long one takes no room from the reasons. */
-static void step_error_write(struct explaining *e, char text[static REASON_CAP])
-{
-    struct stint_err ignored = {0};
-    const struct sentence_value values[] = {
-        {"step", e->failed_step}, {"outcome", e->outcome}, {NULL, NULL}};
-    *e->outcome = '\0';
-    if (stint_task_steps(e->s, e->group, e->id, step_error_keep, e, &ignored) >=
-            0 &&
-        *e->outcome != '\0' && sentence_append(text, REASON_CAP, " ") == 0)
-        sentence_write(text, REASON_CAP, "step_error", values);
-}
-
 /* Appends the sentence about the first cause. A parent that is running needs
  * none, because the previous reason has said that. */
 static int cause_write(const struct explaining *e, char text[static REASON_CAP],
@@ -371,6 +347,57 @@ static int outcome_shorten(char outcome[static REASON_CAP])
     return 1;
 }
 
+struct failed_steps {
+    const struct explaining *e;
+    int count;
+    char outcome[REASON_CAP]; /* of e->failed_step, unless the task has it */
+};
+
+/* A stint_step_fn. */
+static int failed_step_note(const struct stint_step *step, void *arg)
+{
+    struct failed_steps *f = arg;
+    f->count += strcmp(step->status, "FAILED") == 0;
+    if (strcmp(step->name, f->e->failed_step) == 0 && step->error != NULL &&
+        strstr(f->e->outcome, step->error) == NULL)
+        outcome_write(f->outcome, step->error);
+    return 0;
+}
+
+/* Appends a blank and a sentence, or nothing and returns -1 if it lacks room. */
+static int whole_write(char text[static REASON_CAP], const char *name,
+                       const struct sentence_value *values)
+{
+    size_t len = strlen(text);
+    if (sentence_append(text, REASON_CAP, " ") == 0 &&
+        sentence_write(text, REASON_CAP, name, values) == 0)
+        return 0;
+    text[len] = '\0';
+    return -1;
+}
+
+/* Appends how many steps have failed, and the error of one, if it can be read.
+ * These come last, so that they take no room from the reasons. */
+static void failed_steps_write(const struct explaining *e,
+                               char text[static REASON_CAP])
+{
+    struct stint_err ignored = {0};
+    struct failed_steps f = {.e = e};
+    char count[24];
+    const struct sentence_value values[] = {{"step", e->failed_step},
+                                            {"outcome", f.outcome},
+                                            {"count", count},
+                                            {NULL, NULL}};
+    if (stint_task_steps(e->s, e->group, e->id, failed_step_note, &f, &ignored))
+        return;
+    snprintf(count, sizeof(count), "%d", f.count);
+    if (f.count > 1)
+        whole_write(text, "steps_failed", values);
+    int is_due = *f.outcome != '\0';
+    while (is_due && whole_write(text, "step_error", values))
+        is_due = outcome_shorten(f.outcome);
+}
+
 static int why_tell(struct explaining *e, const struct redisReply *r,
                     struct stint_why *why, struct stint_err *err)
 {
@@ -392,7 +419,7 @@ static int why_tell(struct explaining *e, const struct redisReply *r,
         rc = reasons_write(e, reasons, why->reason, err);
     while (rc > 0 && outcome_shorten(e->outcome));
     if (rc == 0 && e->failed_step != NULL)
-        step_error_write(e, why->reason);
+        failed_steps_write(e, why->reason);
     return rc < 0 ? -1 : 0;
 }
 

@@ -69,6 +69,19 @@ scenario('why gives the error of a retry, and of a caught failure', async () => 
     assert.match((await t.client.why(job.id)).reason, /3 times. The error of step hotel: Error: full.$/);
 });
 
+scenario('why counts caught failures, and gives an error once', async () => {
+    const job = await queue(async (run) => {
+        for (const name of 'ab')
+            await run.step(name, work(name, 1, new Error('full'))).catch(() => {});
+        await run.sleep('night', 3600);
+        await run.step('c', work('c', 1, new Error('down')));
+    });
+    await t.advance(60);
+    assert.match((await t.client.why(job.id)).reason, /it sleeps.* 2 steps have failed.* b: Error: full/);
+    await assert.rejects(job.result());
+    assert.equal((await t.client.why(job.id)).reason.match(/down/g).length, 1);
+});
+
 scenario('each step knows its attempt', async () => {
     const job = await queue((run) => Promise.all(
         [run.step('a', work('a', 1)), run.step('b', work('b', 99))]), {retry_failed: 2});

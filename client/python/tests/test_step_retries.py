@@ -78,6 +78,21 @@ class Retries(Case):
                              f"{count}. The error of step hotel: OSError: full")
         self.assertEqual(self.times["undo"], [7200])
 
+    def test_why_counts_caught_failures_and_gives_an_error_once(self):
+        def mail(run):
+            for name in "ab":
+                with contextlib.suppress(StepFailed):
+                    run.step(name, self.work(name, 1, OSError("full")))
+            run.sleep("night", 3600)
+            run.step("c", self.work("c", 1, OSError("down")))
+
+        job = self.queue(mail)
+        self.t.advance(60)
+        self.assertRegex(self.client.why(job.id)["reason"],
+                         "it sleeps.* 2 steps have failed.* b: OSError: full")
+        self.failure(job)
+        self.assertEqual(self.client.why(job.id)["reason"].count("down"), 1)
+
     def test_a_failure_shows_if_its_handler_raises_again(self):
         def poll(run):
             try:

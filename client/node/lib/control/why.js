@@ -116,12 +116,14 @@ async function failureText(client, ref) {
         ? ` ${sentence('caused_by_failure', {outcome: outcomeText(task.error)})}` : '';
 }
 
-/** Returns the sentence about the error of a step, if it can be read.
- * @param {Caller} caller @param {string} part @param {string} id @param {string} name */
-async function stepError(caller, part, id, name) {
-    const steps = await stepsRead(caller, part, id).catch(() => []);
-    return steps.filter((step) => step.name === name && step.error)
-        .map(({error}) => sentence('step_error', {step: name, outcome: outcomeText(error)}));
+/** Returns the sentences about how many steps have failed, and about the error of one, if it can be
+ * read and has not been said.
+ * @param {any[]} steps @param {string} name @param {string} said */
+function failedSteps(steps, name, said) {
+    const count = steps.filter((step) => step.status === 'FAILED').length;
+    const error = steps.find((step) => step.name === name)?.error ?? '';
+    return [...count > 1 ? [sentence('steps_failed', {count})] : [],
+            ...said.includes(error) ? [] : [sentence('step_error', {step: name, outcome: outcomeText(error)})]];
 }
 
 /** Ends the sentence about an ended task.
@@ -157,7 +159,7 @@ async function whyRead(client, caller, part, id) {
         (/_(parents|children)$/.test(reason[0])
             ? await causeText(client, caller, `${part}/${id}`) : '')));
     for (const {step} of reasons.map(valuesOf).filter((values) => values.with_error))
-        sentences.push(...await stepError(caller, part, id, step));
+        sentences.push(...failedSteps(await stepsRead(caller, part, id).catch(() => []), step, known.outcome));
     return {id, status, reason: sentences.join(' '), ahead: ahead ? Number(ahead) : null,
             about_s: ended ? Math.round(ahead * 600 / ended) / 10 : null};
 }

@@ -103,15 +103,23 @@ def _failure(link: Link, ref: str, status_of: StatusOf) -> list[str]:
             ] if error else []
 
 
-def _step_error(link: Link, part: str, id: str, name: str) -> list[str]:
-    """Returns the sentence about the error of a step, if it can be read."""
+def _failed_steps(link: Link, part: str, id: str, name: str,
+                  said: str) -> list[str]:
+    """Returns the sentences about how many steps have failed, and about the
+    error of one, if it can be read and has not been said."""
     try:
         steps = steps_read(link, part, id)
     except Error:
         return []
-    return [_sentence(link, "step_error",
-                      {"step": name, "outcome": _outcome(step["error"])})
-            for step in steps if step["name"] == name and step.get("error")]
+    count = sum(step["status"] == "FAILED" for step in steps)
+    told = []
+    if count > 1:
+        told.append(_sentence(link, "steps_failed", {"count": count}))
+    for step in steps:
+        if step["name"] == name and (step.get("error") or "") not in said:
+            told.append(_sentence(link, "step_error", {
+                "step": name, "outcome": _outcome(step["error"])}))
+    return told
 
 
 def _cause(link: Link, part: str, id: str, status_of: StatusOf) -> list[str]:
@@ -155,7 +163,8 @@ def explain(link: Link, part: str, id: str,
         if name.endswith(("_parents", "_children")):
             sentences += _cause(link, part, id, status_of)
         if "with_error" in values:
-            errors += _step_error(link, part, id, values["step"])
+            errors += _failed_steps(link, part, id, values["step"],
+                                    known.get("outcome", ""))
     text = " ".join(sentences + errors)
     about_s = round(int(ahead) * 60 / int(ended), 1) if ended else None
     return {"id": id, "status": status, "reason": text,
