@@ -433,14 +433,15 @@ function reasons.choose(t, fleet)
     else
         say(e, 'broken')
     end
+    -- This warning must come before any advice to requeue, because a long text loses its end.
+    if r.caller and not r.detached then
+        explain_child(e)
+    end
     if r.step_count then
         explain_step(e)
     end
     if r.has_branches and r.status == 'QUEUED' then
         explain_branches(e)
-    end
-    if r.caller and not r.detached then
-        explain_child(e)
     end
     if r.named_kept then
         explain_named_signals(e)

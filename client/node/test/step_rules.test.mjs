@@ -35,22 +35,10 @@ scenario('the last timeout of a step throws StepFailed', async () => {
 const strict = task('strict', {schema: {'~standard': {
     validate: (value) => value > 0 ? {value} : {issues: [{message: 'is too small'}]}}}}, (run, n) => note(n));
 
-scenario('a saga undoes its work if the arguments of a child are refused', async () => {
-    assert.equal(await resultOf((run) => run.call('c', strict, 0).catch(async (err) => {
-        await run.sleep('replay', 1);
-        return run.step('undo', () => err.errorClass);
-    })), 'Refused');
-});
-
-scenario('a requeue may bring other items to a map that was refused', async () => {
-    const items = [1, 0], job = await queue((run) => run.map('m', strict, items));
-    for (let i = 0; i < 2; i++) {
-        assert.match((await failureOf(job)).error, /step m failed: a child was refused.*too small/);
-        await t.client.requeueTask(job.id);
-    }
-    items.pop();
-    assert.deepEqual([await job.result(), done], [[1], [1]]);
-    assert.doesNotMatch(await outputOf(job), /stint: /);
+scenario('no handler hides wrong arguments, and their item is named', async () => {
+    const job = await queue((run) => run.map('m', strict, [1, 0]).catch(() => 'skipped'));
+    assert.match((await failureOf(job)).error, /^Refused.*too small/);
+    assert.match(await outputOf(job), /step m has wrong .* the index 1/);
 });
 
 scenario('steps that queue within them do not time out', async () => {

@@ -29,26 +29,23 @@ class Children(Case):
                          [2, 4, [], ["aa", "bb"], None, 8])
         self.assertEqual(done, [1, 2, "a", "b", 3, "first", 4])
 
-    def test_a_saga_undoes_its_work_if_arguments_are_refused(self):
-        def saga(run):
+    def test_no_handler_hides_wrong_arguments_and_their_item_is_named(self):
+        def batch(run):
             try:
-                run.call("c", double, y=1)
-            except stint.StepFailed as e:
-                run.sleep("replay", 1)
-                return run.step("undo", str, e.error_class)
+                return run.map("m", double, [1, object()])
+            except stint.StepFailed:
+                return "skipped"
 
-        self.assertEqual(self.queue(saga).get(), "stint.Refused")
+        job = self.queue(batch)
+        self.assertRegex(self.failure(job).error, "^WrongCall: args: ")
+        self.assertRegex(self.output(job), "step m has wrong .* the index 1")
 
-    def test_a_requeue_may_bring_other_items_to_a_refused_map(self):
-        items = [1, object()]
-        job = self.queue(lambda run: run.map("m", double, items))
-        for _ in range(2):
-            self.assertIn("step m failed: a child was refused",
-                          self.failure(job).error)
-            self.client.requeue_task(job.id)
-        items.pop()
-        self.assertEqual((job.get(), done), ([2], [1]))
-        self.assertNotIn("stint: ", self.output(job))
+    def test_why_names_the_workflow_of_a_child_before_its_steps(self):
+        broken.add(4)
+        job = self.queue(lambda run: run.call("c", nested, 4))
+        self.failure(job)
+        self.assertRegex(self.client.why(self.children(job)[0])["reason"],
+                         "child of the workflow .* Step .* has failed")
 
     def test_a_map_fails_when_all_have_ended_and_every_replay_sees_it(self):
         def catches(run):

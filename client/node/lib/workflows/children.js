@@ -105,9 +105,6 @@ const outcomeWrite = (one) => Array.isArray(one) ? `[${jsonWrite(one[0])}]` : JS
 /** @param {string[]} chunk has GROUP/ID of each child that is queued */
 const isWhole = (chunk) => chunk.length > 0 && chunk.every(Boolean);
 
-/** @param {Refused} err */
-const refusalText = (err) => `a child was refused: ${err.message}`;
-
 // One run.call or run.map in one run.
 class Children {
     #flow;
@@ -122,8 +119,6 @@ class Children {
     #key;
     #count;
     #digest;
-    /** @type {Promise<Record<string, any>[]> | undefined} */
-    #tasks;
     /** @type {Refused | undefined} then no more children are queued */
     #refusal;
 
@@ -171,7 +166,7 @@ class Children {
     /** @param {any} err */
     async #onError(err) {
         if (err instanceof Refused)
-            return this.#fail(refusalText(err), 'Refused', 0);
+            return this.#fail(`a child was refused: ${err.message}`, 'Refused', 0);
         if (err === REOPENED)
             return this.#again();
         if (FULL.includes(err?.code)) // Redis answers at once, and the task is due at once
@@ -208,23 +203,8 @@ class Children {
         return this.#journal.steps.get(`${this.#name}#${what}${k}`);
     }
 
-    /** Fails the step for the arguments of a child, before any is queued. It stores no count and no
-     * digest, so a requeue may bring other items.
-     * @param {Refused} err @returns {Promise<Step>} */
-    async #refuse(err) {
-        const kind = this.#isMap ? {map: true} : {};
-        const value = {error: cut(refusalText(err), ERROR_BYTES_MAX), error_class: 'Refused', parts: 0, ...kind};
-        await this.#journal.ask('call', this.#name, '', JSON.stringify(kind));
-        return {...value, ...await this.#journal.ask('fail', this.#name, '0 never', JSON.stringify(value))};
-    }
-
     /** @param {() => Client} clientGet */
     async #goOn(clientGet) {
-        if (this.#stored?.count === undefined) {
-            const wrong = await this.#tasksMake().then(() => undefined, ({error}) => error);
-            if (wrong instanceof Refused)
-                return this.#refuse(wrong);
-        }
         const client = clientGet(), groups = await client[GROUPS]();
         /** @type {string[][]} */
         const parts = Array.from({length: Math.ceil(this.#count / CHUNK_TASKS_MAX)},
@@ -305,7 +285,14 @@ class Children {
             if (this.#calls.length !== this.#count)
                 throw new RangeError(`step ${this.#name} began with ${
                     this.#count} items, and now has ${this.#calls.length}: get them from a step`);
-            return await (this.#tasks ??= Promise.all(this.#calls.map(this.#callee.task)));
+            const made = await Promise.allSettled(this.#calls.map(this.#callee.task));
+            return made.map((one, i) => {
+                if (one.status === 'fulfilled')
+                    return one.value;
+                warn(this.#run, `step ${this.#name} has wrong arguments for the child with the index ${i}. ` +
+                    'No handler gets that error, so nothing is undone. Check such data in a step.');
+                throw one.reason;
+            });
         } catch (err) {
             throw new Trouble(markFinal(err));
         }

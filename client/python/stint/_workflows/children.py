@@ -261,12 +261,6 @@ def _text(value: Any) -> str:
     return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
 
 
-def _refused(why: Refused) -> dict[str, Any]:
-    return {"error": outcome.clean("a child was refused: %s" % why,
-                                   ERROR_BYTES_MAX),
-            "error_class": "stint.Refused", "parts": 0}
-
-
 def returned(flow: Workflow, name: str, callee: Callee,
              stored: list[tuple[int, Outcome]], step: Step) -> Any:
     """Returns what the step returns, or raises ChildFailed. `stored` has each
@@ -338,7 +332,10 @@ class Children:
             try:
                 step = await self._go_on()
             except Refused as why:
-                step = await self._end("fail", _refused(why))
+                step = await self._end("fail", {
+                    "error": outcome.clean("a child was refused: %s" % why,
+                                           ERROR_BYTES_MAX),
+                    "error_class": "stint.Refused", "parts": 0})
             except Error as why:
                 await self._give_up(why)
         if step.get("parts"):
@@ -385,23 +382,7 @@ class Children:
     def _part(self, what: str, k: int) -> Step:
         return self._journal.steps.get(self._part_name(what, k), {})
 
-    async def _refuse(self, why: Refused) -> Step:
-        """Fails the step for the arguments of a child, before any is queued. It
-        stores no count and no digest, so a requeue may bring other items."""
-        kind = {k: v for k, v in self._kind.items() if k != "digest"}
-        value = {**_refused(why), **kind}
-        await self._journal.ask(self._manner, "call", self._name, "",
-                                _text(kind))
-        self._waits.last = await self._journal.ask(
-            self._manner, "fail", self._name, "0 never", _text(value))
-        return {**value, **self._waits.last}
-
     async def _go_on(self) -> Step:
-        if "count" not in self._stored:
-            try:
-                self._arguments  # noqa: B018
-            except Refused as why:
-                return await self._refuse(why)
         chunks: list[list[str]] = [
             list(self._part("ids", k).get("children", []))
             for k in range(-(-self._count // CHUNK_TASKS_MAX))]
@@ -474,12 +455,16 @@ class Children:
                 "step %s began with %d items, and now has %d: get them from a "
                 "step" % (self._name, self._count, len(self._calls))))
         signature = self._callee.signature
+        encoded: list[Arguments] = []
         try:
-            encoded = [signature.encode(*one) for one in self._calls]
+            for call in self._calls:
+                encoded.append(signature.encode(*call))
         except Refused as why:
-            if "count" not in self._stored:
-                raise
-            raise Trouble(why) from None  # Some children may be under way.
+            warn(self._run, "step %s has wrong arguments for the child with "
+                 "the index %d. No handler gets that error, so nothing is "
+                 "undone. Check such data in a step."
+                 % (self._name, len(encoded)))
+            raise Trouble(why) from None
         typed = [(one, data) for one, data in zip(self._calls, encoded)
                  if not _are_json(*one[0], *one[1].values())]
         with contextlib.suppress(Refused):  # The child says why.
