@@ -162,7 +162,12 @@ def reason_faults():
     """Holds the reasons that the script gives against their sentences."""
     sentences = Source(ROOT).toml("reasons")
     text = (ROOT / "lua/explaining/reasons.lua").read_text()
-    given = dict(re.findall(r"say\(e, '(\w+)'(?:, (\{.*?\}))?\)", text, re.S))
+    given = dict(re.findall(
+        r"say(?:_failure)?\(e, '(\w+)'(?:, (\{.*?\}))?\)", text, re.S))
+    client = (ROOT / "client/lib/diagnose/why.c").read_text()
+    for name in set(re.findall(r'whole_write\(text, "(\w+)"', client)):
+        if sentences.pop(name, None) is None:
+            yield f"the client adds {name}, which has no sentence"
     known = {"group", "outcome", "troubled_worker", "trouble"}
     causes = (ROOT / "lua/explaining/causes.lua").read_text()
     for name in set(re.findall(r"'(cause_\w+)'", causes)) ^ {
