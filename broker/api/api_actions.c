@@ -71,6 +71,9 @@ static void step_answer(struct http_call *c, const struct step *st,
     if (acted->kept_failures)
         json_put(o, "kept_failures",
                  json_of_number((int64_t)acted->kept_failures));
+    if (acted->lone_children)
+        json_put(o, "lone_children",
+                 json_of_number((int64_t)acted->lone_children));
     json_put(o, "cursor", json_of_text(cursor));
     if (st->kinds)
         json_put(o, "kinds", json_incref(st->kinds));

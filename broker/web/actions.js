@@ -172,12 +172,14 @@ export async function actOnSome(action, chosen) {
     return true;
 }
 
-function tell(action, {done, failed, why, needed, kept_failures: kept}) {
+function tell(action, {done, failed, why, needed, kept_failures: kept, lone_children: lone}) {
     const text = `${tasks(done)} ${ACTIONS[action].past}`
         + (failed ? `; ${count(failed)} could not be${why ? `: ${why}` : ''}.` : '.')
         + neededText(needed)
         + (kept ? ` A failed step is not tried again in ${count(kept)} of them, because later steps `
-            + 'may have undone the work.' : '');
+            + 'may have undone the work.' : '')
+        + (lone ? ` ${count(lone)} of them are children whose workflows have gone on without them, `
+            + 'and may have undone or replaced their work.' : '');
     toast(text, failed > 0);
     say(text);
 }
@@ -187,7 +189,8 @@ async function steps(title, path, body, sum, told) {
     let cursor = null;
     return progress(title, async () => {
         const got = await post(path, cursor ? {...body, cursor} : body);
-        for (const name of ['matched', 'done', 'failed', 'scanned', 'needed', 'kept_failures'])
+        for (const name of ['matched', 'done', 'failed', 'scanned', 'needed', 'kept_failures',
+            'lone_children'])
             sum[name] += got[name] ?? 0;
         for (const [kind, n] of Object.entries(got.kinds ?? {}))
             sum.kinds[kind] = (sum.kinds[kind] ?? 0) + n;
@@ -198,7 +201,7 @@ async function steps(title, path, body, sum, told) {
 }
 
 const none = () => ({matched: 0, done: 0, failed: 0, scanned: 0, needed: 0, kept_failures: 0,
-    why: null, kinds: {}});
+    lone_children: 0, why: null, kinds: {}});
 
 /* What a deletion by status has left, or nothing. */
 export const neededText = (n) => (n ? ` Still needed, and so kept: ${tasks(n)}.` : '');

@@ -135,7 +135,6 @@ static const struct state_field state_fields[] = {
     STATE_FIELD("waking", FLAG, is_waking),
     STATE_FIELD("joins", FLAG, joins),
     STATE_FIELD("kept", NUMBER, named_kept),
-    STATE_FIELD("caller", TEXT, has_caller),
     STATE_FIELD("again", NUMBER, again),
     STATE_FIELD("born", NUMBER, born_us),
     STATE_FIELD("onward", FLAG, onward),

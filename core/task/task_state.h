@@ -147,8 +147,6 @@ struct task_state {
     int joins;
     /* How many of these signals no step has taken yet. */
     int64_t named_kept;
-    /* 1 if the record has the field `caller`. */
-    int has_caller;
     /* The mark of the call that last requeued the task. A repeated call with
      * the same mark changes nothing. */
     int64_t again;

@@ -129,7 +129,7 @@ function callers.cut(w, id, r, index)
 end
 
 -- Returns true if the workflow's last cut has made it forget the call with this number.
-local function is_forgotten(r, call)
+function callers.is_forgotten(r, call)
     return r.cuts and call < callers.call_number(r.cuts, 0)
         and call % bounds.STEPS_MAX >= tonumber(r.cut_index)
 end
@@ -164,7 +164,7 @@ function callers.note(w, id, life, call, refs, at, is_new)
     for _, ref in ipairs(refs) do
         put(w, 'ZADD', key, score, format('%s %s', ref, at))
     end
-    if is_over or is_new and is_forgotten(r, call) then
+    if is_over or is_new and callers.is_forgotten(r, call) then
         stop_all(w, id, life)
     end
 end

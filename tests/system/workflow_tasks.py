@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Workflows for the system tests that need the Python package."""
 
+import os
+
 import stint
 
 
@@ -43,3 +45,32 @@ def spreads(children: list[dict[str, object]], last: str) -> list[object]:
     run = stint.current_run()
     words = ["".join(run.map("map", child, "abcdefgh")) for child in children]
     return [*words, run.wait_for("go"), last]
+
+
+@stint.task
+def does(id: str, what: str) -> None:
+    """Fails while there is a file broken-WHAT."""
+    if os.path.exists("broken-" + what):
+        raise ValueError(what + " is broken")
+    with open("did", "a") as did:
+        print(id, what, file=did)
+
+
+@stint.task
+def trip(id: str, then: str, *below: str) -> None:
+    """Calls a flight, or a further trip for each word of `below`. After a
+    failure, it does what `then` says."""
+    run = stint.current_run()
+    run.step("begin", nothing)
+    try:
+        if below:
+            run.call("book", trip, id, *below)
+        else:
+            run.call("book", does.options(detached=then == "detach"),
+                     id, "flight")
+    except stint.ChildFailed:
+        if then == "return":
+            return
+        if then != "raise":
+            run.call("undo", does, id, then)
+        raise

@@ -140,6 +140,7 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
         sum->scanned += step.scanned;
         sum->needed += step.needed;
         sum->kept_failures += step.kept_failures;
+        sum->lone_children += step.lone_children;
         progress_update(g.done, g.done, &g.bar);
     } while (!rc && cursor);
     free(cursor);
@@ -147,6 +148,11 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
     progress_end(&g.bar);
     if (g.failed > FAILURES_SHOWN)
         message("and %zu more", g.failed - FAILURES_SHOWN);
+    if (sum->lone_children && total == 0)
+        message("warning: %" PRIu64 " of the tasks are children whose "
+                "workflows have gone on without them, and may have undone or "
+                "replaced their work. No workflow gets their results",
+                sum->lone_children);
     return rc;
 }
 
@@ -173,6 +179,9 @@ static void sum_print(const struct common *common, const struct matching *m,
         if (sum->kept_failures)
             json_put(o, "kept_failures",
                      json_of_number((int64_t)sum->kept_failures));
+        if (sum->lone_children)
+            json_put(o, "lone_children",
+                     json_of_number((int64_t)sum->lone_children));
         json_put(o, "matched", json_of_number((int64_t)sum->matched));
         json_put(o, "done", json_of_number((int64_t)sum->done));
         json_put(o, "failed", json_of_number((int64_t)sum->failed));
@@ -182,7 +191,7 @@ static void sum_print(const struct common *common, const struct matching *m,
         json_print(o);
         return;
     }
-    uint64_t n = m->dry_run ? sum->matched : sum->done;
+    uint64_t n = m->dry_run ? sum->matched - sum->failed : sum->done;
     printf("%" PRIu64 " task%s %s%s", n, n == 1 ? "" : "s",
            m->dry_run ? "would be " : "", m->change->became);
     if (sum->failed)
@@ -218,7 +227,7 @@ static bool is_answer_yes(const char *question)
 
 static bool is_agreed(const struct matching *m, const struct sum *sum)
 {
-    uint64_t n = sum->tasks.matched;
+    uint64_t n = sum->tasks.matched - sum->tasks.failed;
     fprintf(stderr, "%" PRIu64 " task%s will be %s", n, n == 1 ? "" : "s",
             m->change->became);
     if (m->is_purge)
@@ -292,5 +301,5 @@ int matching_run(const struct common *common, struct matching *m)
     json_decref(sum.kinds);
     if (rc < 0)
         return error_print(&err);
-    return rc || sum.tasks.failed ? EXIT_FAILED : EXIT_DONE;
+    return rc || (sum.tasks.failed && !m->dry_run) ? EXIT_FAILED : EXIT_DONE;
 }

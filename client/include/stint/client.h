@@ -885,8 +885,12 @@ struct stint_acted {
     /* The workflows that "requeue" has requeued with a failure that they do not
      * try again. See `kept_failure` in struct stint_requeued. */
     uint64_t kept_failures;
+    /* The children that "requeue" runs although their workflows have gone on
+     * without them. If such a workflow has failed or has been requeued, its
+     * child does not run, and counts as `failed`, also in a dry run. */
+    uint64_t lone_children;
 };
-#define STINT_ACTED_INIT {sizeof(struct stint_acted), 0, 0, 0, 0, 0, 0}
+#define STINT_ACTED_INIT {sizeof(struct stint_acted), 0, 0, 0, 0, 0, 0, 0}
 
 /* Applies an action to the tasks that fit a filter. One call looks at up to
  * filter->scan tasks. It skips those to whose status the action does not apply,

@@ -7,5 +7,6 @@ target_sources(stintcore PRIVATE
   change_task.c
   edit_task.c
   requeue.c
+  requeue_children.c
   requeue_tasks.c
   signal_task.c)

@@ -35,6 +35,7 @@
 #include "links/parents.h"
 #include "look/status.h"
 #include "requeue.h"
+#include "requeue_children.h"
 #include "sized.h"
 
 #define ACT_MAX      500
@@ -72,8 +73,9 @@ struct acting {
     char how[48]; /* the `how` of the search */
     struct act_task *tasks;
     size_t n, room, most;
-    int lacks_memory;
-    int is_under_way; /* This step or an earlier one has read a page. */
+    json_t *fates;           /* see requeue_children.h */
+    struct stint_err broken; /* why the page could not be collected */
+    int is_under_way;        /* This step or an earlier one has read a page. */
 };
 
 static int act_is(const struct acting *a, enum change_id id)
@@ -89,6 +91,13 @@ static int act_dooms(const struct acting *a)
 static int act_is_dooming(const struct acting *a)
 {
     return a->phase == PHASE_FIRST && act_dooms(a);
+}
+
+/* Returns 1 if no further phase follows. */
+static int act_is_last(const struct acting *a)
+{
+    return a->phase == PHASE_SWEEP || a->q.is_exact || a->o.dry_run ||
+           a->o.dependents;
 }
 
 static int64_t act_doom_ms(const struct acting *a)
@@ -166,6 +175,41 @@ static int cuts_number(const char *beginning, const char *id)
     return n > 0 && strlen(id) > n && strspn(id + n - 1, "0123456789") > 1;
 }
 
+/* Counts the outcome for one task. Dooming fails only if the task has changed
+ * meanwhile. If another task has its unique key, the walk has reported that
+ * already. */
+static void act_count(struct acting *a, const char *group, const char *id,
+                      const struct stint_err *why)
+{
+    if (act_is_dooming(a) ||
+        (a->phase == PHASE_SWEEP && why != NULL && why->code == STINT_EXISTS))
+        return;
+    a->sum.matched++;
+    a->sum.done += why == NULL && !a->o.dry_run;
+    a->sum.failed += why != NULL;
+    if (a->o.on_task != NULL)
+        a->o.on_task(group, id, why, a->o.arg);
+}
+
+/* Returns 1 if a requeue leaves out the child of a workflow. The sweep meets such
+ * a task again, so only the last phase counts it. */
+static int act_leaves_child(struct acting *a, const struct stint_status *t)
+{
+    const struct requeueing q = {
+        .s = a->q.s, .order = &a->order, .search = &a->q, .fates = a->fates};
+    int fate = requeue_child_fate(&q, a->q.record, &a->broken);
+    a->sum.lone_children += fate == CHILD_PASSED;
+    if (fate == CHILD_DROPPED && act_is_last(a)) {
+        struct stint_err why = {0};
+        err_set(&why, STINT_STATE,
+                "its workflow has given up this child, and may have undone or "
+                "replaced its work. To run it all the same, requeue it by its "
+                "id");
+        act_count(a, t->group_name, t->id, &why);
+    }
+    return fate < 0 || fate >= CHILD_DROPPED;
+}
+
 /* This stint_list_fn adds a task to the page. The copies of a broadcast are not
  * changed one by one. A task that is named by its id needs only one phase,
  * because no other task of this change waits for it. */
@@ -180,9 +224,10 @@ static int act_collect(const struct stint_status *t, void *arg)
         (a->phase == PHASE_FIRST && (is_marked || !act_prepares(a, st))) ||
         !((a->phase == PHASE_SWEEP && is_marked) || act_is_due(a, t)))
         return 0;
-    a->lacks_memory = ARRAY_RESERVE(&a->tasks, &a->room, a->n + 1) != 0;
-    if (a->lacks_memory)
-        return 1;
+    if (act_is(a, CHANGE_REQUEUE) && !is_marked && act_leaves_child(a, t))
+        return a->broken.code != STINT_OK;
+    if (ARRAY_RESERVE(&a->tasks, &a->room, a->n + 1))
+        return err_set(&a->broken, STINT_NOMEM, "out of memory");
     if (a->o.on_found != NULL && a->phase != PHASE_FIRST &&
         !(is_marked && act_is(a, CHANGE_REQUEUE)))
         a->o.on_found(t, a->o.arg);
@@ -197,8 +242,7 @@ static int act_collect(const struct stint_status *t, void *arg)
     }
     if (act_is(a, CHANGE_REQUEUE) && !a->o.dry_run) {
         to->is_held = is_marked;
-        to->follows =
-            is_marked || st->parents > 0 || (a->o.reset && st->has_caller);
+        to->follows = is_marked || st->parents > 0;
         act_note_order(a, to);
     }
     return a->n >= a->most;
@@ -259,22 +303,6 @@ static int act_again(struct acting *a, struct act_task *t,
     return 0;
 }
 
-/* Counts the outcome for one task. Dooming fails only if the task has changed
- * meanwhile. If another task has its unique key, the walk has reported that
- * already. */
-static void act_count(struct acting *a, const char *group, const char *id,
-                      const struct stint_err *why)
-{
-    if (act_is_dooming(a) ||
-        (a->phase == PHASE_SWEEP && why != NULL && why->code == STINT_EXISTS))
-        return;
-    a->sum.matched++;
-    a->sum.done += why == NULL && !a->o.dry_run;
-    a->sum.failed += why != NULL;
-    if (a->o.on_task != NULL)
-        a->o.on_task(group, id, why, a->o.arg);
-}
-
 static void act_tell(struct acting *a, const struct act_task *t)
 {
     if (a->o.on_kind != NULL && t->kind != NULL && !t->answer.err.code)
@@ -317,7 +345,7 @@ static int act_flight(struct acting *a, struct act_task *t, size_t n,
                       struct stint_err *err)
 {
     int rc = 0;
-    int is_last = a->phase == PHASE_SWEEP || a->q.is_exact || a->o.dry_run;
+    int is_last = act_is_last(a);
     for (size_t i = 0; i < n; i++)
         act_send(a, &t[i]);
     a->q.s->store->ops->wait(a->q.s->store);
@@ -408,6 +436,7 @@ static int act_all(struct acting *a, struct stint_err *err)
                            .order = &a->order,
                            .search = &a->q,
                            .seen = json_object(),
+                           .fates = a->fates,
                            .fn = act_on_requeued,
                            .arg = a};
     int rc = 0;
@@ -584,8 +613,8 @@ static int act_find(struct acting *a, stint *s, const char *cursor,
         rc = search_page(&a->q, missing);
     }
     a->is_under_way = 1;
-    if (a->lacks_memory)
-        return err_set(err, STINT_NOMEM, "out of memory");
+    if (a->broken.code != STINT_OK)
+        return err_set(err, a->broken.code, "%s", a->broken.text);
     return rc != 0;
 }
 
@@ -680,7 +709,8 @@ int act_in_groups(stint *s, const struct stint_act_options *o,
     *cursor = NULL;
     if (acted != NULL && sized_check(acted, "stint_acted", err))
         return -1;
-    struct acting a = {.groups = groups, .sum = STINT_ACTED_INIT};
+    struct acting a = {
+        .groups = groups, .sum = STINT_ACTED_INIT, .fates = json_object()};
     int rc = act_read(&a, o, err), begins = !a.o.dependents, more = 0;
     if (rc == 0 && a.o.dependents)
         rc = act_with_dependents(&a, s, err);
@@ -695,6 +725,7 @@ int act_in_groups(stint *s, const struct stint_act_options *o,
     if (more && (*cursor = act_cursor(&a)) == NULL)
         rc = err_set(err, STINT_NOMEM, "out of memory");
     sized_write(acted, &a.sum);
+    json_decref(a.fates);
     free(a.tasks);
     return rc ? -1 : 0;
 }

@@ -15,6 +15,7 @@
 #include "handle/parts.h"
 #include "links/parents.h"
 #include "redis/part.h"
+#include "requeue_children.h"
 
 int requeue_has_marked(const struct change_order *order,
                        const struct task_state *st)
@@ -119,25 +120,12 @@ static int parent_is_wanted(const struct requeueing *q, const char *ref,
     return rc < 0 ? err_set(err, STINT_NOMEM, "out of memory") : rc;
 }
 
-/* Takes the reply that tells of a workflow's child. Returns 1 if the search
- * resets that workflow, too. The workflow then queues a new child, so the old
- * one must not run as well. */
-static int caller_is_reset(const struct requeueing *q,
-                           const struct redisReply *child,
-                           struct stint_err *err)
+int requeue_includes(const struct requeueing *q, const char *ref,
+                     struct stint_err *err)
 {
     group_name part, group;
     struct task_state st;
-    char ref[TASK_REF_CAP];
     size_t len;
-    const char *text = reply_str(child, 2, &len);
-    json_t *task = task_text_load(text, len);
-    const char *caller = json_string_value(json_object_get(task, "caller"));
-    snprintf(ref, sizeof(ref), "%.*s", caller ? (int)strcspn(caller, "@") : 0,
-             caller ? caller : "");
-    json_decref(task);
-    if (*ref == '\0')
-        return 0;
     const char *id = requeue_split(ref, part, group);
     struct redisReply *r = status_call(q->s, part, "2", &id, 1, err);
     if (r == NULL)
@@ -172,9 +160,9 @@ static int step_read(struct requeueing *q, struct step *t, int is_parent,
         rc = 0;
     else if (is_read && is_parent && status_has_ended(st.status))
         rc = parent_is_wanted(q, t->ref, r, err);
-    if (rc > 0 && is_read && st.has_caller && q->search && q->order->reset) {
-        int is_left = caller_is_reset(q, r, err);
-        rc = is_left < 0 ? -1 : !is_left;
+    if (rc > 0 && is_parent && q->search) {
+        int fate = requeue_child_fate(q, record, err);
+        rc = fate < 0 ? -1 : fate < CHILD_DROPPED;
     }
     if (rc > 0 && is_read && st.parents > 0 &&
         parents_read(q, t, group, r, err))

@@ -21,6 +21,7 @@ struct requeueing {
     json_t *seen;                /* empty at first; false: it was refused */
     json_t
         *held; /* an array for tasks that the order holds; NULL: not wanted */
+    json_t *fates; /* with a search: see requeue_children.h */
     stint_requeued_fn fn;
     void *arg;
     const char *from_step; /* as in change_order; dependents do not get it */
@@ -31,6 +32,11 @@ struct requeueing {
  * fn hears of each, also of a refusal. -1: err. */
 int requeue_with_ancestors(struct requeueing *q, const char *ref,
                            struct stint_err *err);
+
+/* Returns 1 if PART/ID is among the tasks to requeue, or has been requeued with
+ * them. Returns -1 after an error. */
+int requeue_includes(const struct requeueing *q, const char *ref,
+                     struct stint_err *err);
 
 /* Requeues q->chosen. flags: STINT_REQUEUE_DEPENDENTS and _DRY_RUN. */
 int requeue_chosen(struct requeueing *q, unsigned flags, struct stint_err *err);

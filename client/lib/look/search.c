@@ -85,6 +85,7 @@ static int search_meet(struct search *q, const char *part, const char *id,
     }
     if (fits == 1) {
         q->st = &st;
+        q->record = reply_str(r, i, &len);
         q->now_ms = reply_i64(r, 0) / 1000;
         q->stopped = q->fn(&b.pub, q->arg) != 0;
         q->n++;

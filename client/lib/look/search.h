@@ -28,6 +28,7 @@ struct search {
     stint_list_fn fn;
     void *arg;
     const struct task_state *st; /* the record of the task that fn hears of */
+    const char *record;          /* its text */
     int64_t now_ms;              /* Redis's time when it read that */
     size_t n;                    /* were told of */
     uint64_t scanned;

@@ -10,6 +10,7 @@
 -- FLAGS: no-writes
 -- Arguments: <id> [reasons [<knowing> <active> <capacity> <busy> <troubled> <dead>]]
 --        or: <id> cause
+--        or: <id> child <call>
 --   ARGV[3] id        The id of a task.
 --   ARGV[5] knowing   How many live workers of the group know the task's function. -1 means that
 --                     their records cannot be read.
@@ -18,13 +19,20 @@
 --   ARGV[8] busy      How many tasks the active workers are running.
 --   ARGV[9] troubled  How many live workers of the group have a trouble.
 --   ARGV[10] dead     The name of the task's worker if it is dead. Otherwise it is empty.
+--   ARGV[5] call      `LIFE[.CALL]`, which follows the `@` in the option `caller` of a child.
 -- Reply: <now_us> FLEET <function> <worker>
+--    or: <now_us> <fate:OPEN|PASSED|DROPPED> <above>
 --    or: <now_us> <status> <ahead> <ended> <reasons>
 --    or: <now_us> <cause> <weight> <parents> <awaited> <batch> <function> <detail>
 --    or: <now_us> <record> <task> <due> <ahead> <ended> <workers> <resting> <parents> <paused>
 --        [<limit> <lack> <place> <room> <other> <doing> [<unset>]]
 --   function  The name of a task's function.
 --   worker    The worker that has the task or had it last, or `-`.
+--   fate      OPEN says that the workflow waits for the children of that call, or would do so
+--             after a requeue. Otherwise it has gone on without them. That is DROPPED if the
+--             workflow has failed or was ever requeued, and PASSED if not, or if it is gone.
+--   above     The workflow's own option `caller`, if the answer of that workflow counts, too.
+--             Otherwise it is empty.
 --   status    The status of the task. BROKEN means that its record cannot be read.
 --   ahead     How many due tasks of the group come before this task. In a reply with reasons, it
 --             is empty unless the task is due.
@@ -65,6 +73,7 @@ local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
 local records = require 'base.records'
 local causes = require 'explaining.causes'
+local children = require 'explaining.children'
 local facts = require 'explaining.facts'
 local reasons = require 'explaining.reasons'
 
@@ -107,6 +116,12 @@ local function read_fleet(argv)
     return fleet
 end
 
+local function reply_with_fate(t, word, now_us)
+    local life, call = string.match(word or '', '^(%d+)%.?(%d*)$')
+    return life and {num(now_us), children.fate(t, life, tonumber(call) or 0)}
+        or redis.error_reply('INVALID the call must be LIFE[.CALL]')
+end
+
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV, base)
@@ -115,6 +130,8 @@ return function(KEYS, ARGV)
         local cause, weight, parents, detail = causes.of_task(t)
         return {num(now_us), cause, num(weight), parents, causes.awaited_batch(t),
                 t.r and t.r.batch or '', exists(t) and payloads.function_of(t.task) or '', detail}
+    elseif ARGV[4] == 'child' then
+        return reply_with_fate(t, ARGV[5], now_us)
     elseif ARGV[4] ~= 'reasons' then
         return reply_with_facts(t, now_us)
     elseif not exists(t) then

@@ -12,6 +12,7 @@ const {valuesRead} = require('../queueing/options.js');
 const {deliver} = require('../queueing/parents.js');
 const {ACTIONS} = require('./actions.js');
 const {byQueueing, dependentsFind, refOf, requeueAll} = require('./requeue.js');
+const {childrenLeaveOut} = require('./requeue_children.js');
 const {filterRead, searchPages} = require('./search.js');
 
 const POSTPONE_MS = 600000;
@@ -20,10 +21,6 @@ const ASKS_MAX = 3; // questions whether another part needs a task
 const LIVING = ['QUEUED', 'ASSIGNED', 'RUNNING'];
 const REFUSALS = ['NOTFOUND', 'STATE', 'EXISTS'];
 // They destroy nothing, as change_destroys in core/task/changes.h says.
-/** Returns PART/ID of the workflow that has queued a task, or ''.
- * @param {any} st */
-const callerOf = ({rules}) => `${rules.caller ?? ''}${rules.callrest ?? ''}`.split('@')[0];
-
 const HARMLESS = ['requeue', 'resume', 'enable', 'disable', 'priority', 'run-now'];
 
 /** @param {number} priority */
@@ -215,9 +212,8 @@ async function act(caller, groups, action, given, options, partOf) {
                  (action === 'enable' && isDoomed(st))))
                 found.set(`${part}/${task.id}`, {part, id: task.id, st});
     }
-    if (action === 'requeue' && options.reset) // A workflow then queues new children.
-        for (const child of [...found.values()].filter(({st}) => found.has(callerOf(st))))
-            found.delete(refOf(child));
+    if (action === 'requeue')
+        sum.failed = await childrenLeaveOut(caller, found, options.reset);
     if (action === 'delete' && kept.kind !== undefined) {
         const queued = [...found.values()].sort(byQueueing);
         if (!options.dry_run)
@@ -233,11 +229,11 @@ async function act(caller, groups, action, given, options, partOf) {
     const more = options.dependents
         ? await dependentsFind(caller, refs.filter((_, i) => rows[i].st.rules.kids)) : [];
     const dependents = more.filter((row) => !found.has(refOf(row)));
-    sum.matched = rows.length + dependents.length;
+    sum.matched = rows.length + dependents.length + sum.failed;
     if (options.dry_run)
         return deleteSpared(caller, ended, true, sum);
     await postponeAll(caller, rows.filter(mayWait), postpones);
-    sum.failed = action === 'requeue'
+    sum.failed += action === 'requeue'
         ? (await requeueAll(caller, groups, [...rows, ...dependents].sort(byQueueing).map(refOf),
             args, dependents.map(refOf),
             new Set(refs.filter((_, i) => !rows[i].st.rules.parents)))).length

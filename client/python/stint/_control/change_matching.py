@@ -15,6 +15,7 @@ from .._queueing.parents import deliver
 from .actions import ACTIONS
 from .batches import POSTPONE_MS
 from .requeue import dependents_find, order_of, requeue_all
+from .requeue_children import children_left_out
 from .search import search
 from .status import ENDED, State
 
@@ -32,13 +33,6 @@ def _is_doomed(st: State) -> bool:
     """Has a bulk change, which may have died, postponed it at a limit?"""
     return (st.status == "QUEUED" and {"doomed", "limits"} <= st.rules.keys()
             and "wait" not in st.rules)
-
-
-def _caller_of(st: State) -> tuple[str, str]:
-    """Returns the group and the id of the workflow that has queued a task."""
-    caller = st.rules.get("caller", "") + st.rules.get("callrest", "")
-    part, _, id = caller.partition("@")[0].partition("/")
-    return part.partition("~")[0], id
 
 
 def _cuts_number(beginning: str, id: str) -> bool:
@@ -149,14 +143,18 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
                                           (_is_doomed(st),
                                            "keeps" not in st.rules),
                                           spares and st.status in ENDED,
-                                          _caller_of(st))
+                                          st if "caller" in st.rules else None)
              for t, st in search(link, filter, sweeps=True)
              if st.status in states and "@" not in t["id"]
              and not _cuts_number(str(filter.get("id", "")), t["id"])
              and (all(t[field] != value for field, value in skips.items())
                   or action == "enable" and _is_doomed(st))}
-    if action == "requeue" and reset:  # A workflow then queues new children.
-        found = {key: row for key, row in found.items() if row[4] not in found}
+    failed = 0
+    if action == "requeue":
+        left_out, failed = children_left_out(
+            link, {key: row[4] for key, row in found.items()}, reset)
+        for key in left_out:
+            del found[key]
     if action == "enable":
         # Those that keep their place come first, and doomed ones last. The
         # search finds the others in their order.
@@ -173,11 +171,12 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     keys = [key for key in keys if not found[key][3]]
     refs = ["%s/%s" % (link.route(group, id), id) for group, id in keys]
     refs, more = dependents_find(link, refs) if dependents else (refs, [])
-    counts = {"matched": len(keys) + len(more), "done": 0, "failed": 0}
+    counts = {"matched": len(keys) + len(more) + failed, "done": 0,
+              "failed": failed}
     if change is None:
         return _delete_spared(link, ended, True, counts)
     if action == "requeue":
-        failed = len(requeue_all(link, refs, reset, more))
+        failed += len(requeue_all(link, refs, reset, more))
         return {**counts, "done": counts["matched"] - failed, "failed": failed}
     _postpone(link, postpones, (key for key in keys if found[key][1]))
     return _delete_spared(link, ended, False, _change_all(keys, change))

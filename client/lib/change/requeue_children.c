@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: MIT */
+#include "requeue_children.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "err.h"
+
+enum {
+    CALLER_CAP = TASK_REF_CAP + 32, /* PART/ID@LIFE.CALL */
+    DEPTH_MAX = 100                 /* workflows above one child */
+};
+
+/* Appends the value that follows `key` in the record. */
+static void field_append(char to[static CALLER_CAP], const char *record,
+                         const char *key)
+{
+    const char *at = strstr(record, key), *value = at ? at + strlen(key) : "";
+    size_t len = strlen(to);
+    snprintf(to + len, CALLER_CAP - len, "%.*s", (int)strcspn(value, " "),
+             value);
+}
+
+/* Returns what one workflow says of its call, and replaces `caller` by the one to
+ * ask next. Functions of an older version give another reply, which counts as
+ * OPEN. */
+static int workflow_ask(stint *s, char caller[static CALLER_CAP],
+                        struct stint_err *err)
+{
+    group_name part, group;
+    struct args args;
+    size_t len;
+    char *call = strchr(caller, '@');
+    *call++ = '\0';
+    args_init(&args);
+    args_add_str(&args, requeue_split(caller, part, group));
+    args_add_str(&args, "child");
+    args_add_str(&args, call);
+    struct redisReply *r = client_call(s, SCRIPT_WHY, part, &args, err);
+    args_close(&args);
+    if (r == NULL)
+        return -1;
+    const char *word = reply_str(r, 1, &len);
+    int fate = strcmp(word, "DROPPED") == 0  ? CHILD_DROPPED
+               : strcmp(word, "PASSED") == 0 ? CHILD_PASSED
+                                             : CHILD_OPEN;
+    snprintf(caller, CALLER_CAP, "%s", reply_str(r, 2, &len));
+    client_reply_free(r);
+    return fate;
+}
+
+static int fate_find(const struct requeueing *q, char caller[static CALLER_CAP],
+                     int is_free, struct stint_err *err)
+{
+    char ref[TASK_REF_CAP];
+    snprintf(ref, sizeof(ref), "%.*s", (int)strcspn(caller, "@"), caller);
+    int is_reset = q->order->reset ? requeue_includes(q, ref, err) : 0;
+    if (is_reset != 0)
+        return is_reset < 0 ? -1 : CHILD_REPLACED;
+    int fate = CHILD_OPEN;
+    for (int i = 0;
+         i < DEPTH_MAX && !is_free && fate == CHILD_OPEN && strchr(caller, '@');
+         i++)
+        fate = workflow_ask(q->s, caller, err);
+    return fate;
+}
+
+int requeue_child_fate(const struct requeueing *q, const char *record,
+                       struct stint_err *err)
+{
+    char caller[CALLER_CAP] = "", key[CALLER_CAP + 16];
+    field_append(caller, record, " caller=");
+    field_append(caller, record, " callrest=");
+    /* Only the requeue of a batch has groups, and it names its members. */
+    if (*caller == '\0' || q->search->groups != NULL)
+        return CHILD_OPEN;
+    /* A child that keeps a failure of its own may have an undo to finish. */
+    int is_free = strncmp(record, "COMPLETED ", 10) == 0 ||
+                  strstr(record, " detached=") != NULL ||
+                  (!q->order->reset && strstr(record, " met=") != NULL);
+    snprintf(key, sizeof(key), "%d %s", is_free, caller);
+    const json_t *known = json_object_get(q->fates, key);
+    if (known != NULL)
+        return (int)json_integer_value(known);
+    int fate = fate_find(q, caller, is_free, err);
+    if (fate >= 0 &&
+        json_object_set_new_nocheck(q->fates, key, json_integer(fate)))
+        return err_set(err, STINT_NOMEM, "out of memory");
+    return fate;
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT */
+/* Decides what a requeue by a filter does with the child of a workflow. The
+ * workflows above the child may be in any part, so the client asks each in turn
+ * (lua/explaining/children.lua). */
+#ifndef STINT_LIB_REQUEUE_CHILDREN_H
+#define STINT_LIB_REQUEUE_CHILDREN_H
+
+#include "requeue.h"
+
+enum child_fate {
+    CHILD_OPEN,    /* It is requeued. */
+    CHILD_PASSED,  /* The same, but its workflow has gone on without it. */
+    CHILD_DROPPED, /* It is refused. */
+    CHILD_REPLACED /* It is left out, as this requeue resets its workflow. */
+};
+
+/* Returns the fate of the task with this record, or -1 after an error. It keeps
+ * the answers in q->fates, so the children of one call cost one question. */
+int requeue_child_fate(const struct requeueing *q, const char *record,
+                       struct stint_err *err);
+
+#endif

@@ -1,0 +1,32 @@
+-- Says what a workflow has made of one of its calls. A requeue by a filter asks that before it runs
+-- a child of that call again.
+local bounds = require 'base.bounds'
+local num = require('base.numbers').num
+local callers = require 'features.callers'
+local journal = require 'features.journal'
+
+local children = {}
+
+-- Returns a true value if the workflow waits at the call, or would do so again after a requeue.
+local function is_open(t, life, call)
+    local r = t.r
+    local step = r.life == life and r.status ~= 'COMPLETED' and not callers.is_forgotten(r, call)
+        and journal.at(t.base, t.id, r, num(call % bounds.STEPS_MAX))
+    return step and step.kind == 'call' and step.status ~= 'COMPLETED'
+        and (step.status ~= 'FAILED' or string.match(step.mark or '', '%d+$') == (r.round or '0'))
+end
+
+-- Returns the words `fate` and `above` of the verb why. `t` is the workflow, from facts.of_task().
+function children.fate(t, life, call)
+    local r = t.r
+    if not r then
+        return 'PASSED', ''
+    elseif is_open(t, life, call) then
+        -- After a failure that stays, the call may undo work. That is wanted whatever is above.
+        return 'OPEN', not r.detached and not r.kept_failure and callers.option(r) or ''
+    end
+    local has_failed = r.status == 'FAILED' or r.status == 'TIMEOUT'
+    return (has_failed or r.requeue_mark) and 'DROPPED' or 'PASSED', ''
+end
+
+return children
