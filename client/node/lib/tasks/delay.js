@@ -69,7 +69,7 @@ function methodsMake(definition, options, clientGet, chosen = {}) {
         return [args, isShortened ? await withKey(args) : options];
     };
     const methods = {
-        [CALLEE]: {options, result, direct, async task(given) {
+        [CALLEE]: {options, schemas, result, direct, async task(given) {
             const [args, keyed] = await prepared(given);
             return {...keyed, function: name, args};
         }},

@@ -33,6 +33,7 @@ const {causeRead, failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfter
 const {digestOf} = require('./input_data.js');
 const {Trouble, WAITS} = require('./journal.js');
 const {calleeOfMock, isMock} = require('./mocked_tasks.js');
+const {warnOfSecondTransform} = require('./shared_schemas.js');
 const {decoded} = require('./step_values.js');
 const {stepKey} = require('./workflow.js');
 const {warn} = require('./warn.js');
@@ -48,6 +49,7 @@ const LEAVING = /^task (\S+): it is being stopped$/;
  * @typedef {object} Callee
  * @property {Record<string, any>} options of its tasks
  * @property {(args: unknown[]) => Promise<Record<string, any>>} task makes one of them
+ * @property {import('../functions/typed_values.js').Schema[]} [schemas]
  * @property {import('../functions/typed_values.js').Schema} [result]
  * @property {(...args: unknown[]) => unknown} [direct] */
 
@@ -286,6 +288,9 @@ class Children {
                 throw new RangeError(`step ${this.#name} began with ${
                     this.#count} items, and now has ${this.#calls.length}: get them from a step`);
             const made = await Promise.allSettled(this.#calls.map(this.#callee.task));
+            const args = made[0]?.status === 'fulfilled' ? made[0].value.args : [];
+            for (const [i, schema] of (this.#callee.schemas ?? []).entries())
+                await warnOfSecondTransform(this.#run, this.#name, schema, args[i]);
             return made.map((one, i) => {
                 if (one.status === 'fulfilled')
                     return one.value;
