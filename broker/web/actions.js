@@ -132,7 +132,7 @@ export function undoneText({kept_failure: step, forgotten_failure: forgotten}) {
         + 'the work. It does retry a failure that no step has followed. '
         + 'To do the work again, use "Retry from here" at the first step that was undone, '
         + 'or at the failed step if none was. The later steps of all branches then run again too, with new keys. '
-        + 'A wait among them needs a new signal.'
+        + 'A wait among them needs a new signal, and a map repeats even its completed children.'
         : '';
 }
 

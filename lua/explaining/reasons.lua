@@ -308,8 +308,14 @@ local function explain_child(e)
     local workflow = string.format('%s/%s', group or '', id or '')
     if e.r.status == 'STOPPED' then
         say(e, 'child_stopped', {workflow = workflow})
-    elseif e.r.status == 'FAILED' or e.r.status == 'TIMEOUT' then
+    elseif e.r.status ~= 'FAILED' and e.r.status ~= 'TIMEOUT' then
+        return
+    elseif not e.r.kept_failure then
         say(e, 'child_failed', {workflow = workflow})
+    elseif e.r.open_failure then
+        say(e, 'child_undo_failed', {workflow = workflow})
+    else
+        say(e, 'child_undone', {workflow = workflow})
     end
 end
 
@@ -374,6 +380,9 @@ local function explain_step(e)
     local kept = (r.status == 'FAILED' or r.status == 'TIMEOUT' or r.requeues) and not failed
         and journal.at(base, id, r, r.kept_failure)
     if kept then
+        if kept.kind == 'call' and not r.caller then -- A child's text has no room for this.
+            say(e, 'ask_child_first')
+        end
         say_failure(e, 'failure_stays', {step = kept.name})
     elseif r.status == 'FAILED' and not failed and last and last.status == 'COMPLETED' then
         say(e, 'failed_between_steps')

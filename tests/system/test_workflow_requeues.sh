@@ -73,6 +73,9 @@ for interface in command dependents python node; do
 done
 
 fail_all
+child=$(of half 'steps["book"]["children"][0]')
+contains "why leads to a failed undo" "Ask stint why about its failed child" "$("$STINT" why half)"
+contains "and says how to finish it" "requeue this child itself" "$("$STINT" why "$child")"
 exits "a dry run" 0 "$STINT" requeue-task --matching --status FAILED --function does --dry-run
 equal "counts the refused children" "4 tasks would be queued again, 5 could not be" "$out"
 broker b
@@ -82,5 +85,10 @@ equal "so does the route" "9 4 5 1" "$(counts) $(json_field lone_children <<<"$o
 s requeue-task "$(of undone 'steps["book"]["children"][0]')"
 drain
 equal "by its id, a child runs in any case" "refund flight" "$(did undone)"
+s requeue-task "$child"
+drain
+equal "that finishes the undo" "refund cancel" "$(did half)"
+[[ $("$STINT" why "$child") == *"Repeat its work only if"*"and completed children."* ]] ||
+    fail "the advice is not whole: $("$STINT" why "$child")"
 fsck_clean
 passed

@@ -64,7 +64,7 @@ printf ' Müller%.0s' {1..60} >broken-book
 s queue-task saga --id u
 ends FAILED u
 contains "why shortens a long error" "… " "$("$STINT" why u)"
-contains "so that its advice is whole" "needs a new signal." "$("$STINT" why u)"
+contains "so that its advice is whole" "and completed children." "$("$STINT" why u)"
 exits "a requeue after a step that may have undone the work" 0 "$STINT" requeue-task u
 contains "says that the failure stays" "keeps the failure of step book" "$errout"
 contains "and what its remedy repeats" "later steps of all branches then run again too" "$errout"

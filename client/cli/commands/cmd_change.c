@@ -49,7 +49,8 @@ static void result_print(bool json, const char *id, const char *word,
                     "or --from-step with the first step that was undone. If "
                     "none was undone, name the failed step. The later steps "
                     "of all branches then run again too, with new keys. "
-                    "A wait among them needs a new signal",
+                    "A wait among them needs a new signal, and a map repeats "
+                    "even its completed children",
                     id, kept);
         if (forgotten)
             message("warning: %s does not repeat its earlier steps, although "

@@ -825,7 +825,8 @@ class Client {
                                     'use reset, or fromStep with the first step that was undone. ' +
                                     'If none was undone, name the failed step. The later steps ' +
                                     'of all branches then run again too, with new keys. ' +
-                                    'A wait among them needs a new signal');
+                                    'A wait among them needs a new signal, and a map repeats ' +
+                                    'even its completed children');
             if (verb === 'requeue_task' && reply[4])
                 process.emitWarning(`task ${id} does not repeat its earlier steps, although the ` +
                                     `steps after the failure of ${reply[4]} may have undone their ` +

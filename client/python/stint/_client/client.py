@@ -741,7 +741,8 @@ class Client:
                         "that was undone. If none was undone, name the failed "
                         "step. The later steps of all branches then run again "
                         "too, with new keys. A wait among them needs a new "
-                        "signal", id, reply[3])
+                        "signal, and a map repeats even its completed "
+                        "children", id, reply[3])
                 return str(reply[1])
             except Failed as why:
                 state = {"NOTFOUND": "GONE", "STATE": why.text.split(" ")[-1]
