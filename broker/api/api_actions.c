@@ -234,11 +234,12 @@ int api_actions(stint *s, struct http_call *c, struct stint_err *err)
     const json_t *filter = json_object_get(call_body(c), "filter");
     bool has_ids = json_object_get(call_body(c), "ids") != NULL;
     struct step st;
-    int dependents;
+    int dependents, skips_lone;
     step_init(&st);
     if ((has_ids && !object_allows(c, call_body(c),
                                    "action ids priority reset dependents")) ||
         !member_flag(c, call_body(c), "dependents", &dependents) ||
+        !member_flag(c, call_body(c), "skip_lone_children", &skips_lone) ||
         !action_read(c, &st) || !priority_read(c, &st) ||
         !member_flag(c, call_body(c), "reset", &st.o.reset) ||
         !api_filter_body(c, filter, change_destroys(change_find(st.o.action)),
@@ -246,6 +247,7 @@ int api_actions(stint *s, struct http_call *c, struct stint_err *err)
         !step_read(c, &st))
         return 0;
     st.o.dependents = dependents;
+    st.o.skip_lone_children = skips_lone;
     if (has_ids)
         return named_run(s, c, &st.o, err);
     if (!json_is_object(filter)) {

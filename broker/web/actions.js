@@ -94,8 +94,8 @@ export function act(action, task, {dependents, dry_run, ...extra} = {}) {
 }
 
 /* What the action needs to know: null if the reader left. `offer`: the words for
- * the dependents that a requeue can include. */
-async function ask(action, what, sure, many = 1, offer = null) {
+ * the dependents that a requeue can include. `lone` counts the lone children among the tasks. */
+async function ask(action, what, sure, many = 1, offer = null, lone = 0) {
     const {label, warning} = ACTIONS[action];
     if (action === 'priority') {
         const n = await number(`Priority of ${what}`,
@@ -106,14 +106,20 @@ async function ask(action, what, sure, many = 1, offer = null) {
     if (action === 'requeue') {
         const reset = h('input', {type: 'checkbox', name: 'reset'});
         const also = h('input', {type: 'checkbox', name: 'dependents'});
+        const skip = h('input', {type: 'checkbox', name: 'skip_lone_children'});
+        skip.checked = lone > 0;
         const more = [offer && h('p', null, h('label', {class: 'check'}, also,
             `Also requeue ${offer}`)),
+        lone > 0 && h('p', null, h('label', {class: 'check'}, skip,
+            `Leave out ${tasks(lone)} whose workflows have gone on without them, and may have undone `
+            + 'or replaced their work')),
         h('label', {class: 'check'}, reset,
             'Start over: count anew, forget any saved state, and repeat all steps of a workflow')];
         const yes = await confirm(`Requeue ${what}?`,
             'Goes back to QUEUED and runs again. A workflow goes on where it has stopped, but a '
             + 'COMPLETED one repeats all its steps.', verb, {more});
-        return yes ? {reset: reset.checked, dependents: also.checked || undefined} : null;
+        return yes ? {reset: reset.checked, dependents: also.checked || undefined,
+            skip_lone_children: skip.checked || undefined} : null;
     }
     if (!warning && !sure) return {};
     const danger = Boolean(warning);
@@ -172,14 +178,12 @@ export async function actOnSome(action, chosen) {
     return true;
 }
 
-function tell(action, {done, failed, why, needed, kept_failures: kept, lone_children: lone}) {
+function tell(action, {done, failed, why, needed, kept_failures: kept}) {
     const text = `${tasks(done)} ${ACTIONS[action].past}`
         + (failed ? `; ${count(failed)} could not be${why ? `: ${why}` : ''}.` : '.')
         + neededText(needed)
         + (kept ? ` A failed step is not tried again in ${count(kept)} of them, because later steps `
-            + 'may have undone the work.' : '')
-        + (lone ? ` ${count(lone)} of them are children whose workflows have gone on without them, `
-            + 'and may have undone or replaced their work.' : '');
+            + 'may have undone the work.' : '');
     toast(text, failed > 0);
     say(text);
 }
@@ -206,14 +210,14 @@ const none = () => ({matched: 0, done: 0, failed: 0, scanned: 0, needed: 0, kept
 /* What a deletion by status has left, or nothing. */
 export const neededText = (n) => (n ? ` Still needed, and so kept: ${tasks(n)}.` : '');
 
-/* How many it would be: nothing is changed. null if the reader stopped it.
+/* The counts as they would be: nothing is changed. null if the reader stopped it.
  * A purge also adds its counts to `kinds`. */
 export async function countFirst(path, body, kinds = {}) {
     const sum = {...none(), kinds};
     const through = await steps('Counting', path, {...body, dry_run: true}, sum,
         (n) => ({text: `${tasks(n.matched)} of ${count(n.scanned)} looked at`,
             share: null}));
-    return through ? sum.matched : null;
+    return through ? sum : null;
 }
 
 /* The work itself, with a bar against what was counted. */
@@ -238,14 +242,15 @@ export async function actOnAll(action, filter) {
         if (!extra) return false;
         Object.assign(body, extra);
     }
-    const counted = await countFirst('/tasks/actions', body);
-    if (counted === null) return false;
+    const found = await countFirst('/tasks/actions', body);
+    if (found === null) return false;
+    const counted = found.matched;
     if (counted === 0) {
         toast('No task matches that this could be done with.');
         return false;
     }
     const what = `all ${tasks(counted)} that match`;
-    if (!extra) extra = await ask(action, what, true, counted, DEPENDENTS);
+    if (!extra) extra = await ask(action, what, true, counted, DEPENDENTS, found.lone_children);
     else if (!await confirm(`Change ${what}?`, `Their priority becomes ${
         extra.priority}.`, 'Change')) return false;
     if (!extra) return false;

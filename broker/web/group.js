@@ -79,7 +79,7 @@ async function purge(name, look) {
     const path = `/groups/${seg(name)}/purge`;
     const body = {[status.value in KINDS ? 'kind' : 'status']: status.value};
     const kinds = {};
-    const n = await countFirst(path, body, kinds);
+    const n = (await countFirst(path, body, kinds))?.matched ?? null;
     if (n === null) return;
     if (n === 0) {
         const spares = body.status !== 'QUEUED';

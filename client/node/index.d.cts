@@ -1162,11 +1162,14 @@ export class Client {
      * With `ids`, it changes these tasks, so that none of them
      * runs or fails because another was changed first. An id without a task then counts as
      * failed, and neither dry_run nor the action requeue is possible. A deletion by `status`
-     * leaves the ended tasks that something needs, and counts them as `needed`. */
+     * leaves the ended tasks that something needs, and counts them as `needed`. A requeue warns
+     * of children whose workflows have gone on without them. With `skip_lone_children`, it leaves
+     * them out, and counts them as `lone_children`. */
     act(action: Action, filter: Spelled<Filter> | OfGroup & {ids: Id[]},
         options?: Spelled<{priority?: number; reset?: boolean; dependents?: boolean;
-                           dry_run?: boolean}>):
-        Promise<Record<'matched' | 'done' | 'failed' | 'scanned', number> & {needed?: number}>;
+                           skip_lone_children?: boolean; dry_run?: boolean}>):
+        Promise<Record<'matched' | 'done' | 'failed' | 'scanned', number> &
+                {needed?: number; lone_children?: number}>;
     /** Sends a command to workers, and returns those that got it. Throws NOTFOUND if no
      * live worker fits. */
     command(verb: 'disable' | 'resume' | 'terminate' | 'kill',

@@ -18,15 +18,10 @@ end
 
 -- Returns the words `fate` and `above` of the verb why. `t` is the workflow, from facts.of_task().
 function children.fate(t, life, call)
-    local r = t.r
-    if not r then
-        return 'PASSED', ''
-    elseif is_open(t, life, call) then
-        -- After a failure that stays, the call may undo work. That is wanted whatever is above.
-        return 'OPEN', not r.detached and not r.kept_failure and callers.option(r) or ''
+    if t.r and is_open(t, life, call) then
+        return 'OPEN', not t.r.detached and callers.option(t.r) or ''
     end
-    local has_failed = r.status == 'FAILED' or r.status == 'TIMEOUT'
-    return (has_failed or r.requeue_mark) and 'DROPPED' or 'PASSED', ''
+    return 'LONE', ''
 end
 
 return children

@@ -279,6 +279,21 @@ export async function family() {
     await page.locator('.timeline li.COMPLETED').scrollIntoViewIfNeeded();
     equal('the timeline keeps each failure', 4, await page.locator('.timeline li.FAILED').count());
     await check(page, 'history');
+
+    await later({id: 'lone-child', caller: 'main/gone@1'});
+    await reaches('lone-child', 'STOPPED');
+    await go(page, '#/tasks?group_name=main&id=lone-child', 'Tasks');
+    for (const isWanted of [false, true]) {
+        await choose(page.locator('select[name="scope"]'), 'all');
+        await press(page, 'Requeue');
+        if (isWanted) await use(page.getByLabel('Leave out 1 task'));
+        await press(page.locator('dialog'), 'Requeue');
+        await toast(page, isWanted ? '1 task requeued.' : '0 tasks requeued.');
+        await page.locator('button[aria-busy]').waitFor({state: 'detached'});
+    }
+    await reaches('lone-child', 'COMPLETED');
+    await api('DELETE', '/tasks/lone-child');
+    ok('a lone child runs only if the reader wants that');
 }
 
 export async function redisAway() {

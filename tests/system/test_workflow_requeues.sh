@@ -9,26 +9,33 @@ with_python_workflows
 
 cat >requeue.py <<'END'
 import json, sys, stint
-print(json.dumps(stint.Client().act("requeue", json.loads(sys.argv[1]))))
+print(json.dumps(stint.Client().act("requeue", status="FAILED", skip_lone_children=bool(sys.argv[1]))))
 END
 cat >requeue.mjs <<END
 import {Client} from '$here/../../client/node/index.js';
-const client = new Client();
-console.log(JSON.stringify(await client.act('requeue', JSON.parse(process.argv[2]))));
+const client = new Client(), skipLoneChildren = Boolean(process.argv[2]);
+console.log(JSON.stringify(await client.act('requeue', {status: 'FAILED'}, {skipLoneChildren})));
 await client.close();
 END
-# requeue INTERFACE: requeues all FAILED tasks
+cat >answer.py <<'END'
+import os, subprocess, sys
+keys, terminal = os.openpty()
+os.write(keys, b"\ny\n" if sys.argv[1] else b"y\ny\n")
+sys.exit(subprocess.call(sys.argv[2:], stdin=terminal))
+END
+# requeue INTERFACE SKIPS: requeues all FAILED tasks. SKIPS is true or empty.
 requeue() {
-    local filter='{"status": "FAILED"}'
+    local command=("$STINT" requeue-task --matching --status FAILED --json)
     case $1 in
-    command) exits "$1" 1 "$STINT" requeue-task --matching --status FAILED --yes --json ;;
-    dependents) exits "$1" 1 "$STINT" requeue-task --matching --status FAILED --yes --json --dependents ;;
-    python) exits "$1" 0 /usr/bin/python3 -B requeue.py "$filter" ;;
-    node) exits "$1" 0 node requeue.mjs "$filter" ;;
+    command) command+=(--yes ${2:+--skip-lone-children}) ;;
+    dependents) command+=(--yes --dependents --skip-lone-children) ;;
+    terminal) command=(python3 answer.py "$2" "${command[@]}") ;;
+    python) command=(/usr/bin/python3 -B requeue.py "$2") ;;
+    node) command=(node requeue.mjs "$2") ;;
+    route) command=(curl -s -X POST -H 'Content-Type: application/json' "$url/api/v1/tasks/actions"
+        -d '{"action": "requeue", "filter": {"status": "FAILED"}, "skip_lone_children": true}') ;;
     esac
-}
-counts() {
-    echo "$(json_field matched <<<"$out") $(json_field "done" <<<"$out") $(json_field failed <<<"$out")"
+    exits "$1${2:+, without lone children}" 0 "${command[@]}"
 }
 drain() {
     s worker --config worker.json --drain 2>>worker.log
@@ -57,34 +64,35 @@ fail_all() {
 }
 
 s group main --parts 3
-for interface in command dependents python node; do
+broker b
+for interface in command terminal python node; do
     fail_all
-    requeue $interface
-    equal "its counts" "16 10 6" "$(counts)"
-    contains "it says how to run a refused child" "requeue it by its id" "$errout"
-    contains "and warns of a lone one" "have gone on without them" "$errout"
+    requeue $interface ""
+    equal "it requeues all" 16 "$(json_field "done" <<<"$out")"
+    contains "and warns" "9 of the tasks are lone children" "$errout"
+    drain
+    equal "so a tolerated failure is made up for" flight "$(did tolerant)"
+done
+for interface in command dependents terminal python node route; do
+    fail_all
+    requeue $interface true
+    equal "its counts" "7 9" "$(json_field "done" <<<"$out") $(json_field lone_children <<<"$out")"
     drain
     equal "a child that is awaited runs once" "flight COMPLETED" "$(did open) $(listed status open)"
-    equal "no work is done after its undo" "refund refund" "$(did undone) $(did deep)"
-    equal "a child finishes its own undo" "refund cancel" "$(did half)"
+    equal "no work follows an undo" "refund refund refund" "$(did undone) $(did deep) $(did half)"
     equal "a child that was replaced does not run" "flight flight" "$(did reset) $(did cut)"
-    equal "a tolerated failure can be made up for" flight "$(did tolerant)"
+    equal "nor one of a workflow that has completed" "" "$(did tolerant)"
     equal "a detached child is on its own" "detach flight" "$(did detached)"
 done
 
-fail_all
-child=$(of half 'steps["book"]["children"][0]')
-contains "why leads to a failed undo" "Ask stint why about its failed child" "$("$STINT" why half)"
-contains "and says how to finish it" "requeue this child itself" "$("$STINT" why "$child")"
+s delete-task undone
 exits "a dry run" 0 "$STINT" requeue-task --matching --status FAILED --function does --dry-run
-equal "counts the refused children" "4 tasks would be queued again, 5 could not be" "$out"
-broker b
-out=$(curl -s -X POST -H 'Content-Type: application/json' "$url/api/v1/tasks/actions" \
-    -d '{"action": "requeue", "filter": {"status": "FAILED", "function": "does"}}')
-equal "so does the route" "9 4 5 1" "$(counts) $(json_field lone_children <<<"$out")"
-s requeue-task "$(of undone 'steps["book"]["children"][0]')"
-drain
-equal "by its id, a child runs in any case" "refund flight" "$(did undone)"
+contains "also counts the child of a workflow that is gone" "7 of the tasks are lone" "$errout"
+exits "the option does not go with ids" 2 "$STINT" requeue-task deep --skip-lone-children
+
+child=$(of half 'steps["book"]["children"][0]')
+contains "why leads to a failed undo" "has an undo to finish" "$("$STINT" why half)"
+contains "and says how to finish it" "requeue this child itself" "$("$STINT" why "$child")"
 s requeue-task "$child"
 drain
 equal "that finishes the undo" "refund cancel" "$(did half)"

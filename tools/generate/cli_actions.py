@@ -19,7 +19,8 @@ def usage(action: actions.Action) -> list[str]:
     operand = action.operand and action.operand + ' '
     front = [f'usage: stint {action.command} ID... {operand}[options]',
              f'       stint {action.command} --matching {operand}[options]', '',
-             *(f'  --{name:<16}{text}'
+             *(f'  --{name:<16}{text}' if len(name) < 15
+               else f'  --{name}\n{"":20}{text}'
                for name, text in action.options.items()),
              '  --group-name G    The group of the tasks. Default: any.']
     back = ['', *prose.wrap(about(action), WIDTH).splitlines()]

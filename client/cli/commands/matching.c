@@ -148,11 +148,6 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
     progress_end(&g.bar);
     if (g.failed > FAILURES_SHOWN)
         message("and %zu more", g.failed - FAILURES_SHOWN);
-    if (sum->lone_children && total == 0)
-        message("warning: %" PRIu64 " of the tasks are children whose "
-                "workflows have gone on without them, and may have undone or "
-                "replaced their work. No workflow gets their results",
-                sum->lone_children);
     return rc;
 }
 
@@ -168,10 +163,21 @@ static void kinds_print(FILE *to, json_t *kinds, const char *skipped)
         }
 }
 
+#define LONE_CHILDREN                                                          \
+    "%" PRIu64                                                                 \
+    " of the tasks are lone children: their workflows have gone on "           \
+    "without them, and may have undone or replaced their work"
+
 static void sum_print(const struct common *common, const struct matching *m,
                       const struct sum *all)
 {
     const struct stint_acted *sum = &all->tasks;
+    if (sum->lone_children && m->act.skip_lone_children)
+        message(LONE_CHILDREN ". They are left out", sum->lone_children);
+    else if (sum->lone_children)
+        message("warning: " LONE_CHILDREN
+                ". --skip-lone-children leaves them out",
+                sum->lone_children);
     if (common->json) {
         json_t *o = json_new_object();
         if (sum->needed)
@@ -191,7 +197,7 @@ static void sum_print(const struct common *common, const struct matching *m,
         json_print(o);
         return;
     }
-    uint64_t n = m->dry_run ? sum->matched - sum->failed : sum->done;
+    uint64_t n = m->dry_run ? sum->matched : sum->done;
     printf("%" PRIu64 " task%s %s%s", n, n == 1 ? "" : "s",
            m->dry_run ? "would be " : "", m->change->became);
     if (sum->failed)
@@ -227,7 +233,7 @@ static bool is_answer_yes(const char *question)
 
 static bool is_agreed(const struct matching *m, const struct sum *sum)
 {
-    uint64_t n = sum->tasks.matched - sum->tasks.failed;
+    uint64_t n = sum->tasks.matched;
     fprintf(stderr, "%" PRIu64 " task%s will be %s", n, n == 1 ? "" : "s",
             m->change->became);
     if (m->is_purge)
@@ -260,6 +266,12 @@ static int consent_ask(stint *s, struct matching *m, struct sum *sum,
     if (!rc && wants_plain_only(m, sum->kinds)) {
         m->filter.kind = PLAIN_KINDS;
         rc = all_steps(s, m, NULL, 0, sum, err);
+    }
+    if (!rc && sum->tasks.lone_children && !m->act.skip_lone_children) {
+        fprintf(stderr, LONE_CHILDREN, sum->tasks.lone_children);
+        m->act.skip_lone_children = !is_answer_yes("Requeue these, too?");
+        if (m->act.skip_lone_children)
+            rc = all_steps(s, m, NULL, 0, sum, err);
     }
     return rc ? rc : sum->tasks.matched && !is_agreed(m, sum);
 }
@@ -301,5 +313,5 @@ int matching_run(const struct common *common, struct matching *m)
     json_decref(sum.kinds);
     if (rc < 0)
         return error_print(&err);
-    return rc || (sum.tasks.failed && !m->dry_run) ? EXIT_FAILED : EXIT_DONE;
+    return rc || sum.tasks.failed ? EXIT_FAILED : EXIT_DONE;
 }

@@ -862,9 +862,12 @@ struct stint_act_options {
     /* It gets the kind of each QUEUED task that is changed, or would be in a
      * dry run, and `arg`. It may be NULL. */
     stint_kind_fn on_kind;
+    /* For "requeue": with 1, leave out the `lone_children` of struct
+     * stint_acted. */
+    int64_t skip_lone_children;
 };
 #define STINT_ACT_OPTIONS_INIT                                                 \
-    {sizeof(struct stint_act_options), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
+    {sizeof(struct stint_act_options), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
 
 /* The counts of one call of stint_act. Initialize it with STINT_ACTED_INIT. */
 struct stint_acted {
@@ -885,9 +888,10 @@ struct stint_acted {
     /* The workflows that "requeue" has requeued with a failure that they do not
      * try again. See `kept_failure` in struct stint_requeued. */
     uint64_t kept_failures;
-    /* The children that "requeue" runs although their workflows have gone on
-     * without them. If such a workflow has failed or has been requeued, its
-     * child does not run, and counts as `failed`, also in a dry run. */
+    /* The lone children that "requeue" has found. These did not complete, and
+     * their workflows have gone on without them, so their work may have been
+     * undone or replaced. With `skip_lone_children`, they are not in the other
+     * counts. */
     uint64_t lone_children;
 };
 #define STINT_ACTED_INIT {sizeof(struct stint_acted), 0, 0, 0, 0, 0, 0, 0}

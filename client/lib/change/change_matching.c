@@ -175,39 +175,19 @@ static int cuts_number(const char *beginning, const char *id)
     return n > 0 && strlen(id) > n && strspn(id + n - 1, "0123456789") > 1;
 }
 
-/* Counts the outcome for one task. Dooming fails only if the task has changed
- * meanwhile. If another task has its unique key, the walk has reported that
- * already. */
-static void act_count(struct acting *a, const char *group, const char *id,
-                      const struct stint_err *why)
-{
-    if (act_is_dooming(a) ||
-        (a->phase == PHASE_SWEEP && why != NULL && why->code == STINT_EXISTS))
-        return;
-    a->sum.matched++;
-    a->sum.done += why == NULL && !a->o.dry_run;
-    a->sum.failed += why != NULL;
-    if (a->o.on_task != NULL)
-        a->o.on_task(group, id, why, a->o.arg);
-}
-
 /* Returns 1 if a requeue leaves out the child of a workflow. The sweep meets such
  * a task again, so only the last phase counts it. */
-static int act_leaves_child(struct acting *a, const struct stint_status *t)
+static int act_leaves_child(struct acting *a)
 {
-    const struct requeueing q = {
-        .s = a->q.s, .order = &a->order, .search = &a->q, .fates = a->fates};
+    const struct requeueing q = {.s = a->q.s,
+                                 .order = &a->order,
+                                 .search = &a->q,
+                                 .fates = a->fates,
+                                 .skips_lone = a->o.skip_lone_children != 0};
     int fate = requeue_child_fate(&q, a->q.record, &a->broken);
-    a->sum.lone_children += fate == CHILD_PASSED;
-    if (fate == CHILD_DROPPED && act_is_last(a)) {
-        struct stint_err why = {0};
-        err_set(&why, STINT_STATE,
-                "its workflow has given up this child, and may have undone or "
-                "replaced its work. To run it all the same, requeue it by its "
-                "id");
-        act_count(a, t->group_name, t->id, &why);
-    }
-    return fate < 0 || fate >= CHILD_DROPPED;
+    a->sum.lone_children +=
+        fate == CHILD_LONE && (!q.skips_lone || act_is_last(a));
+    return fate < 0 || requeue_skips(&q, fate);
 }
 
 /* This stint_list_fn adds a task to the page. The copies of a broadcast are not
@@ -224,7 +204,7 @@ static int act_collect(const struct stint_status *t, void *arg)
         (a->phase == PHASE_FIRST && (is_marked || !act_prepares(a, st))) ||
         !((a->phase == PHASE_SWEEP && is_marked) || act_is_due(a, t)))
         return 0;
-    if (act_is(a, CHANGE_REQUEUE) && !is_marked && act_leaves_child(a, t))
+    if (act_is(a, CHANGE_REQUEUE) && !is_marked && act_leaves_child(a))
         return a->broken.code != STINT_OK;
     if (ARRAY_RESERVE(&a->tasks, &a->room, a->n + 1))
         return err_set(&a->broken, STINT_NOMEM, "out of memory");
@@ -301,6 +281,22 @@ static int act_again(struct acting *a, struct act_task *t,
     if (!change_is_done(a->order.change, &why))
         t->answer.err = why;
     return 0;
+}
+
+/* Counts the outcome for one task. Dooming fails only if the task has changed
+ * meanwhile. If another task has its unique key, the walk has reported that
+ * already. */
+static void act_count(struct acting *a, const char *group, const char *id,
+                      const struct stint_err *why)
+{
+    if (act_is_dooming(a) ||
+        (a->phase == PHASE_SWEEP && why != NULL && why->code == STINT_EXISTS))
+        return;
+    a->sum.matched++;
+    a->sum.done += why == NULL && !a->o.dry_run;
+    a->sum.failed += why != NULL;
+    if (a->o.on_task != NULL)
+        a->o.on_task(group, id, why, a->o.arg);
 }
 
 static void act_tell(struct acting *a, const struct act_task *t)
@@ -437,6 +433,7 @@ static int act_all(struct acting *a, struct stint_err *err)
                            .search = &a->q,
                            .seen = json_object(),
                            .fates = a->fates,
+                           .skips_lone = a->o.skip_lone_children != 0,
                            .fn = act_on_requeued,
                            .arg = a};
     int rc = 0;
@@ -480,6 +477,10 @@ static int act_read(struct acting *a, const struct stint_act_options *o,
     if (a->o.dependents && change->id != CHANGE_REQUEUE)
         return err_set(err, STINT_INVALID,
                        "dependents: applies only to the action requeue");
+    if (a->o.skip_lone_children && change->id != CHANGE_REQUEUE)
+        return err_set(
+            err, STINT_INVALID,
+            "skip_lone_children: applies only to the action requeue");
     if (change_priority_check(a->o.priority, err))
         return -1;
     a->order = (struct change_order){

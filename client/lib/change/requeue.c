@@ -162,7 +162,7 @@ static int step_read(struct requeueing *q, struct step *t, int is_parent,
         rc = parent_is_wanted(q, t->ref, r, err);
     if (rc > 0 && is_parent && q->search) {
         int fate = requeue_child_fate(q, record, err);
-        rc = fate < 0 ? -1 : fate < CHILD_DROPPED;
+        rc = fate < 0 ? -1 : !requeue_skips(q, fate);
     }
     if (rc > 0 && is_read && st.parents > 0 &&
         parents_read(q, t, group, r, err))

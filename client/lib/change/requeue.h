@@ -21,7 +21,8 @@ struct requeueing {
     json_t *seen;                /* empty at first; false: it was refused */
     json_t
         *held; /* an array for tasks that the order holds; NULL: not wanted */
-    json_t *fates; /* with a search: see requeue_children.h */
+    json_t *fates;  /* with a search: see requeue_children.h */
+    int skips_lone; /* the same */
     stint_requeued_fn fn;
     void *arg;
     const char *from_step; /* as in change_order; dependents do not get it */

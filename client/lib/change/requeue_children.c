@@ -40,10 +40,7 @@ static int workflow_ask(stint *s, char caller[static CALLER_CAP],
     args_close(&args);
     if (r == NULL)
         return -1;
-    const char *word = reply_str(r, 1, &len);
-    int fate = strcmp(word, "DROPPED") == 0  ? CHILD_DROPPED
-               : strcmp(word, "PASSED") == 0 ? CHILD_PASSED
-                                             : CHILD_OPEN;
+    int fate = strcmp(reply_str(r, 1, &len), "LONE") ? CHILD_OPEN : CHILD_LONE;
     snprintf(caller, CALLER_CAP, "%s", reply_str(r, 2, &len));
     client_reply_free(r);
     return fate;
@@ -71,13 +68,10 @@ int requeue_child_fate(const struct requeueing *q, const char *record,
     char caller[CALLER_CAP] = "", key[CALLER_CAP + 16];
     field_append(caller, record, " caller=");
     field_append(caller, record, " callrest=");
-    /* Only the requeue of a batch has groups, and it names its members. */
-    if (*caller == '\0' || q->search->groups != NULL)
+    if (*caller == '\0')
         return CHILD_OPEN;
-    /* A child that keeps a failure of its own may have an undo to finish. */
     int is_free = strncmp(record, "COMPLETED ", 10) == 0 ||
-                  strstr(record, " detached=") != NULL ||
-                  (!q->order->reset && strstr(record, " met=") != NULL);
+                  strstr(record, " detached=") != NULL;
     snprintf(key, sizeof(key), "%d %s", is_free, caller);
     const json_t *known = json_object_get(q->fates, key);
     if (known != NULL)

@@ -8,15 +8,19 @@
 #include "requeue.h"
 
 enum child_fate {
-    CHILD_OPEN,    /* It is requeued. */
-    CHILD_PASSED,  /* The same, but its workflow has gone on without it. */
-    CHILD_DROPPED, /* It is refused. */
-    CHILD_REPLACED /* It is left out, as this requeue resets its workflow. */
+    CHILD_OPEN,
+    CHILD_LONE,    /* A workflow above it has gone on without it. */
+    CHILD_REPLACED /* This requeue resets its workflow, which queues another. */
 };
 
 /* Returns the fate of the task with this record, or -1 after an error. It keeps
  * the answers in q->fates, so the children of one call cost one question. */
 int requeue_child_fate(const struct requeueing *q, const char *record,
                        struct stint_err *err);
+
+static inline int requeue_skips(const struct requeueing *q, int fate)
+{
+    return fate == CHILD_REPLACED || (fate == CHILD_LONE && q->skips_lone);
+}
 
 #endif

@@ -21,7 +21,7 @@
 --   ARGV[10] dead     The name of the task's worker if it is dead. Otherwise it is empty.
 --   ARGV[5] call      `LIFE[.CALL]`, which follows the `@` in the option `caller` of a child.
 -- Reply: <now_us> FLEET <function> <worker>
---    or: <now_us> <fate:OPEN|PASSED|DROPPED> <above>
+--    or: <now_us> <fate:OPEN|LONE> <above>
 --    or: <now_us> <status> <ahead> <ended> <reasons>
 --    or: <now_us> <cause> <weight> <parents> <awaited> <batch> <function> <detail>
 --    or: <now_us> <record> <task> <due> <ahead> <ended> <workers> <resting> <parents> <paused>
@@ -29,8 +29,7 @@
 --   function  The name of a task's function.
 --   worker    The worker that has the task or had it last, or `-`.
 --   fate      OPEN says that the workflow waits for the children of that call, or would do so
---             after a requeue. Otherwise it has gone on without them. That is DROPPED if the
---             workflow has failed or was ever requeued, and PASSED if not, or if it is gone.
+--             after a requeue. LONE says that it has gone on without them, or is gone.
 --   above     The workflow's own option `caller`, if the answer of that workflow counts, too.
 --             Otherwise it is empty.
 --   status    The status of the task. BROKEN means that its record cannot be read.

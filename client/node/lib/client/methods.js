@@ -62,7 +62,7 @@ const CALLS = {
     "signalTask": {"first": ["id", "value"], "named": {"group": "value", "name": "value",
         "key": "value"}},
     "act": {"first": ["value", "filter"], "named": {"priority": "value", "reset": "flag",
-        "dependents": "flag", "dry_run": "flag"}},
+        "dependents": "flag", "skip_lone_children": "flag", "dry_run": "flag"}},
     "stopRun": {"first": ["id"], "named": {"group": "value"}},
     "resumeTask": {"first": ["id"], "named": {"group": "value"}},
     "deleteTask": {"first": ["id"], "named": {"group": "value"}},

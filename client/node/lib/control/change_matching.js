@@ -160,9 +160,9 @@ async function act(caller, groups, action, given, options, partOf) {
     if (!Object.hasOwn(ACTIONS, action))
         throw new StintError('INVALID',
                              `action: must be ${Object.keys(ACTIONS).join(', ')}`);
-    if (options.dependents && action !== 'requeue')
-        throw new StintError('INVALID', 'dependents: applies only to the action ' +
-                                        'requeue');
+    for (const name of ['dependents', 'skip_lone_children'])
+        if (options[name] && action !== 'requeue')
+            throw new StintError('INVALID', `${name}: applies only to the action requeue`);
     const {verb, states, doneIn, postpones, busy = []} = ACTIONS[action];
     const skips = Object.entries(
         action === 'priority' ? {priority: options.priority} : ACTIONS[action].skips);
@@ -212,8 +212,9 @@ async function act(caller, groups, action, given, options, partOf) {
                  (action === 'enable' && isDoomed(st))))
                 found.set(`${part}/${task.id}`, {part, id: task.id, st});
     }
-    if (action === 'requeue')
-        sum.failed = await childrenLeaveOut(caller, found, options.reset);
+    const nLone = action === 'requeue' && await childrenLeaveOut(caller, found, options);
+    if (nLone)
+        Object.assign(sum, {lone_children: nLone});
     if (action === 'delete' && kept.kind !== undefined) {
         const queued = [...found.values()].sort(byQueueing);
         if (!options.dry_run)
@@ -229,11 +230,11 @@ async function act(caller, groups, action, given, options, partOf) {
     const more = options.dependents
         ? await dependentsFind(caller, refs.filter((_, i) => rows[i].st.rules.kids)) : [];
     const dependents = more.filter((row) => !found.has(refOf(row)));
-    sum.matched = rows.length + dependents.length + sum.failed;
+    sum.matched = rows.length + dependents.length;
     if (options.dry_run)
         return deleteSpared(caller, ended, true, sum);
     await postponeAll(caller, rows.filter(mayWait), postpones);
-    sum.failed += action === 'requeue'
+    sum.failed = action === 'requeue'
         ? (await requeueAll(caller, groups, [...rows, ...dependents].sort(byQueueing).map(refOf),
             args, dependents.map(refOf),
             new Set(refs.filter((_, i) => !rows[i].st.rules.parents)))).length

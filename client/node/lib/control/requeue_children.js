@@ -6,12 +6,6 @@
 /** @typedef {import('../connection/scripts.js').Caller} Caller */
 
 const DEPTH_MAX = 100; // workflows above one child
-const WARNINGS = {
-    DROPPED: 'are not requeued. They are children that their workflows have given up, and may ' +
-        'have undone or replaced. To run one all the same, requeue it by its id',
-    PASSED: 'are children whose workflows have gone on without them, and may have undone or ' +
-        'replaced their work. No workflow gets their results',
-};
 
 /** Asks the workflows above a child in turn.
  * @param {Caller} caller @param {string} first the child's option `caller` */
@@ -24,32 +18,28 @@ async function fateOf(caller, first) {
     return fate;
 }
 
-/** Takes the children that must not run out of `found`. Returns how many count as refused.
- * @param {Caller} caller @param {Map<string, {id: string, st: any}>} found by PART/ID
- * @param {boolean} [reset] */
-async function childrenLeaveOut(caller, found, reset) {
-    /** @type {Record<string, string[]>} */
-    const having = {DROPPED: [], PASSED: [], REPLACED: []};
-    const fates = new Map();
+/** Takes the children that must not run out of `found`. Returns how many of them are lone.
+ * @param {Caller} caller @param {Map<string, {st: any}>} found by PART/ID
+ * @param {{reset?: boolean, skip_lone_children?: boolean}} options */
+async function childrenLeaveOut(caller, found, {reset, skip_lone_children: skipsLone}) {
+    const fates = new Map(), replaced = [], lone = [];
     for (const [ref, {st: {status, rules}}] of found) {
         const above = `${rules.caller ?? ''}${rules.callrest ?? ''}`;
-        // A child that keeps a failure of its own may have an undo to finish.
-        const isFree = status === 'COMPLETED' || 'detached' in rules || (!reset && 'met' in rules);
         if (reset && found.has(above.split('@')[0])) {
-            having.REPLACED.push(ref);
-        } else if (above && !isFree) {
+            replaced.push(ref);
+        } else if (above && status !== 'COMPLETED' && !('detached' in rules)) {
             if (!fates.has(above))
                 fates.set(above, await fateOf(caller, above));
-            having[fates.get(above)]?.push(ref);
+            if (fates.get(above) === 'LONE')
+                lone.push(ref);
         }
     }
-    for (const [fate, text] of Object.entries(WARNINGS))
-        if (having[fate].length > 0)
-            process.emitWarning(`${having[fate].length} of the tasks, such as ` +
-                                `${having[fate][0].split('/')[1]}, ${text}`);
-    for (const ref of [...having.DROPPED, ...having.REPLACED])
+    if (lone.length > 0 && !skipsLone)
+        process.emitWarning(`${lone.length} of the tasks are lone children: their workflows have gone ` +
+            'on without them, and may have undone or replaced their work. skipLoneChildren leaves them out');
+    for (const ref of skipsLone ? [...replaced, ...lone] : replaced)
         found.delete(ref);
-    return having.DROPPED.length;
+    return skipsLone ? lone.length : 0;
 }
 
 module.exports = {childrenLeaveOut};

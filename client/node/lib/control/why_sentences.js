@@ -24,7 +24,7 @@ const SENTENCES = {
     "failure_awaits_retry": "Step {step} has failed for the last time, and the workflow gets that failure after the retries of the other steps. No new step begins before.",
     "failure_waits": "The workflow gets that failure only when no other step is under way.",
     "failure_stays": "A requeue keeps the failure of step {step}, because later steps may have undone the work. To do it again, use --reset, or --from-step with the earliest step that was undone, or else the failed one. Both repeat all later steps with new keys, also waits and completed children.",
-    "ask_child_first": "Ask stint why about its failed child first, which may have an undo to finish.",
+    "ask_child_first": "If its failed child is a workflow, ask stint why whether that has an undo to finish.",
     "last_step": "Its last step was {step}.",
     "failed_between_steps": "A requeue relies on all completed steps and their stored values. To run a step again, name it with --from-step. If a handler has undone their work, requeue with --reset.",
     "child_failed": "It is a child of the workflow {workflow}. If that has failed at this child, requeue it instead. If it has gone on, it may have undone or replaced this work.",

@@ -813,12 +813,17 @@ class Client:
             priority: int | None = None, reset: bool = False,
             dependents: bool = False, dry_run: bool = False,
             ids: Iterable[TaskId] | None = None,
+            skip_lone_children: bool = False,
             **named: Unpack[_search.Filter]) -> dict[str, int]:
         """Changes all tasks that `search` finds, as --matching does. Returns
         the counts matched, done and failed. `action` is the name of an action,
         such as "stop", "requeue" or "run-now". A deletion by `status` leaves
         the ended tasks that something needs, and one by `kind` the QUEUED ones.
         It adds their count as needed.
+
+        A requeue warns of children whose workflows have gone on without them.
+        With `skip_lone_children`, it leaves them out, and adds their count as
+        lone_children.
 
         Pass the filters as named arguments, or as the dict `filter`. The filter
         {} means every task, but stop, stop-run and delete refuse it.
@@ -830,6 +835,9 @@ class Client:
             raise Refused({"action": "must be " + ", ".join(ACTIONS)})
         if filter is None and ids is None and not named:
             raise Refused({"filter": "is required"})
+        if skip_lone_children and action != "requeue":
+            raise Refused({
+                "skip_lone_children": "applies only to the action requeue"})
         if filter and named:
             raise Refused({"filter": "does not go with named filters"})
         filter = dict(filter or named)
@@ -849,7 +857,7 @@ class Client:
                                               self._locate, filter.get("group"))
         return change_matching.act(self._link, action, filter,
                                    None if dry_run else change, reset,
-                                   dependents)
+                                   dependents, skip_lone_children)
 
     def _change_once(self, verb: Verb, done: tuple[str, ...], mark: str,
                      id: str, *, group: str) -> None:

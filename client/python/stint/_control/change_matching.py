@@ -120,7 +120,7 @@ def act_on_ids(link: Link, action: str, ids: Iterable[Any],
 
 def act(link: Link, action: str, filter: Mapping[str, Any],
         change: Callable[..., Any] | None, reset: bool,
-        dependents: bool) -> dict[str, int]:
+        dependents: bool, skips_lone: bool) -> dict[str, int]:
     """change None: only counts."""
     _, states, _, skips, postpones, busy = ACTIONS[action]
     if change is not None:  # Redis refuses these tasks, so they count as failed
@@ -149,10 +149,11 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
              and not _cuts_number(str(filter.get("id", "")), t["id"])
              and (all(t[field] != value for field, value in skips.items())
                   or action == "enable" and _is_doomed(st))}
-    failed = 0
+    n_lone = 0
     if action == "requeue":
-        left_out, failed = children_left_out(
-            link, {key: row[4] for key, row in found.items()}, reset)
+        left_out, n_lone = children_left_out(
+            link, {key: row[4] for key, row in found.items()}, reset,
+            skips_lone)
         for key in left_out:
             del found[key]
     if action == "enable":
@@ -171,12 +172,13 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     keys = [key for key in keys if not found[key][3]]
     refs = ["%s/%s" % (link.route(group, id), id) for group, id in keys]
     refs, more = dependents_find(link, refs) if dependents else (refs, [])
-    counts = {"matched": len(keys) + len(more) + failed, "done": 0,
-              "failed": failed}
+    counts = {"matched": len(keys) + len(more), "done": 0, "failed": 0}
+    if n_lone:
+        counts["lone_children"] = n_lone
     if change is None:
         return _delete_spared(link, ended, True, counts)
     if action == "requeue":
-        failed += len(requeue_all(link, refs, reset, more))
+        failed = len(requeue_all(link, refs, reset, more))
         return {**counts, "done": counts["matched"] - failed, "failed": failed}
     _postpone(link, postpones, (key for key in keys if found[key][1]))
     return _delete_spared(link, ended, False, _change_all(keys, change))
