@@ -330,6 +330,41 @@ static void run_one(const char *group, const char *id)
     assert_string_equal(status(group, id), "COMPLETED");
 }
 
+/* Another client requeues the task that a search has found, and it completes. */
+static void overtake(const struct stint_status *t, void *arg)
+{
+    (void)arg;
+    freeReplyObject(redisCommand(
+        redis, "FCALL stint_requeue_task 1 {stint:main} 1 0 %s 0", t->id));
+    run_one("main", t->id);
+}
+
+TEST(test_a_requeue_of_many_that_is_overtaken)
+{
+    add("{'function':'f','id':'p'}");
+    queue_batch();
+    run_one("main", "p");
+    for (int i = 0; i < 4; i++) {
+        struct stint_search_options filter = FILTER(.status = "STOPPED");
+        struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
+        struct stint_acted acted = STINT_ACTED_INIT;
+        char *cursor, id[] = {(char)('a' + i), '\0'};
+        add("{'function':'f','id':'%s'%s}", id,
+            i % 2 ? ",'depends_on':['p']" : "");
+        queue_batch();
+        freeReplyObject(redisCommand(
+            redis, "FCALL stint_stop_task 1 {stint:main} 1 0 %s", id));
+        o.action = "requeue";
+        o.filter = &filter;
+        o.dependents = i / 2;
+        o.on_found = overtake;
+        assert_int_equal(stint_act(s, &o, &acted, &cursor, &err), 0);
+        assert_null(cursor);
+        assert_int_equal(acted.failed, 1);
+        assert_string_equal(status("main", id), "COMPLETED");
+    }
+}
+
 static int64_t waits(void)
 {
     redisReply *r = redisCommand(redis, "ZCARD {stint:main}:waiting");

@@ -101,6 +101,24 @@ TEST(test_the_parents_of_another_life)
     REDIS("main/q", "SMEMBERS {stint:main}:parents:c");
 }
 
+TEST(test_a_task_that_has_completed_since_it_was_chosen)
+{
+    static const char rule[] = "requeued hold +incomplete @0";
+    rules_bring("a", "FAILED", "");
+    EXPECT("OK", "requeue_task", "a", "0", "7", rule);
+    rules_run_once("a", "COMPLETED");
+    ASSERT_NO_WRITE(
+        EXPECT("-STATE it is COMPLETED", "requeue_task", "a", "0", "8", rule));
+
+    rules_queue("c", "caller=far/w@1");
+    ASSERT_NO_WRITE(EXPECT("OK", "requeue_task", "c", "0", "8", rule));
+    rules_run_once("c", "COMPLETED");
+    ASSERT_NO_WRITE(EXPECT("OK", "requeue_task", "c", "0", "8", rule));
+    ASSERT_NO_WRITE(
+        EXPECT("-STATE it is COMPLETED", "requeue_task", "c", "1", "8", rule));
+    EXPECT("OK", "requeue_task", "a", "0", "8", "requeued hold @0");
+}
+
 TEST(test_a_child_that_came_after_the_failure)
 {
     rules_bring("p", "FAILED", "");

@@ -29,6 +29,8 @@ requeue() {
     case $1 in
     command) command+=(--yes ${2:+--skip-lone-children}) ;;
     dependents) command+=(--yes --dependents --skip-lone-children) ;;
+    ids) mapfile -t command < <("$STINT" list --status FAILED --function sends --limit 1000 --json | cut -d'"' -f4)
+        command=("$STINT" requeue-task mails "${command[@]}") ;;
     terminal) command=(python3 answer.py "$2" "${command[@]}") ;;
     python) command=(/usr/bin/python3 -B requeue.py "$2") ;;
     node) command=(node requeue.mjs "$2") ;;
@@ -98,5 +100,22 @@ drain
 equal "that finishes the undo" "refund cancel" "$(did half)"
 [[ $("$STINT" why "$child") == *"Repeat its work only if"*"and completed children."* ]] ||
     fail "the advice is not whole: $("$STINT" why "$child")"
+
+# The workflow requeues its children while the command is still on its way to them.
+s delete-task --matching --function trip --yes
+s delete-task --matching --function does --yes
+worker w --group main --group post
+for interface in ids python node; do
+    touch broken-mail
+    : >did
+    s queue-task mails --id mails --args '[300]'
+    ends FAILED mails
+    rm broken-mail
+    requeue $interface ""
+    ends COMPLETED mails
+    s wait "$("$STINT" queue-task nothing --group post)"
+    equal "each child runs once" "300 300" "$(grep -c . did) $(sort -u did | grep -c .)"
+    s delete-task mails
+done
 fsck_clean
 passed

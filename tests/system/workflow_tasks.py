@@ -74,3 +74,13 @@ def trip(id: str, then: str, *below: str) -> None:
         if then != "raise":
             run.call("undo", does, id, then)
         raise
+
+
+@stint.task(group="post")
+def sends(n: int) -> None:
+    does(str(n), "mail")
+
+
+@stint.task
+def mails(n: int) -> None:
+    stint.current_run().map("mails", sends, range(n))

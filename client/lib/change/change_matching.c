@@ -56,8 +56,9 @@ struct act_task {
     int is_spared;    /* It is deleted only if nothing needs it. */
     int is_by_kind;   /* It is deleted only while it is QUEUED. */
     /* The rest is for a requeue. */
-    int follows; /* It is requeued after its parents. */
-    int is_held; /* It is requeued already, and has to be released. */
+    int follows;       /* It is requeued after its parents. */
+    int is_held;       /* It is requeued already, and has to be released. */
+    int is_incomplete; /* see requeue_note_incomplete */
     int64_t order[REQUEUE_ORDER_LEN];
     struct client_answer answer;
 };
@@ -222,6 +223,7 @@ static int act_collect(const struct stint_status *t, void *arg)
     }
     if (act_is(a, CHANGE_REQUEUE) && !a->o.dry_run) {
         to->is_held = is_marked;
+        to->is_incomplete = strcmp(t->status, "COMPLETED") != 0;
         to->follows = is_marked || st->parents > 0;
         act_note_order(a, to);
     }
@@ -237,7 +239,7 @@ static enum script_id act_args(const struct acting *a, const struct act_task *t,
     if (!act_is_dooming(a)) {
         change_args(&a->order, t->id, args);
         if (act_is(a, CHANGE_REQUEUE))
-            requeue_add_rule(&a->order, args);
+            requeue_add_rule(&a->order, t->is_incomplete, args);
         if (t->is_spared)
             args_add_str(args, a->o.dry_run ? "dry" : "unneeded");
         if (t->is_by_kind)
@@ -425,6 +427,19 @@ static int act_note_refusal(struct acting *a, struct requeueing *q, size_t i,
     return requeue_tell_refusal(a->q.s, &a->order, ref, err);
 }
 
+/* Requeues task i after its parents, or releases it. */
+static int act_follow(struct acting *a, struct requeueing *q, size_t i,
+                      struct stint_err *err)
+{
+    char ref[TASK_REF_CAP];
+    act_ref(a, i, ref);
+    if (a->tasks[i].is_held)
+        return requeue_release(a->q.s, &a->order, ref, err);
+    if (a->tasks[i].is_incomplete && requeue_note_incomplete(q, ref, err))
+        return -1;
+    return requeue_with_ancestors(q, ref, err);
+}
+
 /* Changes the tasks of the page in their order. */
 static int act_all(struct acting *a, struct stint_err *err)
 {
@@ -432,6 +447,7 @@ static int act_all(struct acting *a, struct stint_err *err)
                            .order = &a->order,
                            .search = &a->q,
                            .seen = json_object(),
+                           .incomplete = json_object(),
                            .fates = a->fates,
                            .skips_lone = a->o.skip_lone_children != 0,
                            .fn = act_on_requeued,
@@ -440,15 +456,11 @@ static int act_all(struct acting *a, struct stint_err *err)
     if (act_is(a, CHANGE_REQUEUE) && !a->o.dry_run && a->n > 1)
         qsort(a->tasks, a->n, sizeof(*a->tasks), act_compare);
     for (size_t i = 0, n; i < a->n && rc == 0; i += n) {
-        char ref[TASK_REF_CAP];
         n = 1;
         if (a->o.dry_run && !a->tasks[i].is_spared) {
             act_tell(a, &a->tasks[i]);
         } else if (a->tasks[i].follows) {
-            act_ref(a, i, ref);
-            rc = a->tasks[i].is_held
-                     ? requeue_release(a->q.s, &a->order, ref, err)
-                     : requeue_with_ancestors(&q, ref, err);
+            rc = act_follow(a, &q, i, err);
         } else if (!act_has_seen(a, &q, i)) {
             while (n < FLIGHT && i + n < a->n && !a->tasks[i + n].follows &&
                    (!a->o.dry_run || a->tasks[i + n].is_spared) &&
@@ -460,6 +472,7 @@ static int act_all(struct acting *a, struct stint_err *err)
         }
     }
     json_decref(q.seen);
+    json_decref(q.incomplete);
     return rc;
 }
 
@@ -653,8 +666,8 @@ static int act_goes_on(struct acting *a)
 
 /* ---- With dependents ---------------------------------------------------------- */
 
-/* Adds all tasks that fit to `chosen`. */
-static int act_choose(struct acting *a, stint *s, json_t *chosen,
+/* Adds all tasks that fit to q->chosen. */
+static int act_choose(struct acting *a, stint *s, struct requeueing *q,
                       struct stint_err *err)
 {
     char at[SEARCH_CURSOR_CAP] = "", ref[TASK_REF_CAP];
@@ -668,10 +681,13 @@ static int act_choose(struct acting *a, stint *s, json_t *chosen,
             qsort(a->tasks, a->n, sizeof(*a->tasks), act_compare);
         for (size_t i = 0; i < a->n; i++) {
             act_ref(a, i, ref);
-            if (json_object_set_new_nocheck(chosen, ref, json_false()))
+            if (json_object_set_new_nocheck(q->chosen, ref, json_false()))
                 return err_set(err, STINT_NOMEM, "out of memory");
+            if (a->tasks[i].is_incomplete &&
+                requeue_note_incomplete(q, ref, err))
+                return -1;
         }
-        if (json_object_size(chosen) > REQUEUE_CHOSEN_MAX)
+        if (json_object_size(q->chosen) > REQUEUE_CHOSEN_MAX)
             return err_set(err, STINT_TOO_BIG,
                            "over %d tasks match: narrow the filter, or leave "
                            "out dependents",
@@ -691,15 +707,17 @@ static int act_with_dependents(struct acting *a, stint *s,
                            .order = &a->order,
                            .chosen = json_object(),
                            .seen = json_object(),
+                           .incomplete = json_object(),
                            .fn = act_on_chosen,
                            .arg = a};
     unsigned dry = a->o.dry_run ? STINT_REQUEUE_DRY_RUN : 0u;
-    int rc = act_choose(a, s, q.chosen, err);
+    int rc = act_choose(a, s, &q, err);
     a->order.holds = 1;
     if (rc == 0)
         rc = requeue_chosen(&q, STINT_REQUEUE_DEPENDENTS | dry, err);
     json_decref(q.chosen);
     json_decref(q.seen);
+    json_decref(q.incomplete);
     return rc;
 }
 

@@ -54,6 +54,14 @@ const char *requeue_split(const char *ref, group_name part, group_name group)
     return ref + len + (ref[len] == '/');
 }
 
+int requeue_note_incomplete(struct requeueing *q, const char *ref,
+                            struct stint_err *err)
+{
+    return json_object_set_new_nocheck(q->incomplete, ref, json_true())
+               ? err_set(err, STINT_NOMEM, "out of memory")
+               : 0;
+}
+
 /* ---- Reading ------------------------------------------------------------- */
 
 /* A task on the way up. */
@@ -163,6 +171,9 @@ static int step_read(struct requeueing *q, struct step *t, int is_parent,
     if (rc > 0 && is_parent && q->search) {
         int fate = requeue_child_fate(q, record, err);
         rc = fate < 0 ? -1 : !requeue_skips(q, fate);
+        if (rc > 0 && strcmp(st.status, "COMPLETED") != 0 &&
+            requeue_note_incomplete(q, t->ref, err))
+            rc = -1;
     }
     if (rc > 0 && is_read && st.parents > 0 &&
         parents_read(q, t, group, r, err))
@@ -173,9 +184,13 @@ static int step_read(struct requeueing *q, struct step *t, int is_parent,
 
 /* ---- Requeueing ---------------------------------------------------------- */
 
-void requeue_add_rule(const struct change_order *order, struct args *args)
+void requeue_add_rule(const struct change_order *order, int is_incomplete,
+                      struct args *args)
 {
-    args_add_str(args, order->holds ? "requeued hold @0" : "requeued @0");
+    static const char *const rules[2][2] = {
+        {"requeued @0", "requeued +incomplete @0"},
+        {"requeued hold @0", "requeued hold +incomplete @0"}};
+    args_add_str(args, rules[order->holds != 0][is_incomplete != 0]);
 }
 
 /* Calls requeue_task with a rule that requeues nothing. */
@@ -229,10 +244,12 @@ static int step_requeue(const struct requeueing *q, const struct step *t,
     json_array_foreach (t->parents, i, one)
         needs_all |=
             json_is_false(json_object_get(q->seen, json_string_value(one)));
-    char rule[48], kept[STINT_STEP_NAME_LEN + 1], forgotten[sizeof(kept)];
-    snprintf(rule, sizeof(rule), "%s%s @%" PRId64,
+    int is_incomplete =
+        done.is_dependent || json_object_get(q->incomplete, t->ref);
+    char rule[64], kept[STINT_STEP_NAME_LEN + 1], forgotten[sizeof(kept)];
+    snprintf(rule, sizeof(rule), "%s%s%s @%" PRId64,
              needs_all ? "all" : "requeued", q->order->holds ? " hold" : "",
-             t->stop_ms);
+             is_incomplete ? " +incomplete" : "", t->stop_ms);
     args_add_str(&args, rule);
     json_array_foreach (t->parents, i, one)
         args_add_str(&args, json_string_value(one));

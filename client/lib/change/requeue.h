@@ -19,6 +19,7 @@ struct requeueing {
     const struct search *search; /* finds the tasks to requeue; if NULL: */
     json_t *chosen;              /* names them; true for dependents */
     json_t *seen;                /* empty at first; false: it was refused */
+    json_t *incomplete;          /* see requeue_note_incomplete */
     json_t
         *held; /* an array for tasks that the order holds; NULL: not wanted */
     json_t *fates;  /* with a search: see requeue_children.h */
@@ -39,11 +40,17 @@ int requeue_with_ancestors(struct requeueing *q, const char *ref,
 int requeue_includes(const struct requeueing *q, const char *ref,
                      struct stint_err *err);
 
+/* Notes that PART/ID had ended without completing when it was chosen. It does not
+ * run again if it completes before its turn, as when its workflow requeues it. */
+int requeue_note_incomplete(struct requeueing *q, const char *ref,
+                            struct stint_err *err);
+
 /* Requeues q->chosen. flags: STINT_REQUEUE_DEPENDENTS and _DRY_RUN. */
 int requeue_chosen(struct requeueing *q, unsigned flags, struct stint_err *err);
 
 /* Adds the rule of requeue_task for a task that is known to have no parents. */
-void requeue_add_rule(const struct change_order *order, struct args *args);
+void requeue_add_rule(const struct change_order *order, int is_incomplete,
+                      struct args *args);
 /* Lets a task that the order has held ask its batch. */
 int requeue_release(stint *s, const struct change_order *order, const char *ref,
                     struct stint_err *err);

@@ -22,6 +22,25 @@ static int task_choose(struct requeueing *q, const char *ref, int is_dependent,
                : 0;
 }
 
+/* Reads how a task has ended, before the first of several is requeued. */
+static int ending_note(struct requeueing *q, const char *ref,
+                       struct stint_err *err)
+{
+    group_name part, group;
+    struct task_state st;
+    size_t len;
+    const char *id = requeue_split(ref, part, group);
+    struct redisReply *r = status_call(q->s, part, "there", &id, 1, err);
+    if (r == NULL)
+        return -1;
+    const char *record = reply_str(r, 1, &len);
+    int is_incomplete = task_state_decode(&st, record, len) == 0 &&
+                        status_has_ended(st.status) &&
+                        strcmp(st.status, "COMPLETED") != 0;
+    client_reply_free(r);
+    return is_incomplete ? requeue_note_incomplete(q, ref, err) : 0;
+}
+
 static int id_choose(struct requeueing *q, const char *group, const char *id,
                      struct stint_err *err)
 {
@@ -33,6 +52,8 @@ static int id_choose(struct requeueing *q, const char *group, const char *id,
     task_ref_split(&group, &id, named);
     if (status_find(q->s, group, id, part, &why) == 0) {
         requeue_join(ref, part, id);
+        if (q->order->holds && ending_note(q, ref, err))
+            return -1;
         return task_choose(q, ref, 0, err);
     }
     if (why.code != STINT_NOT_FOUND && why.code != STINT_INVALID)
@@ -207,6 +228,7 @@ static int ids_requeue(struct requeueing q, const char *group,
     q.order = &order;
     q.chosen = json_object();
     q.seen = json_object();
+    q.incomplete = json_object();
     change_mark(&order);
     for (size_t i = 0; i < n && rc == 0; i++)
         rc = id_choose(&q, group, ids[i], err);
@@ -214,6 +236,7 @@ static int ids_requeue(struct requeueing q, const char *group,
         rc = requeue_chosen(&q, flags, err);
     json_decref(q.chosen);
     json_decref(q.seen);
+    json_decref(q.incomplete);
     return rc;
 }
 

@@ -22,10 +22,10 @@
 --   ARGV[5] mark    A random number, which is the same for all tasks that are requeued together.
 --                   A call that repeats the task's last mark does not requeue the task again,
 --                   whatever has become of the task since.
---   ARGV[6] rule    `RULE[ HOLD][ @STOP]`. RULE says which of the parents that have already
---                   failed make the task fail again. HOLD matters for a task that waits for a
---                   batch. Such a task asks the batch, by a message, whether the batch has ended.
---                   Without HOLD it asks at once.
+--   ARGV[6] rule    `RULE[ HOLD][ +incomplete][ @STOP]`. RULE says which of the parents that have
+--                   already failed make the task fail again. HOLD matters for a task that waits
+--                   for a batch. Such a task asks the batch, by a message, whether the batch has
+--                   ended. Without HOLD it asks at once.
 --                   - RULE `all`: each failed parent fails the task.
 --                   - RULE `requeued`: only parents that were requeued with the same mark do.
 --                   - HOLD `hold`: the caller will requeue more tasks, which may be members of
@@ -36,6 +36,11 @@
 --                     a member of a batch, the batch learns the mark, so that the member's
 --                     failure fails the requeued tasks that wait for the batch. The call does
 --                     nothing else.
+--                   - `+incomplete` says that the task had ended without completing when the
+--                     caller chose it. If it has completed since, it does not run again. That is
+--                     a refusal, except for a plain requeue of a workflow's child: the workflow
+--                     may have requeued that first, so the reply is OK, also while the child is
+--                     under way.
 --                   - STOP is the word `stop` of the record with which the caller has read the
 --                     parents, or 0 if the caller only knows that the task had none. If the task
 --                     has ended at another time, it may be a new task with the same id and other
@@ -249,9 +254,15 @@ return function(KEYS, ARGV)
         return reply_for(base, id, r, note, now_us)
     end
 
+    local was_incomplete = find(ARGV[6] or '', ' +incomplete', 1, true)
+    local is_barred = not ENDED[r.status] or was_incomplete and r.status == 'COMPLETED'
+    if is_barred and was_incomplete and r.caller and ARGV[4] == '0' then
+        return {num(now_us), 'OK'}
+    end
+
     local was_kept = journal.at(base, id, r, r.kept_failure)
     local refusal = check_arguments(ARGV)
-        or not ENDED[r.status] and redis.error_reply('STATE it is ' .. r.status)
+        or is_barred and redis.error_reply('STATE it is ' .. r.status)
         or check_parents_read(ARGV, r)
         or find(ARGV[4], '^=') and workflows.repeat_from(w, id, r, sub(ARGV[4], 2))
         or r.unique and unique.take_again(w, id, r, now)

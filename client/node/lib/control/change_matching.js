@@ -237,7 +237,8 @@ async function act(caller, groups, action, given, options, partOf) {
     sum.failed = action === 'requeue'
         ? (await requeueAll(caller, groups, [...rows, ...dependents].sort(byQueueing).map(refOf),
             args, dependents.map(refOf),
-            new Set(refs.filter((_, i) => !rows[i].st.rules.parents)))).length
+            new Set(refs.filter((_, i) => !rows[i].st.rules.parents)),
+            new Set(refs.filter((_, i) => rows[i].st.status === 'COMPLETED')))).length
         : await attemptAll(caller, rows, verb, args, doneIn);
     sum.done = sum.matched - sum.failed;
     return deleteSpared(caller, ended, false, sum);

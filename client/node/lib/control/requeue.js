@@ -71,9 +71,10 @@ async function dependentsFind(caller, refs) {
  * @param {string[]} args reset and the mark
  * @param {string[]} dependents
  * @param {Set<string>} orphans those that are known to have no parents: they go out
- *     many at once */
+ *     many at once
+ * @param {Set<string>} completed a COMPLETED task runs again only if it is among these */
 async function requeueAll(caller, groups, refs, args, dependents = [],
-    orphans = new Set()) {
+    orphans = new Set(), completed = new Set()) {
     const left = new Set([...refs, ...dependents]), strict = new Set(dependents);
     const refusals = new Map(), held = [];
     let nKept = 0;
@@ -95,9 +96,9 @@ async function requeueAll(caller, groups, refs, args, dependents = [],
             await requeue(parent);
         const counts = strict.has(ref) || parents.some((parent) => refusals.has(parent))
             ? 'all hold' : 'requeued hold';
+        const rule = `${counts}${completed.has(ref) ? '' : ' +incomplete'} @${stop}`;
         try {
-            const reply = await caller.call('requeue_task', part,
-                                            [id, ...args, `${counts} @${stop}`, ...parents]);
+            const reply = await caller.call('requeue_task', part, [id, ...args, rule, ...parents]);
             if (reply[2])
                 await deliver(caller, part);
             nKept += reply[3] ? 1 : 0;

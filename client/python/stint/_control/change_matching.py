@@ -143,7 +143,8 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
                                           (_is_doomed(st),
                                            "keeps" not in st.rules),
                                           spares and st.status in ENDED,
-                                          st if "caller" in st.rules else None)
+                                          st if "caller" in st.rules else None,
+                                          st.status == "COMPLETED")
              for t, st in search(link, filter, sweeps=True)
              if st.status in states and "@" not in t["id"]
              and not _cuts_number(str(filter.get("id", "")), t["id"])
@@ -171,6 +172,7 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     ended = [key for key in keys if found[key][3]]
     keys = [key for key in keys if not found[key][3]]
     refs = ["%s/%s" % (link.route(group, id), id) for group, id in keys]
+    completed = {ref for ref, key in zip(refs, keys) if found[key][5]}
     refs, more = dependents_find(link, refs) if dependents else (refs, [])
     counts = {"matched": len(keys) + len(more), "done": 0, "failed": 0}
     if n_lone:
@@ -178,7 +180,7 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     if change is None:
         return _delete_spared(link, ended, True, counts)
     if action == "requeue":
-        failed = len(requeue_all(link, refs, reset, more))
+        failed = len(requeue_all(link, refs, reset, more, completed=completed))
         return {**counts, "done": counts["matched"] - failed, "failed": failed}
     _postpone(link, postpones, (key for key in keys if found[key][1]))
     return _delete_spared(link, ended, False, _change_all(keys, change))

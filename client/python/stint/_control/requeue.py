@@ -75,10 +75,12 @@ def _rule_send(link: Link, part: str, id: str, mark: str, rule: str) -> None:
 
 def requeue_all(link: Link, refs: Iterable[str], reset: bool,
                 dependents: Collection[str] = (), *,
+                completed: Collection[str] = (),
                 mark: str = "") -> list[Failed]:
     """Requeues each PART/ID, all with one mark. Returns the refusals. Any
     failed parent fails a dependent, and the child of a refused task. A task
-    with after_batch is held until the others, perhaps members, are done."""
+    with after_batch is held until the others, perhaps members, are done.
+    A COMPLETED task runs again only if it is in `completed`."""
     mark, strict = mark or random_digits(), set(dependents)
     refusals: dict[str, Failed] = {}
     held: list[list[str]] = []
@@ -100,8 +102,9 @@ def requeue_all(link: Link, refs: Iterable[str], reset: bool,
             try:
                 reply = link.caller.call(
                     "requeue_task", part, id, "1" if reset else "0", mark,
-                    "%s hold @%d" % ("all" if needs_all else "requeued",
-                                     stops[ref]),
+                    "%s hold%s @%d" % (
+                        "all" if needs_all else "requeued",
+                        "" if ref in completed else " +incomplete", stops[ref]),
                     *parents[ref])
                 more, n_kept = reply[2:3], n_kept + any(reply[3:4])
                 if any(more):
