@@ -29,7 +29,7 @@ const struct sentence sentences[] = {
     {"ask_child_first", "If its failed child is a workflow, ask stint why whether that has an undo to finish."},
     {"last_step", "Its last step was {step}."},
     {"failed_between_steps", "A requeue relies on all completed steps and their stored values. To run a step again, name it with --from-step. If a handler has undone their work, requeue with --reset."},
-    {"child_failed", "It is a child of the workflow {workflow}. If that has failed at this child, requeue it instead. If it has gone on, it may have undone or replaced this work."},
+    {"child_failed", "It is a child of the workflow {workflow}. Ask stint why about that before you requeue either, because a workflow above may have undone or replaced this work."},
     {"child_undo_failed", "It is a child of the workflow {workflow}, which may have gone on without it. If its undo has failed, requeue this child itself to finish that."},
     {"child_undone", "It is a child of the workflow {workflow}. Repeat its work only if that has not gone on without it, and then requeue that, too."},
     {"child_stopped", "It is a child of the workflow {workflow}, which stops its children when it starts over, or is itself stopped, deleted or requeued without them."},

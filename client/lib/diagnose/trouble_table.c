@@ -159,7 +159,7 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
         "many runs fail",
         "{n} of the last {of} runs[ of {subject}] in group {group} have failed",
         RETRY_NOW "[ To run the failed tasks again: "
-        "`stint requeue-task --matching --group {group} --function {word} --error-digest {detail} --yes`. "
+        "`stint requeue-task --matching --group {group} --function {word} --error-digest {detail} --skip-lone-children --yes`. "
         "A workflow that has undone its work fails again, and stint why then says what it needs. "
         "If the tasks are children of workflows, requeue only those workflows, which know whether their work is still wanted]"},
     [TROUBLE_TASKS_RETRYING] = {"tasks_retrying", WARNING, "errors",
