@@ -218,6 +218,7 @@ struct requeued {
     bool runs_once;
     char kept_failure[STINT_STEP_NAME_LEN + 1];
     char forgotten_failure[STINT_STEP_NAME_LEN + 1];
+    char warning[160];
     struct stint_err why;
 };
 
@@ -233,6 +234,8 @@ static void requeued_note(const struct stint_requeued *t, void *arg)
     if (!t->is_dependent && t->kept_failure)
         snprintf(r->kept_failure, sizeof r->kept_failure, "%s",
                  t->kept_failure);
+    if (!t->is_dependent && t->warning)
+        snprintf(r->warning, sizeof r->warning, "%s", t->warning);
     if (t->forgotten_failure)
         snprintf(r->forgotten_failure, sizeof r->forgotten_failure, "%s",
                  t->forgotten_failure);
@@ -266,6 +269,8 @@ int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
     }
     json_t *o = skipped_put(changed(c, false), since_ms);
     json_put(o, "runs_once", json_boolean(r.runs_once));
+    if (*r.warning)
+        json_put(o, "warning", json_of_text(r.warning));
     if (*r.kept_failure)
         json_put(o, "kept_failure", json_of_text(r.kept_failure));
     if (*r.forgotten_failure)

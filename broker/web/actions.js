@@ -129,7 +129,8 @@ async function ask(action, what, sure, many = 1, offer = null, lone = 0) {
 }
 
 /* Takes the answer to a requeue. Returns a blank and two sentences, or nothing. */
-export function undoneText({kept_failure: step, forgotten_failure: forgotten}) {
+export function undoneText({kept_failure: step, forgotten_failure: forgotten, warning}) {
+    if (warning && !step && !forgotten) return ` Warning: ${warning}.`;
     if (forgotten) {
         return ' It does not repeat its earlier steps, although the steps after the failure of '
             + `${forgotten} may have undone their work. If so, stop it, and retry from its first step.`;

@@ -1,5 +1,5 @@
--- Says what a workflow has made of one of its calls. A requeue by a filter asks that before it runs
--- a child of that call again.
+-- Says what a workflow has made of one of its calls. A requeue asks that before it runs a child
+-- of that call again.
 local bounds = require 'base.bounds'
 local num = require('base.numbers').num
 local callers = require 'features.callers'

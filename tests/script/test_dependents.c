@@ -365,6 +365,31 @@ TEST(test_a_requeue_of_many_that_is_overtaken)
     }
 }
 
+static void complete_late(const struct stint_status *t, void *arg)
+{
+    (void)arg;
+    assert_string_equal(t->id, "a");
+    freeReplyObject(redisCommand(redis, "BLPOP nothing 0.01"));
+    run_one("main", "late");
+}
+
+TEST(test_a_requeue_of_all_leaves_what_completes_meanwhile)
+{
+    struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
+    char *cursor;
+    add("{'function':'f','id':'a'}");
+    queue_batch();
+    run_one("main", "a");
+    add("{'function':'f','id':'late'}");
+    queue_batch();
+    o.action = "requeue";
+    o.on_found = complete_late;
+    assert_int_equal(stint_act(s, &o, NULL, &cursor, &err), 0);
+    assert_null(cursor);
+    assert_string_equal(status("main", "a"), "QUEUED");
+    assert_string_equal(status("main", "late"), "COMPLETED");
+}
+
 static int64_t waits(void)
 {
     redisReply *r = redisCommand(redis, "ZCARD {stint:main}:waiting");

@@ -14,7 +14,8 @@ END
 cat >requeue.mjs <<END
 import {Client} from '$here/../../client/node/index.js';
 const client = new Client(), skipLoneChildren = Boolean(process.argv[2]);
-console.log(JSON.stringify(await client.act('requeue', {status: 'FAILED'}, {skipLoneChildren})));
+console.log(JSON.stringify(await (process.argv[3] ? client.requeueTask(process.argv[3])
+    : client.act('requeue', {status: 'FAILED'}, {skipLoneChildren}))));
 await client.close();
 END
 cat >answer.py <<'END'
@@ -100,6 +101,28 @@ drain
 equal "that finishes the undo" "refund cancel" "$(did half)"
 [[ $("$STINT" why "$child") == *"Repeat its work only if"*"and completed children."* ]] ||
     fail "the advice is not whole: $("$STINT" why "$child")"
+
+s stop-task "$("$STINT" queue-task nothing --id plain)"
+exits "a plain task" 0 "$STINT" requeue-task plain
+equal "gets no warning" "" "$errout"
+child=$(of tolerant 'steps["book"]["children"][0].split("/")[1]')
+touch broken-flight
+for kind in lone COMPLETED; do
+    contains "the command warns" "a $kind child" "$("$STINT" requeue-task "$child" 2>&1 && drain)"
+    contains "Python warns" "a $kind child" \
+        "$(/usr/bin/python3 -Bc "import stint; stint.Client().requeue_task('$child')" 2>&1 && drain)"
+    contains "Node.js warns" "a $kind child" "$(node requeue.mjs "" "$child" 2>&1 && drain)"
+    rm -f broken-flight
+    contains "the route warns" "a $kind child" "$(curl -s -X POST -d '{}' \
+        -H 'Content-Type: application/json' "$url/api/v1/tasks/$child/requeue" && drain)"
+done
+
+fail_all
+exits "a reset that names a workflow and its child" 1 \
+    "$STINT" requeue-task --reset open "$(of open 'steps["book"]["children"][0]')"
+contains "refuses the child" "replaces this child" "$errout"
+drain
+equal "so its work is done once" flight "$(did open)"
 
 # The workflow requeues its children while the command is still on its way to them.
 s delete-task --matching --function trip --yes

@@ -89,6 +89,8 @@ static void requeued_print(const struct stint_requeued *t, void *arg)
     int status = t->why ? refusal_print(r->json, t->id, t->why) : EXIT_DONE;
     if (!t->why)
         result_print(r->json, t->id, "QUEUED", t, NULL);
+    if (t->warning)
+        message("warning: %s: %s", t->id, t->warning);
     r->n_done += !t->why;
     if (status > r->status)
         r->status = status;

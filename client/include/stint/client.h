@@ -719,6 +719,8 @@ struct stint_requeued {
      * has kept earlier steps, or NULL. The workflow relies on the work of those
      * steps, although it may have been undone. */
     const char *forgotten_failure;
+    /* Why the work of a workflow's child may now be done twice, or NULL. */
+    const char *warning;
 };
 
 /* Receives the outcome for one task of stint_requeue_tasks. */

@@ -135,7 +135,10 @@ static int act_is_due(const struct acting *a, const struct stint_status *t)
         return 0;
     int has_run_since = st->start_ms > a->began_ms;
     switch (a->order.change->id) {
-    case CHANGE_REQUEUE: return !requeue_has_marked(&a->order, st);
+    case CHANGE_REQUEUE: /* A workflow that it has requeued may run children. */
+        return !requeue_has_marked(&a->order, st) &&
+               !(strcmp(t->status, "COMPLETED") == 0 &&
+                 st->stop_ms > a->began_ms && st->stop_ms <= a->q.now_ms);
     case CHANGE_STOP: return !(is_sweep && st->stopping);
     case CHANGE_STOP_RUN: return !(is_sweep && (st->stopping || has_run_since));
     case CHANGE_RUN_NOW:
@@ -708,6 +711,7 @@ static int act_with_dependents(struct acting *a, stint *s,
                            .chosen = json_object(),
                            .seen = json_object(),
                            .incomplete = json_object(),
+                           .fates = a->fates,
                            .fn = act_on_chosen,
                            .arg = a};
     unsigned dry = a->o.dry_run ? STINT_REQUEUE_DRY_RUN : 0u;

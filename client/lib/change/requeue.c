@@ -70,6 +70,7 @@ struct step {
     json_t *parents; /* PART/ID of each */
     size_t n_seen;   /* of these */
     int64_t stop_ms; /* of the record that was read with them */
+    const char *warning;
 };
 
 static int parents_read(struct requeueing *q, struct step *t, const char *group,
@@ -148,6 +149,45 @@ int requeue_includes(const struct requeueing *q, const char *ref,
     return rc;
 }
 
+static int is_completed(const char *record)
+{
+    return strncmp(record, "COMPLETED ", 10) == 0;
+}
+
+/* Returns 1 if an ancestor that fits the search is to be requeued. */
+static int ancestor_check(struct requeueing *q, const struct step *t,
+                          const char *record, struct stint_err *err)
+{
+    int fate = requeue_child_fate(q, record, err);
+    if (fate < 0 ||
+        (!is_completed(record) && requeue_note_incomplete(q, t->ref, err)))
+        return -1;
+    return !requeue_skips(q, fate);
+}
+
+/* The same for a task in q->chosen. It sets t->warning. */
+static int named_check(const struct requeueing *q, struct step *t,
+                       const char *record, struct stint_err *err)
+{
+    int fate = requeue_child_fate(q, record, err);
+    if (fate == CHILD_LONE)
+        t->warning = "it is a lone child: its workflow has gone on without it, "
+                     "and may have undone or replaced its work";
+    else if (is_completed(record) && strstr(record, " caller=") &&
+             !json_object_get(q->incomplete, t->ref))
+        t->warning = "it is a COMPLETED child, and does its work again. Its "
+                     "workflow may have requeued it already";
+    if (fate != CHILD_REPLACED)
+        return fate < 0 ? -1 : 1;
+    group_name part, group;
+    struct stint_err why = {0};
+    const char *id = requeue_split(t->ref, part, group);
+    err_set(&why, STINT_STATE, "the reset of its workflow replaces this child");
+    q->fn(&(struct stint_requeued){.id = id, .group_name = group, .why = &why},
+          q->arg);
+    return 0;
+}
+
 /* Returns 1 if the task is to be requeued, 0 if not, -1: err. */
 static int step_read(struct requeueing *q, struct step *t, int is_parent,
                      struct stint_err *err)
@@ -168,13 +208,9 @@ static int step_read(struct requeueing *q, struct step *t, int is_parent,
         rc = 0;
     else if (is_read && is_parent && status_has_ended(st.status))
         rc = parent_is_wanted(q, t->ref, r, err);
-    if (rc > 0 && is_parent && q->search) {
-        int fate = requeue_child_fate(q, record, err);
-        rc = fate < 0 ? -1 : !requeue_skips(q, fate);
-        if (rc > 0 && strcmp(st.status, "COMPLETED") != 0 &&
-            requeue_note_incomplete(q, t->ref, err))
-            rc = -1;
-    }
+    if (rc > 0 && is_read && (is_parent || !q->search))
+        rc = q->search ? ancestor_check(q, t, record, err)
+                       : named_check(q, t, record, err);
     if (rc > 0 && is_read && st.parents > 0 &&
         parents_read(q, t, group, r, err))
         rc = -1;
@@ -257,6 +293,7 @@ static int step_requeue(const struct requeueing *q, const struct step *t,
         client_call(q->s, SCRIPT_REQUEUE_TASK, part, &args, &why);
     args_close(&args);
     if (r != NULL) {
+        done.warning = t->warning;
         done.runs_once = strcmp(reply_str(r, 1, &len), "ONCE") == 0;
         int is_held = strcmp(reply_str(r, 2, &len), "HELD") == 0;
         if (len > 0)

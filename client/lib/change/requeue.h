@@ -22,8 +22,8 @@ struct requeueing {
     json_t *incomplete;          /* see requeue_note_incomplete */
     json_t
         *held; /* an array for tasks that the order holds; NULL: not wanted */
-    json_t *fates;  /* with a search: see requeue_children.h */
-    int skips_lone; /* the same */
+    json_t *fates;  /* see requeue_children.h */
+    int skips_lone; /* with a search */
     stint_requeued_fn fn;
     void *arg;
     const char *from_step; /* as in change_order; dependents do not get it */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides what a requeue by a filter does with the child of a workflow. The
+/* Decides what a requeue does with the child of a workflow. The
  * workflows above the child may be in any part, so the client asks each in turn
  * (lua/explaining/children.lua). */
 #ifndef STINT_LIB_REQUEUE_CHILDREN_H

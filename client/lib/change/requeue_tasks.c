@@ -229,6 +229,7 @@ static int ids_requeue(struct requeueing q, const char *group,
     q.chosen = json_object();
     q.seen = json_object();
     q.incomplete = json_object();
+    q.fates = json_object();
     change_mark(&order);
     for (size_t i = 0; i < n && rc == 0; i++)
         rc = id_choose(&q, group, ids[i], err);
@@ -236,6 +237,7 @@ static int ids_requeue(struct requeueing q, const char *group,
         rc = requeue_chosen(&q, flags, err);
     json_decref(q.chosen);
     json_decref(q.seen);
+    json_decref(q.fates);
     json_decref(q.incomplete);
     return rc;
 }

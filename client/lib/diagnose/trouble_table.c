@@ -158,10 +158,9 @@ const struct trouble_row trouble_table[TROUBLE_CODES] = {
     [TROUBLE_RUNS_FAILING] = {"runs_failing", WARNING, "errors",
         "many runs fail",
         "{n} of the last {of} runs[ of {subject}] in group {group} have failed",
-        RETRY_NOW "[ To run the failed tasks again: "
+        RETRY_NOW "[ If the failed tasks are children of workflows, requeue those workflows, which stay FAILED otherwise. To run other failed tasks again: "
         "`stint requeue-task --matching --group {group} --function {word} --error-digest {detail} --skip-lone-children --yes`. "
-        "A workflow that has undone its work fails again, and stint why then says what it needs. "
-        "If the tasks are children of workflows, requeue only those workflows, which know whether their work is still wanted]"},
+        "A workflow that has undone its work fails again, and stint why then says what it needs]"},
     [TROUBLE_TASKS_RETRYING] = {"tasks_retrying", WARNING, "errors",
         "many tasks of a function wait for a retry",
         "[{detail} ]{n} tasks of {name} in group {group} have failed, and wait for a retry",

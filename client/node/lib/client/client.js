@@ -25,6 +25,7 @@ const {graphRead} = require('../control/graph.js');
 const {breakersRead, limitsList, limitWords} = require('../control/limits.js');
 const {regroup} = require('../control/regroup.js');
 const {dependentsFind, parentsRead, refOf, requeueAll} = require('../control/requeue.js');
+const {childWarning} = require('../control/requeue_children.js');
 const {schedulesSync} = require('../control/schedule_sync.js');
 const {declaration, declared, meaningCompare, namesakesWarn,
        schedulesRead} = require('../control/schedules.js');
@@ -810,9 +811,12 @@ class Client {
         const seen = {};
         const read = verb === 'requeue_task' && await parentsRead(groups.caller, groups, part, id);
         const parents = read ? [`requeued @${read.stop}`, ...read.parents] : [];
+        const warning = read && await childWarning(groups.caller, part, id);
         try {
             const reply = await groups.caller.call(verb, part, [id, ...args, ...parents],
                                                   seen);
+            if (warning)
+                process.emitWarning(`${id}: ${warning}`);
             if (verb === 'signal_task' && reply[2])
                 process.emitWarning(`task ${id} keeps this signal for later, and waits for ` +
                                     `one with the name ${reply[2]}`);

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: MIT
-// Decides what a requeue by a filter does with the children of workflows, as
+// Decides what a requeue does with the children of workflows, as
 // client/lib/change/requeue_children.c does.
 'use strict';
+const {stateRead} = require('./status.js');
 
 /** @typedef {import('../connection/scripts.js').Caller} Caller */
 
 const DEPTH_MAX = 100; // workflows above one child
+
+/** @param {Record<string, unknown>} rules */
+const callerOf = (rules) => `${rules.caller ?? ''}${rules.callrest ?? ''}`;
 
 /** Asks the workflows above a child in turn.
  * @param {Caller} caller @param {string} first the child's option `caller` */
@@ -18,13 +22,24 @@ async function fateOf(caller, first) {
     return fate;
 }
 
+/** Says why a requeue of this one task may do work twice, if it may.
+ * @param {Caller} caller @param {string} part @param {string} id */
+async function childWarning(caller, part, id) {
+    const {status, rules} = stateRead((await caller.call('task_status', part, ['there', id]))[1]);
+    if (rules.caller && status === 'COMPLETED')
+        return 'it is a COMPLETED child, and does its work again. Its workflow may have requeued it already';
+    return !('detached' in rules) && await fateOf(caller, callerOf(rules)) === 'LONE'
+        ? 'it is a lone child: its workflow has gone on without it, and may have undone or replaced its work'
+        : '';
+}
+
 /** Takes the children that must not run out of `found`. Returns how many of them are lone.
  * @param {Caller} caller @param {Map<string, {st: any}>} found by PART/ID
  * @param {{reset?: boolean, skip_lone_children?: boolean}} options */
 async function childrenLeaveOut(caller, found, {reset, skip_lone_children: skipsLone}) {
     const fates = new Map(), replaced = [], lone = [];
     for (const [ref, {st: {status, rules}}] of found) {
-        const above = `${rules.caller ?? ''}${rules.callrest ?? ''}`;
+        const above = callerOf(rules);
         if (reset && found.has(above.split('@')[0])) {
             replaced.push(ref);
         } else if (above && status !== 'COMPLETED' && !('detached' in rules)) {
@@ -42,4 +57,4 @@ async function childrenLeaveOut(caller, found, {reset, skip_lone_children: skips
     return skipsLone ? lone.length : 0;
 }
 
-module.exports = {childrenLeaveOut};
+module.exports = {childrenLeaveOut, childWarning};

@@ -26,6 +26,7 @@ from .._control.graph import graph_read
 from .._control.limits import (Limits, breakers_read, call_parts, limit_set,
                                limit_words, limits_list)
 from .._control.requeue import dependents_find, parents_read, requeue_all
+from .._control.requeue_children import child_warning
 from .._control.schedules import (Declared, declaration, declared,
                                   meaning_compare, namesakes_warn,
                                   schedules_read)
@@ -718,8 +719,11 @@ class Client:
             if verb == "requeue_task":
                 refs, stop_ms = parents_read(self._link, part, id)
                 parents = ["requeued @%d" % stop_ms, *refs]
+            warning = parents and child_warning(self._link, part, id)
             try:
                 reply = self._link.caller.call(verb, part, id, *more, *parents)
+                if warning:
+                    logging.getLogger("stint").warning("%s: %s", id, warning)
                 if parents and reply[2:3] == ["MORE"]:
                     deliver(self._link, part)
                 if verb == "signal_task" and len(reply) > 2 and reply[2]:

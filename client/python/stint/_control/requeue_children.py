@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Decides what a requeue by a filter does with the children of workflows, as
+"""Decides what a requeue does with the children of workflows, as
 client/lib/change/requeue_children.c does."""
 from __future__ import annotations
 
@@ -15,6 +15,10 @@ _DEPTH_MAX = 100  # workflows above one child
 Key = tuple[str, str]  # the group and the id of a task
 
 
+def _caller_of(st: State) -> str:
+    return st.rules["caller"] + st.rules.get("callrest", "")
+
+
 def _is_lone(link: Link, caller: str) -> bool:
     """Asks the workflows above a child in turn."""
     for _ in range(_DEPTH_MAX):
@@ -26,6 +30,20 @@ def _is_lone(link: Link, caller: str) -> bool:
     return bool(fate == "LONE")
 
 
+def child_warning(link: Link, part: str, id: str) -> str:
+    """Says why a requeue of this one task may do work twice, if it may."""
+    st = State(link.call("task_status", part, "there", id)[1])
+    if "caller" not in st.rules:
+        return ""
+    if st.status == "COMPLETED":
+        return ("it is a COMPLETED child, and does its work again. Its "
+                "workflow may have requeued it already")
+    if "detached" not in st.rules and _is_lone(link, _caller_of(st)):
+        return ("it is a lone child: its workflow has gone on without it, and "
+                "may have undone or replaced its work")
+    return ""
+
+
 def children_left_out(link: Link, found: Mapping[Key, State | None],
                       reset: bool, skips_lone: bool) -> tuple[list[Key], int]:
     """Takes all tasks that match, with the records of the children among them.
@@ -35,7 +53,7 @@ def children_left_out(link: Link, found: Mapping[Key, State | None],
     for key, st in found.items():
         if st is None:
             continue
-        caller = st.rules["caller"] + st.rules.get("callrest", "")
+        caller = _caller_of(st)
         part, _, id = caller.partition("@")[0].partition("/")
         if reset and (part.partition("~")[0], id) in found:
             replaced.append(key)
