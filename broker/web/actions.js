@@ -129,8 +129,7 @@ async function ask(action, what, sure, many = 1, offer = null, lone = 0) {
 }
 
 /* Takes the answer to a requeue. Returns a blank and two sentences, or nothing. */
-export function undoneText({kept_failure: step, forgotten_failure: forgotten, warning}) {
-    if (warning && !step && !forgotten) return ` Warning: ${warning}.`;
+export function undoneText({kept_failure: step, forgotten_failure: forgotten}) {
     if (forgotten) {
         return ' It does not repeat its earlier steps, although the steps after the failure of '
             + `${forgotten} may have undone their work. If so, stop it, and retry from its first step.`;
@@ -160,7 +159,7 @@ export async function actOnOne(action, task) {
         ? 'Its worker was told to stop it.'
         : `The task was ${past}${action === 'priority' ? ` ${extra.priority}` : ''}.${
             told?.runs_once ? ' Its stop_time has passed, so it runs once.' : ''}${
-            undoneText(told)}${
+            told.warning ? ` Warning: ${told.warning}.` : ''}${undoneText(told)}${
             told.skips_runs_since
                 ? ` It skips the runs that have been due since ${time(told.skips_runs_since)}.` : ''}${
             told.dependents ? ` ${tasks(told.dependents)} will follow it.` : ''}`);

@@ -8,14 +8,14 @@
 with_python_workflows
 
 cat >requeue.py <<'END'
-import json, sys, stint
-print(json.dumps(stint.Client().act("requeue", status="FAILED", skip_lone_children=bool(sys.argv[1]))))
+import json, os, sys, stint
+print(json.dumps(stint.Client().act("requeue", status=os.environ["STATUS"], skip_lone_children=bool(sys.argv[1]))))
 END
 cat >requeue.mjs <<END
 import {Client} from '$here/../../client/node/index.js';
 const client = new Client(), skipLoneChildren = Boolean(process.argv[2]);
 console.log(JSON.stringify(await (process.argv[3] ? client.requeueTask(process.argv[3])
-    : client.act('requeue', {status: 'FAILED'}, {skipLoneChildren}))));
+    : client.act('requeue', {status: process.env.STATUS}, {skipLoneChildren}))));
 await client.close();
 END
 cat >answer.py <<'END'
@@ -24,9 +24,10 @@ keys, terminal = os.openpty()
 os.write(keys, b"\ny\n" if sys.argv[1] else b"y\ny\n")
 sys.exit(subprocess.call(sys.argv[2:], stdin=terminal))
 END
-# requeue INTERFACE SKIPS: requeues all FAILED tasks. SKIPS is true or empty.
+export STATUS=FAILED
+# requeue INTERFACE SKIPS: requeues all tasks with the STATUS. SKIPS is true or empty.
 requeue() {
-    local command=("$STINT" requeue-task --matching --status FAILED --json)
+    local command=("$STINT" requeue-task --matching --status "$STATUS" --json)
     case $1 in
     command) command+=(--yes ${2:+--skip-lone-children}) ;;
     dependents) command+=(--yes --dependents --skip-lone-children) ;;
@@ -123,6 +124,17 @@ exits "a reset that names a workflow and its child" 1 \
 contains "refuses the child" "replaces this child" "$errout"
 drain
 equal "so its work is done once" flight "$(did open)"
+
+for interface in command dependents python node; do
+    s delete-task --matching --function trip --yes
+    s delete-task --matching --function does --yes
+    : >did
+    trip again '"raise", "raise"'
+    drain
+    STATUS=COMPLETED requeue $interface ""
+    drain
+    equal "a COMPLETED workflow repeats its children once" "flight flight" "$(did again)"
+done
 
 # The workflow requeues its children while the command is still on its way to them.
 s delete-task --matching --function trip --yes

@@ -129,9 +129,14 @@ static int parent_is_wanted(const struct requeueing *q, const char *ref,
     return rc < 0 ? err_set(err, STINT_NOMEM, "out of memory") : rc;
 }
 
-int requeue_includes(const struct requeueing *q, const char *ref,
+int requeue_restarts(const struct requeueing *q, const char *caller,
                      struct stint_err *err)
 {
+    char ref[TASK_REF_CAP], life[32];
+    size_t n = strcspn(caller, "@");
+    const char *call = caller + n + (caller[n] == '@');
+    snprintf(ref, sizeof(ref), "%.*s", (int)n, caller);
+    snprintf(life, sizeof(life), " life=%.*s", (int)strcspn(call, "."), call);
     group_name part, group;
     struct task_state st;
     size_t len;
@@ -141,17 +146,15 @@ int requeue_includes(const struct requeueing *q, const char *ref,
         return -1;
     const char *record = reply_str(r, 1, &len);
     int rc = 0;
-    if (status_is_there(r, 2) && task_state_decode(&st, record, len) == 0)
-        rc = requeue_has_marked(q->order, &st) ? 1
-             : status_has_ended(st.status) ? parent_is_wanted(q, ref, r, err)
-                                           : 0;
+    if (status_is_there(r, 2) && task_state_decode(&st, record, len) == 0) {
+        if (requeue_has_marked(q->order, &st))
+            rc = strstr(record, life) == NULL;
+        else if (q->order->reset ? status_has_ended(st.status)
+                                 : record_is_completed(record))
+            rc = parent_is_wanted(q, ref, r, err);
+    }
     client_reply_free(r);
     return rc;
-}
-
-static int is_completed(const char *record)
-{
-    return strncmp(record, "COMPLETED ", 10) == 0;
 }
 
 /* Returns 1 if an ancestor that fits the search is to be requeued. */
@@ -159,8 +162,8 @@ static int ancestor_check(struct requeueing *q, const struct step *t,
                           const char *record, struct stint_err *err)
 {
     int fate = requeue_child_fate(q, record, err);
-    if (fate < 0 ||
-        (!is_completed(record) && requeue_note_incomplete(q, t->ref, err)))
+    if (fate < 0 || (!record_is_completed(record) &&
+                     requeue_note_incomplete(q, t->ref, err)))
         return -1;
     return !requeue_skips(q, fate);
 }
@@ -173,7 +176,7 @@ static int named_check(const struct requeueing *q, struct step *t,
     if (fate == CHILD_LONE)
         t->warning = "it is a lone child: its workflow has gone on without it, "
                      "and may have undone or replaced its work";
-    else if (is_completed(record) && strstr(record, " caller=") &&
+    else if (record_is_completed(record) && strstr(record, " caller=") &&
              !json_object_get(q->incomplete, t->ref))
         t->warning = "it is a COMPLETED child, and does its work again. Its "
                      "workflow may have requeued it already";
@@ -182,7 +185,8 @@ static int named_check(const struct requeueing *q, struct step *t,
     group_name part, group;
     struct stint_err why = {0};
     const char *id = requeue_split(t->ref, part, group);
-    err_set(&why, STINT_STATE, "the reset of its workflow replaces this child");
+    err_set(&why, STINT_STATE,
+            "its workflow begins again, and replaces this child");
     q->fn(&(struct stint_requeued){.id = id, .group_name = group, .why = &why},
           q->arg);
     return 0;

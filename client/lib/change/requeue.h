@@ -35,9 +35,9 @@ struct requeueing {
 int requeue_with_ancestors(struct requeueing *q, const char *ref,
                            struct stint_err *err);
 
-/* Returns 1 if PART/ID is among the tasks to requeue, or has been requeued with
- * them. Returns -1 after an error. */
-int requeue_includes(const struct requeueing *q, const char *ref,
+/* Takes a child's option `caller`. Returns 1 if this requeue makes that workflow
+ * begin again, or has done so. Returns -1 after an error. */
+int requeue_restarts(const struct requeueing *q, const char *caller,
                      struct stint_err *err);
 
 /* Notes that PART/ID had ended without completing when it was chosen. It does not

@@ -47,16 +47,16 @@ static int workflow_ask(stint *s, char caller[static CALLER_CAP],
 }
 
 static int fate_find(const struct requeueing *q, char caller[static CALLER_CAP],
-                     int is_free, struct stint_err *err)
+                     int is_completed, int is_detached, struct stint_err *err)
 {
-    char ref[TASK_REF_CAP];
-    snprintf(ref, sizeof(ref), "%.*s", (int)strcspn(caller, "@"), caller);
-    int is_reset = q->order->reset ? requeue_includes(q, ref, err) : 0;
-    if (is_reset != 0)
-        return is_reset < 0 ? -1 : CHILD_REPLACED;
+    int restarts =
+        q->order->reset || is_completed ? requeue_restarts(q, caller, err) : 0;
+    if (restarts != 0)
+        return restarts < 0 ? -1 : CHILD_REPLACED;
+    if (is_completed || is_detached)
+        return CHILD_OPEN;
     int fate = CHILD_OPEN;
-    for (int i = 0;
-         i < DEPTH_MAX && !is_free && fate == CHILD_OPEN && strchr(caller, '@');
+    for (int i = 0; i < DEPTH_MAX && fate == CHILD_OPEN && strchr(caller, '@');
          i++)
         fate = workflow_ask(q->s, caller, err);
     return fate;
@@ -70,13 +70,13 @@ int requeue_child_fate(const struct requeueing *q, const char *record,
     field_append(caller, record, " callrest=");
     if (*caller == '\0')
         return CHILD_OPEN;
-    int is_free = strncmp(record, "COMPLETED ", 10) == 0 ||
-                  strstr(record, " detached=") != NULL;
-    snprintf(key, sizeof(key), "%d %s", is_free, caller);
+    int is_completed = record_is_completed(record);
+    int is_detached = strstr(record, " detached=") != NULL;
+    snprintf(key, sizeof(key), "%d%d %s", is_completed, is_detached, caller);
     const json_t *known = json_object_get(q->fates, key);
     if (known != NULL)
         return (int)json_integer_value(known);
-    int fate = fate_find(q, caller, is_free, err);
+    int fate = fate_find(q, caller, is_completed, is_detached, err);
     if (fate >= 0 &&
         json_object_set_new_nocheck(q->fates, key, json_integer(fate)))
         return err_set(err, STINT_NOMEM, "out of memory");

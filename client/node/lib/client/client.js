@@ -811,7 +811,7 @@ class Client {
         const seen = {};
         const read = verb === 'requeue_task' && await parentsRead(groups.caller, groups, part, id);
         const parents = read ? [`requeued @${read.stop}`, ...read.parents] : [];
-        const warning = read && await childWarning(groups.caller, part, id);
+        const warning = read && await childWarning(groups.caller, read.record);
         try {
             const reply = await groups.caller.call(verb, part, [id, ...args, ...parents],
                                                   seen);

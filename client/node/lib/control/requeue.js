@@ -26,16 +26,16 @@ const NO_PARENTS = {parents: [], stop: '0'};
 
 /** Returns PART/ID of the parents of a task, and when the task ended. With that time,
  * requeue_task notices if the id is another task's by then.
- * @returns {Promise<{parents: string[], stop: string}>} */
+ * @returns {Promise<{parents: string[], stop: string, record: string}>} */
 async function parentsRead(caller, groups, part, id) {
     const [, record, text] = await caller.call('task_status', part, ['1', id]);
     if (!record.includes(' parents='))
-        return NO_PARENTS;
+        return {...NO_PARENTS, record};
     const refs = (JSON.parse(text.replace(/^\S+/, '') || '{}').depends_on ?? []).map(
         (name) => name.includes('/') ? name : `${groupOfPart(part)}/${name}`);
     for (const group of new Set(refs.map((ref) => ref.split('/')[0])))
         await groups.refresh(group);
-    return {parents: refs.map((ref) => parentPlace(groups, ref)), stop: record.split(' ')[6]};
+    return {parents: refs.map((ref) => parentPlace(groups, ref)), stop: record.split(' ')[6], record};
 }
 
 /** Returns the tasks that failed because of these, in the order in which they were

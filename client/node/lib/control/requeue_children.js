@@ -23,9 +23,9 @@ async function fateOf(caller, first) {
 }
 
 /** Says why a requeue of this one task may do work twice, if it may.
- * @param {Caller} caller @param {string} part @param {string} id */
-async function childWarning(caller, part, id) {
-    const {status, rules} = stateRead((await caller.call('task_status', part, ['there', id]))[1]);
+ * @param {Caller} caller @param {string} record */
+async function childWarning(caller, record) {
+    const {status, rules} = stateRead(record);
     if (rules.caller && status === 'COMPLETED')
         return 'it is a COMPLETED child, and does its work again. Its workflow may have requeued it already';
     return !('detached' in rules) && await fateOf(caller, callerOf(rules)) === 'LONE'
@@ -39,8 +39,8 @@ async function childWarning(caller, part, id) {
 async function childrenLeaveOut(caller, found, {reset, skip_lone_children: skipsLone}) {
     const fates = new Map(), replaced = [], lone = [];
     for (const [ref, {st: {status, rules}}] of found) {
-        const above = callerOf(rules);
-        if (reset && found.has(above.split('@')[0])) {
+        const above = callerOf(rules), workflow = found.get(above.split('@')[0]);
+        if (workflow && (reset || (status === 'COMPLETED' && workflow.st.status === status))) {
             replaced.push(ref);
         } else if (above && status !== 'COMPLETED' && !('detached' in rules)) {
             if (!fates.has(above))

@@ -716,10 +716,11 @@ class Client:
         def change() -> str:
             part = self._locate(group, id)
             parents: list[str] = []
+            warning = ""
             if verb == "requeue_task":
-                refs, stop_ms = parents_read(self._link, part, id)
-                parents = ["requeued @%d" % stop_ms, *refs]
-            warning = parents and child_warning(self._link, part, id)
+                refs, st = parents_read(self._link, part, id)
+                parents = ["requeued @%d" % st.stop_ms, *refs]
+                warning = child_warning(self._link, st)
             try:
                 reply = self._link.caller.call(verb, part, id, *more, *parents)
                 if warning:

@@ -153,8 +153,8 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     n_lone = 0
     if action == "requeue":
         left_out, n_lone = children_left_out(
-            link, {key: row[4] for key, row in found.items()}, reset,
-            skips_lone)
+            link, {key: row[4] for key, row in found.items()},
+            {key for key, row in found.items() if row[5]}, reset, skips_lone)
         for key in left_out:
             del found[key]
     if action == "enable":

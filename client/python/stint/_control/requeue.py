@@ -25,19 +25,19 @@ def order_of(st: State, id: str) -> tuple[int, int, float, str]:
             int(st.fence) or math.inf, id)
 
 
-def parents_read(link: Link, part: str, id: str) -> tuple[list[str], int]:
-    """Returns PART/ID of the parents of a task, and when the task ended. With
-    that time, requeue_task notices if the id is another task's by then."""
+def parents_read(link: Link, part: str, id: str) -> tuple[list[str], State]:
+    """Returns PART/ID of the parents of a task, and its record. By the time
+    of its end, requeue_task notices if the id is another task's by then."""
     record, text = link.call("task_status", part, "1", id)[1:3]
     if " parents=" not in record:
-        return [], 0
+        return [], State(record)
     own = part.partition("~")[0]
     names = json.loads(text.partition(" ")[2] or "{}").get("depends_on", [])
     refs = [name.split("/") if "/" in name else [own, name] for name in names]
     for group in {ref[0] for ref in refs}:
         link.refresh(group)
     return (["%s/%s" % (link.route(*ref), ref[1]) for ref in refs],
-            State(record).stop_ms)
+            State(record))
 
 
 def dependents_find(link: Link, refs: list[str]) -> tuple[list[str], list[str]]:
@@ -93,7 +93,8 @@ def requeue_all(link: Link, refs: Iterable[str], reset: bool,
         ref = stack.pop()
         part, id = ref.split("/")
         if ref not in parents:
-            parents[ref], stops[ref] = parents_read(link, part, id)
+            parents[ref], st = parents_read(link, part, id)
+            stops[ref] = st.stop_ms
             stack += [ref, *(p for p in parents[ref]
                              if p in left and p not in parents)]
         elif ref in left:

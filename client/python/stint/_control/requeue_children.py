@@ -4,7 +4,7 @@ client/lib/change/requeue_children.c does."""
 from __future__ import annotations
 
 import logging
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from functools import lru_cache, partial
 
 from .._connection.routing import Link
@@ -30,9 +30,8 @@ def _is_lone(link: Link, caller: str) -> bool:
     return bool(fate == "LONE")
 
 
-def child_warning(link: Link, part: str, id: str) -> str:
+def child_warning(link: Link, st: State) -> str:
     """Says why a requeue of this one task may do work twice, if it may."""
-    st = State(link.call("task_status", part, "there", id)[1])
     if "caller" not in st.rules:
         return ""
     if st.status == "COMPLETED":
@@ -45,7 +44,8 @@ def child_warning(link: Link, part: str, id: str) -> str:
 
 
 def children_left_out(link: Link, found: Mapping[Key, State | None],
-                      reset: bool, skips_lone: bool) -> tuple[list[Key], int]:
+                      completed: Collection[Key], reset: bool,
+                      skips_lone: bool) -> tuple[list[Key], int]:
     """Takes all tasks that match, with the records of the children among them.
     Returns those to leave out, and how many of them are lone."""
     is_lone = lru_cache(None)(partial(_is_lone, link))
@@ -55,7 +55,8 @@ def children_left_out(link: Link, found: Mapping[Key, State | None],
             continue
         caller = _caller_of(st)
         part, _, id = caller.partition("@")[0].partition("/")
-        if reset and (part.partition("~")[0], id) in found:
+        above = part.partition("~")[0], id
+        if reset and above in found or key in completed and above in completed:
             replaced.append(key)
         elif (st.status != "COMPLETED" and "detached" not in st.rules
               and is_lone(caller)):
