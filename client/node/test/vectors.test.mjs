@@ -181,6 +181,20 @@ test('frames', () => {
     }
 });
 
+test('a reader keeps no bytes that it has only borrowed', () => {
+    const frames = [0, 90, 1, 20].map((n) => ({type: 'output', text: '\u20ac'.repeat(n)}));
+    const writer = new FrameWriter(), lent = Buffer.alloc(1000);
+    frames.forEach((frame) => writer.add(JSON.stringify(frame)));
+    for (let step = 1; step <= writer.length; step++) {
+        const reader = new FrameReader(), read = [];
+        for (let at = 0; at < writer.length; at += step) {
+            const length = writer.bytes.copy(lent.fill(1), 0, at, Math.min(at + step, writer.length));
+            read.push(...reader.push(lent, length));
+        }
+        assert.deepEqual([read, reader.rest.length], [frames, 0]);
+    }
+});
+
 test('frames that are written together are read whole, whatever their size', () => {
     const writer = new FrameWriter();
     for (const sizes of [[0, 1], [21840, 0, 0, 5], [9, 70000, 30000, 200000], [3]]) {

@@ -78,28 +78,31 @@ class FrameReader {
     #length = 0;
     #needed = 4; // bytes, before it is worth joining the chunks
 
-    // Yields the frames that are complete. Throws FrameError.
-    *push(chunk) {
-        this.#chunks.push(chunk);
-        this.#length += chunk.length;
-        if (this.#length < this.#needed)
-            return;
-        const all = this.rest;
+    /** Yields the frames that are complete. Throws FrameError. The caller may use the chunk again.
+     * @param {Buffer} chunk @param {number} length how many of its bytes count */
+    *push(chunk, length = chunk.length) {
+        const end = this.#length += length, isLone = end === length;
+        if (!isLone) {
+            this.#chunks.push(Buffer.from(chunk.subarray(0, length)));
+            if (end < this.#needed)
+                return;
+        }
+        const all = isLone ? chunk : this.rest;
         let at = 0;
         try {
-            for (this.#needed = 4; all.length - at >= 4; this.#needed = 4) {
+            for (this.#needed = 4; end - at >= 4; this.#needed = 4) {
                 const size = all.readUInt32BE(at);
                 if (size === 0 || size > FRAME_BYTES_MAX)
                     throw new FrameError('length', `a frame of ${size} bytes`);
                 this.#needed += size;
-                if (all.length - at < this.#needed)
+                if (end - at < this.#needed)
                     break;
                 at += 4 + size;
                 yield frameRead(all, at - size, at);
             }
         } finally {
-            this.#chunks = at < all.length ? [all.subarray(at)] : [];
-            this.#length = all.length - at;
+            this.#chunks = at < end ? [Buffer.from(all.subarray(at, end))] : [];
+            this.#length = end - at;
         }
     }
 

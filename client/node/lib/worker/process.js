@@ -13,6 +13,7 @@ const {Child, GRACE_S} = require('./protocol.js');
 const {handledWatch, uncaughtJudge} = require('./uncaught.js');
 
 const FLUSH_MS = 2000; // should nobody read the pipes any more
+const READ_BYTES = 65536;
 
 /** @param {number} status */
 async function exit(status) {
@@ -27,6 +28,17 @@ async function leave(status, graceMs) {
     setTimeout(() => exit(1), Math.max(graceMs, GRACE_S * 1000));
     await hooksStop((err) => process.stderr.write(`stint: onStop: ${traceback(err)}\n`));
     await exit(status);
+}
+
+/** Returns a paused socket. It reads into one buffer and passes by the stream, which is slow. So its
+ * event "data" only lends the bytes, and also tells how many there are.
+ * @param {number} fd */
+function socketOpen(fd) {
+    const buffer = Buffer.allocUnsafe(READ_BYTES);
+    /** @type {net.Socket} */
+    const socket = new net.Socket({fd, readable: true, writable: true, onread: {
+        buffer, callback: (length) => socket.emit('data', buffer, length)}});
+    return socket.pause();
 }
 
 /** @param {net.Socket} socket @param {number} fd
@@ -48,6 +60,7 @@ function childStart(socket, fd, options) {
                 await child.flushed();
             await leave(fault === undefined ? status : 1, graceMs);
         }});
+    socket.resume();
     handledWatch([child]);
     process.on('uncaughtException', (err, origin) => {
         const isException = origin !== 'unhandledRejection';
@@ -76,7 +89,7 @@ function serveAs(how) {
     setImmediate(() => { // the module may define tasks and hooks below its call of serve()
         if (registry.tasks.size === 0 && registry.hooks.onStart.length === 0)
             throw new Error('serve: there is no task to serve');
-        const socket = new net.Socket({fd: Number(fd), readable: true, writable: true});
+        const socket = socketOpen(Number(fd));
         const start = () => childStart(socket, Number(fd), JSON.parse(options));
         hooksStart().then(start).catch((err) => {
             process.stderr.write(`stint: onStart: ${traceback(err)}\n`);

@@ -116,7 +116,7 @@ class Child {
         racesWatch();
         allsWatch();
         loading.note = () => this.send({type: 'loading'});
-        socket.on('data', (chunk) => this.#hear(chunk));
+        socket.on('data', (chunk, length) => this.#hear(chunk, length));
         socket.on('end', () => this.end(this.#reader.rest.length > 0
             ? 'the socket ended within a frame' : undefined));
         socket.on('error', (err) => this.end(err.message));
@@ -192,10 +192,10 @@ class Child {
         this.#host.onEnd(fault);
     }
 
-    /** @param {Buffer} chunk */
-    #hear(chunk) {
+    /** @param {Buffer} chunk @param {number} [length] see FrameReader.push */
+    #hear(chunk, length) {
         try {
-            for (const frame of this.#reader.push(chunk))
+            for (const frame of this.#reader.push(chunk, length))
                 this.#take(frame);
         } catch (err) {
             this.end(err.message);

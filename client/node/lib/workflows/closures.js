@@ -6,8 +6,18 @@ const {namesUsedBy, sourceOf} = require('./step_source.js');
 
 const CALLERS_MAX = 20;
 const KEY = 'stint.closure';
-/** @type {any} the global object that the inspector sees. A test under Jest has another. */
-let main;
+const PATH = `globalThis[Symbol.for('${KEY}')]`;
+const GET_FUNCTION = {expression: `${PATH}.fn`};
+const SET_SCOPES = `function () { ${PATH}.scopes = Array.from(this); }`;
+/** @type {{fn?: Function, scopes?: Scope[]} | undefined} */
+let box;
+
+/** Returns the object through which values go to the inspector and back. It stays, because each change
+ * of the global object slows all code. A test under Jest has another global object than the inspector. */
+function boxMake() {
+    const main = require('node:vm').runInThisContext('globalThis'), key = Symbol.for(KEY);
+    return main[key] ?? Object.defineProperty(main, key, {value: {}})[key];
+}
 
 /** From Node.js 22 on, a variable throws if the code has not come to its declaration.
  * @param {any} scope @returns {[string, unknown][]} */
@@ -27,13 +37,9 @@ function entriesOf(scope) {
  * not tell.
  * @param {Function} fn @returns {Scope[]} */
 function scopesOf(fn) {
-    /** @type {{fn: Function, scopes: Scope[]}} */
-    const box = {fn, scopes: []};
-    const path = `globalThis[Symbol.for('${KEY}')]`;
     let session;
     try {
-        main ??= require('node:vm').runInThisContext('globalThis');
-        main[Symbol.for(KEY)] = box;
+        (box ??= boxMake()).fn = fn;
         session = new (require('node:inspector').Session)();
         session.connect();
         /** @param {string} method @param {object} given @returns {any} */
@@ -42,17 +48,17 @@ function scopesOf(fn) {
             session.post(`Runtime.${method}`, given, (_, result) => answer = result);
             return answer;
         };
-        const {objectId} = ask('evaluate', {expression: `${path}.fn`}).result;
+        const {objectId} = ask('evaluate', GET_FUNCTION).result;
         const {value} = ask('getProperties', {objectId, ownProperties: true}).internalProperties
             .find(({name}) => name === '[[Scopes]]');
-        ask('callFunctionOn', {objectId: value.objectId,
-            functionDeclaration: `function () { ${path}.scopes = Array.from(this); }`});
+        ask('callFunctionOn', {objectId: value.objectId, functionDeclaration: SET_SCOPES});
         return box.scopes.filter(({description}) => !['Global', 'Script'].includes(description));
     } catch {
         return [];
     } finally {
         session?.disconnect();
-        delete main?.[Symbol.for(KEY)];
+        if (box !== undefined)
+            box.fn = box.scopes = undefined;
     }
 }
 

@@ -2,7 +2,6 @@
 // Looks into the inputs of a step. A checksum tells whether a replay has other inputs, and a snapshot
 // whether the step has changed one. Only warnings depend on this.
 'use strict';
-const {createHash} = require('node:crypto');
 const {EventEmitter} = require('node:events');
 const {isDate, isMap, isProxy, isSet} = require('node:util').types;
 
@@ -83,8 +82,13 @@ function marksOf(value, depth) {
 
 /** It is short, because it is stored, and an input may be a secret.
  * @param {string[]} texts */
-const checksumOf = (texts) => texts.reduce((hash, text) => hash.update(`${text}\n`), createHash('sha256'))
-    .digest().readUInt16BE();
+function checksumOf(texts) {
+    const text = texts.join('\n');
+    let hash = 0x811c9dc5; // FNV-1a, because each call of node:crypto costs more than a short text
+    for (let i = 0; i < text.length; i++)
+        hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
+    return (hash >>> 16) ^ (hash & 0xffff);
+}
 
 /** Returns a checksum of the types in the upper 16 bits, and one of the values in the lower. Other types
  * come from other code, as when a waitFor has become a waitAny, and so tell nothing of the items.

@@ -39,7 +39,8 @@ function knownOf(run, fn, source) {
     if (!handlers.has(handler))
         handlers.set(handler, new Map());
     const steps = handlers.get(handler);
-    if (!steps.has(source) && steps.size < STEPS_MAX) {
+    const known = steps.get(source);
+    if (known === undefined && steps.size < STEPS_MAX) {
         const {certain, likely, home} = localsOf(handler, fn), used = namesUsedBy(fn);
         const [own, names] = [certain, likely]
             .map((all) => [...all.keys()].filter((one) => used.includes(one) && all.get(one) !== run).sort());
@@ -48,7 +49,7 @@ function knownOf(run, fn, source) {
                            home: sourceOf(home),
                            isWrapper: names.some((one) => typeof likely.get(one) === 'function')});
     }
-    return steps.get(source);
+    return known ?? steps.get(source);
 }
 
 /** Returns the variables of a step, and those of the helpers among them.
@@ -97,7 +98,7 @@ function lookTake(ration, nowMs) {
 /** The inputs of the steps of one run. */
 class StepInputs {
     #run;
-    /** @type {Map<string, Known> | undefined} the steps that use variables, by their source */
+    /** @type {WeakMap<Function, Known> | undefined} the steps that use variables */
     #known;
     /** @type {Map<Known | string, Loop> | undefined} */
     #loops;
@@ -116,7 +117,7 @@ class StepInputs {
     note(name, fn, source) {
         const known = knownOf(this.#run, fn, source);
         if (known?.names.length > 0)
-            (this.#known ??= new Map()).set(source, known);
+            (this.#known ??= new WeakMap()).set(fn, known);
         this.#changeWarn(name, known?.changed);
     }
 
@@ -125,7 +126,7 @@ class StepInputs {
      * @param {string} name @param {Function} fn @param {'fresh' | 'replayed'} how
      * @returns {{now?: Input[], last?: Look}} */
     #look(name, fn, how) {
-        const known = this.#known?.get(String(fn));
+        const known = this.#known?.get(fn);
         if (known === undefined)
             return {};
         const key = known.isWrapper ? loopOf(name) : known;
