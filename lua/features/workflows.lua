@@ -34,6 +34,7 @@
 --   requeued_round  the round of the last requeue
 --   open_failure    the lowest index of a FAILED step in the current round
 --   kept_failure    the same for the round before
+local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
@@ -148,6 +149,19 @@ end
 function workflows.wakable_step(base, id, r, now)
     local step = r.awaits == steps.SIGNAL and journal.at(base, id, r, r.waits_at)
     return step and (step.deadline == 0 or now <= step.deadline) and step
+end
+
+-- Returns true if a branch of the workflow waits for the signal, or if there are too many steps to
+-- search.
+function workflows.has_branch_for(base, id, r, name)
+    local count = tonumber(r.step_count)
+    local all = count <= bounds.STEP and journal.range(base, id, r, 0, count)
+    for _, step in ipairs(all or {}) do
+        if step.kind == 'signal' and step.status == 'WAITING' and signals.names_for(step)[name] then
+            return true
+        end
+    end
+    return not all
 end
 
 -- Called for a signal with a name. A wait of the current run may just have missed it. The pause

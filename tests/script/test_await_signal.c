@@ -133,7 +133,7 @@ TEST(test_a_stored_wait_leaves_a_burst_of_signals_to_the_next_run)
     STEP_OK("await_signal", "add", "", "");
     PAUSES();
     flow_wait(1);
-    SENDS("WOKEN", "other", "data");
+    SENDS("KEPT end", "other", "data");
     TAKES("a");
     STEP_OK("await_signal", "add", "", "");
     SENDS("KEPT", "add", "first");
@@ -334,6 +334,17 @@ TEST(test_a_wait_keeps_its_deadline_when_its_signals_change)
             "");
     PAUSES();
     EXPECT("KEPT go", "signal_task", "a", "2", "{\"signal\":2}", "c");
+}
+
+TEST(test_a_signal_for_no_branch_is_only_kept)
+{
+    flow_start("");
+    STEP_OK("await_signal", "yes", "", "");
+    STEP_OK("await_signal", "no", "", "");
+    PAUSES();
+    EXPECT("KEPT yes", "signal_task", "a", "1", "{\"signal\":1}", "noo");
+    DUE_IN(0);
+    EXPECT("WOKEN", "signal_task", "a", "2", "{\"signal\":2}", "no");
 }
 
 RULES_MAIN()

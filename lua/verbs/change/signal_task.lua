@@ -96,7 +96,8 @@ return function(KEYS, ARGV)
     local step = workflows.wakable_step(base, id, r, now)
     local is_awaited = name and step and signals.names_for(step)[name]
         or not name and r.awaits == steps.SIGNAL and not r.waits_at
-    local is_expected = is_awaited or name and step and r.has_branches
+    local is_expected = is_awaited
+        or name and step and r.has_branches and workflows.has_branch_for(base, id, r, name)
     -- A deployment may have added the name to the wait. Only a replay can tell.
     local wakes = is_awaited or name and step
     if not has_room(base, id, r, name, is_awaited) then
