@@ -7,12 +7,16 @@ import {text} from './parts.js';
 const LINE_MAX = 300;
 
 /* The last line that names an exception, or else the last of all. JavaScript and
- * Java print frames below the exception, so there it is the line above the frames. */
+ * Java print frames below the exception, so there it is the line above the frames.
+ * If an exception's line ends with [, { or :, the rest of its message is joined to it. */
 export function lastLine(error) {
     const lines = String(error ?? '').split('\n').filter((line) => line.trim());
     const frames = lines.findIndex((line) => /^\s+at \S/.test(line));
-    return (lines[frames - 1] ?? lines.findLast((line) => /(Error|Exception): /.test(line))
-        ?? lines.at(-1) ?? '').trim();
+    const message = frames > 0 ? lines.slice(0, frames) : lines;
+    const at = message.findLastIndex((line) => /(Error|Exception): /.test(line));
+    if (/[[{:]$/.test(message[at]?.trimEnd() ?? ''))
+        return message.slice(at).map((line) => line.trim()).join(' ');
+    return (lines[frames - 1] ?? lines[at] ?? lines.at(-1) ?? '').trim();
 }
 
 /* Moves the traceback of a task or run from its output to its error. A program's

@@ -42,6 +42,29 @@ static char *line_copy(char *to, size_t cap, const char *at, const char *end)
     return to;
 }
 
+/* Tells whether a line leaves its message to the next ones. */
+static int is_heading(const char *at, const char *end)
+{
+    while (end > at + 1 && end[-1] == ' ')
+        end--;
+    return strchr("[{:", end[-1]) != NULL;
+}
+
+/* Appends the lines, with one blank before each. */
+static char *lines_append(char *to, size_t cap, const char *at)
+{
+    size_t len = strlen(to);
+    while (*(at += strspn(at, " \t\r\n")) != '\0' && len + 2 < cap) {
+        size_t n = strcspn(at, "\r\n");
+        if (len > 0 && to[len - 1] != ' ')
+            to[len++] = ' ';
+        line_copy(to + len, cap - len, at, at + n);
+        len += n;
+        at += n;
+    }
+    return to;
+}
+
 char *last_line(char *to, size_t cap, const char *text)
 {
     text = text != NULL ? text : "";
@@ -53,7 +76,8 @@ char *last_line(char *to, size_t cap, const char *text)
     end = at + strcspn(at, "\r\n");
     while (at > text && at[-1] != '\n')
         at--;
-    return line_copy(to, cap, at, end);
+    line_copy(to, cap, at, end);
+    return is_heading(at, end) ? lines_append(to, cap, end) : to;
 }
 
 void last_line_keep(char *cut, size_t max, const char *whole)

@@ -7,7 +7,8 @@
 
 /* Copies the last line that names an exception, such as "KeyError: 7", or else the
  * last that is not blank. The message of an exception often ends with a link or
- * with advice. The copy is valid UTF-8, and cut to fit `cap` bytes. `text` may be
+ * with advice. But if its line ends with `[`, `{` or `:`, the next lines are joined
+ * to it. The copy is valid UTF-8, and cut to fit `cap` bytes. `text` may be
  * NULL. Returns `to`. */
 char *last_line(char *to, size_t cap, const char *text);
 /* `cut` holds the beginning of `whole`, and has room for `max` bytes and a NUL.

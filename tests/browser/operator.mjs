@@ -62,6 +62,8 @@ export async function tracebacks() {
     await check(page, 'traceback');
     equal('of JavaScript it is the line above the frames', 'TypeError: x', await page.evaluate(
         async () => (await import('./traceback.js')).lastLine('TypeError: x\n    at f (a.js:1)\n')));
+    equal('a heading gets its next lines', 'ZodError: [ 1 ]', await page.evaluate(
+        async () => (await import('./traceback.js')).lastLine('ZodError: [\n  1\n]\n    at f (a.js:1)')));
     for (const whole of ['Traceback (most recent call last):\n  File "a.py"\nError: x\n',
         'Error: x\n    at f (a.js:1)\n']) {
         equal('printed frames move to the error', {output: 'hello\n', whole},

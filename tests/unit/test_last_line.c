@@ -16,6 +16,19 @@ TEST(test_found)
     assert_string_equal(last_line(to, sizeof to, "x\xff"), "x?");
 }
 
+TEST(test_a_heading_gets_its_next_lines)
+{
+    static const char *const rows[][2] = {
+        {"ZodError: [\n  {\n    a: 1\n  }\n]\n", "ZodError: [ { a: 1 } ]"},
+        {"Error: \r\n\r\nno row", "Error: no row"},
+        {"Error: {\n0123456789abcü\nb", "Error: { 0123456789abc"},
+        {"Error: [", "Error: ["}};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        char to[24];
+        assert_string_equal(last_line(to, sizeof to, rows[i][0]), rows[i][1]);
+    }
+}
+
 TEST(test_kept)
 {
     static const char *const rows[][2] = {
