@@ -75,7 +75,16 @@ print(json.dumps([json.loads(line)["reason"] for line in sys.stdin], separators=
 equal "Python says the same" "$reasons" "$(/usr/bin/python3 -B why.py "${ids[@]}")"
 equal "and Node.js" "$reasons" "$(node why.mjs "${ids[@]}")"
 
-s stop-task failing locked sealed off unknown paused unserved member owner
+strand nightly '{"function": "echo"}' --repeats 0 --period 3600 --on-failure next
+s queue-task echo --id retried --retry-failed 1 --retry-delay 3600
+for id in nightly retried; do
+    until_true 20 "why has the error of $id" eval '"$STINT" why $id | grep -q "error of its last run: .*word"'
+    contains "in Python" "The error of its last run: " "$(/usr/bin/python3 -B why.py $id)"
+    contains "and in Node.js" "The error of its last run: " "$(node why.mjs $id)"
+done
+contains "it names the step" "last run: step call failed" "$("$STINT" why nightly)"
+
+s stop-task nightly retried failing locked sealed off unknown paused unserved member owner
 doctor_says "workflow main/circle is stranded.*in turn waits"
 
 # The worker still believes in four parts. A wait in the wrong one would end at once.

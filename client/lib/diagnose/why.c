@@ -47,6 +47,7 @@ struct explaining {
     struct fleet fleet;
     char outcome[REASON_CAP]; /* ends the sentence about an ended task */
     const char *failed_step;  /* the step whose error ends the text, or NULL */
+    int has_failed_run;       /* Otherwise the error of the last run ends it. */
 };
 
 /* ---- The workers --------------------------------------------------------- */
@@ -273,26 +274,29 @@ static int reason_write(struct explaining *e, const struct redisReply *reason,
     }
     if (*sentence_value(values, "with_error") != '\0')
         e->failed_step = sentence_value(values, "step");
+    const char *name = reply_str(reason, 0, &len);
+    e->has_failed_run |=
+        strstr(name, "retry_due") || strstr(name, "failure_due");
     if (*text != '\0' && sentence_append(text, REASON_CAP, " "))
         return -1;
-    return sentence_write(text, REASON_CAP, reply_str(reason, 0, &len), values);
+    return sentence_write(text, REASON_CAP, name, values);
 }
 
-/* Appends the error of the task GROUP/ID, if it can be read. */
-static void failure_write(stint *s, const char *ref,
-                          char text[static REASON_CAP])
+/* Appends a sentence with the error of a task, if that can be read. */
+static void failure_write(stint *s, const char *group, const char *id,
+                          const char *name, char text[static REASON_CAP])
 {
     struct stint_err ignored = {0};
     char outcome[REASON_CAP];
     const struct sentence_value values[] = {{"outcome", outcome}, {NULL, NULL}};
     struct stint_status *t =
-        stint_task_status(s, NULL, ref, STINT_WITH_OUTPUT, &ignored);
+        stint_task_status(s, group, id, STINT_WITH_OUTPUT, &ignored);
     if (t == NULL)
         return;
     if (t->error != NULL && *t->error != '\0' &&
         sentence_append(text, REASON_CAP, " ") == 0) {
         outcome_write(outcome, t->error);
-        sentence_write(text, REASON_CAP, "caused_by_failure", values);
+        sentence_write(text, REASON_CAP, name, values);
     }
     stint_status_free(t);
 }
@@ -311,7 +315,7 @@ static int cause_write(const struct explaining *e, char text[static REASON_CAP],
     if (sentence_append(text, REASON_CAP, " ") == 0)
         sentence_write_cause(text, REASON_CAP, &c);
     if (strcmp(c.phrase, "cause_retry") == 0)
-        failure_write(e->s, c.first, text);
+        failure_write(e->s, NULL, c.first, "caused_by_failure", text);
     return 0;
 }
 
@@ -420,6 +424,8 @@ static int why_tell(struct explaining *e, const struct redisReply *r,
     while (rc > 0 && outcome_shorten(e->outcome));
     if (rc == 0 && e->failed_step != NULL)
         failed_steps_write(e, why->reason);
+    else if (rc == 0 && e->has_failed_run)
+        failure_write(e->s, e->group, e->id, "run_error", why->reason);
     return rc < 0 ? -1 : 0;
 }
 

@@ -109,11 +109,11 @@ async function causeText(client, caller, ref) {
 /** Returns a blank and the sentence about the error of a task, if it can be read.
  * @param {object} client
  * @param {string} ref GROUP/ID */
-async function failureText(client, ref) {
+async function failureText(client, ref, name = 'caused_by_failure') {
     const [group, id] = ref.split('/');
     const task = await client.taskStatus(id, {group, output: true}).catch(() => null);
     return task?.error
-        ? ` ${sentence('caused_by_failure', {outcome: outcomeText(task.error)})}` : '';
+        ? ` ${sentence(name, {outcome: outcomeText(task.error)})}` : '';
 }
 
 /** Returns the sentences about how many steps have failed, and about the error of one, if it can be
@@ -160,7 +160,9 @@ async function whyRead(client, caller, part, id) {
             ? await causeText(client, caller, `${part}/${id}`) : '')));
     for (const {step} of reasons.map(valuesOf).filter((values) => values.with_error))
         sentences.push(...failedSteps(await stepsRead(caller, part, id).catch(() => []), step, known.outcome));
-    return {id, status, reason: sentences.join(' '), ahead: ahead ? Number(ahead) : null,
+    const error = sentences.length === reasons.length && reasons.some(([name]) => /(retry|failure)_due$/.test(name))
+        ? await failureText(client, `${group}/${id}`, 'run_error') : '';
+    return {id, status, reason: sentences.join(' ') + error, ahead: ahead ? Number(ahead) : null,
             about_s: ended ? Math.round(ahead * 600 / ended) / 10 : null};
 }
 

@@ -124,6 +124,7 @@ const SENTENCES = {
     "parent_unknown_batch": "batch {batch} (?)",
     "steps_failed": "In all, {count} steps have failed.",
     "step_error": "The error of step {step}{outcome}",
+    "run_error": "The error of its last run{outcome}",
     "unknown_reason": "A newer version of Stint can explain the reason {name}.",
 };
 

@@ -93,13 +93,13 @@ def _outcome(reason: str) -> str:
     return (reason and ": " + reason) + stop
 
 
-def _failure(link: Link, ref: str, status_of: StatusOf) -> list[str]:
+def _failure(link: Link, ref: str, name: str, status_of: StatusOf) -> list[str]:
     """Returns the sentence about the error of GROUP/ID, if it can be read."""
     try:
         error = status_of(*ref.split("/"))["error"]
     except Error:
         return []
-    return [_sentence(link, "caused_by_failure", {"outcome": _outcome(error)})
+    return [_sentence(link, name, {"outcome": _outcome(error)})
             ] if error else []
 
 
@@ -134,7 +134,7 @@ def _cause(link: Link, part: str, id: str, status_of: StatusOf) -> list[str]:
         "parent": path[0], "first": path[-1], "between": len(path) - 2,
         "cause": cause, "awaited": awaited})]
     if phrase == "cause_retry":
-        told += _failure(link, path[-1], status_of)
+        told += _failure(link, path[-1], "caused_by_failure", status_of)
     return told
 
 
@@ -165,6 +165,9 @@ def explain(link: Link, part: str, id: str,
         if "with_error" in values:
             errors += _failed_steps(link, part, id, values["step"],
                                     known.get("outcome", ""))
+    if not errors and any(name.endswith(("retry_due", "failure_due"))
+                          for name, *_ in reasons):
+        errors = _failure(link, f"{group}/{id}", "run_error", status_of)
     text = " ".join(sentences + errors)
     about_s = round(int(ahead) * 60 / int(ended), 1) if ended else None
     return {"id": id, "status": status, "reason": text,
