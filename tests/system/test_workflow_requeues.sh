@@ -74,6 +74,7 @@ for interface in command terminal python node; do
     requeue $interface ""
     equal "it requeues all" 16 "$(json_field "done" <<<"$out")"
     contains "and warns" "9 of the tasks are lone children" "$errout"
+    equal "only once" 1 "$(grep -c "are lone children" <<<"$errout")"
     drain
     equal "so a tolerated failure is made up for" flight "$(did tolerant)"
 done

@@ -76,6 +76,10 @@ broker b
 contains "and the route" '"kept_failure":"book"' "$(curl -s -X POST \
     -H 'Content-Type: application/json' -d '{}' "$url/api/v1/tasks/u/requeue")"
 ends FAILED u
+exits "a dry run" 0 "$STINT" requeue-task --matching --function saga --dry-run
+contains "counts the failures that would stay" "not tried again in 1 of them" "$errout"
+exits "a dry run of a reset" 0 "$STINT" requeue-task --matching --function saga --dry-run --reset
+equal "has none" "" "$errout"
 exits "a requeue of many" 0 "$STINT" requeue-task --matching --function saga --yes
 contains "counts the failures that stay" "a failed step is not tried again in 1 of them" "$errout"
 ends FAILED u

@@ -174,7 +174,7 @@ static void sum_print(const struct common *common, const struct matching *m,
     const struct stint_acted *sum = &all->tasks;
     if (sum->lone_children && m->act.skip_lone_children)
         message(LONE_CHILDREN ". They are left out", sum->lone_children);
-    else if (sum->lone_children)
+    else if (sum->lone_children && (m->yes || m->dry_run)) /* Else it asked. */
         message("warning: " LONE_CHILDREN
                 ". --skip-lone-children leaves them out",
                 sum->lone_children);

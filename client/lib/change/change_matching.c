@@ -224,7 +224,11 @@ static int act_collect(const struct stint_status *t, void *arg)
         to->is_by_kind = is_queued && a->q.f.kinds[0] != '\0';
         to->is_spared = is_queued ? to->is_by_kind : a->q.o.status != NULL;
     }
-    if (act_is(a, CHANGE_REQUEUE) && !a->o.dry_run) {
+    if (act_is(a, CHANGE_REQUEUE) && a->o.dry_run) {
+        a->sum.kept_failures += !a->o.reset && st->steps > 0 &&
+                                strcmp(t->status, "COMPLETED") != 0 &&
+                                strstr(a->q.record, " met=") != NULL;
+    } else if (act_is(a, CHANGE_REQUEUE)) {
         to->is_held = is_marked;
         to->is_incomplete = strcmp(t->status, "COMPLETED") != 0;
         to->follows = is_marked || st->parents > 0;
