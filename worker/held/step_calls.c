@@ -4,6 +4,7 @@
  * would be done again. So the report waits for it. */
 #define _GNU_SOURCE /* memmem */
 #include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -145,6 +146,26 @@ static size_t children_len(const struct step_ask *ask)
     return ask->children != NULL ? strlen(ask->children) : 0;
 }
 
+/* Returns the error in the value of a step, or NULL. An error such as "fetch
+ * failed" says nothing, so this adds the message of its first cause. */
+static char *error_with_cause(const json_t *value)
+{
+    const char *error = json_string_value(json_object_get(value, "error"));
+    const char *first = "";
+    const json_t *cause = json_object_get(value, "cause");
+    while ((cause = json_object_get(cause, "cause")) != NULL) {
+        const json_t *text = json_object_get(cause, "message");
+        if (json_string_length(text) == 0)
+            text = json_object_get(json_object_get(cause, "fields"), "code");
+        first = json_is_string(text) ? json_string_value(text) : first;
+    }
+    char both[LOG_VALUE_MAX + 8];
+    if (error == NULL || strstr(error, first) != NULL)
+        return text_copy(error, sizeof(both));
+    snprintf(both, sizeof(both), "%s (cause: %s)", error, first);
+    return text_copy(both, sizeof(both));
+}
+
 /* Returns the error of a failure for the log, or NULL. The caller frees it. */
 static char *error_copy(const struct worker *w, const struct held *h,
                         const struct step_ask *ask)
@@ -159,8 +180,7 @@ static char *error_copy(const struct worker *w, const struct held *h,
                                  !json_object_get(value, "timeout")};
     char *error = NULL;
     if (held_may_show_error(w, h, &end))
-        error = text_copy(json_string_value(json_object_get(value, "error")),
-                          LOG_VALUE_MAX + 8);
+        error = error_with_cause(value);
     json_decref(value);
     return error;
 }

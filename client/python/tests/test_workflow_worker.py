@@ -108,10 +108,10 @@ class Workflows(WithWorker):
 
     def test_the_log_has_each_failed_try_of_a_step(self):
         log = self.log_of_failed_steps()
-        for name in "abc":
+        for name, cause in ("a", ""), ("b", ""), ("c", " (cause: refused)"):
             for n, status in (1, "RETRYING"), (2, "FAILED"):
                 self.assertIn(f"step={name} step_status={status} attempt={n} "
-                              f"error=\"KeyError: '{name}-{n}'\"", log)
+                              f"error=\"KeyError: '{name}-{n}'{cause}\"", log)
 
     def test_the_log_has_no_error_of_an_encrypted_step(self):
         keys = str(HERE.parents[2] / "tests" / "vectors" / "seal.keys")

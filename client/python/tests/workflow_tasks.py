@@ -595,7 +595,8 @@ async def outlasts_async(path, way):
 @task(name="fails_twice")
 async def fails_twice():
     def fail(name):
-        raise KeyError(f"{name}-{current_run().attempt}")
+        raise KeyError(f"{name}-{current_run().attempt}") from (
+            OSError("refused") if name == "c" else None)
 
     for names in "ab", "c":
         await asyncio.gather(*[current_run().step(name, fail, name)
