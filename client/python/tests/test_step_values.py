@@ -55,6 +55,18 @@ class Values(Case):
         self.assertEqual((done[0], done[2], done[1]), (row, row, done[3]))
         self.assertIs(type(done[3]), datetime)
 
+    def test_an_exception_in_a_value_comes_back_as_a_copy(self):
+        def keeps(run):
+            sent, gone, bad = run.step("all", lambda: [
+                "sent", OSError(2, "gone"), {"error": ValueError("bad")}])
+            note((sent, type(gone), gone.errno, repr(bad)))
+            run.step("many", lambda: [ValueError("x" * 99)] * 5000)
+            run.sleep("s", 1)
+
+        self.queue(keeps).get()
+        self.assertEqual(done, 2 * [
+            ("sent", FileNotFoundError, 2, "{'error': ValueError('bad')}")])
+
     def test_a_row_of_sqlite_comes_back_as_it_was(self):
         database = sqlite3.connect(":memory:")
         self.addCleanup(database.close)

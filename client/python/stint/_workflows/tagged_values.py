@@ -13,7 +13,7 @@ from itertools import islice
 from types import SimpleNamespace
 from typing import Any
 
-from .._base import json as _json, stored_error
+from .._base import error_copy, json as _json, stored_error
 from .._base.generated import JSON_DEPTH_MAX, RESULT_BYTES_MAX
 from .._base.json import Unfit
 from .._base.stored_error import COLLECTIONS, TAG
@@ -121,6 +121,9 @@ class Tagger:
             self._outer.pop()
             tag = ({TAG: ["instance", *parts[:2], fields]} if _are_json(fields)
                    else self._stand_in(one, room))
+        elif isinstance(one, Exception) and not self._is_within:
+            self.has_stand_in = True
+            tag = {TAG: ["error", json.dumps(stored_error.stored(one))]}
         elif tag is None and not isinstance(one, (str, int, float)):
             tag = self._stand_in(one, room)
         self.has_tag |= tag is not None
@@ -211,6 +214,7 @@ def untagged(name: str, data: Any, built: list[Any]) -> Any:
     return stored_error.untagged(data, {
         "scalar": json.loads, "instance": partial(_instance, name, built),
         "enum": partial(_member, name), "mock": _mock,
+        "error": lambda text: error_copy.built(json.loads(text)),
         "saved": partial(_saved, name),
         "sqlite": lambda names, values: _sqlite_class(*names)(tuple(values)),
         "set": lambda items: in_order(set(items)),
