@@ -133,7 +133,7 @@ scenario('a failure waits for the retries beside it', async () => {
         run.sleep('nap', 30),
     ]).catch(() => run.step('undo', work('undo'))));
     await job.result();
-    assert.match(await outputOf(job), /step hotel has failed:\n[^]*step_retries/);
+    assert.match(await outputOf(job), /in task \w+, step hotel has failed:\n[^]*step_retries/);
     assert.deepEqual(times, {hotel: [0], car: [0, 3600], undo: [3600]});
 });
 

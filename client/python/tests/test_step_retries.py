@@ -165,7 +165,8 @@ class Retries(Case):
         self.assertRegex(self.client.why(job.id)["reason"],
                          "another 20.* car has .* hotel has failed for the")
         job.get()
-        self.assertRegex(self.output(job), "hotel has failed:(?s:.*)in call")
+        self.assertRegex(self.output(job),
+                         job.id + ", step hotel has failed:(?s:.*)in call")
         self.assertEqual(self.times, {"hotel": [0], "car": [0, 3600],
                                       "undo": [3600]})
 

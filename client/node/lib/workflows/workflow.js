@@ -576,7 +576,7 @@ class Workflow {
     #show(name, err) {
         const {traceback} = failureFrame(err);
         if (traceback)
-            this.run.log(`step ${name} has failed:\n${traceback.trimEnd()}\n`);
+            this.run.log(`in task ${this.run.id}, step ${name} has failed:\n${traceback.trimEnd()}\n`);
     }
 
     // A round may leave a deadline unused. But one that awaits none of its waits would spin.
@@ -641,13 +641,14 @@ class Workflow {
             warn(this.run, `nothing has awaited step ${missed}. Is an await missing?`);
         if (this.#openCall && this.#outcome && !this.#stop && !this.run.isCancelled)
             warn(this.run, `the function has ended while the children of step ${this.#openCall} ` +
-                'go on, and nothing undoes their work. To stop them, call startOver, as the ' +
-                'recipe for a fan-out does.');
+                'go on, and nothing undoes their work, or that of any other open call. To stop them, ' +
+                'call startOver, as the recipe for a fan-out does.');
         if (!this.#trouble && 'error' in (outcome ?? {}) && !(outcome.error instanceof StepFailed) &&
             this.#seen === 0 && this.replay?.last && !this.journal.isChanged &&
             !this.run.isCancelled)
             warn(this.run, 'this run has only replayed its steps, and fails. A retry gets the ' +
-                'stored values, so check a value within its step. To fail on purpose, throw NoRetry. ' +
+                'stored values, so check a value within its step. ' +
+                (failureFrame(outcome.error).retry === 'never' ? '' : 'To fail on purpose, throw NoRetry. ') +
                 '--from-step runs a step and all later ones again, also those that undo work.');
         if (outcome !== undefined && this.#pause.wait !== undefined && 'value' in outcome &&
             !this.#openCall && !this.#overlaps.isOutrun(this.#pause.wait))

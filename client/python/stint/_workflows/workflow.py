@@ -23,7 +23,7 @@ from .._base.errors import Error, StepFailed
 from .._base.generated import STEP_NAME_BYTES_MAX
 from .._functions.registry import handlers
 from .._runs import hooks, outcome
-from .._runs.run import Again, Run
+from .._runs.run import Again, NoRetry, Run
 from . import failed_gathers, lost_races
 from .branches import POLL_S, Branches
 from .generated_values import GeneratedValues, arguments_generate
@@ -746,7 +746,8 @@ class Workflow:
 
     def _show(self, name: str, error: Exception) -> None:
         if text := outcome.failed(error).get("traceback"):
-            self.run.log("step %s has failed:\n%s" % (name, text.rstrip()))
+            self.run.log("in task %s, step %s has failed:\n%s"
+                         % (self.run.id, name, text.rstrip()))
 
     async def end(self, manner: Manner, raised: BaseException | None) -> None:
         """Is told that the function has ended. Waits for the steps that are
@@ -835,8 +836,8 @@ class Workflow:
         if self._open_call and not (self.waits.cancelled_call
                                     or isinstance(raised, Again)):
             warn(self.run, "the function has ended while the children of step "
-                 "%s go on, and nothing undoes their work. %s"
-                 % (self._open_call, STOP_THEM))
+                 "%s go on, and nothing undoes their work, or that of any "
+                 "other open call. %s" % (self._open_call, STOP_THEM))
         is_again = isinstance(raised, Again) and not isinstance(raised, Paused)
         if raised is None or is_again:
             self.replay.end()
@@ -849,8 +850,10 @@ class Workflow:
                 and not self.journal.is_changed):
             warn(self.run, "this run has only replayed its steps, and fails. "
                  "A retry gets the stored values, so check a value within its "
-                 "step. To fail on purpose, raise NoRetry. --from-step runs a "
-                 "step and all later ones again, also those that undo work.")
+                 "step. %s--from-step runs a step and all later ones again, "
+                 "also those that undo work." % (
+                     "" if isinstance(raised, NoRetry)
+                     else "To fail on purpose, raise NoRetry. "))
         if self._overlaps.level and raised is None and not self._open_call:
             warn(self.run, "%s has returned while step %s waits, and ends "
                  "without it. A wait never wins against a run.step that is "
