@@ -129,7 +129,7 @@ scenario('a handler that has never run a step still warns of its change', async 
 test('a busy step gets about 100 looks at once, and then ten a second', () => {
     const ration = {nextMs: -Infinity};
     const looksIn = (second) => Array.from({length: 1000}, (_, ms) => second * 1000 + ms)
-        .filter((nowMs) => lookTake(ration, nowMs)).length;
+        .filter((nowMs) => lookTake(ration, 100, nowMs)).length;
     assert.deepEqual([0, 1, 2, 3600].map(looksIn), [110, 10, 10, 110]);
 });
 
@@ -142,4 +142,34 @@ scenario('the replays of a busy step check the checksums that its first runs hav
     table = [2];
     await t.advance(60);
     assert.ok((await Promise.all(jobs.map(outputOf))).filter((text) => OTHER.test(text)).length >= 100);
+});
+
+scenario('a busy process looks at a loop ten times as often as at another step', async () => {
+    const busy = task('mixed', async (run) => {
+        const rows = await query();
+        await run.step('single', () => rows.length);
+        for (const row of rows)
+            await run.step('send', () => Boolean(row));
+        await run.sleep('night', 60);
+    });
+    let nowMs = Math.ceil(performance.now());
+    const clock = test.mock.method(performance, 'now', () => nowMs);
+    const warnedAfter = async (ms) => {
+        table = [1, 2];
+        nowMs += ms;
+        const job = await busy.delay();
+        await t.advance(1);
+        table = [3, 4];
+        await t.advance(60);
+        return (await outputOf(job)).match(/(?<=step )\w+(?= was stored with other)/g);
+    };
+    try {
+        for (let i = 0; i < 110; i++)
+            await warnedAfter(0);
+        assert.equal(await warnedAfter(0), null);
+        assert.deepEqual(await warnedAfter(100), ['send']);
+        assert.deepEqual(await warnedAfter(900), ['single', 'send']);
+    } finally {
+        clock.mock.restore();
+    }
 });

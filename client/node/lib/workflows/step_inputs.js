@@ -10,7 +10,9 @@ const {warn} = require('./warn.js');
 
 const ROUNDS_MAX = 2; // of a loop. The first item may be one that stays.
 const STEPS_MAX = 100; // of one handler
-const LOOK_MS = 100, BURST_MS = 100 * LOOK_MS; // how often it looks at one of those
+const BURST = 100; // looks at one of those. Then it gets one in each of these times:
+const LOOP_LOOK_MS = 100; // in a loop, where only a look tells that a replay skips work
+const LOOK_MS = 1000; // elsewhere
 const FUNCTIONS_MAX = 5; // of one look: the step and its helpers
 const NOTED_MAX = 5; // steps with other inputs, in one run
 
@@ -21,6 +23,7 @@ const NOTED_MAX = 5; // steps with other inputs, in one run
  * @property {string | undefined} changed one of those that it does change
  * @property {string} home the source of the function within which it is written, if that is known
  * @property {boolean} isWrapper a variable has a function, so it may do other work under each name
+ * @property {number} lookMs the time between two looks while it is busy
  * @property {Ration} fresh for when it runs
  * @property {Ration} replayed for when it is stored with a checksum */
 
@@ -46,7 +49,7 @@ function knownOf(run, fn, source) {
             .map((all) => [...all.keys()].filter((one) => used.includes(one) && all.get(one) !== run).sort());
         const {shared, changed = fieldChangedBy(fn, home)} = sharedBy(fn, own);
         steps.set(source, {names, shared, changed, fresh: {nextMs: -Infinity}, replayed: {nextMs: -Infinity},
-                           home: sourceOf(home),
+                           lookMs: LOOK_MS, home: sourceOf(home),
                            isWrapper: names.some((one) => typeof likely.get(one) === 'function')});
     }
     return known ?? steps.get(source);
@@ -87,11 +90,11 @@ const checksumOf = (inputs) => digestOf(inputs.map(({value, known}) =>
 const loopOf = (name) => name.replace(/[#0-9]/g, '');
 
 /** Returns true if a step may be looked at now, and counts that look.
- * @param {Ration} ration @param {number} nowMs */
-function lookTake(ration, nowMs) {
+ * @param {Ration} ration @param {number} lookMs @param {number} nowMs */
+function lookTake(ration, lookMs, nowMs) {
     if (nowMs < ration.nextMs)
         return false;
-    ration.nextMs = Math.max(ration.nextMs, nowMs - BURST_MS) + LOOK_MS;
+    ration.nextMs = Math.max(ration.nextMs, nowMs - BURST * lookMs) + lookMs;
     return true;
 }
 
@@ -132,7 +135,9 @@ class StepInputs {
         const key = known.isWrapper ? loopOf(name) : known;
         const loop = this.#loops?.get(key) ?? {fresh: 0, replayed: 0};
         (this.#loops ??= new Map()).set(key, loop);
-        if (++loop[how] > ROUNDS_MAX || !lookTake(known[how], performance.now()))
+        if (++loop[how] > 1)
+            known.lookMs = LOOP_LOOK_MS;
+        if (loop[how] > ROUNDS_MAX || !lookTake(known[how], known.lookMs, performance.now()))
             return {last: loop.last};
         loop.last = lookAt(this.#run, fn, known);
         return {now: loop.last.inputs, last: loop.last};
