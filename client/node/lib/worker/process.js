@@ -35,9 +35,9 @@ async function leave(status, graceMs) {
  * @param {number} fd */
 function socketOpen(fd) {
     const buffer = Buffer.allocUnsafe(READ_BYTES);
-    /** @type {net.Socket} */
-    const socket = new net.Socket({fd, readable: true, writable: true, onread: {
-        buffer, callback: (length) => socket.emit('data', buffer, length)}});
+    const options = {fd, readable: true, writable: true,
+                     onread: {buffer, callback: (length) => socket.emit('data', buffer, length)}};
+    const socket = new net.Socket(options);
     return socket.pause();
 }
 
