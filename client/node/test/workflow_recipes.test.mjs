@@ -121,8 +121,14 @@ scenario('cleaning up after a stop', async () => {
     await t.run();
     assert.deepEqual(calls.deleteMachine, ['m1']);
     await t.client.requeueTask(job.id);
+    await assert.rejects(job.result(), /--reset/);
     await t.run();
+    await t.client.requeueTask(job.id, {reset: true});
+    calls = {};
+    await t.run();
+    assert.deepEqual(calls, {createMachine: ['m1']});
     await t.client.signalTask(job.id, true, {name: 'rendered'});
+    await job.result();
     await t.run();
-    assert.deepEqual(calls.deleteMachine, ['m1', 'm1']);
+    assert.deepEqual(calls.deleteMachine, ['m1']);
 });

@@ -123,10 +123,15 @@ class Recipes(unittest.TestCase):
         self.t.run()
         own.delete_machine.assert_called_once_with("m1")
         self.t.client.requeue_task(job.id)
+        self.assertRaisesRegex(stint.TaskFailed, "--reset", job.get)
         self.t.run()
+        self.t.client.requeue_task(job.id, reset=True)
+        self.t.run()
+        self.assertEqual(own.create_machine.call_count, 2)
+        own.delete_machine.reset_mock()
         self.t.client.signal_task(job.id, name="rendered")
         self.t.run()
-        self.assertEqual(own.delete_machine.call_count, 2)
+        own.delete_machine.assert_called_once_with("m1")
         self.assertEqual(self.t.client.task_status(job.id)["status"],
                          "COMPLETED")
 
