@@ -19,7 +19,11 @@ class Declined extends PaymentError {
 scenario('a catch that tests a failure as if it were the error of the step warns', async () => {
     const pay = (run) => run.step('pay', () => { throw new Declined(); });
     const isExpired = (err) => err.code === 'expired', library = {isExpired};
+    const tries = (run) => run.step('pay', () => { throw new Declined(); }).catch((err) => err.card);
+    const lookUp = () => Promise.resolve().catch((err) => err.card);
     const handlers = {
+        missesInHelper: (run) => tries(run),
+        catchesInWork: (run) => run.step('a', lookUp).then(() => pay(run)),
         missesClass: (run) => pay(run).catch((err) => err instanceof Declined || Promise.reject(err)),
         missesName: (run) => pay(run).catch((err) => err.constructor && err.name === 'Declined'),
         missesTest: (run) => pay(run).catch((err) => isExpired(err)),

@@ -69,18 +69,26 @@ const variablesIn = (scopes) => new Map(scopes.reverse().flatMap(({object}) => e
 /** @param {Function} fn */
 const variablesOf = (fn) => variablesIn(scopesOf(fn));
 
-/** Returns the function or the class within which a step is written, if the handler is that or leads to it.
- * @param {Function} handler @param {Function} fn @returns {Function | undefined} */
-function homeOf(handler, fn) {
+/** Yields the handler, and then the functions and classes that it leads to.
+ * @param {Function} handler @returns {Generator<Function>} */
+function* reachedBy(handler) {
     const functions = new Set([handler]);
     for (const one of functions) { // which grows
-        if (one !== fn && sourceOf(one).includes(sourceOf(fn)))
-            return one;
+        yield one;
         const variables = variablesOf(one);
         for (const value of namesUsedBy(one).map((name) => variables.get(name))) {
             if (typeof value === 'function' && functions.size < CALLERS_MAX)
                 functions.add(value);
         }
+    }
+}
+
+/** Returns the function or the class within which a step is written, if the handler is that or leads to it.
+ * @param {Function} handler @param {Function} fn @returns {Function | undefined} */
+function homeOf(handler, fn) {
+    for (const one of reachedBy(handler)) {
+        if (one !== fn && sourceOf(one).includes(sourceOf(fn)))
+            return one;
     }
     return undefined;
 }
@@ -111,4 +119,4 @@ function localsOf(handler, fn) {
     return {certain, likely: new Map([...own].filter(([name]) => certain.has(name) || !outer.has(name)))};
 }
 
-module.exports = {localsOf, variablesOf};
+module.exports = {localsOf, reachedBy, variablesOf};

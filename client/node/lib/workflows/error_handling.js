@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: MIT
 // Finds a `catch` that tests a StepFailed as if it were the step's own error, and a `finally` that
-// a pause leaves out. It reads the source of the handler, so only a warning may depend on it.
+// a pause leaves out. It reads the source of functions, so only a warning may depend on it.
 'use strict';
 const {registry} = require('../functions/registry.js');
-const {codeOf} = require('./step_source.js');
+const {reachedBy} = require('./closures.js');
+const {codeOf, sourceOf} = require('./step_source.js');
 const {warn} = require('./warn.js');
 
 const STEP = '\\.(?:step|sleep|waitFor|waitAny|call|map|startOver)\\b';
 
-/** For each handler, its source, its code outside the steps, and its kinds of `finally`.
- * @type {WeakMap<Function, {source: string, code: string, finallies: string[]}>} */
+/** @typedef {{source: string, code: string}} Text the source of a function, and its code outside the steps */
+
+/** For each handler, its text and its kinds of `finally`. Once it has got a failure, `helpers` has the
+ * texts of the functions with steps that it leads to.
+ * @type {WeakMap<Function, Text & {handler: Function, finallies: string[], helpers?: Text[]}>} */
 const handlers = new WeakMap();
 
 /** Returns the place behind the bracket that closes the one before `at`.
@@ -51,14 +55,17 @@ function finalliesOf(code) {
     });
 }
 
+/** @param {Function} fn @returns {Text} */
+const textOf = (fn) => ({source: sourceOf(fn), code: withoutSteps(codeOf(sourceOf(fn)))});
+
 /** @param {import('../worker/run.js').Run} run */
 function handlerOf(run) {
     const handler = registry.tasks.get(run.function)?.source;
     if (typeof handler !== 'function')
         return undefined;
     if (!handlers.has(handler)) {
-        const source = String(handler), code = withoutSteps(codeOf(source));
-        handlers.set(handler, {source, code, finallies: finalliesOf(code)});
+        const text = textOf(handler);
+        handlers.set(handler, {...text, handler, finallies: finalliesOf(text.code)});
     }
     return handlers.get(handler);
 }
@@ -75,23 +82,33 @@ function finallyCheck(run, startsOver) {
             'within one step. Put other work of the finally into a step.');
 }
 
-/** Is told that the handler gets a failure. Returns true if it has warned.
- * @param {import('../worker/run.js').Run} run @param {any} failure a StepFailed */
-function catchCheck(run, {step, cause, errorClass, errorClasses}) {
-    const {source, code} = handlerOf(run) ?? {};
-    if (!source || !errorClass || /StepFailed|ChildFailed|\bcause\b|errorClass|'TIMEOUT'/.test(source))
+/** Returns true if a function tests what it catches for something that only the failure's cause has.
+ * @param {Text} text @param {any} failure a StepFailed */
+function missesCause({source, code}, {cause, errorClass, errorClasses}) {
+    if (/StepFailed|ChildFailed|\bcause\b|errorClass|'TIMEOUT'/.test(source))
         return false;
     const caught = [...code.matchAll(/\bcatch\s*\(\s*(?:async\b\s*)?\(?\s*(\w+)/g)].map((one) => one[1]);
     const tests = new RegExp(`\\b(\\w+)(?:\\s+instanceof\\s+(?:\\w+\\.)*(\\w+)|\\??\\.(?!is[A-Z]\\w*\\()(\\w+))|` +
                              '\\bis[A-Z]\\w*\\((\\w+)\\)', 'g');
     const isNamed = [errorClass, cause?.name].some((name) => name && source.includes(name));
     const fields = [...Object.keys(cause ?? {}), ...isNamed ? ['name'] : []];
-    const misses = [...code.matchAll(tests)].some(([, name, kind, field, passed]) =>
+    return [...code.matchAll(tests)].some(([, name, kind, field, passed]) =>
         caught.includes(name ?? passed) && (passed !== undefined || fields.includes(field) ||
             (kind !== 'Error' && [errorClass, ...errorClasses ?? []].includes(kind))));
+}
+
+/** Is told that the handler gets a failure. Returns true if it has warned.
+ * @param {import('../worker/run.js').Run} run @param {any} failure a StepFailed */
+function catchCheck(run, failure) {
+    const known = failure.errorClass && handlerOf(run);
+    if (!known)
+        return false;
+    known.helpers ??= [...reachedBy(known.handler)].slice(1).map(textOf)
+        .filter(({code}) => /\.step\(|\brun\.(?:call|map)\(/.test(code));
+    const misses = [known, ...known.helpers].some((text) => missesCause(text, failure));
     if (misses)
-        warn(run, `a workflow gets the error of step ${step} only as StepFailed. To handle ${
-            errorClass}, catch StepFailed and test its cause.`);
+        warn(run, `a workflow gets the error of step ${failure.step} only as StepFailed. To handle ${
+            failure.errorClass}, catch StepFailed and test its cause.`);
     return misses;
 }
 
