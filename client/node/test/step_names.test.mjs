@@ -220,10 +220,21 @@ scenario('a stored step is missed at startOver, and a new wait before it warns o
     };
     const [output, id] = await outputAfter(
         (run, isLast) => isLast || inTurn('new')(run).then(() => run.startOver(true)));
-    assert.match(output, new RegExp(`^[^\\n]*has not come to the stored step a\\..*${id}\\)\\n$`));
+    assert.match(output, new RegExp(`^(.*has not come to the stored step a\\..*${id}\\)\\n){2}$`));
     const [paused] = await outputAfter((run) => run.sleep('new', 1).then(() => inTurn('a')(run)));
     assert.doesNotMatch(paused, /has not come to/);
     assert.equal(paused.split('new step, before the stored step a.').length - 1, 1);
+});
+
+scenario('a renamed step warns before the workflow ends', async () => {
+    const paying = (name) => (run) => run.step(name, () => 1).then(() => run.waitFor('go'))
+        .then(() => run.waitFor('never'));
+    const job = await queue(paying('a'));
+    await t.run();
+    deploy(paying('new'));
+    await t.client.signalTask(job.id, true, {name: 'go'});
+    await t.run();
+    assert.match(await outputOf(job), /has not come to the stored step a\./);
 });
 
 scenario('a renamed step warns although the workflow saves a state', async () => {

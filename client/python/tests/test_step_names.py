@@ -161,6 +161,15 @@ class Names(Case):
         self.assertEqual(
             self.output(job).count("new step, before the stored step a."), 1)
 
+    def test_a_renamed_step_warns_before_the_workflow_ends(self):
+        job = self.queue(steps("a"))
+        self.t.run()
+        body.side_effect = steps("new")
+        self.client.signal_task(job.id, True, name="go")
+        self.t.run()
+        self.assertEqual(job.status()["status"], "QUEUED")
+        self.assertIn("has not come to the stored step a.", self.output(job))
+
     def test_a_new_branch_before_a_stored_step_warns(self):
         self.assertIn("has not come to the stored step ship.", self.deployed(
             steps("a", "ship"), lambda run: run.step("a", int)))

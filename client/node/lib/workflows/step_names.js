@@ -152,15 +152,15 @@ class StepNames {
                 missed.at(-1)}. Does a name differ from run to run? Does the handler read the ` +
                 'clock or other data outside a step? Otherwise a deployment has sent it into another ' +
                 'branch. It may rely on work that those steps have undone.');
-        else if (missed.length > 0 && isOver)
+        else if (hasNew && missed.includes(replay?.last?.name) && !isOver)
+            warn(this.#run, `this run ends at a new step, before the stored step ${missed[0]}. ` +
+                'A new step or branch also acts on the workflows that have passed its place. ' +
+                'The progress and the saved state stay as they were.');
+        else if (missed.length > 0 && (isOver || hasNew))
             warn(this.#run, `this run has not come to the stored step ${missed[0]}. It may have ` +
                 'repeated, undone or skipped work if the handler reads data outside a step, or if a ' +
                 'deployment has added a wait or a branch before that step, renamed it, or removed ' +
                 'another with its name. Removing just that step is harmless.');
-        else if (hasNew && missed.includes(replay?.last?.name))
-            warn(this.#run, `this run ends at a new step, before the stored step ${missed[0]}. ` +
-                'A new step or branch also acts on the workflows that have passed its place. ' +
-                'The progress and the saved state stay as they were.');
     }
 }
 

@@ -159,16 +159,16 @@ class StepNames:
                  "a step? Otherwise a deployment has sent it into another "
                  "branch. It may rely on work that those steps have undone."
                  % (len(strays), strays[-1]))
-        elif strays and is_over:
+        elif has_new and replay.last in strays and not is_over:
+            warn(self._run,
+                 "this run ends at a new step, before the stored step %s. A "
+                 "new step or branch also acts on the workflows that have "
+                 "passed its place. The progress and the saved state stay as "
+                 "they were." % strays[0])
+        elif strays and (is_over or has_new):
             warn(self._run,
                  "this run has not come to the stored step %s. It may have "
                  "repeated, undone or skipped work if the function reads data "
                  "outside a step, or if a deployment has added a wait or a "
                  "branch before that step, renamed it, or removed another with "
                  "its name. Removing just that step is harmless." % strays[0])
-        elif has_new and replay.last in strays:
-            warn(self._run,
-                 "this run ends at a new step, before the stored step %s. A "
-                 "new step or branch also acts on the workflows that have "
-                 "passed its place. The progress and the saved state stay as "
-                 "they were." % strays[0])
