@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import re
 from typing import Any
 
 import numpy
@@ -63,6 +64,36 @@ class Rows(Case):
             session.add(Team(heroes=[Hero(), Hero()]))
             session.commit()
         return orm.sessionmaker(engine)
+
+    def test_a_step_that_leaves_writes_in_a_global_session_warns(self):
+        session = orm.scoped_session(self.teams())
+
+        @task
+        def writes(kind, commits):
+            def work():
+                if kind in ("add", "flush"):
+                    session.add(Team())
+                if kind == "flush":
+                    session.flush()
+                if kind == "change":
+                    session.get(Hero, 1).team_id += 1
+                if kind == "sql":
+                    session.execute(sqlalchemy.text("DELETE FROM hero"))
+                if commits:
+                    session.commit()
+                    session.get(Team, 1)  # This begins another transaction.
+            stint.current_run().step("read", lambda: session.get(Team, 1).id)
+            stint.current_run().step("write", work)
+            session.remove()
+
+        for commits in False, True:
+            for kind in "add", "flush", "change", "sql":
+                job = writes.delay(kind, commits)
+                job.get()
+                output = self.t.client.task_status(
+                    job.id, output=True)["output"] or ""
+                self.assertEqual(re.findall(r"(\w+) is inside a trans", output),
+                                 [] if commits else ["write"], kind)
 
     def replayed(self, fn):
         """Returns the value of a step in its first run and in a replay."""

@@ -164,15 +164,3 @@ def stream_among(objects: Sequence[Any]) -> object:
                  if hasattr(type(one), "__next__")
                  and not hasattr(type(one), "execute")
                  and not hasattr(type(one), "assert_called")), None)
-
-
-def has_transaction(objects: Sequence[Any]) -> bool:
-    """Tells whether the workflow shares a connection or a session with the step
-    that has an open transaction, as those of SQLAlchemy and sqlite3 tell."""
-    for shared in objects:
-        if hasattr(type(shared), "in_transaction"):
-            with contextlib.suppress(Exception):  # It may be closed.
-                is_open = shared.in_transaction
-                if (is_open() if callable(is_open) else is_open) is True:
-                    return True
-    return False

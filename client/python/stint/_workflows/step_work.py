@@ -22,9 +22,10 @@ from .._runs import outcome
 from .._runs.exits import exit_code
 from . import failed_gathers, lost_races
 from .journal import Leaves, Manner, Step, Waits, next_turn
+from .open_transactions import has_transaction
 from .orm_rows import is_loaded, is_unwritten, is_written
-from .step_inputs import (Input, change_of, has_transaction, inputs_of,
-                          number_among, stream_among, value_of)
+from .step_inputs import (Input, change_of, inputs_of, number_among,
+                          stream_among, value_of)
 from .step_names import StepNames
 from .step_reach import CALLABLES, content_of, variables_of
 from .step_retries import NONE, Rules, detail_of, raised_option, rules_of
@@ -173,6 +174,9 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                           if id(value_of(one)) not in written]
             if objects:
                 _check_objects(flow, name, objects)
+            if (flow.sessions and len(journal.open) <= 1  # Others may commit.
+                    and flow.sessions.have_writes()):
+                flow.note_transaction(name)
             if inputs:
                 found.update(_check_inputs(flow, name, inputs, returned,
                                            n_ended))

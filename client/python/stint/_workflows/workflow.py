@@ -31,6 +31,7 @@ from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
                       Step, Trouble, Waits, deliver, finish)
 from .late_closures import LateClosures
 from .open_branches import OpenBranches
+from .open_transactions import Sessions, watch_sessions
 from .pause import Pause, Paused
 from .racing_waits import Overlaps, is_raced
 from .replay import SETTLE_TURNS, Replay, Turns
@@ -111,6 +112,7 @@ class Workflow:
     # The last step that has changed and returned its input, with that.
     outdated: tuple[str, object] | None = None
     stream: object = None  # the last file or iterator that a step has got
+    sessions: Sessions | None = None  # once it has used one of SQLAlchemy
     _open_call: str | None = None  # one whose children go on
     _has_handled = False  # A step has begun after a failure.
     _has_noted_timer = _has_noted_transaction = False
@@ -124,6 +126,7 @@ class Workflow:
         self._generated: GeneratedValues | None = None
         if self._is_fresh and arguments_generate(run):
             self.generated.arguments()
+        watch_sessions()
         self.names = StepNames(run)
         self.n_ended = 0  # steps of this run
         handler = handlers.get(run.function)
@@ -206,7 +209,8 @@ class Workflow:
             warn(self.run,
                  "step %s is inside a transaction. A pause, a failure or a "
                  "shutdown rolls back what steps have written, and they do not "
-                 "run again. Open the transaction within the step." % name)
+                 "run again. Open and commit the transaction within the step."
+                 % name)
 
     def _check_outside(self, name: str) -> None:
         step = inside.get()
