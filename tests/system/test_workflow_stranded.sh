@@ -84,7 +84,17 @@ for id in nightly retried; do
 done
 contains "it names the step" "last run: step call failed" "$("$STINT" why nightly)"
 
-s stop-task nightly retried failing locked sealed off unknown paused unserved member owner
+strand weekly '{"function": "nothing", "disabled": true}' --repeats 0 --period 3600 --on-failure next
+until_true 20 "a schedule pauses" says weekly "it waits for ($child), which is disabled"
+s stop-task "${BASH_REMATCH[1]}"
+until_true 20 "doctor advises to run it again" eval '"$STINT" doctor | grep -q "run-now weekly"'
+s run-now weekly
+until_true 20 "its next run pauses" says weekly "it waits for $child, which is disabled"
+exits "doctor" 0 "$STINT" doctor
+contains "it is still failing" "weekly of group main is failing" "$out"
+[[ $out != *"run-now weekly"* ]] || fail "doctor advises to end the wait of a run: $out"
+
+s stop-task weekly nightly retried failing locked sealed off unknown paused unserved member owner
 doctor_says "workflow main/circle is stranded.*in turn waits"
 
 # The worker still believes in four parts. A wait in the wrong one would end at once.

@@ -30,7 +30,10 @@ static int schedule_tell(const struct stint_schedule *c, void *arg)
         int has_ended =
             !strcmp(t->status, "FAILED") || !strcmp(t->status, "TIMEOUT");
         f.detail = has_ended ? "and has ended" : NULL;
-        f.command = has_ended ? "requeue-task" : "run-now";
+        /* In a workflow that has paused, run-now would end the wait. */
+        if (has_ended || !t->has_steps ||
+            (t->kind != NULL && strcmp(t->kind, "retrying") == 0))
+            f.command = has_ended ? "requeue-task" : "run-now";
     } else if (strcmp(c->trouble, "late") == 0) {
         f.code = TROUBLE_SCHEDULE_LATE;
         f.detail = w->group->stats.paused ? "the group is paused" : t->reason;
