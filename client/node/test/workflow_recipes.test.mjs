@@ -121,7 +121,7 @@ scenario('cleaning up after a stop', async () => {
     await t.run();
     assert.deepEqual(calls.deleteMachine, ['m1']);
     await t.client.requeueTask(job.id);
-    await assert.rejects(job.result(), /--reset/);
+    await assert.rejects(job.result({timeout: 301}), /--reset/);
     await t.run();
     await t.client.requeueTask(job.id, {reset: true});
     calls = {};

@@ -123,7 +123,7 @@ class Recipes(unittest.TestCase):
         self.t.run()
         own.delete_machine.assert_called_once_with("m1")
         self.t.client.requeue_task(job.id)
-        self.assertRaisesRegex(stint.TaskFailed, "--reset", job.get)
+        self.assertRaisesRegex(stint.TaskFailed, "--reset", job.get, 301)
         self.t.run()
         self.t.client.requeue_task(job.id, reset=True)
         self.t.run()
@@ -134,6 +134,16 @@ class Recipes(unittest.TestCase):
         own.delete_machine.assert_called_once_with("m1")
         self.assertEqual(self.t.client.task_status(job.id)["status"],
                          "COMPLETED")
+
+    def test_a_schedule_cleans_up_after_each_child(self):
+        @stint.task
+        def nightly():
+            stint.current_run().call("render", recipes["render"], "m1")
+
+        nightly.options(repeats=0, period=DAY, on_failure="next").delay()
+        self.t.advance(1.5 * DAY)
+        self.assertEqual(own.create_machine.call_count, 2)
+        self.assertEqual(own.delete_machine.call_count, 2)
 
 
 if __name__ == "__main__":
