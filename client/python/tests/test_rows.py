@@ -95,6 +95,30 @@ class Rows(Case):
                 self.assertEqual(re.findall(r"(\w+) is inside a trans", output),
                                  [] if commits else ["write"], kind)
 
+    def test_a_failed_step_that_leaves_writes_warns(self):
+        session = orm.scoped_session(self.teams())
+
+        @task
+        def fails(rolls_back):
+            hero = session.get(Hero, 1)
+
+            def work():
+                hero.team_id += 1
+                session.flush()
+                if rolls_back:
+                    session.rollback()
+                raise stint.NoRetry("half done")
+            try:
+                stint.current_run().step("write", work)
+            except stint.StepFailed:
+                session.remove()
+
+        for rolls_back in False, True:
+            job = fails.delay(rolls_back)
+            job.get()
+            output = self.t.client.task_status(job.id, output=True)["output"]
+            self.assertEqual("has left writes" in str(output), not rolls_back)
+
     def replayed(self, fn):
         """Returns the value of a step in its first run and in a replay."""
         seen = []

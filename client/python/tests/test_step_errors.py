@@ -359,17 +359,19 @@ class Causes(Case):
         self.assertRegex(self.failure(self.queue(misses)).task["output"],
                          r"To handle \S*Declined, catch StepFailed")
 
-        def swallows(run):
+        def swallows(step):
             try:
-                run.step("pay", decline)
+                step("pay", decline)
             except Declined:
                 return "declined"
             except Exception:
                 return "other"
 
-        job = self.queue(swallows)
-        job.get()
-        self.assertRegex(self.output(job), r"To handle \S*Declined, catch")
+        for fn in (lambda run: swallows(run.step),
+                   lambda run: swallows(lambda *args: run.step(*args))):
+            job = self.queue(fn)
+            job.get()
+            self.assertRegex(self.output(job), r"To handle \S*Declined, catch")
 
         def saga(run):
             try:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Finds a transaction that a step leaves open. Its writes are lost when the run
-ends, although the step is stored. Only a warning depends on this."""
+ends, or another step commits them. Only warnings depend on this."""
 from __future__ import annotations
 
 import contextlib
@@ -58,6 +58,12 @@ def _note_use(session: Any, *_: Any) -> Sessions | None:
     return sessions
 
 
+def _note_flush(session: Any, *_: Any) -> None:
+    """Its transaction may have begun before the workflow's first step."""
+    if sessions := _note_use(session):
+        sessions.written.add(session.get_transaction())
+
+
 def _note_statement(connection: Any, _cursor: Any, text: str, *_: Any) -> None:
     sessions = (run := owner()) and run._flow and run._flow.sessions
     begun = sessions and _WRITE.match(text) and sessions.begun.get(connection)
@@ -82,6 +88,7 @@ def _listen() -> None:
         event = sys.modules["sqlalchemy.event"]
         event.listen(kind, "after_attach", _note_use)
         event.listen(kind, "after_begin", _note_begin)
+        event.listen(kind, "after_flush", _note_flush)
 
 
 def watch_sessions() -> None:

@@ -7,7 +7,7 @@ import asyncio
 import json
 import operator
 import time
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from contextvars import ContextVar
 from functools import partial
 from types import CodeType, CoroutineType, FrameType
@@ -159,6 +159,11 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                      and lost_races.has_one_left(task, waiters) else 0)
         if cause is not None:
             _check_options(flow, name, vars, cause)
+            if _leaves_writes(flow):
+                flow.names.warn_once(
+                    "step %s has failed, and has left writes in a session of "
+                    "SQLAlchemy. A later step or try may commit them. Open the "
+                    "session, or Flask's app context, within the step." % name)
             step = await _fail(flow, manner, name, str(ms), cause, rules,
                                outlasted)
             if inputs and not rows and n_ended == flow.n_ended and (
@@ -174,8 +179,7 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                           if id(value_of(one)) not in written]
             if objects:
                 _check_objects(flow, name, objects)
-            if (flow.sessions and len(journal.open) <= 1  # Others may commit.
-                    and flow.sessions.have_writes()):
+            if _leaves_writes(flow):
                 flow.note_transaction(name)
             if inputs:
                 found.update(_check_inputs(flow, name, inputs, returned,
@@ -200,9 +204,10 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
                 "this task keeps the %s that it was queued with, although its "
                 "@task gives more. Options of a step's own @task also reach "
                 "the workflows that are under way." % option)
-        if _KNOWING.isdisjoint(caller.f_code.co_names) and (
+        callers = codes_of(filter(None, (caller, caller.f_back)))  # a wrapper
+        if all(_KNOWING.isdisjoint(one.co_names) for one in callers) and (
                 "the result " not in failure.error):
-            check_handlers(flow.names, failure, [caller.f_code])
+            check_handlers(flow.names, failure, callers)
         if cause is not None:
             flow.raised.append((failure, cause))
         raise failure
@@ -234,6 +239,12 @@ def _failure_of(name: str, step: Step) -> StepFailed:
                       if is_of_first_release(step) else step.get("cause"))
 
 
+def codes_of(frames: Iterable[FrameType]) -> list[CodeType]:
+    """Returns the code of those frames that are not Stint's."""
+    return [one.f_code for one in frames
+            if one.f_globals.get("__name__", "").split(".")[0] != "stint"]
+
+
 def check_handlers(names: StepNames, failure: StepFailed,
                    functions: list[CodeType]) -> None:
     """Warns if one of the functions names a class of the step's own error, as
@@ -258,6 +269,12 @@ def _codec_for(flow: Workflow, fn: Callable[..., Any], name: str,
                 "none now, so the workflow gets plain JSON. Annotate it."
                 % (name.partition("#")[0], step["typed"]))
     return codec
+
+
+def _leaves_writes(flow: Workflow) -> bool:
+    """While another step is under way, that one may still commit them."""
+    return bool(flow.sessions and len(flow.journal.open) <= 1
+                and flow.sessions.have_writes())
 
 
 def _check_objects(flow: Workflow, name: str, objects: Sequence[Any]) -> None:

@@ -40,7 +40,8 @@ from .step_inputs import change_of, defaults_of
 from .step_names import Place, StepNames
 from .step_retries import NONE, rules_of
 from .step_rounds import StepRounds
-from .step_work import check_handlers, inside, is_of_first_release, try_of
+from .step_work import (check_handlers, codes_of, inside, is_of_first_release,
+                        try_of)
 from .thread_waits import ThreadWait
 from .wait_signals import LONG_AGO, StoredWaits, Wait
 from .wait_task import WaitTask
@@ -832,11 +833,8 @@ class Workflow:
                 await self._lost_races().annul(manner)
         if (isinstance(raised, StepFailed) and not self._has_handled
                 and "the result " not in raised.error):
-            check_handlers(self.names, raised, [
-                frame.f_code
-                for frame, _ in traceback.walk_tb(raised.__traceback__)
-                if frame.f_globals.get("__name__", "").split(".")[0] != "stint"
-            ])
+            check_handlers(self.names, raised, codes_of(
+                frame for frame, _ in traceback.walk_tb(raised.__traceback__)))
         if self._open_call and not (self.waits.cancelled_call
                                     or isinstance(raised, Again)):
             warn(self.run, "the function has ended while the children of step "
