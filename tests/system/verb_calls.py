@@ -166,7 +166,8 @@ def reason_faults():
     given = dict(re.findall(
         r"say(?:_failure)?\(e, '(\w+)'(?:, (\{.*?\}))?\)", text, re.S))
     client = (ROOT / "client/lib/diagnose/why.c").read_text()
-    for name in set(re.findall(r'whole_write\(text, "(\w+)"', client)):
+    for name in set(re.findall(r'(?:whole|failure)_write\([^";{]*"(\w+)"',
+                               client)):
         if sentences.pop(name, None) is None:
             yield f"the client adds {name}, which has no sentence"
     known = {"group", "outcome", "troubled_worker", "trouble"}
