@@ -162,12 +162,16 @@ end
 -- has ended too, that is a time which puts it first in its queue, and so before its other called
 -- tasks. It passes only after such a run in its own group. If it passed after each sleep, it could
 -- keep its called tasks from ever running. If it passed after each run, each would cost a replay.
+--
+-- The workflow has begun, so that time only gives it a place. The earliest place is one ms before
+-- its start_time, because it may have queued its called tasks in the ms in which it began.
 local function listener_due(w, r, from, now)
     local may_pass = tonumber(r.wait_until or math.huge) <= now
         and not (r.limits or r.parked or r.disabled)
         and match(from, '^[^~/]+') == match(dependencies.own_group(w.base), '^[^~]+')
     local first = may_pass and ranges.first_score((placement.queued_set(w.base, r)))
-    return math.min(r.next, now, first and math.max(first - 1, tonumber(r.start_time or 0)) or now)
+    local earliest = math.max(tonumber(r.start_time or 0) - 1, 0)
+    return math.min(r.next, now, first and math.max(first - 1, earliest) or now)
 end
 
 -- Makes a workflow due that listens for the ends of its called tasks (features/workflows.lua).

@@ -515,6 +515,23 @@ TEST(test_it_passes_its_children_when_its_wait_and_one_of_them_have_ended)
     }
 }
 
+/* On the clock of a test, all this happens in one ms. The ids of these children
+ * sort before that of the workflow. */
+TEST(test_it_passes_children_of_the_ms_in_which_it_began)
+{
+    flow_start("");
+    const char *rule = flow_call("k");
+    for (int i = 0; i < 3; i++) {
+        flow_queue("main", rules_text("%d", i), rule);
+        STEP_OK("await_children", "k", "", "", rules_text("main/%d", i));
+    }
+    STEP_OK("await_signal", "go", "+1000", "");
+    PAUSES();
+    EXPECT("WOKEN", "signal_task", "a", "key", "{}", "go");
+    first_completes("0");
+    FIRST_IS("a");
+}
+
 TEST(test_it_also_passes_them_when_one_pauses)
 {
     flow_start("");

@@ -161,7 +161,7 @@ int flow_waits_is_cut_short(const struct sim *s, const struct sim_task *t)
            strstr(t->text, " listens=") != NULL &&
            t->rec.next_ms <= sim_redis_ms(s) &&
            t->rec.next_ms >=
-               MIN(sim_limits_value(t->text, " begin="), sim_redis_ms(s)) &&
+               MIN(sim_limits_value(t->text, " begin=") - 1, sim_redis_ms(s)) &&
            t->before.next_ms > t->rec.next_ms;
 }
 

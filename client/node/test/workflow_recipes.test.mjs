@@ -48,9 +48,11 @@ scenario('an approval with a reminder', async () => {
 });
 
 scenario('a fan-out with a cancel and a deadline', async () => {
-    for (const [address, n, result, nSent] of [['a', 3, 3, 3], ['cancel', 9, 'a cancel', 1],
-                                               ['a', 90, 'the deadline', 72]]) {
-        const job = await recipes.campaign.delay(Array(n).fill(address));
+    // The ids of children sort between '0' and 'z'.
+    for (const [id, address, n, result, nSent] of [
+        ['all', 'a', 3, 3, 3], ['0', 'cancel', 9, 'a cancel', 1], ['z', 'cancel', 9, 'a cancel', 1],
+        ['late', 'a', 90, 'the deadline', 72]]) {
+        const job = await recipes.campaign.options({id}).delay(Array(n).fill(address));
         calls.send = [];
         own.send = async () => {
             if (address === 'cancel')

@@ -58,11 +58,13 @@ class Recipes(unittest.TestCase):
             self.t.skip(50)
 
         own.send.side_effect = sends
-        for addresses, result, n_sent in (
-                (["a"] * 3, 3, 3), (["cancel"] * 9, "a cancel", 1),
-                (["a"] * 90, "the deadline", 72)):
+        # The ids of children sort between "0" and "z".
+        for id, addresses, result, n_sent in (
+                ("all", ["a"] * 3, 3, 3), ("0", ["cancel"] * 9, "a cancel", 1),
+                ("z", ["cancel"] * 9, "a cancel", 1),
+                ("late", ["a"] * 90, "the deadline", 72)):
             own.send.reset_mock()
-            job = recipes["campaign"].delay(addresses)
+            job = recipes["campaign"].options(id=id).delay(addresses)
             self.t.advance(7200)
             status = self.t.client.task_status(job.id, output=True, runs=True)
             self.assertEqual((job.get(), own.send.call_count), (result, n_sent))
