@@ -42,7 +42,7 @@ set(long_tests
   "(sim|torture)/.*_long" ".*_many" "browser/[0-9].*"
   "python/test_celery_.*_5.3" python/django_6.0
   "install/(.*_all|tutorial_.*|test_bare_root)" "drivers/.*" hiredis-new/build
-  fuzzing
+  fuzzing "released/c328de18/.*"
   "[^/]+-[^/]+/script/test_(assign|broadcast|delete_task|depends|expire)"
   "[^/]+-[^/]+/script/test_(recover|refused|report|settings|stop_task)")
 
@@ -66,7 +66,7 @@ list(APPEND unsanitized_tests "script/test_(calls|storm)" ".*_(long|many)"
   "system/test_(redis_life|redis_settings|replica|reproducible|reshard.*|runbooks|sbom)"
   "system/test_(sentinel|subproject|symbols|tutorial_.*|versions)")
 
-# tests/run --all runs these again with the sanitizer for threads.
+# tests/run --long runs these again with the sanitizer for threads.
 set(threads_tests "unit/test_(confine|thread)" "script/test_(async|async_threads|embed)")
 
 # tests/run --long runs these again with the newest versions of what they download.
