@@ -376,16 +376,3 @@ scenario('a member that a deployment renames warns', async () => {
     read = ({all}) => ({all: all.map(({tax = 19}) => ({tax}))});
     assert.match(await outputOf(await finish(job)), /schema of step s ignores a stored member/);
 });
-
-for (const [name, transform, nWarnings] of [['cents', (n) => n * 100, 2], ['whole', Math.round, 0]]) {
-    const schema = schemaOf(transform), child = task(`${name}-child`, {schema}, (run, n) => n);
-    const shares = task(name, {schema}, async (run, n) => {
-        await run.call('child', child, n);
-        await run.step('step', () => n, {result: schema});
-    });
-    scenario(`a shared transform to ${name} gets ${nWarnings} warnings`, async () => {
-        const job = await shares.delay(10.5);
-        await job.result();
-        assert.equal((await outputOf(job)).split('a second time').length - 1, nWarnings);
-    });
-}

@@ -178,16 +178,6 @@ scenario('a retry or a child that does its work after it has lost warns', async 
     }
 });
 
-scenario('a failed Promise.all warns of a branch that it leaves at a wait', async () => {
-    for (const join of ['all', 'allSettled']) {
-        const job = await queue((run) => Promise[join]([
-            run.step('pay', () => null.x),
-            run.sleep('hold', 60).finally(() => run.step('release', () => {}))]));
-        await job.result().catch(() => {});
-        assert.equal(/has failed while step hold waits/.test(await outputOf(job)), join === 'all');
-    }
-});
-
 scenario('a step that returns at once wins against a passed deadline', async () => {
     const job = await queue(async (run) => {
         const first = await Promise.race([run.sleep('deadline', 30),
@@ -370,14 +360,13 @@ scenario('the earliest event wins a race', async () => {
     }
 });
 
-scenario('a timer beside a wait warns, and Stint does not fire it', async () => {
+scenario('Stint does not fire a timer beside a wait', async () => {
     const timers = [];
     const late = () => new Promise((resolve) => timers.push(setTimeout(resolve, 1e6, 'late')));
     const job = await queue((run) => Promise.race([run.waitFor('x'), late()]));
     await t.advance(2000);
     await t.client.signalTask(job.id, 7, {name: 'x'});
     assert.equal(await job.result().finally(() => timers.forEach(clearTimeout)), 7);
-    assert.match(await outputOf(job), /x waits beside a timer.* Give run.waitFor a timeout/);
 });
 
 scenario('a child that wins against a reminder leaves no warning', async () => {

@@ -2,8 +2,6 @@
 // What a replay does with progress and state, and with other code outside the steps. The same cases
 // are in test_replay_progress.py and test_replay_warnings.py of client/python/tests.
 import assert from 'node:assert/strict';
-import {once} from 'node:events';
-import {connect, createServer} from 'node:net';
 
 import {task} from '../index.js';
 import {deploy, done, double, failureOf, note, outputOf, queue, resultOf, scenario, t}
@@ -121,25 +119,6 @@ scenario('an added step shows its own progress, and a removed one hides none', a
         return run.step('next', async () => [own, (await job.status({output: true})).state]);
     });
     assert.deepEqual(await job.result(), [5, 'behind']);
-});
-
-scenario('a transaction around steps warns, and one within or before a step does not', async () => {
-    const server = createServer((peer) => peer.pipe(peer));
-    await once(server.listen(0, '127.0.0.1').unref(), 'listening');
-    const socket = connect(server.address().port, '127.0.0.1');
-    const query = (sql) => {
-        socket.write(Buffer.from(`Q\0\0\0\0${sql}\0`));
-        return once(socket, 'data');
-    };
-    const transaction = (fn) => query('BEGIN').then(fn).then(() => query('COMMIT')).then(() => 1);
-    const job = await queue(async (run) => {
-        await run.step('within', () => transaction());
-        await transaction();
-        await run.step('after', () => 1);
-        await transaction(() => run.step('a', () => 1).then(() => run.step('b', () => 1)));
-    });
-    await job.result().finally(() => socket.destroy());
-    assert.deepEqual((await outputOf(job)).match(/\w+(?= is inside a transaction)/g), ['a']);
 });
 
 scenario('a save before a new step counts although others are skipped', async () => {

@@ -16,49 +16,6 @@ class Declined extends PaymentError {
     request = {send() {}};
 }
 
-scenario('a catch that tests a failure as if it were the error of the step warns', async () => {
-    const pay = (run) => run.step('pay', () => { throw new Declined(); });
-    const isExpired = (err) => err.code === 'expired', library = {isExpired};
-    const tries = (run) => run.step('pay', () => { throw new Declined(); }).catch((err) => err.card);
-    const lookUp = () => Promise.resolve().catch((err) => err.card);
-    const handlers = {
-        missesInHelper: (run) => tries(run),
-        catchesInWork: (run) => run.step('a', lookUp).then(() => pay(run)),
-        missesClass: (run) => pay(run).catch((err) => err instanceof Declined || Promise.reject(err)),
-        missesName: (run) => pay(run).catch((err) => err.constructor && err.name === 'Declined'),
-        missesTest: (run) => pay(run).catch((err) => isExpired(err)),
-        missesMethod: (run) => pay(run).catch((err) => library.isExpired(err)),
-        missesOwnName: (run) => pay(run).catch((err) => err.name === 'TypeError'),
-        async missesField(run) {
-            try {
-                return await pay(run);
-            } catch (e) {
-                return e.card?.last;
-            }
-        },
-        knows: (run) => pay(run).catch((err) => err.name !== 'StepFailed' || Promise.reject(err)),
-        logs: (run) => pay(run).catch((err) => err instanceof Error && err.message),
-        undoes: (run) => pay(run).catch((err) => run.step('undo', () => 1)
-            .then(() => Promise.reject(err))),
-        catchesWithin: (run) => run.step('a', () => Promise.resolve().catch((err) => err.code))
-            .then(() => pay(run)),
-        ignores: (run) => pay(run)};
-    for (const [name, handler] of Object.entries(handlers)) {
-        const job = await task(name, handler).delay();
-        await job.result().catch(() => {});
-        assert.equal(/To handle Declined, catch StepFailed/.test(await outputOf(job)),
-                     name.startsWith('misses'), name);
-    }
-});
-
-scenario('a handler that misses a method of the cause is told that it has a copy', async () => {
-    const job = await task('flattens', (run) => run.step('parse', () => {
-        throw Object.assign(new Error(), {flatten() {}});
-    }).catch((err) => err.cause.flatten())).delay();
-    await failureOf(job);
-    assert.match(await outputOf(job), /the cause of a StepFailed is a copy/);
-});
-
 scenario('the cause keeps an answer whole, and warns of a field that it lacks', async () => {
     const data = {errors: {password: ['too short']}};
     const fields = {response: {status: 422, data, headers: {cookie: 'SECRET'}},

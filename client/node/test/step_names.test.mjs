@@ -151,17 +151,6 @@ scenario('a step that is added to a loop warns once', async () => {
     assert.equal((await outputOf(job)).match(/step receipt is new/g).length, 1);
 });
 
-scenario('one name for two functions warns', async () => {
-    const job = await queue(async (run) => {
-        for (const i of [1, 2])
-            await run.step('loop', () => i);
-        await run.step('mail', () => 'welcome');
-        await run.step('mail', () => 'bye');
-    });
-    await job.result();
-    assert.match(await outputOf(job), /^[^\n]*the name mail[^\n]*\n$/);
-});
-
 // Runs `before` until it waits for the signal go, and then `after`. Returns the output of the end.
 async function deployed(before, after) {
     const job = await queue(before);

@@ -43,12 +43,6 @@ def _open() -> list[Any]:
             if one.connection is not None]
 
 
-def _is_in_transaction() -> bool:
-    """Leaves out the blocks with which a TestCase wraps each test."""
-    return any(not getattr(block, "_from_testcase", False)
-               for one in _open() for block in one.atomic_blocks)
-
-
 def _drop(connection: Any) -> None:
     with contextlib.suppress(Exception):  # it may be broken
         connection.close()
@@ -170,7 +164,6 @@ if VERSION >= (6,) and conf.settings.configured and backends_of_stint():
 tag_log_records()  # LOGGING may name the fields before a task is imported
 hooks.starts.add(_note_test, first=True)
 hooks.arounds.add(_around, first=True)
-hooks.transaction_checks.append(_is_in_transaction)
 preload.before_forks += [_close_all, _close_pools]
 if registry.names is None:
     registry.rename("module")

@@ -17,8 +17,7 @@ from datetime import datetime, timedelta
 
 import django
 from django.core import checks
-from django.db import transaction
-from django.test import TestCase, override_settings
+from django.test import override_settings
 from django.utils import timezone
 from test_client import PROGRAM, Server
 
@@ -185,38 +184,14 @@ class Running(unittest.TestCase):
                          [TimeoutError])
 
 
-class Transactions(unittest.TestCase):
-    def output(self, is_around_steps):
-        job = jobs.transacts.delay(is_around_steps)
-        job.get(WAIT_S)
-        return client.task_status(job.id, output=True)["output"] or ""
-
-    def test_steps_inside_a_transaction_get_one_warning(self):
-        self.assertEqual(re.findall(r"step (\w+) is inside a transaction",
-                                    self.output(True)), ["write"])
-        self.assertEqual(self.output(False), "")
-
-
 class Steps(unittest.TestCase):
     def test_a_queryset_is_a_list_and_a_row_has_its_loaded_relations(self):
         job = jobs.lists.delay()
         self.assertEqual(job.get(WAIT_S), [[1, 2], [1, 2], True, 0, True, None])
-        output = job.status()["output"]
-        self.assertIn("step reload has changed its Number", output)
-        self.assertEqual(re.findall(r"step (\w+) has changed", output),
-                         ["reload", "fresh", "unsaved", "new"])
 
     def test_a_task_is_a_child_with_its_options(self):
         self.assertEqual(ended(jobs.calls.enqueue()).return_value,
                          [[[1], {"key": 2}], [1], 7])
-
-
-class InTheTransactionOfATest(TestCase):
-    def test_only_the_workflows_own_transaction_counts(self):
-        (is_open,) = stint._runs.hooks.transaction_checks
-        self.assertFalse(is_open())
-        with transaction.atomic():
-            self.assertTrue(is_open())
 
 
 class Waiting(unittest.TestCase):

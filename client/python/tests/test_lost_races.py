@@ -233,14 +233,6 @@ class LostRaces(Case):
         self.assertEqual((done, self.output(job)), (["cancel", "mail"], ""))
         self.assertEqual(len(self.steps(job)), 5)
 
-    def test_a_timer_around_a_step_that_is_retried_warns(self):
-        async def retried(run):
-            return await asyncio.wait_for(run.step("first", flaky), 1000)
-
-        job = self.begin(retried)
-        self.assertEqual(job.get(), "ok")
-        self.assertIn("step first waits beside a timer", self.output(job))
-
     def test_a_timer_that_beats_a_waiting_failure_warns(self):
         async def both(run):
             await asyncio.gather(by_wait_for(run.step("first", fail)),

@@ -469,7 +469,7 @@ class Races(Case):
             self.assertEqual(job.status()["unread_signals"],
                              list(events[1:].replace("t", "")))
 
-    def test_a_timer_beside_a_wait_warns_and_stint_does_not_fire_it(self):
+    def test_stint_does_not_fire_a_timer_beside_a_wait(self):
         async def bounded(run):
             await asyncio.wait_for(run.wait_for("x"), 1000)
 
@@ -484,9 +484,7 @@ class Races(Case):
             job = self.queue(fn)
             self.t.advance(2000)
             self.client.signal_task(job.id, name="x")
-            job.get()
-            self.assertRegex(self.output(job), "x waits beside a timer.* "
-                             "Give run.wait_for a timeout")
+            self.assertIsNone(job.get())
 
     def test_a_span_may_be_a_text(self):
         job = self.queue(lambda run: (run.sleep("s", "1.5m"),

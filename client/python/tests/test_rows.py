@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import copy
-import re
 from typing import Any
 
 import numpy
@@ -64,60 +63,6 @@ class Rows(Case):
             session.add(Team(heroes=[Hero(), Hero()]))
             session.commit()
         return orm.sessionmaker(engine)
-
-    def test_a_step_that_leaves_writes_in_a_global_session_warns(self):
-        session = orm.scoped_session(self.teams())
-
-        @task
-        def writes(kind, commits):
-            def work():
-                if kind in ("add", "flush"):
-                    session.add(Team())
-                if kind == "flush":
-                    session.flush()
-                if kind == "change":
-                    session.get(Hero, 1).team_id += 1
-                if kind == "sql":
-                    session.execute(sqlalchemy.text("DELETE FROM hero"))
-                if commits:
-                    session.commit()
-                    session.get(Team, 1)  # This begins another transaction.
-            stint.current_run().step("read", lambda: session.get(Team, 1).id)
-            stint.current_run().step("write", work)
-            session.remove()
-
-        for commits in False, True:
-            for kind in "add", "flush", "change", "sql":
-                job = writes.delay(kind, commits)
-                job.get()
-                output = self.t.client.task_status(
-                    job.id, output=True)["output"] or ""
-                self.assertEqual(re.findall(r"(\w+) is inside a trans", output),
-                                 [] if commits else ["write"], kind)
-
-    def test_a_failed_step_that_leaves_writes_warns(self):
-        session = orm.scoped_session(self.teams())
-
-        @task
-        def fails(rolls_back):
-            hero = session.get(Hero, 1)
-
-            def work():
-                hero.team_id += 1
-                session.flush()
-                if rolls_back:
-                    session.rollback()
-                raise stint.NoRetry("half done")
-            try:
-                stint.current_run().step("write", work)
-            except stint.StepFailed:
-                session.remove()
-
-        for rolls_back in False, True:
-            job = fails.delay(rolls_back)
-            job.get()
-            output = self.t.client.task_status(job.id, output=True)["output"]
-            self.assertEqual("has left writes" in str(output), not rolls_back)
 
     def replayed(self, fn):
         """Returns the value of a step in its first run and in a replay."""
@@ -180,65 +125,6 @@ class Rows(Case):
         session.close()
         team.name = "no stored row"
 
-    def test_a_step_that_changes_a_row_gets_a_warning(self):
-        sessions = self.teams()
-        session = sessions()
-        self.addCleanup(session.close)
-
-        @task
-        def renames(name):
-            run = stint.current_run()
-            team = run.step("load", lambda: session.get(PlainTeam, 1))
-            with sessions(expire_on_commit=False) as other:
-                other.add(team)
-                run.step("use", lambda: setattr(team, "name", name) if name
-                         else team.size())
-
-        outputs = [renames.delay(name) for name in ("", "new")]
-        self.t.run()
-        self.assertEqual(["has changed" in (job.status()["output"] or "")
-                          for job in outputs], [False, True])
-
-    def test_a_row_that_the_workflow_loads_warns_only_if_unwritten(self):
-        sessions = self.teams()
-
-        def use(team, how):
-            if len(team.heroes) and how != "read":
-                team.name = how
-            if how == "commit":
-                orm.object_session(team).commit()
-
-        @task
-        def loads(how):
-            with sessions() as session:
-                stint.current_run().step("use", use, session.get(Team, 1), how)
-
-        jobs = [loads.delay(how) for how in ("read", "commit", "change")]
-        self.assertEqual([job.get() for job in jobs], [None] * 3)
-        self.assertEqual(["has changed" in (job.status()["output"] or "")
-                          for job in jobs], [False, False, True])
-
-    def test_a_merge_over_a_newer_value_warns(self):
-        session = self.teams()()
-        self.addCleanup(session.close)
-
-        def rename(team, name):
-            session.merge(team).name = name
-            session.commit()
-
-        @task
-        def merges(names):
-            run = stint.current_run()
-            team = run.step("load", session.get, PlainTeam, 1)
-            for name in names:
-                run.step(name, rename, team, name)
-
-        for names in "a", "bc":
-            job = merges.delay(names)
-            job.get()
-            self.assertEqual("old name" in (job.status()["output"] or ""),
-                             names == "bc")
-
     def test_rows_in_a_circle_are_refused_as_an_argument(self):
         self.assertRaisesRegex(stint.Refused, "refer to each other",
                                echo_of(Team).delay, Team(heroes=[Hero()]))
@@ -290,29 +176,6 @@ class Rows(Case):
             self.assertEqual(len(replay.heroes), 2)
         first.heroes = [Hero(id=9)]
         self.assertIs(first.heroes[0].team, first)
-
-    def test_a_new_row_that_is_changed_outside_a_session_warns(self):
-        session = self.teams()()
-        self.addCleanup(session.close)
-
-        def load() -> Team:
-            return session.get(Team, 1)
-
-        def rename(team, merges) -> Team:
-            team = session.merge(team) if merges else team
-            team.name = "new"
-            session.commit()
-            return team
-
-        @task
-        def commits(merges):
-            run = stint.current_run()
-            run.step("rename", rename, run.step("load", load), merges)
-
-        jobs = [commits.delay(merges) for merges in (False, True)]
-        self.t.run()
-        self.assertEqual(["no commit" in (job.status()["output"] or "")
-                          for job in jobs], [True, False])
 
     def test_a_child_warns_of_a_relation_that_its_row_lacks(self):
         with self.teams()() as session:

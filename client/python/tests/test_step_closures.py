@@ -8,17 +8,7 @@ from functools import partial
 
 from asgiref.sync import sync_to_async
 
-from stint import current_run, task
 from workflow_case import Case
-
-
-async def helper(name, fn):
-    return await current_run().step(name, fn)
-
-
-@task
-async def by_async_helper():
-    await asyncio.gather(*[helper(leg, lambda: leg) for leg in "ab"])
 
 
 class Closures(Case):
@@ -46,33 +36,6 @@ class Closures(Case):
         self.assertEqual(job.get(), [
             "a", "<a>", "a", "a", "a", "a1", "a2",
             "b", "<b>", "b", "b", "b", "b1", "b2"])
-        self.assertEqual(self.output(job), "")
-
-    def test_functions_that_become_steps_after_their_loop_warn(self):
-        def saga(run):
-            undos = []
-            for leg in "ab":
-                undos.append(lambda: leg)
-            while undos:
-                run.step("undo", undos.pop())
-
-        for job in self.queue(saga), by_async_helper.delay():
-            job.get()
-            self.assertIn("several steps get the same leg", self.output(job))
-
-    def test_a_loop_that_repeats_an_item_on_purpose_does_not_warn(self):
-        def polls(run):
-            for leg in "aab":
-                run.step("book", lambda: leg)
-                n = 0
-                while (n := n + 1) < 3:
-                    def poll():
-                        return leg
-
-                    run.step("poll", poll)
-
-        job = self.queue(polls)
-        job.get()
         self.assertEqual(self.output(job), "")
 
     def test_sync_to_async_gets_its_item(self):
@@ -133,7 +96,7 @@ class Closures(Case):
         self.assertEqual(self.queue(days).get(), [
             "date", *["2026-01-01"] * 3, "0", *["2026-01-02"] * 3, "1"])
 
-    def test_what_later_code_assigns_stays_shared_and_warns(self):
+    def test_what_later_code_assigns_stays_shared(self):
         async def reports(run):
             values = []
             for name in "ab":
@@ -145,7 +108,6 @@ class Closures(Case):
 
         job = self.queue(reports)
         self.assertEqual(job.get(), ["a", 7, "b", 7])
-        self.assertIn("gets its later value", self.output(job))
 
 
 if __name__ == "__main__":

@@ -348,38 +348,3 @@ class Causes(Case):
         with mock.patch("stint._runs.outcome.cause_of", return_value=None):
             self.assertIn("lacks the field code, because only the class and",
                           self.failure(self.queue(calls)).error)
-
-    def test_a_failure_that_is_not_caught_tells_how_to_catch_it(self):
-        def misses(run):
-            try:
-                run.step("pay", decline)
-            except Declined:
-                run.step("undo", int)
-
-        self.assertRegex(self.failure(self.queue(misses)).task["output"],
-                         r"To handle \S*Declined, catch StepFailed")
-
-        def swallows(step):
-            try:
-                step("pay", decline)
-            except Declined:
-                return "declined"
-            except Exception:
-                return "other"
-
-        for fn in (lambda run: swallows(run.step),
-                   lambda run: swallows(lambda *args: run.step(*args))):
-            job = self.queue(fn)
-            job.get()
-            self.assertRegex(self.output(job), r"To handle \S*Declined, catch")
-
-        def saga(run):
-            try:
-                run.step("pay", decline)
-            except StepFailed:
-                run.step("undo", int)
-                raise
-
-        for fn in saga, lambda run: run.step("pay", decline):
-            self.assertNotIn("To handle", self.failure(
-                self.queue(fn)).task.get("output", ""))

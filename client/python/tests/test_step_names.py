@@ -2,18 +2,9 @@
 """The warnings of steps that share a name, or that a deployment has changed.
 client/node/test/step_names.test.mjs has the same cases."""
 import asyncio
-import re
-import sqlite3
 import unittest
-from contextlib import closing
-from dataclasses import dataclass, make_dataclass
-from datetime import datetime
+from dataclasses import dataclass
 from functools import partial
-from itertools import product
-from pathlib import Path
-from random import random
-from types import SimpleNamespace
-from uuid import uuid4
 
 from stint import Again, task
 from workflow_case import Case, body, double
@@ -44,17 +35,6 @@ class Names(Case):
         self.client.signal_task(job.id, True, name="go")
         job.get()
         return self.runs(job)[-1]["output"] or ""
-
-    def test_one_name_at_two_places_warns(self):
-        def twice(run):
-            for _ in range(2):
-                run.step("loop", int)
-            run.step("mail", int)
-            run.step("mail", int)
-
-        job = self.queue(twice)
-        job.get()
-        self.assertRegex(self.output(job), r"^[^\n]*the name mail[^\n]*\n$")
 
     def test_steps_with_one_name_at_once_are_warned_of(self):
         async def both(run):
@@ -185,80 +165,10 @@ class Names(Case):
         job.get()
         self.assertEqual(self.output(job), "")
 
-    def test_a_step_with_other_arguments_warns(self):
-        def mails(*items):
-            return lambda run: [*(run.step("mail", len, one) for one in items),
-                                run.wait_for("go")]
-
-        self.assertIn("step mail#2 was stored with other arguments",
-                      self.deployed(mails("a", "c"), mails("a", "b", "c")))
-        self.assertIn("step mail was stored with other arguments",
-                      self.deployed(mails("b"), mails("a", "b")))
-        self.assertIn("step mail was stored with other arguments",
-                      self.deployed(mails("a"), mails("b")))
-        for before, after in ("ab", "abc"), ("a\ud800",) * 2:
-            self.assertEqual(self.deployed(mails(*before), mails(*after)), "")
-
     def test_a_missing_name_or_a_timeout_among_the_names_is_refused(self):
         for words, fn in (("the name of a step", lambda run: run.step(int, 1)),
                           ("timeout=", lambda run: run.wait_any(["a"], "1s"))):
             self.assertIn(words, str(self.failure(self.queue(fn))))
-
-    def test_a_loop_over_other_rows_warns(self):
-        def selected(i):
-            with closing(sqlite3.connect(":memory:")) as database:
-                database.row_factory = sqlite3.Row
-                return database.execute("SELECT ?", [i]).fetchone()
-
-        def mails(row, ids):
-            return lambda run: [*(run.step("mail", bool, row(i)) for i in ids),
-                                run.wait_for("go")]
-
-        for row in (lambda i: {"to": i}, lambda i: (i, "ann"),
-                    lambda i: SimpleNamespace(id=i), lambda i: [{"to": [i]}],
-                    lambda i: {"id": 7, 1: i}, Path, selected,
-                    make_dataclass("Input", ["to"]),
-                    make_dataclass("Slim", ["to"], slots=True)):
-            self.assertIn("step mail was stored with other arguments",
-                          self.deployed(mails(row, "ab"), mails(row, "bc")))
-            self.assertEqual(self.deployed(*[mails(row, "ab")] * 2), "")
-
-    def test_each_loop_warns_once_however_its_items_are_bound(self):
-        def mails(ids, run):
-            for n, i in enumerate(ids):
-                run.step("default", lambda i=i: i)
-                run.step(f"partial {n}", partial(str, i))
-            run.wait_for("go")
-
-        output = self.deployed(partial(mails, "ab"), partial(mails, "bc"))
-        self.assertEqual(re.findall("step (.*) was stored with other", output),
-                         ["default", "partial 0"])
-
-    def test_a_random_value_or_the_time_from_outside_a_step_warns(self):
-        def passes(make, is_lambda, run):
-            value = make()
-            if is_lambda:
-                run.step("create", lambda: str(value))
-            else:
-                run.step("create", str, value)
-            run.sleep("s", 1)
-
-        for case in product((uuid4, datetime.now, random, str), (True, False)):
-            jobs = [self.queue(partial(passes, *case)) for _ in range(2)]
-            for job in jobs:  # One checksum of 16 bits may be the same.
-                job.get()
-            self.assertEqual(
-                any("other arguments" in self.output(job) for job in jobs),
-                case[0] is not str, case)
-
-    def test_a_call_in_a_loop_with_other_arguments_warns(self):
-        def calls(*items):
-            return lambda run: [*(run.call("c", double, one) for one in items),
-                                run.wait_for("go")]
-
-        self.assertIn("step c was stored with other arguments",
-                      self.deployed(calls(1, 2), calls(2, 1)))
-        self.assertEqual(self.deployed(calls(1, 2), calls(1, 2)), "")
 
     def test_a_return_before_the_first_step_warns(self):
         self.assertIn("has returned before its first step",
@@ -273,8 +183,6 @@ class Names(Case):
         self.assertIn("step all was stored with 2 items, and now has 3",
                       self.deployed(doubles(1, 2), doubles(1, 2, 3)))
         self.assertEqual(self.deployed(doubles(1, 2), doubles(1, 2)), "")
-        self.assertIn("step all was stored with other items, or in another",
-                      self.deployed(doubles(1, 2), doubles(2, 1)))
 
     def test_a_map_follows_a_set_whose_order_differs_in_each_run(self):
         orders = [["c", "a", "b"], ["b", "c", "a"], ["a", "c", "b"]]

@@ -218,13 +218,10 @@ class Retries(Case):
         job.get()
         self.assertIn("long 1", self.steps(job, "name", "attempts"))
 
-    def test_a_partial_keeps_the_options_and_a_lambda_warns(self):
+    def test_a_partial_keeps_the_options(self):
         self.queue(lambda run: run.step(
             "a", partial(quick, self.work("a", 1)))).get()
         self.assertEqual(self.times["a"], [0, 5])
-        with self.assertWarnsRegex(Warning, "step b calls quick in a lambda"):
-            self.queue(lambda run: run.step(
-                "b", lambda: quick(self.work("b")))).get()
 
     def test_to_thread_keeps_the_options_of_a_task(self):
         async def order(run):

@@ -39,7 +39,49 @@ class Line:
     tags: set
 
 
+@dataclass(init=False)
+class ExpiredRow:
+    name: str
+
+    def __getattr__(self, name):
+        raise (RuntimeError if name == "name" else AttributeError)(name)
+
+
 class Values(Case):
+    def test_a_value_that_cannot_be_read_does_not_repeat_its_step(self):
+        rows = []
+
+        def insert():
+            rows.append(1)
+            return ExpiredRow()
+
+        def creates(run):
+            run.step("insert", insert)
+            run.sleep("s", 1)
+
+        job = self.queue(creates, retry_failed=3)
+        job.get()
+        self.assertEqual(rows, [1])
+        self.assertIn("raises RuntimeError when it is read (name)",
+                      self.output(job))
+
+    def test_a_step_touches_nothing_that_it_is_given(self):
+        touched = []
+
+        class Record:
+            def __getattribute__(self, name):
+                touched.append(name)
+                return object.__getattribute__(self, name)
+
+        def passes(run):
+            for record in Record(), Record():
+                run.step("argument", id, record)
+                run.step("closure", lambda: id(record))  # noqa: B023
+            run.sleep("s", 1)
+
+        self.queue(passes).get()
+        self.assertEqual(touched, [])
+
     def test_usual_types_come_back_as_they_were(self):
         row = {"id": uuid4(), "at": datetime.now(timezone.utc), "key": b"\0",
                "token": [date.today(), timedelta(days=2), Path("a/b")],

@@ -12,7 +12,6 @@ const {Socket} = require('node:net');
 const {ChurnMap} = require('../base/churn_map.js');
 const {current} = require('../runs/current.js');
 const {isOwnSocket} = require('../runs/shared_callbacks.js');
-const {statementNote} = require('./transactions.js');
 
 /** @typedef {import('../worker/run.js').Run} Run */
 /** @typedef {() => boolean} Probe tells whether one thing is still under way */
@@ -21,7 +20,6 @@ const PATIENCE_MS = 5000; // what takes longer may be a service
 const LOOK_MS = 5; // between two calls of isOutside
 const LAST_MS = 1000; // of the run's timeout, which no patience uses up
 const QUIET_LOOKS = 10; // a socket has answered if it is silent for so many
-const SHORT_MS = 500; // such a timer is taken for a delay, and not for a deadline
 const PROBES_MAX = 1000; // of a run; then the oldest goes
 
 /** @typedef {{flow: import('./workflow.js').Workflow, name: string, hasEnded?: boolean,
@@ -45,9 +43,6 @@ let isWrapped = false;
 
 /** @param {any} timer */
 const isSet = (timer) => !timer._destroyed && timer.hasRef() && !timer._repeat;
-
-/** @param {any} timer */
-const isDeadline = (timer) => isSet(timer) && timer._idleTimeout > SHORT_MS;
 
 /** @type {Record<string, (resource: any) => boolean>} */
 const IS_UNDER_WAY = {
@@ -74,11 +69,8 @@ const hook = createHook({init(id, type, trigger, resource) {
 }});
 
 /** An answer may come in pieces. But once somebody else has asked, they may be for that one.
- * @param {Socket} socket @param {unknown} data */
-function requestNote(socket, data) {
-    const run = current.storage.getStore();
-    if (watched.has(run))
-        statementNote(run, socket, data, inside.getStore() !== undefined);
+ * @param {Socket} socket */
+function requestNote(socket) {
     let {bytesRead} = socket, nQuiet = -Infinity;
     const probe = () => {
         if (socket.bytesRead !== bytesRead && (nQuiet < 0 || requests.get(socket) === probe))
@@ -95,7 +87,7 @@ function socketsWrap() {
         const plain = Socket.prototype[name];
         Socket.prototype[name] = function (...args) {
             if (watched.size > 0 && !isOwnSocket(this) && !('_isStdio' in this))
-                requestNote(this, args[0]);
+                requestNote(this);
             return plain.apply(this, args);
         };
     }
@@ -199,6 +191,5 @@ function isFileBusy() {
         .some((kind) => /^(FSReq|CloseReq)/.test(kind));
 }
 
-module.exports = {LOOK_MS, PATIENCE_MS, endNote, handlerNote, hasTime, inside, isDeadline,
-                  isFileBusy, isOneDue, isOutside, isWatched, longestFired, outcomeNote, restartNote,
-                  timersOf, workflowNote};
+module.exports = {LOOK_MS, PATIENCE_MS, endNote, handlerNote, hasTime, inside, isFileBusy, isOneDue,
+                  isOutside, isWatched, longestFired, outcomeNote, restartNote, timersOf, workflowNote};

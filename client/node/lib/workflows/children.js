@@ -30,10 +30,8 @@ const {current} = require('../runs/current.js');
 const {markFinal} = require('../runs/outcome.js');
 const {causeRead, failureMake, outcomesRead, refsPlaced, REOPENED, statusesAfterStops, statusesRead,
        tasksFind, tasksQueue} = require('./child_tasks.js');
-const {digestOf} = require('./input_data.js');
 const {Trouble, WAITS} = require('./journal.js');
 const {calleeOfMock, isMock} = require('./mocked_tasks.js');
-const {warnOfSecondTransform} = require('./shared_schemas.js');
 const {decoded} = require('./step_values.js');
 const {stepKey} = require('./workflow.js');
 const {warn} = require('./warn.js');
@@ -120,7 +118,6 @@ class Children {
     #stored;
     #key;
     #count;
-    #digest;
     /** @type {Refused | undefined} then no more children are queued */
     #refusal;
 
@@ -138,7 +135,6 @@ class Children {
         // The first run fixes both, whatever later runs are given.
         this.#key = this.#stored?.key ?? stepKey(run.task, name);
         this.#count = this.#stored?.count ?? calls.length;
-        this.#digest = digestOf(calls.flat());
     }
 
     /** @param {() => Client} clientGet */
@@ -160,8 +156,6 @@ class Children {
         if (outcomes.length !== this.#calls.length)
             warn(this.#run, `step ${this.#name} was stored with ${outcomes.length} items, and ` +
                 `now has ${this.#calls.length}. It returns what is stored.`);
-        else if (this.#stored !== undefined)
-            this.#flow.names.inputs.check(this.#stored, this.#digest, 'its arguments');
         return returned(this.#flow, this.#name, this.#callee, outcomes, this.#isMap, step.cause);
     }
 
@@ -192,11 +186,10 @@ class Children {
         return this.#store('call', '', JSON.stringify({key: this.#key, count: this.#count}));
     }
 
-    /** Each value of the step says whether it is a map, and has the digest of its first run.
+    /** Each value of the step says whether it is a map.
      * @param {string} op @param {string} detail @param {string} value the JSON of an object */
     #store(op, detail, value) {
-        const all = `${value.slice(0, -1)},"digest":${this.#stored?.digest ?? this.#digest}${
-            this.#isMap ? ',"map":true' : ''}}`;
+        const all = this.#isMap ? `${value.slice(0, -1)},"map":true}` : value;
         return this.#journal.ask(op, this.#name, detail, all);
     }
 
@@ -288,9 +281,6 @@ class Children {
                 throw new RangeError(`step ${this.#name} began with ${
                     this.#count} items, and now has ${this.#calls.length}: get them from a step`);
             const made = await Promise.allSettled(this.#calls.map(this.#callee.task));
-            const args = made[0]?.status === 'fulfilled' ? made[0].value.args : [];
-            for (const [i, schema] of (this.#callee.schemas ?? []).entries())
-                await warnOfSecondTransform(this.#run, this.#name, schema, args[i]);
             return made.map((one, i) => {
                 if (one.status === 'fulfilled')
                     return one.value;

@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: MIT
-// Finds a Promise.all that has failed while its other branches go on. An undo may then miss their
-// work. Only Promise.all itself tells which promises belong together, so this also counts them for
-// open_branches.js and step_names.js.
+// Follows each Promise.all of a workflow, so that an undo and startOver can wait for the branches that go
+// on after it has failed. Only Promise.all itself tells which promises belong together, so this also
+// counts them for open_branches.js and step_names.js.
 'use strict';
-const {clearTimeout, nextTick, setTimeout} = require('../base/real_timers.js');
+const {clearTimeout, setTimeout} = require('../base/real_timers.js');
 const {currentRun} = require('../runs/current.js');
 const {inside, isWatched} = require('./branches.js');
 const {OVERLAPS} = require('./racing_waits.js');
 const {warn} = require('./warn.js');
 
-/** For each run, the Promise.all that has failed since its handler last got an outcome.
- * @type {WeakMap<object, {nOpen: number}>} */
-const failedAlls = new WeakMap();
 /** For each run, how many members of its Promise.all and allSettled have not ended.
  * @type {WeakMap<object, number>} */
 const nMembers = new WeakMap();
@@ -34,10 +31,8 @@ function branchesCount(run, given, canFail) {
     };
     const failed = () => {
         count(-1);
-        if (--all.nOpen > 0 && !hasFailed) {
-            failedAlls.set(run, all);
+        if (--all.nOpen > 0 && !hasFailed)
             members.forEach((one) => open?.rest.push(one));
-        }
         hasFailed = true;
         open?.joins.delete(all);
     };
@@ -76,17 +71,4 @@ function allsWatch() {
         }});
 }
 
-/** Is told that a step begins which the handler has asked for when `all` had failed.
- * @param {import('../worker/run.js').Run} run @param {{nOpen: number}} all
- * @param {() => boolean} hasEnded tells whether the handler has */
-function undoCheck(run, all, hasEnded) {
-    Promise.resolve().then(() => nextTick(() => {
-        if (all.nOpen <= 0 || hasEnded())
-            return;
-        all.nOpen = 0;
-        warn(run, 'a step begins after a Promise.all has failed, while its other branches go on. ' +
-            'An undo may miss their steps, or come before them. Use Promise.allSettled.');
-    }));
-}
-
-module.exports = {allsWatch, failedAlls, nMembers, restEnd, undoCheck};
+module.exports = {allsWatch, nMembers, restEnd};

@@ -5,8 +5,7 @@
 // a pause.
 'use strict';
 const {clearTimeout, nextTick, setTimeout} = require('../base/real_timers.js');
-const {hasTime, inside, isDeadline, isFileBusy, isOutside, LOOK_MS,
-       PATIENCE_MS} = require('./branches.js');
+const {hasTime, inside, isFileBusy, isOutside, LOOK_MS, PATIENCE_MS} = require('./branches.js');
 const {warn} = require('./warn.js');
 
 const FILE_LOOKS = 200; // how long a pause waits for files
@@ -15,8 +14,6 @@ const PAUSE = '{"type":"again","workflow":true}';
 class Pause {
     /** @type {string | undefined} the first step that waits */
     wait;
-    /** @type {Map<string, any[]>} the timers that each open call or wait for a signal began with */
-    timers = new Map();
     #warnsIfLate = false; // the run has paused, and the handler has not gone on since
     #lookTimer;
     #flow;
@@ -69,24 +66,12 @@ class Pause {
         const wake = this.#host.loserTake();
         if (wake !== undefined)
             return wake();
-        this.#timersCheck();
         // The look must not count as something that the handler has started.
         if (this.#mayGoOn(nLooks))
             this.#lookTimer = inside.run({flow: this.#flow, name: this.wait}, setTimeout,
                                          () => this.#endIfIdle(nLooks + 1), LOOK_MS);
         else
             this.#host.end();
-    }
-
-    // Warns of a timer that seems meant to end a wait.
-    #timersCheck() {
-        const [wait] = [...this.timers].find(([, all]) => all.some(isDeadline)) ?? [];
-        if (wait === undefined)
-            return;
-        this.timers.clear();
-        warn(this.#run, `step ${wait} waits beside a timer. A timer is not stored, so it cannot ` +
-             'end a wait once the workflow has paused. Give run.waitFor a timeout, or use ' +
-             'run.waitAny or run.sleep.');
     }
 
     /** Tells whether the pause has to wait for a branch that may be outside a step.

@@ -180,15 +180,11 @@ async function startOverFrame(run, given) {
     if (run.scheduledTime !== null)
         throw new Error('startOver: a schedule cannot start over. Let it call this function as a child, ' +
                         'with run.call');
-    const {schemas, source} = registry.tasks.get(run.function) ?? {};
+    const {schemas} = registry.tasks.get(run.function) ?? {};
     const args = argsTrim(given);
     if (given.length < run.task.args?.length)
         warn(run, `startOver leaves out argument ${given.length + 1}, which goes back to its ` +
             'default. Pass the value that it is to have.');
-    // The length of a function ends before its first default.
-    if (!schemas && args.some((one, i) => one === undefined && i + 1 >= source?.length))
-        warn(run, 'startOver passes undefined before another argument. It arrives as null, so ' +
-            'no default applies. Pass the value that it is to have.');
     let hasDoubt = false;
     const json = schemas ? await checkedArgs(schemas, args, run.task.args ?? [], () => { hasDoubt = true; })
         : args;

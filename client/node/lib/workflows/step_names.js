@@ -7,7 +7,6 @@ const {executionAsyncId} = require('node:async_hooks');
 
 const {nextTick} = require('../base/real_timers.js');
 const {nMembers} = require('./failed_alls.js');
-const {StepInputs} = require('./step_inputs.js');
 const {warn} = require('./warn.js');
 
 /** @typedef {import('./journal.js').Step} Step */
@@ -24,8 +23,6 @@ class StepNames {
     #run;
     /** @type {Map<string, number>} how many steps have begun with each name */
     counts = new Map();
-    /** @type {Map<string, string | null>} the source of the first of each name; null after a warning */
-    #functions = new Map();
     /** @type {Map<string, number>} for each name, the async id at its last step. Each await changes
      * that id while branches.js watches the run */
     #asyncIds = new Map();
@@ -40,7 +37,6 @@ class StepNames {
     /** @param {import('../worker/run.js').Run} run */
     constructor(run) {
         this.#run = run;
-        this.inputs = new StepInputs(run);
     }
 
     /** Returns the name with its count.
@@ -63,26 +59,12 @@ class StepNames {
     /** Is told that a branch gets an outcome. A lone one may take its time.
      * @param {boolean} isBeside see `count` */
     turnNote(isBeside) {
-        this.inputs.nOutcomes++;
         const turn = this.#ordered = {};
         if (isBeside || nMembers.get(this.#run))
             RESOLVED.then(() => nextTick(() => {
                 if (this.#ordered === turn)
                     this.#ordered = undefined;
             }));
-    }
-
-    /** @param {string} name of a run.step @param {Function} fn */
-    functionNote(name, fn) {
-        const first = this.#functions.get(name), source = String(fn);
-        this.inputs.note(name, fn, source);
-        if (first === undefined)
-            this.#functions.set(name, source);
-        else if (first !== null && first !== source) {
-            this.#functions.set(name, null);
-            warn(this.#run, `steps at two places have the name ${name}. If a deployment removes ` +
-                'the first, workflows under way skip the second. Give each a name of its own.');
-        }
     }
 
     /** Is told that a branch gets the outcome of a stored step. Warns if that was stored before a

@@ -14,7 +14,6 @@ const {valueRead, valueWrite} = require('../functions/typed_values.js');
 const {markFinal, resultText} = require('../runs/outcome.js');
 const {Trouble} = require('./journal.js');
 const {withErrors, withoutErrors} = require('./returned_errors.js');
-const {warnOfSecondTransform} = require('./shared_schemas.js');
 const {Defaults} = require('./stored_defaults.js');
 const {warn: warnOfRun, warnOfValue} = require('./warn.js');
 
@@ -131,7 +130,6 @@ function encoded(schema, value) {
  * @param {unknown} value @returns {Promise<[string, Beside?]>} */
 async function typedText(run, schema, name, value) {
     const json = await encoded(schema, value), text = storedText(json, lossWarner(run, name));
-    await warnOfSecondTransform(run, name, schema, json);
     const read = (one) => valueRead(schema, 'it', one);
     const defaults = await toStore(read, json, filledIn(json, await read(json)));
     return [text, defaults !== undefined && // Otherwise they get parts of their own.

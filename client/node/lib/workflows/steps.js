@@ -98,7 +98,6 @@ class Steps {
             if (options?.result !== undefined)
                 schemaCheck(`step ${name}: result`, options.result);
             const rules = options === undefined ? NO_RULES : rulesRead(name, options);
-            this.flow.names.functionNote(name, fn);
             return this.flow.begin('step', name, (counted, timers) =>
                 this.flow.step(counted, fn, options?.result, rules, timers));
         });

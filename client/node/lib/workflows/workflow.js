@@ -17,8 +17,7 @@ const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.j
 const {LOOK_MS, inside, isOneDue, longestFired, outcomeNote,
        timersOf} = require('./branches.js');
 const {followed} = require('./cut_off_steps.js');
-const {catchCheck, copyNote, finallyCheck} = require('./error_handling.js');
-const {failedAlls, restEnd, undoCheck} = require('./failed_alls.js');
+const {restEnd} = require('./failed_alls.js');
 const {LEAVES, Trouble, WAITS} = require('./journal.js');
 const {Pause} = require('./pause.js');
 const {Overlaps} = require('./racing_waits.js');
@@ -29,7 +28,6 @@ const {StepPromise} = require('./step_promise.js');
 const {detailOf, raisedOption} = require('./step_retries.js');
 const {StepRounds} = require('./step_rounds.js');
 const {decoded, plainText, responseNote, typedText} = require('./step_values.js');
-const {transactionTake} = require('./transactions.js');
 const {Wait} = require('./wait_signals.js');
 const {Waits} = require('./waits.js');
 const {refusal, warn} = require('./warn.js');
@@ -117,7 +115,6 @@ class Workflow {
     #loading;
     /** @type {import('./stored_defaults.js').Defaults | undefined} once a schema has read a value */
     defaults;
-    #hasNotedCatch = false;
     #hasNotedPass = false;
     #hasNotedOldState = false;
     /** @type {string | undefined} the step that has saved the state last */
@@ -191,10 +188,6 @@ class Workflow {
         if (wrong)
             throw refusal(this.run, wrong);
         this.#outsideCheck(name);
-        if (transactionTake(this.run))
-            warn(this.run, `step ${name} is inside a transaction. After a pause, a retry or a ` +
-                'shutdown, nothing commits it or frees its connection, and its steps do not run ' +
-                'again. Open the transaction within the step.');
         return this.names.count(name, this.#working, this.#hasBranches);
     }
 
@@ -254,7 +247,6 @@ class Workflow {
             this.#overlaps.actionNote(name);
             const passed = this.names.turn?.wait;
             const place = passed || !this.#hasBranches ? this.#rounds?.place : undefined;
-            const failedAll = this.#seen > 0 && failedAlls.get(this.run);
             const give = (how, what) => {
                 this.#nBusy--;
                 this.journal.seen.delete(name);
@@ -284,7 +276,6 @@ class Workflow {
                         if (this.#working.size > 0 && this.#overlaps.isRacing)
                             this.waits.overtakingCheck(name, [...this.#working.keys()][0]);
                         this.#overlaps.end(kind, key, what);
-                        this.#pause.timers.delete(key);
                     } else if (how !== undefined && this.#overlaps.isRacing)
                         this.#waits?.overdueCheck(name);
                     if (how !== undefined)
@@ -322,7 +313,6 @@ class Workflow {
                 else if (err instanceof Trouble)
                     this.#trouble ??= err;
                 else if (err instanceof StepFailed) {
-                    this.#hasNotedCatch = this.#hasNotedCatch || catchCheck(this.run, err);
                     this.#failures.set(promise, err);
                     promise.putOff();
                 }
@@ -334,14 +324,10 @@ class Workflow {
                 this.#trouble ??= this.#rounds?.trouble(kind, name, place);
                 if (this.#stop !== undefined || (this.#withholds && !this.journal.steps.has(name)))
                     return leave(undefined, WAITS);
-                if (failedAll)
-                    undoCheck(this.run, failedAll, () => this.#outcome !== undefined);
                 if (kind === 'step')
                     this.#working.set(name, timers);
                 else
                     this.#overlaps.begin(kind, name);
-                if (kind === 'signal' || kind === 'call')
-                    this.#pause.timers.set(name, timers);
                 if (wait !== undefined)
                     wait.key = key;
                 const rename = wait && (async () => name = await this.waits.nameOf(wait));
@@ -467,8 +453,6 @@ class Workflow {
     #outcomeNote(name) {
         this.#seen = Math.max(this.#outcome === undefined ? this.#seen : 0,
                               (this.journal.failed.get(name) ?? -1) + 1);
-        if (this.#seen > 0)
-            failedAlls.delete(this.run);
     }
 
     saveNote() {
@@ -628,10 +612,6 @@ class Workflow {
         for (const [name, failure] of this.#retrying ?? [])
             if (failure && failure.error !== outcome?.error)
                 this.#show(name, failure.error);
-        if (this.#outcome === undefined && !this.run.isCancelled)
-            finallyCheck(this.run, this.#startsOver);
-        if (this.#failures.size > 0 && this.#outcome?.error instanceof TypeError)
-            copyNote(this.run);
         for (const [name, promise] of this.#outcome && this.#losers || [])
             if (promise.hasLost)
                 warn(this.run, `step ${name} has lost a race, and has done its work afterwards, ` +
@@ -655,10 +635,6 @@ class Workflow {
             warn(this.run, `${this.run.function} has returned while step ${
                 this.#pause.wait} waits, and ends without it. Is an await missing, or has that ` +
                 'step lost a race? A wait never wins against a run.step that is under way.');
-        if (this.#pause.wait !== undefined && !this.#stop && failedAlls.has(this.run) &&
-            this.#outcome?.error instanceof StepFailed)
-            warn(this.run, `a Promise.all has failed while step ${this.#pause.wait} waits. Its ` +
-                'branch ends there, without its finally. Use Promise.allSettled.');
         this.#end(outcome ?? this.#pause.begin());
     }
 
@@ -697,8 +673,7 @@ class Workflow {
             const tookMs = () => Math.floor(performance.now() - startMs);
             /** @type {any} */
             let completing;
-            let text, beside, inputs;
-            const look = this.names.inputs.watch(name, fn);
+            let text, beside;
             const complete = (written) => {
                 if (within.stray !== undefined) { // see uncaught.js
                     rules = {...rules, retryOn: []}; // It has done its work.
@@ -711,14 +686,11 @@ class Workflow {
                 }
                 [text, beside] = written;
                 const outlasted = longestFired(timers), filled = this.defaults?.take();
-                completing = this.journal.complete(name, tookMs(), text, outlasted || filled || inputs
-                    ? {...beside, outlasted: outlasted || undefined, filled, ...inputs} : beside);
+                completing = this.journal.complete(name, tookMs(), text, outlasted || filled
+                    ? {...beside, outlasted: outlasted || undefined, filled} : beside);
             };
-            const take = (value) => {
-                inputs = look?.(value);
-                return schema === undefined ? complete(plainText(run, name, value))
-                    : typedText(run, schema, name, value).then(complete);
-            };
+            const take = (value) => schema === undefined ? complete(plainText(run, name, value))
+                : typedText(run, schema, name, value).then(complete);
             try {
                 const value = this.#call(within, fn, take);
                 if (this.journal.open.size > 1 && tookMs() >= BLOCKED_MS)
@@ -741,7 +713,6 @@ class Workflow {
                 return decoded(this, schema, name, jsonRead(text ?? 'null'), beside);
         }
         if (step.status !== 'FAILED') {
-            this.names.inputs.storedNote(step, fn);
             if (step.lost !== undefined)
                 responseNote(this.run, step.result);
             return decoded(this, schema, name, step.result ?? null, step);

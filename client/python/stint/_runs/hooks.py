@@ -64,8 +64,6 @@ class Hooks:
 
 starts, stops = Hooks(), Hooks()
 arounds, queueings = Hooks("run"), Hooks("task")
-# Each tells whether the calling code is within a transaction of a database.
-transaction_checks: list[Callable[[], bool]] = []
 
 
 def on_start(fn: Simple) -> Simple:

@@ -41,8 +41,6 @@ def _n_steps(run: _run.Run | None) -> int:
 def _plain(call: Call[..., Any], args: Any, vars: Any,
            is_async: bool = False) -> Iterator[_PlainRun]:
     outer = _run.owner()
-    if outer is not None and outer._flow is not None:
-        outer._flow.note_plain_call(call._handler.public)
     id = id_make()
     task = {"id": id, "function": call.name, "args": list(args), "vars": vars,
             "group_name": call._group, "is_last_attempt": True}

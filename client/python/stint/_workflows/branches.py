@@ -19,7 +19,6 @@ from .warn import warn
 
 PATIENCE_S = 5.0  # a task that is outside for longer may be a service
 POLL_S = 0.02
-_SHORT_S = 0.5  # such an asyncio.sleep is taken for a delay, not a deadline
 _LAST_S = 1.0  # of the run's timeout, which no patience uses up
 
 # Where a task waits for other tasks: whole modules, and single functions.
@@ -104,24 +103,6 @@ class Branches:
     def is_alone(self, loop: asyncio.AbstractEventLoop) -> bool:
         """Tells whether the run has surely started no asyncio task."""
         return not self._run._started and is_watched(loop)
-
-    def has_timer(self, *, sleeps: bool) -> bool:
-        """Has a task of the run set a timer by asyncio's `timeout`, `wait_for`
-        or `wait`, or with `sleeps` by `sleep`? These have no public names for
-        their timers, so only a warning may depend on this."""
-        loop, tasks = asyncio.get_running_loop(), self._tasks(self._main())
-        waiters, now = set(map(_waiter, tasks)), loop.time()
-
-        def is_ours(timer: Any) -> bool:
-            name = getattr(timer._callback, "__qualname__", "")
-            if name == "Timeout._on_timeout":
-                return getattr(timer._callback.__self__, "_task", None) in tasks
-            return (name == "_release_waiter"
-                    or sleeps and name == "_set_result_unless_cancelled"
-                    and timer.when() > now + _SHORT_S
-                    ) and timer._args[0] in waiters
-
-        return any(map(is_ours, getattr(loop, "_scheduled", ())))
 
     def _outside(self, main: asyncio.Task[Any] | None
                  ) -> asyncio.Task[Any] | None:

@@ -41,7 +41,6 @@ from . import model_defaults
 from .annotation_form import form_of
 from .journal import Manner, Step, Trouble, Waits
 from .mocked_tasks import task_replaced_by, with_mock
-from .step_digests import digest_of
 from .step_values import decoded, generated, warn_of_dropped
 from .workflow import Workflow, step_key
 from .warn import warn
@@ -306,13 +305,6 @@ class Children:
             self._places.sort(key=lambda i: repr(calls[i]))
             self._calls = [calls[i] for i in self._places]
             self._kind["sorted"] = True
-        self._digest = (digest_of([args[0] for args, _ in self._calls], {})
-                        if is_map else digest_of(*calls[0]))
-        if not is_map and self._stored.get("digest") not in (None,
-                                                             self._digest):
-            flow.names.note_other_arguments(name)
-        if self._digest:
-            self._kind["digest"] = self._stored.get("digest", self._digest)
         self._refusal: Refused | None = None  # then no more are queued
 
     async def do(self) -> Any:
@@ -351,10 +343,6 @@ class Children:
             warn(self._run, "step %s was stored with %d items, and now has %d. "
                  "It returns what is stored."
                  % (self._name, len(outcomes), len(self._calls)))
-        elif self._is_map and self._kind.get("digest", 0) != self._digest:
-            warn(self._run, "step %s was stored with other items, or in "
-                 "another order. It returns what is stored. If the items come "
-                 "from a set, sort them." % self._name)
         stored = list(enumerate(outcomes))
         if len(outcomes) == len(self._calls):
             stored.sort(key=lambda one: self._places[one[0]])

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Finds a `gather` that has raised an error while its other branches go on. An
 undo may then miss their work. asyncio has no public names for any of this, so
-only a warning, a refusal or a bounded wait may depend on it."""
+only a refusal or a bounded wait may depend on it."""
 from __future__ import annotations
 
 import asyncio
@@ -10,11 +10,6 @@ from typing import Any
 
 from .._runs.leftovers import is_of_gather
 from .lost_races import waiters
-
-WARNING = (
-    "a step begins after a gather has failed, while its other branches go on. "
-    "An undo may miss their steps, or come before them. Use "
-    "return_exceptions=True.")
 
 
 def _waiting_with(callback: Any) -> Any:
@@ -61,15 +56,3 @@ def left_by(error: BaseException) -> list[Any]:
     return [task for task in asyncio.all_tasks() for fn, _ in waiters(task)
             if any(getattr(_waiting_with(fn), "_exception", None) is one
                    for one in errors)]
-
-
-def has_left_branches(gathers: set[Any]) -> bool:
-    """Tells whether the caller goes on without branches of one of these
-    gathers. Removes those that are over."""
-    task = asyncio.current_task()
-    for one in [one for one in gathers if one.done()]:
-        if not any(map(goes_on, one._children)):
-            gathers.remove(one)
-        elif task not in one._children:
-            return True
-    return False

@@ -4,19 +4,14 @@ rebuilding a row send no query."""
 from __future__ import annotations
 
 import importlib
-import inspect
-import traceback
 from functools import cache, partial
-from itertools import islice
 from typing import Any
 
 from .._runs import outcome
-from .._runs.run import owner
 
 # Under this name, `facts_of` stands among the fields of a row of SQLModel.
 SAVED = "_saved_row"
 _STORED = "stint.stored"  # marks the state of a row, but not of its copies
-_SAVING = frozenset(("save", "refresh_from_db"))
 
 
 def _own(value: Any) -> dict[str, Any]:
@@ -62,22 +57,6 @@ def _check_change(name: str, state: Any, *details: Any, **_: Any) -> None:
             "you change it, or load it again" % (state.class_.__name__, name)))
 
 
-def _check_merge(name: str, state: Any, new: Any, old: Any, _: Any) -> None:
-    """SQLAlchemy has no event for a merge, so this looks at its callers."""
-    if not state.persistent or not (run := owner()) or not run._flow:
-        return
-    for frame, _line in islice(traceback.walk_stack(inspect.currentframe()), 6):
-        source = (frame.f_code.co_name == "merge"
-                  and frame.f_locals.get("source_state"))
-        if (source and _STORED in vars(source) and name in state.dict
-                and source.detached and name in source.unmodified
-                and (new != old) is True):
-            run._flow.names.warn_once(
-                "session.merge writes the old %s of a stored %s over a newer "
-                "one. Pass the id of the row, and load it in the step."
-                % (name, state.class_.__name__))
-
-
 @cache
 def _watch(mapper: Any) -> None:
     event = importlib.import_module("sqlalchemy.event")
@@ -85,9 +64,6 @@ def _watch(mapper: Any) -> None:
         for change in "set", "append", "remove", "modified":
             event.listen(mapper.class_manager[one.key], change,
                          partial(_check_change, one.key), raw=True)
-    for one in mapper.column_attrs:
-        event.listen(mapper.class_manager[one.key], "set",
-                     partial(_check_merge, one.key), raw=True)
 
 
 def detach(row: Any, facts: dict[str, list[str]]) -> None:
@@ -119,37 +95,6 @@ def guard(row: Any, facts: dict[str, list[str]]) -> None:
     if "_sa_instance_state" in _own(row):
         vars(row._sa_instance_state).update({_STORED: True, "callables": {
             name: partial(_load, name) for name in facts["unloaded"]}})
-
-
-def is_unwritten(value: Any) -> bool:
-    """Tells whether it is such a row, and no session has taken it."""
-    state = _own(value).get("_sa_instance_state")
-    return state is not None and _STORED in vars(state) and state.transient
-
-
-def is_loaded(value: Any) -> bool:
-    """Tells whether it is a row from the database, and not from a step."""
-    if not is_table(type(value)):
-        return False
-    if _is_of_django(value):
-        return not value._state.adding and "refresh_from_db" not in vars(value)
-    return is_saved(value) and _STORED not in vars(value._sa_instance_state)
-
-
-def _names_in(fn: object) -> list[str]:
-    code = getattr(inspect.unwrap(fn) if inspect.isroutine(fn) else None,
-                   "__code__", None)
-    return [code.co_name, *code.co_names] if code else []
-
-
-def is_written(row: Any, fn: object) -> bool:
-    """Tells whether the database has what a function has done to a loaded row.
-    Django does not know that, so there the function must name `save`, or a
-    method of the row that does."""
-    if not _is_of_django(row):
-        return not row._sa_instance_state.modified
-    return any(not _SAVING.isdisjoint(_names_in(
-        inspect.getattr_static(row, name, None))) for name in _names_in(fn))
 
 
 def hidden_fields(value: Any) -> dict[str, Any]:

@@ -14,7 +14,7 @@ from typing import Any
 
 _FRAMES_MAX = 4  # The loop may call run.step by a comprehension or a helper.
 _FUNCTIONS_MAX = 50  # that are followed from one step
-WITHIN_TARGET = ("STORE_", "UNPACK_", "EXTENDED_ARG")
+_WITHIN_TARGET = ("STORE_", "UNPACK_", "EXTENDED_ARG")
 
 # For the code of each function, its variables that belong to a round.
 Rounds = dict[CodeType, frozenset[str]]
@@ -41,7 +41,7 @@ def _rounds_at(code: CodeType, offset: int) -> Rounds:
     is_target = False
     for op in ops:
         is_target = op.opname == "FOR_ITER" or (
-            is_target and op.opname.startswith(WITHIN_TARGET))
+            is_target and op.opname.startswith(_WITHIN_TARGET))
         if (op.opname == "STORE_DEREF" and op.argval in code.co_cellvars
                 and start <= op.offset < offset
                 and (is_target or n_stores[op.argval] == 1)):

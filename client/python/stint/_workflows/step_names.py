@@ -10,7 +10,6 @@ import re
 import weakref
 from collections.abc import Container, Mapping
 from contextvars import ContextVar
-from types import CodeType
 from typing import Any
 
 from .._runs.run import Run
@@ -19,11 +18,7 @@ from .replay import Replay
 from .warn import warn
 
 _STRAYS_MIN = 3
-_NOTED_MAX = 5  # steps with other arguments, in one run
 _ROUND = re.compile("[#0-9]")
-
-# The code and the line of a call of run.step.
-Place = tuple[CodeType, int]
 
 # The key of a run, and the last stored wait that this branch has passed in it.
 _passed: ContextVar[tuple[object, Step] | None] = ContextVar(
@@ -50,12 +45,10 @@ class StepNames:
         #: How many steps have begun with each name.
         self.counts: dict[str, int] = {}
         self.n_begun = 0
-        self._places: dict[str, Place] = {}  # the first with each name
         # The last asyncio task with each name, and n_begun at that step.
         self._branches: dict[str, tuple[Any, int]] = {}
         self._warnings: set[str] = set()
         self._has_noted_order = False
-        self._with_other_arguments: tuple[str, ...] = ()
 
     def warn_once(self, text: str) -> None:
         """Warns once for all rounds of a loop."""
@@ -63,17 +56,12 @@ class StepNames:
             self._warnings.add(plain)
             warn(self._run, text)
 
-    def count(self, given: str, place: Place | None, working: Container[str],
+    def count(self, given: str, working: Container[str],
               branch: asyncio.Task[Any] | None) -> str:
         """Returns the name with its count. `working` has the names of the
         steps that are under way."""
         self.n_begun += 1
         count = self.counts[given] = self.counts.get(given, 0) + 1
-        if place and self._places.setdefault(given, place) != place:
-            self.warn_once(
-                "steps at two places have the name %s. If a deployment removes "
-                "the first, workflows under way skip the second. Give each a "
-                "name of its own." % given)
         other, at = self._branches.get(given, (None, 0))
         self._branches[given] = branch, self.n_begun
         if count == 1:
@@ -126,19 +114,6 @@ class StepNames:
                  "It returns what is stored. If a deployment has removed an "
                  "earlier step with that name, this one has been skipped."
                  % (step["name"], wait["name"]))
-
-    def note_other_arguments(self, name: str) -> None:
-        """Warns once for all rounds of a loop."""
-        noted, loop = self._with_other_arguments, _ROUND.sub("", name)
-        if loop not in noted and len(noted) < _NOTED_MAX:
-            self._with_other_arguments += (loop,)
-            warn(self._run,
-                 "step %s was stored with other arguments, and returns what is "
-                 "stored. If they stand for other work, that work is skipped. "
-                 "Unless a deployment has changed them, get the items of a "
-                 "loop, the time and a random value from a step, and sort a "
-                 "set. asyncio.wait and as_completed of a thread pool have "
-                 "another order in a replay." % name)
 
     def note_end(self, steps: Mapping[str, Step], replay: Replay,
                  is_over: bool) -> None:

@@ -8,7 +8,7 @@ import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 from functools import lru_cache, partial
-from types import FrameType, FunctionType
+from types import FrameType
 from typing import Any
 
 from .._base.generated import MAP_CHILDREN_MAX, STEP_NAME_BYTES_MAX, TEN_YEARS_S
@@ -19,12 +19,9 @@ from .children import Call, Callee, Children
 from .journal import Line, Manner
 from .sorted_sets import needs_sorting
 from .step_closures import of_this_round
-from .step_digests import PLAIN, digest_of, digest_of_step
-from .step_reach import ARGUMENT, is_bare, reached_by, variables_of
 from .step_work import do_step
-from .thread_waits import threaded_by
 from .warn import refusal
-from .workflow import Work, Workflow
+from .workflow import Workflow
 
 
 def _span(seconds: Any, what: str) -> str:
@@ -98,32 +95,11 @@ class Steps:
                     "a Task of Django: use run.call"
                     if hasattr(fn, "enqueue") else "its result: write "
                     "run.step(name, function, argument, ...)")))
-        flow = self._flow
-        given = (*args, *vars.values()) if vars else args
-        if is_bare(fn) and PLAIN.issuperset(map(type, given)):  # for speed
-            work: Work = partial(do_step, flow, fn, args, vars, caller, (),
-                                 [(ARGUMENT, one) for one in given],
-                                 digest_of(given, {}) if given else 0)
-        else:
-            work = self._work_of(caller, fn, args, vars)
-        return flow.begin("step", name, work, self._is_async,
-                          (caller.f_code, caller.f_lineno))
-
-    def _work_of(self, caller: FrameType, fn: Callable[..., Any],
-                 args: Sequence[Any], vars: Mapping[str, Any]) -> Work:
-        """For a step that may share variables or objects with the workflow."""
-        flow, inner = self._flow, args and threaded_by(fn, args) or fn
-        if (type(inner) is FunctionType and inner.__closure__
-                and inner.__code__.co_firstlineno != caller.f_lineno):
-            flow.late_closures.check(inner, caller.f_code)
         if asyncio._get_running_loop():
             fn, args, vars = of_this_round(caller, fn, args, vars)
-        shared = (variables_of(fn, caller)
-                  if type(fn) is FunctionType and fn.__closure__ else ())
-        reached = reached_by(fn, (*args, *vars.values()), caller,
-                             flow.run.function)
-        return partial(do_step, flow, fn, args, vars, caller, shared, reached,
-                       digest_of_step(reached, caller))
+        return self._flow.begin(
+            "step", name, partial(do_step, self._flow, fn, args, vars),
+            self._is_async)
 
     def sleep(self, name: str,
               until: float | str | timedelta | datetime) -> Any:

@@ -134,7 +134,7 @@ class StoredWaits:
         if (kept := self._kept.get(wait.given)) is None:
             return None
         wait.widened = max(kept.listed, wait.listed, key=len)
-        return self._counted.count(kept.old, None, (), None)
+        return self._counted.count(kept.old, (), None)
 
     def check(self, wait: Wait, name: str) -> None:
         """Raises Trouble unless the wait may go on under this name."""

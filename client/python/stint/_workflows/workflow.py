@@ -12,7 +12,6 @@ import queue
 import re
 import sys
 import threading
-import traceback
 import weakref
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from concurrent.futures import Future
@@ -21,27 +20,21 @@ from typing import Any
 
 from .._base.errors import Error, StepFailed
 from .._base.generated import STEP_NAME_BYTES_MAX
-from .._functions.registry import handlers
-from .._runs import hooks, outcome
+from .._runs import outcome
 from .._runs.run import Again, NoRetry, Run
-from . import failed_gathers, lost_races
+from . import lost_races
 from .branches import POLL_S, Branches
 from .generated_values import GeneratedValues, arguments_generate
 from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
                       Step, Trouble, Waits, deliver, finish)
-from .late_closures import LateClosures
 from .open_branches import OpenBranches
-from .open_transactions import Sessions, watch_sessions
 from .pause import Pause, Paused
 from .racing_waits import Overlaps, is_raced
 from .replay import SETTLE_TURNS, Replay, Turns
 from .start_over import next_arguments
-from .step_inputs import change_of, defaults_of
-from .step_names import Place, StepNames
-from .step_retries import NONE, rules_of
+from .step_names import StepNames
 from .step_rounds import StepRounds
-from .step_work import (check_handlers, codes_of, inside, is_of_first_release,
-                        try_of)
+from .step_work import inside, is_of_first_release, try_of
 from .thread_waits import ThreadWait
 from .wait_signals import LONG_AGO, StoredWaits, Wait
 from .wait_task import WaitTask
@@ -110,13 +103,7 @@ class Workflow:
     _awaits = True  # within an event loop
     _is_loading = False
     _saver: str | None = None  # the step that has saved the state last
-    # The last step that has changed and returned its input, with that.
-    outdated: tuple[str, object] | None = None
-    stream: object = None  # the last file or iterator that a step has got
-    sessions: Sessions | None = None  # once it has used one of SQLAlchemy
     _open_call: str | None = None  # one whose children go on
-    _has_handled = False  # A step has begun after a failure.
-    _has_noted_timer = _has_noted_transaction = False
 
     def __init__(self, run: Run, line: Line) -> None:
         self.run, self.journal = run, Journal(run, line)
@@ -127,11 +114,7 @@ class Workflow:
         self._generated: GeneratedValues | None = None
         if self._is_fresh and arguments_generate(run):
             self.generated.arguments()
-        watch_sessions()
         self.names = StepNames(run)
-        self.n_ended = 0  # steps of this run
-        handler = handlers.get(run.function)
-        self._defaults = defaults_of(handler.fn) if handler else []
         # Each StepFailed of this run, with the exception as it was raised.
         self.raised: list[tuple[StepFailed, Exception]] = []
         self._watchers: list[Box] = []  # they wait for a load or for is_idle
@@ -139,7 +122,6 @@ class Workflow:
         # The failures that wait for those, in order, each with its watchers.
         self._held: dict[str, list[Box]] = {}
         self._withholds = False  # a failure, until a later run
-        self._gathers: set[Any] = set()  # those that a failure may have ended
         # The steps that wait for their retries, each with its error if it has
         # failed in this run.
         self.retrying: dict[str, Exception | None] = {}
@@ -155,7 +137,7 @@ class Workflow:
     # ---- What all kinds of steps share --------------------------------------
 
     def begin(self, kind: str, given: str, work: Work,
-              is_async: bool | None, place: Place | None = None) -> Any:
+              is_async: bool | None) -> Any:
         """Does a step, or returns its coroutine. is_async None: as it suits the
         caller."""
         if self._pause is not None:
@@ -167,14 +149,11 @@ class Workflow:
         loop = asyncio._get_running_loop()
         branch = asyncio.current_task(loop) if loop else None
         with self._lock:
-            name = self.names.count(given, place, self._working, branch)
+            name = self.names.count(given, self._working, branch)
         if self._overlaps.has_lost:
             self._overlaps.note_action()
         if branch and (self.run._started or kind == "signal"):
             self._note_branch(branch, kind, name)
-        if hooks.transaction_checks and any(
-                is_open() for is_open in hooks.transaction_checks):
-            self.note_transaction(name)
         if not (is_async or loop and self._awaits):
             return finish(self._do(BLOCKING, kind, name, work))
         if sys.exc_info()[0] and (timeout := lost_races.handled_timeout()):
@@ -204,15 +183,6 @@ class Workflow:
         else:
             self._unbegun[name] = made
 
-    def note_transaction(self, name: str) -> None:
-        if not self._has_noted_transaction:
-            self._has_noted_transaction = True
-            warn(self.run,
-                 "step %s is inside a transaction. A pause, a failure or a "
-                 "shutdown rolls back what steps have written, and they do not "
-                 "run again. Open and commit the transaction within the step."
-                 % name)
-
     def _check_outside(self, name: str) -> None:
         step = inside.get()
         if step is not None and step[0] is self:
@@ -234,13 +204,9 @@ class Workflow:
         else:
             journal.seen[name], n_begun = self._seen, self.names.n_begun
             wait = work if isinstance(work, Wait) else None
-            if self._seen:
-                self._has_handled = True
             try:
                 if self._held or self._withholds:
                     await self._follow_failures(manner, name)
-                if self._gathers and manner.is_async and not self._has_ended:
-                    self._check_gathers()
                 if kind == "step":
                     self._working.add(name)
                 else:
@@ -291,11 +257,8 @@ class Workflow:
                     await self._hold(manner, name)
                 if self._pause is None and not self.retrying:
                     self._note_outcome(name)
-                    if manner.is_async:
-                        self._gathers.update(failed_gathers.gathers_above(
-                            asyncio.current_task()))
-                        if self._open is not None:
-                            self._open.note_outcome(kind, key, None)
+                    if manner.is_async and self._open is not None:
+                        self._open.note_outcome(kind, key, None)
                     raise
                 self._withholds = True
             except asyncio.CancelledError:
@@ -319,12 +282,11 @@ class Workflow:
                 elif name in journal.steps:
                     journal.note_replayed(name)
                 del journal.seen[name]
-                self.n_ended += 1
                 self._working.discard(name)
                 if self._held or self._watchers and self.is_idle():
                     self._tell()
         try:
-            await self._settle(manner, name)
+            await self._settle(manner)
         except asyncio.CancelledError:
             self._note_cancel(kind, name)
             if self._pause is None:
@@ -346,10 +308,6 @@ class Workflow:
             self._generated = self._generated or GeneratedValues(
                 self.run, self.journal)
             return self._generated
-
-    @cached_property
-    def late_closures(self) -> LateClosures:
-        return LateClosures(self.run, self.names)
 
     @cached_property
     def detached(self) -> set[str]:
@@ -413,11 +371,6 @@ class Workflow:
                 await self._turns_here().take_first()
         if self._pause or self._withholds and name not in self.journal.steps:
             raise Waits
-
-    def _check_gathers(self) -> None:
-        if failed_gathers.has_left_branches(self._gathers):
-            self._gathers.clear()
-            self.names.warn_once(failed_gathers.WARNING)
 
     def _lost_races(self) -> lost_races.LostRaces:
         self._races = self._races or lost_races.LostRaces(
@@ -515,7 +468,7 @@ class Workflow:
         step = inside.get()
         if (step and step[0] is self and step[1] in self.journal.open
                 and asyncio._get_running_loop() in self._turns):
-            wait = self._thread_waits.get(step[1]) or ThreadWait(*step[:3])
+            wait = self._thread_waits.get(step[1]) or ThreadWait(*step)
             self._thread_waits[step[1]] = wait
             wait.add(pool, call)
 
@@ -524,7 +477,7 @@ class Workflow:
         wait = self._thread_waits.get(name)
         return list(wait.calls.copy()) if wait else []
 
-    async def _settle(self, manner: Manner, name: str) -> None:
+    async def _settle(self, manner: Manner) -> None:
         """Lets the other branches of a gather or a TaskGroup go on until they
         wait, too. Between two steps they may need a few turns of the loop, or
         await something else."""
@@ -542,23 +495,11 @@ class Workflow:
                 if (self._pause or self._has_ended or self.run._reason
                         or self.journal.is_retry_due()):
                     return None
-                self._note_timer(name)
                 if not branches.may_go_on(self.names.n_begun):
                     return None
                 await asyncio.sleep(POLL_S)
         finally:
             branches.waiting.discard(task)
-
-    def _note_timer(self, wait: str) -> None:
-        """Warns of a timer that seems meant to end a wait."""
-        if not self._has_noted_timer and self._branches.has_timer(
-                sleeps=bool(self._overlaps.signals)):
-            self._has_noted_timer = True
-            warn(self.run,
-                 "step %s waits beside a timer of asyncio. A timer is not "
-                 "stored, so it begins anew after each pause and each retry. "
-                 "Give run.wait_for a timeout, use run.wait_any or run.sleep, "
-                 "or bound the retries of a step." % wait)
 
     def _too_old(self) -> Trouble:
         return Trouble(outcome.unrun(RuntimeError(
@@ -783,10 +724,6 @@ class Workflow:
                     self._stop(name, _not_awaited(name))
         if self.retrying:
             raised = await self._await_retries(manner, raised)
-        if self._defaults and (changed := change_of(self._defaults, None)):
-            warn(self.run, "the function has changed %s. Python shares that "
-                 "object between all calls, so a replay and other tasks begin "
-                 "with the change. Let the default be None." % changed[0])
         self._overlaps.report()
         if self._starts_over():
             self._report_start_over()
@@ -831,10 +768,6 @@ class Workflow:
         if is_own_error and (self._races or self.journal.cancels):
             with contextlib.suppress(Trouble):  # Its own error says more.
                 await self._lost_races().annul(manner)
-        if (isinstance(raised, StepFailed) and not self._has_handled
-                and "the result " not in raised.error):
-            check_handlers(self.names, raised, codes_of(
-                frame for frame, _ in traceback.walk_tb(raised.__traceback__)))
         if self._open_call and not (self.waits.cancelled_call
                                     or isinstance(raised, Again)):
             warn(self.run, "the function has ended while the children of step "
@@ -886,18 +819,6 @@ class Workflow:
             has_failed = isinstance(sys.exc_info()[1], StepFailed)
             return (run._attempt, True) if has_failed else None
         return try_of(self, step[1], step[2])
-
-    def note_plain_call(self, fn: Callable[..., Any]) -> None:
-        """Is told that the run calls a function under @task directly."""
-        step = inside.get()
-        if (step and "<" in getattr(step[3], "__qualname__", "")
-                and step[2] == NONE
-                and rules_of(fn)._replace(unused=()) != NONE):
-            self.names.warn_once(
-                "step %s calls %s in a lambda or a wrapper, and so without its "
-                "timeout and retries. Write run.step(name, %s, argument, ...), "
-                "or use functools.wraps."
-                % (step[1].partition("#")[0], fn.__name__, fn.__name__))
 
     # ---- The waits ----------------------------------------------------------
 

@@ -9,7 +9,7 @@ import time
 
 import redis
 from django.conf import settings
-from django.db import connection, models, transaction
+from django.db import connection, models
 from django.test.utils import CaptureQueriesContext
 
 import stint
@@ -84,16 +84,6 @@ def sleeps():
 @task
 def time_left():
     return stint.current_run().time_left()
-
-
-@stint.task
-def transacts(is_around_steps):
-    run = stint.current_run()
-    run.step("within", transaction.atomic(lambda: None))
-    if is_around_steps:
-        with transaction.atomic():
-            run.step("write", lambda: None)
-            run.sleep("pause", 0.01)
 
 
 class Number(models.Model):
