@@ -78,8 +78,11 @@ NODE = Package('client/node', ('*.*js', 'lib/**/*.*js'), 'lib/', ('',),
 PACKAGES = (PYTHON, NODE)
 
 
-def faults(package: Package, rooms: list[str], files: Files) -> Iterator[str]:
-    room_of = {**{package.rooms_begin + room: room for room in rooms},
+def faults(package: Package, rooms: list[str], folders: list[str],
+           files: Files) -> Iterator[str]:
+    """folders: those within rooms, each as ROOM/NAME."""
+    room_of = {**{package.rooms_begin + folder: folder.partition('/')[0]
+                  for folder in (*rooms, *folders)},
                **dict.fromkeys(package.public, rooms[0])}
     graph = {path: sorted(set(package.imports(path, files))) for path in files}
     for path, imported in graph.items():
@@ -111,12 +114,16 @@ def check_itself() -> None:
             ('_low/c.py', 'def f():\n from . import b', 'circle'),
             ('_low/c.py', 'if TYPE_CHECKING:\n from .._high import a', None),
             ('_attic/d.py', '', 'does not name'),
+            ('_low/attic/d.py', '', 'does not name'),
+            ('_low/nook/d.py', 'from ..c import x', None),
+            ('_low/nook/d.py', 'from ..._high.a import x', 'above'),
             ('lib/low/c.js', "const f = () => require('../high/a')", 'above'),
             ('lib/low/c.js', "require('./b.js')", 'circle'),
             ('lib/low/c.js', "/** @type {import('../high/a.js').A} */", None),
             ('lib/d.js', '', 'does not name')):
         package, files = (PYTHON, python) if '.py' in path else (NODE, node)
-        found = list(faults(package, ['high', 'low'], {**files, path: text}))
+        found = list(faults(package, ['high', 'low'], ['low/nook'],
+                            {**files, path: text}))
         assert [why in one for one in found] == [True] if why else not found, (
             text, found)
 
@@ -125,6 +132,7 @@ def main() -> bool:
     root = pathlib.Path(sys.argv[1])
     page = (root / PAGE).read_text()
     rooms = [row[0][0] for row in table(page, 'room | holds')]
+    folders = [row[0][0] for row in table(page, 'within a room | holds')]
     check_itself()
     found = []
     for package in PACKAGES:
@@ -134,7 +142,7 @@ def main() -> bool:
                  for path in sorted(folder.glob(pattern))}
         assert len(files) > 50, 'where are the sources?'
         found += [f'{package.folder}: {fault}'
-                  for fault in faults(package, rooms, files)]
+                  for fault in faults(package, rooms, folders, files)]
     print(*found, f'{len(found)} faults', sep='\n')
     return bool(found)
 

@@ -16,6 +16,10 @@ REPLACED = (
     ("run.sleep('a', '1h')", "run.sleep('a', '1 hour')"),  # still no span
 )
 IMPORT = re.compile(r"import \{([^}]*)\} from '([./\w]*/lib/)\w+\.c?js';")
+# Of the rooms of later releases, only this one has changed.
+IN_ROOMS = re.compile(
+    r"import \{([^}]*)\} from '([./\w]*/lib/)workflows/\w+\.js';"
+)
 EXPORTS = re.compile(r"^module\.exports = \{([^}]*)\};", re.M)
 
 
@@ -29,7 +33,7 @@ def homes(lib: Path) -> dict[str, list[str]]:
     return found
 
 
-def redirect(tree: Path) -> None:
+def redirect(tree: Path, is_flat: bool) -> None:
     """Rewrites the old tests in the tree. Their lines keep their numbers."""
     exported = homes(tree / "client/node/lib")
 
@@ -44,6 +48,8 @@ def redirect(tree: Path) -> None:
     for folder in ("client/node/test", "tests/system"):
         for file in (tree / folder).glob("*.mjs"):
             text = file.read_text()
-            for old, new in REPLACED:
+            for old, new in REPLACED if is_flat else ():
                 text = text.replace(old, new)
-            file.write_text(IMPORT.sub(imports, text))
+            file.write_text(
+                (IMPORT if is_flat else IN_ROOMS).sub(imports, text)
+            )

@@ -10,14 +10,14 @@ from pathlib import Path
 # counts, and otherwise the first.
 MOVES = {
     "_aio_pools": "_connection.aio_pools",
-    "_branches": "_workflows.branches",
+    "_branches": "_workflows.branches.outside_awaits",
     "_cron": "_queueing.cron",
     "_default": "_client.default_client",
     "_frames": "_worker.frames",
     "_generated": "_base.generated",
     "_hooks": "_runs.hooks",
     "_job": "_client.job",
-    "_journal": "_workflows.journal",
+    "_journal": "_workflows.journal.journal",
     "_outlet": "_worker.frames",
     "_parents": "_queueing.parents",
     "_quick": "_connection.driver",
@@ -27,13 +27,36 @@ MOVES = {
     "_testing": "_testing.testing",
     "_text": "_base.ids _base.time",
     "_url": "_connection.url",
-    "_workflow": "_workflows.workflow",
+    "_workflow": "_workflows.workflow _workflows.steps.keys",
 }
+# The same for the releases with rooms: old text, and what stands for it today.
+IN_ROOMS = (
+    ("_workflows import step_values", "_workflows.values import step_values"),
+    ("_workflows.branches.", "_workflows.branches.outside_awaits."),
+    ("_workflows.journal", "_workflows.journal.journal"),
+    ("_workflows.replay import Turns", "_workflows.journal.turns import Turns"),
+    ("_workflows.workflow import step_key", "_workflows.steps.keys import "
+     "step_key"),
+)
+# These cases of test_rows assert only warnings that are gone. A script runs
+# them, so may_fail cannot name them.
+LEFT_OUT = (
+    "test_a_step_that_leaves_writes_in_a_global_session_warns",
+    "test_a_failed_step_that_leaves_writes_warns",
+    "test_a_step_that_changes_a_row_gets_a_warning",
+    "test_a_row_that_the_workflow_loads_warns_only_if_unwritten",
+    "test_a_merge_over_a_newer_value_warns",
+    "test_a_new_row_that_is_changed_outside_a_session_warns",
+)
 
 
-def rewrite(text: str, package: Path) -> str:
+def rewrite(text: str, package: Path, is_flat: bool) -> str:
     """Returns the text of a test with today's names. Each line keeps its
     number."""
+    if not is_flat:
+        for old, new in IN_ROOMS:
+            text = text.replace(old, new)
+        return re.sub(rf"def (?={'|'.join(LEFT_OUT)})", "def _", text)
 
     def today(old: str, name: str | None) -> str:
         places = MOVES[old].split()

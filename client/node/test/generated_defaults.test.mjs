@@ -6,7 +6,7 @@ import {randomUUID} from 'node:crypto';
 
 import {task} from '../index.js';
 import {withDefaults} from '../lib/functions/schema_defaults.js';
-import {ARGUMENTS, Defaults} from '../lib/workflows/stored_defaults.js';
+import {ARGUMENTS, Defaults} from '../lib/workflows/values/stored_defaults.js';
 import {done, failureOf, note, outputOf, queue, scenario, t} from './scenario.mjs';
 
 const schemaOf = (read) => ({'~standard': {validate: (given) => {

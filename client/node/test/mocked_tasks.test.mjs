@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import {mock, test} from 'node:test';
 
 import {ChildFailed, task} from '../index.js';
-import {calleeOfMock} from '../lib/workflows/mocked_tasks.js';
+import {calleeOfMock} from '../lib/workflows/children/mocked_tasks.js';
 import {resultOf, scenario} from './scenario.mjs';
 
 const argumentsOf = (fake) => fake.mock.calls.map((call) => call.arguments.slice(1));

@@ -6,7 +6,7 @@ import {createRequire} from 'node:module';
 import {inspect} from 'node:util';
 
 import {NoRetry, task} from '../index.js';
-import {inside} from '../lib/workflows/branches.js';
+import {inside} from '../lib/workflows/steps/current.js';
 import {deploy, done, failureOf, note, outputOf, queue, resultOf, scenario, t} from './scenario.mjs';
 
 class PaymentError extends TypeError {}

@@ -13,7 +13,7 @@ import {idJoin, partName, partOfId, partSlot} from '../lib/base/ids.js';
 import {cronStart, taskMake} from '../lib/queueing/record.js';
 import {timeRead, timeWrite} from '../lib/base/time.js';
 import {urlRead} from '../lib/connection/url.js';
-import {stepKey} from '../lib/workflows/workflow.js';
+import {stepKey} from '../lib/workflows/steps/keys.js';
 
 const folder = new URL('../../../tests/vectors/', import.meta.url);
 

@@ -15,7 +15,7 @@ import required from '../index.cjs';
 import {around, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError, task,
         testing} from '../index.js';
 import {invoke} from '../lib/worker/invoke.js';
-import {Journal, Trouble} from '../lib/workflows/journal.js';
+import {Journal, Trouble} from '../lib/workflows/journal/journal.js';
 import {Run} from '../lib/worker/run.js';
 
 const DAY = {'~standard': {validate: (value) =>

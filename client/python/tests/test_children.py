@@ -9,6 +9,7 @@ from unittest import mock
 import stint
 import stint.aio
 from stint import ChildFailed
+from stint._workflows.journal.journal import Journal
 from workflow_case import Case, body, broken, done, double, flow, nested, note
 
 
@@ -180,7 +181,7 @@ class Children(Case):
         self.assertEqual(job.get(), "anew")
 
     def test_a_requeue_finds_children_whose_ids_are_not_stored(self):
-        ask = stint._workflows.journal.Journal.ask
+        ask = Journal.ask
 
         async def stops(journal, manner, op, *args, **named):
             if op == "part" and note("part") and done == ["part"]:
@@ -188,21 +189,21 @@ class Children(Case):
                 journal.check()
             return await ask(journal, manner, op, *args, **named)
 
-        with mock.patch.object(stint._workflows.journal.Journal, "ask", stops):
+        with mock.patch.object(Journal, "ask", stops):
             job = self.queue(lambda run: run.map("m", double, [1, 2]))
             self.assertEqual(self.failure(job).status, "STOPPED")
             self.client.requeue_task(job.id)
             self.assertEqual(job.get(), [2, 4])
 
     def test_children_are_queued_once_if_a_run_ends_halfway(self):
-        ask, failures = stint._workflows.journal.Journal.ask, [OSError("lost")]
+        ask, failures = Journal.ask, [OSError("lost")]
 
         async def loses(journal, manner, op, *args, **named):
             if op == "part" and failures:
                 raise failures.pop()
             return await ask(journal, manner, op, *args, **named)
 
-        with mock.patch.object(stint._workflows.journal.Journal, "ask", loses):
+        with mock.patch.object(Journal, "ask", loses):
             job = self.queue(lambda run: run.map(
                 "m", double.options(result_ttl=0), [1, 2]), retry_failed=1,
                 retry_delay=86400)

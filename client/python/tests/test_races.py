@@ -12,7 +12,7 @@ from functools import partial
 
 import branch_shapes
 from stint import NoRetry, task
-from stint._workflows.replay import Turns
+from stint._workflows.journal.turns import Turns
 from workflow_case import Case, done, double, note
 
 

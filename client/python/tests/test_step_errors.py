@@ -19,7 +19,7 @@ from unittest import mock
 import stint
 from stint import StepFailed, current_run, task
 from stint._base import stored_error
-from stint._workflows.journal import AWAITING
+from stint._workflows.journal.journal import AWAITING
 from workflow_case import Case, body, done, note
 
 

@@ -4,6 +4,7 @@ client/node/test/step_values.test.mjs has the same cases."""
 import enum
 import io
 import logging
+import pickle
 import sqlite3
 from collections import Counter, defaultdict, deque, namedtuple
 from dataclasses import dataclass, field, make_dataclass
@@ -64,6 +65,12 @@ class Values(Case):
         self.assertEqual(rows, [1])
         self.assertIn("raises RuntimeError when it is read (name)",
                       self.output(job))
+
+    def test_the_pickles_of_an_earlier_release_open(self):
+        for name in ("orm_rows\n_save", "orm_rows\n_refresh", "orm_rows\n_load",
+                     "stand_ins\nAttributes"):
+            found = pickle.loads(b"cstint._workflows.%s\n." % name.encode())
+            self.assertEqual(found.__name__, name.split()[1])
 
     def test_a_step_touches_nothing_that_it_is_given(self):
         touched = []

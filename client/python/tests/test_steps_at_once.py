@@ -187,8 +187,9 @@ class AtOnce(Case):
             return [await line.get(), await writing]
 
         for is_bare in False, True:
-            with mock.patch("stint._workflows.branches.PATIENCE_S",
-                            0.05 if is_bare else 1000):
+            with mock.patch(
+                    "stint._workflows.branches.outside_awaits.PATIENCE_S",
+                    0.05 if is_bare else 1000):
                 job = self.queue(reads, is_bare)
                 self.assertEqual(job.get(), [2, None])
             self.assertEqual("outside a step" in self.output(job), is_bare)
@@ -196,7 +197,7 @@ class AtOnce(Case):
         job = self.queue(lambda run: asyncio.run(reads(run, False)))
         self.assertEqual(job.get(), [2, None])
 
-    @mock.patch("stint._workflows.branches.PATIENCE_S", 1000)
+    @mock.patch("stint._workflows.branches.outside_awaits.PATIENCE_S", 1000)
     def test_a_pause_waits_for_a_clean_up_but_not_for_a_service_of_a_step(self):
         async def connect():
             services.append(asyncio.ensure_future(asyncio.sleep(1000)))
@@ -213,7 +214,7 @@ class AtOnce(Case):
         self.queue(tidy).get()
         self.assertEqual(done, [True, False])
 
-    @mock.patch("stint._workflows.branches.Branches.may_go_on",
+    @mock.patch("stint._workflows.branches.outside_awaits.Branches.may_go_on",
                 lambda *_: False)
     def test_a_branch_that_goes_on_after_the_pause_is_warned_of(self):
         async def late(run):

@@ -26,7 +26,7 @@ from django.utils.translation import lazy_number
 
 import stint
 from stint import task
-from stint._workflows import step_values
+from stint._workflows.values import step_values
 from values_case import NOW, Case, echo_of, got
 
 if TYPE_CHECKING:

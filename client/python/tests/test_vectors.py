@@ -11,7 +11,7 @@ from stint._control.error_digest import error_digest
 from stint._base.errors import Error, Refused
 from stint._queueing.record import Task
 from stint._connection.url import Url
-from stint._workflows.workflow import step_key
+from stint._workflows.steps.keys import step_key
 
 VECTORS = os.path.join(
     os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "tests",

@@ -14,7 +14,7 @@ const {argsRead, argsShorten, argsTrim, argsWrite,
 const {DELAY_NOTE, currentRun} = require('../runs/current.js');
 const {markFinal} = require('../runs/outcome.js');
 const {plainCall} = require('../workflows/start_over.js');
-const {plainCallCheck} = require('../workflows/step_retries.js');
+const {plainCallCheck} = require('../workflows/steps/retries.js');
 const {directRun} = require('./direct_call.js');
 const {optionsJoin} = require('./settings.js');
 

@@ -12,8 +12,8 @@ const {keysLoad, seal} = require('../queueing/encryption.js');
 const {answerFrame} = require('../worker/invoke.js');
 const {Run} = require('../worker/run.js');
 const {siblingsWatch} = require('../worker/sibling_promises.js');
-const {allsWatch} = require('../workflows/failed_alls.js');
-const {racesWatch} = require('../workflows/racing_waits.js');
+const {allsWatch} = require('../workflows/branches/failed_alls.js');
+const {racesWatch} = require('../workflows/branches/racing_waits.js');
 const {warn} = require('../workflows/warn.js');
 
 const STATUSES = {done: 'COMPLETED', failed: 'FAILED', again: 'CONTINUED',

@@ -19,7 +19,7 @@ const {hooksStart, hooksStop} = require('../runs/hooks.js');
 const {traceback} = require('../runs/outcome.js');
 const {invoke} = require('../worker/invoke.js');
 const {Run} = require('../worker/run.js');
-const {inside} = require('../workflows/branches.js');
+const {inside} = require('../workflows/steps/current.js');
 const {serverMake} = require('./fake_redis.js');
 const {Held} = require('./fake_worker.js');
 

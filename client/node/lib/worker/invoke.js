@@ -12,8 +12,8 @@ const {argsRead, Mismatch, travelled, valueWrite} = require('../functions/typed_
 const {hooksAround} = require('../runs/hooks.js');
 const {childCause, failureFrame, isFinal, markFinal, resultText} = require('../runs/outcome.js');
 const {isTracing, traceRun} = require('../runs/tracing.js');
-const {handlerNote} = require('../workflows/branches.js');
-const {CHECKS_AGAIN, changeWarn} = require('../workflows/step_values.js');
+const {handlerNote} = require('../workflows/branches/outside_awaits.js');
+const {CHECKS_AGAIN, changeWarn} = require('../workflows/values/step_values.js');
 const {Run} = require('./run.js');
 
 /** @typedef {import('../tasks/settings.js').Definition} Definition */

@@ -4,7 +4,7 @@
 // undo overlaps them. A workflow looks after the branches outside its steps itself.
 'use strict';
 const {current} = require('../runs/current.js');
-const {inside} = require('../workflows/branches.js');
+const {inside} = require('../workflows/steps/current.js');
 const {Run} = require('./run.js');
 
 /** @type {WeakMap<Run, Promise<unknown>>} resolves when the run's siblings have settled */

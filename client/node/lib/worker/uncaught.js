@@ -12,8 +12,8 @@ const {registry} = require('../functions/registry.js');
 const {current} = require('../runs/current.js');
 const {failureFrame, isFinal} = require('../runs/outcome.js');
 const {sharedCaller} = require('../runs/shared_callbacks.js');
-const {inside} = require('../workflows/branches.js');
-const {rejectionNote} = require('../workflows/cut_off_steps.js');
+const {inside} = require('../workflows/steps/current.js');
+const {rejectionNote} = require('../workflows/branches/cut_off_steps.js');
 const {warn} = require('../workflows/warn.js');
 const {uncaughtLog} = require('./protocol.js');
 

@@ -5,11 +5,11 @@
 const {idMake} = require('../base/ids.js');
 const {jsonRead} = require('../base/json.js');
 const {childCause, failureFrame} = require('../runs/outcome.js');
-const {failureMake} = require('./child_tasks.js');
-const {returned} = require('./children.js');
-const {Journal, Trouble} = require('./journal.js');
-const {encoded, storedText} = require('./step_values.js');
-const {Steps} = require('./steps.js');
+const {failureMake} = require('./children/child_tasks.js');
+const {returned} = require('./children/children.js');
+const {Journal, Trouble} = require('./journal/journal.js');
+const {Steps} = require('./methods.js');
+const {encoded, storedText} = require('./values/step_values.js');
 const {Workflow} = require('./workflow.js');
 
 /** @param {string} name @param {string} what */
@@ -56,7 +56,7 @@ class DirectSteps extends Steps {
                                  new Forgetful('', () => {}), () => {}));
     }
 
-    /** @param {string} name @param {import('./children.js').Callee} callee
+    /** @param {string} name @param {import('./children/children.js').Callee} callee
      * @param {unknown[][]} calls @param {boolean} isMap */
     async childrenDo(name, callee, calls, isMap) {
         if (callee.direct === undefined)

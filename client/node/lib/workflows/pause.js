@@ -5,7 +5,8 @@
 // a pause.
 'use strict';
 const {clearTimeout, nextTick, setTimeout} = require('../base/real_timers.js');
-const {hasTime, inside, isFileBusy, isOutside, LOOK_MS, PATIENCE_MS} = require('./branches.js');
+const {hasTime, isFileBusy, isOutside, LOOK_MS, PATIENCE_MS} = require('./branches/outside_awaits.js');
+const {inside} = require('./steps/current.js');
 const {warn} = require('./warn.js');
 
 const FILE_LOOKS = 200; // how long a pause waits for files

@@ -9,7 +9,7 @@ const {jsonWrite} = require('../base/json.js');
 const {registry} = require('../functions/registry.js');
 const {isData, isScalar} = require('../functions/schema_defaults.js');
 const {argsRead, argsTrim, argsWrite, lostAt, travelled} = require('../functions/typed_values.js');
-const {changeWarn} = require('./step_values.js');
+const {changeWarn} = require('./values/step_values.js');
 const {warn} = require('./warn.js');
 
 /** The task that a run calls as a plain function. Its arguments are not those of the run.

@@ -4,7 +4,6 @@
 // to wait. A run gets its Workflow at its first step.
 'use strict';
 const {AsyncResource} = require('node:async_hooks');
-const {createHash} = require('node:crypto');
 
 const {StepFailed, StintError} = require('../base/errors.js');
 const {STEP_NAME_BYTES_MAX} = require('../base/generated.js');
@@ -14,28 +13,29 @@ const {causeBuilt, causeOfTask, causeStored, firstMiss} = require('../base/store
 const {warnOnce} = require('../base/warn.js');
 const {registry} = require('../functions/registry.js');
 const {failureFrame, isFinal, markFinal, markUnrun} = require('../runs/outcome.js');
-const {LOOK_MS, inside, isOneDue, longestFired, outcomeNote,
-       timersOf} = require('./branches.js');
-const {followed} = require('./cut_off_steps.js');
-const {restEnd} = require('./failed_alls.js');
-const {LEAVES, Trouble, WAITS} = require('./journal.js');
+const {followed} = require('./branches/cut_off_steps.js');
+const {restEnd} = require('./branches/failed_alls.js');
+const {LOOK_MS, isOneDue, longestFired, outcomeNote, timersOf} = require('./branches/outside_awaits.js');
+const {Overlaps} = require('./branches/racing_waits.js');
+const {LEAVES, Trouble, WAITS} = require('./journal/journal.js');
+const {Turns} = require('./journal/turns.js');
 const {Pause} = require('./pause.js');
-const {Overlaps} = require('./racing_waits.js');
-const {Turns} = require('./replay.js');
 const {plainCall, startOverFrame} = require('./start_over.js');
-const {StepNames} = require('./step_names.js');
-const {StepPromise} = require('./step_promise.js');
-const {detailOf, raisedOption} = require('./step_retries.js');
-const {StepRounds} = require('./step_rounds.js');
-const {decoded, plainText, responseNote, typedText} = require('./step_values.js');
-const {Wait} = require('./wait_signals.js');
-const {Waits} = require('./waits.js');
+const {inside} = require('./steps/current.js');
+const {stepKey} = require('./steps/keys.js');
+const {StepNames} = require('./steps/names.js');
+const {StepPromise} = require('./steps/promise.js');
+const {detailOf, raisedOption} = require('./steps/retries.js');
+const {StepRounds} = require('./steps/rounds.js');
+const {decoded, plainText, responseNote, typedText} = require('./values/step_values.js');
+const {Wait} = require('./waits/signals.js');
+const {Waits} = require('./waits/waits.js');
 const {refusal, warn} = require('./warn.js');
 
 /** @typedef {import('../functions/typed_values.js').Schema} Schema */
 /** @typedef {{error?: unknown, value?: unknown, again?: string}} Outcome of a handler, or the
  *     frame with which its run ends at a step */
-/** @typedef {import('./step_retries.js').Rules} Rules */
+/** @typedef {import('./steps/retries.js').Rules} Rules */
 /** @typedef {(name: string, timers: any[]) => Promise<unknown>} Work does a step. It gets the name
  *     with its count, and the timers that the handler starts together with the step */
 
@@ -44,16 +44,6 @@ const METHODS = {step: 'run.step', sleep: 'run.sleep', signal: 'run.waitFor',
 const BLOCKED_MS = 500; // as for the worker's event=stall
 const MINIFIED = /^[\w$]{1,2}$/;
 const LEFT = '{"type":"again","workflow":true,"left":true}';
-
-/** tests/vectors/step_keys.json has examples.
- * @param {Record<string, any>} task @param {string} name */
-function stepKey(task, name) {
-    const scheduled = task.workflow?.unscheduled ? '' : task.scheduled_time ?? '';
-    return createHash('sha256').update(
-        `${task.group_name ?? 'main'}/${task.id} ${task.queued_time ?? ''} ${
-            scheduled} ${task.workflow?.generation ?? 0} ${name}`)
-        .digest('hex').slice(0, 32);
-}
 
 /** Returns the error about a name that no step may have.
  * @param {unknown} name */
@@ -67,7 +57,7 @@ function nameError(name) {
 }
 
 /** @param {import('../worker/run.js').Run} run @param {string} name
- * @param {import('./journal.js').Step} step a FAILED one */
+ * @param {import('./journal/journal.js').Step} step a FAILED one */
 function failureOf(run, name, {error, error_class: errorClass, timeout, cause}) {
     const onMiss = firstMiss((field) => warn(run, `the cause of step ${name} lacks the field ${
         field}, which is not stored. To use it, catch the error inside the step.`));
@@ -79,7 +69,7 @@ function failureOf(run, name, {error, error_class: errorClass, timeout, cause}) 
 }
 
 /** The first release with workflows gave the failure of a run.step to the handler at once.
- * @param {import('./journal.js').Step | undefined} step */
+ * @param {import('./journal/journal.js').Step | undefined} step */
 function isOfFirstRelease(step) {
     return step?.kind === 'step' && step.status === 'FAILED' && step.cause === undefined &&
         Boolean(step.error_class);
@@ -113,7 +103,7 @@ class Workflow {
     #hasBlocked = false;
     /** @type {Promise<void> | undefined} */
     #loading;
-    /** @type {import('./stored_defaults.js').Defaults | undefined} once a schema has read a value */
+    /** @type {import('./values/stored_defaults.js').Defaults | undefined} once a schema has read a value */
     defaults;
     #hasNotedPass = false;
     #hasNotedOldState = false;
@@ -136,7 +126,7 @@ class Workflow {
     #trouble;
     /** @type {Outcome | undefined} the run leaves, or starts over */
     #ending;
-    /** @type {import('./replay.js').Replay | undefined} if earlier runs have stored steps */
+    /** @type {import('./journal/replay.js').Replay | undefined} if earlier runs have stored steps */
     replay;
     isSaving = () => false; // a run.save waits for Redis
     /** @type {Map<StepFailed, unknown>} what the functions of FAILED steps have thrown */
@@ -163,7 +153,7 @@ class Workflow {
     /** @type {string | undefined} a call whose children go on */
     #openCall;
 
-    /** @param {import('../worker/run.js').Run} run @param {import('./journal.js').Journal} journal
+    /** @param {import('../worker/run.js').Run} run @param {import('./journal/journal.js').Journal} journal
      * @param {(outcome: Outcome) => void} end ends the run */
     constructor(run, journal, end) {
         this.run = run;
@@ -731,7 +721,7 @@ class Workflow {
     }
 
     /** No variable of the awaiting code may keep the function's promise: see cut_off_steps.js.
-     * @param {import('./branches.js').Within} step @param {(step: {key: string}) => unknown} fn
+     * @param {import('./steps/current.js').Within} step @param {(step: {key: string}) => unknown} fn
      * @param {(value: unknown) => unknown} take */
     #call(step, fn, take) {
         return followed(step, inside.run(step, fn, new StepArgument(this.run, step.name)), take);
@@ -745,7 +735,7 @@ class Workflow {
         this.#hasBlocked = true;
     }
 
-    /** @param {string} name @param {import('./journal.js').Step} step @param {Outcome} [failure] */
+    /** @param {string} name @param {import('./journal/journal.js').Step} step @param {Outcome} [failure] */
     #retryOf(name, step, failure) {
         (this.#retrying ??= new Map()).set(name, failure);
         this.journal.retryNote(step.until ?? 0);
@@ -805,4 +795,4 @@ class Workflow {
     }
 }
 
-module.exports = {Workflow, stepKey};
+module.exports = {Workflow};

@@ -25,8 +25,8 @@ from .._functions.untyped_values import without_models
 if TYPE_CHECKING:
     from .._client.client import Client
     from .._client.job import Job
-    from .._workflows.step_types import (AwaitedSteps, Child, ChildOfOne, Item,
-                                         P, T)
+    from .._workflows.method_types import (AwaitedSteps, Child, ChildOfOne,
+                                           Item, P, T)
     from .._workflows.workflow import Workflow
 
 
@@ -97,7 +97,7 @@ class Run:
     # What its function has got, if annotations have converted that.
     _arguments: tuple[list[Any], dict[str, Any]] | None = None
     _outer: Run | None = None  # for a plain call, the run that makes it
-    _n_unawaited = 0  # saves that _workflows/replay.py has sent
+    _n_unawaited = 0  # saves that _workflows/journal/replay.py has sent
     _has_read_state = _is_state_old = False
     _knows_cancel = False  # Any of the task's code may have learnt of it.
     _interrupted: int | None = None  # the thread that the cancel has reached

@@ -19,7 +19,7 @@ from .._queueing.encryption import keys_load
 from .._runs.outcome import answered, clean
 from .._runs.run import Run
 from .._workflows.warn import warn
-from .._workflows.steps import steps_of
+from .._workflows.methods import steps_of
 from .fake_redis import ResponseError, Server
 
 _STATUSES = {"done": "COMPLETED", "failed": "FAILED", "again": "CONTINUED",

@@ -32,7 +32,7 @@ from .._runs import hooks, outcome, run as _run
 from .._worker import invoke
 from .._worker.cancel import Gate
 from .._worker.event_loop import Loop
-from .._workflows import branch_order
+from .._workflows.branches import branch_order
 from .fake_redis import Server
 from .fake_worker import Held
 

@@ -18,14 +18,12 @@ from .._functions.signature import Arguments, WrongCall
 from .._runs import hooks, outcome, run as _run, tracing
 from .._runs.outcome import Frame
 from .._runs.run import Run
-from .._workflows.generated_values import arguments_generate
-from .._workflows.journal import AWAITING, BLOCKING, Manner, Trouble, finish
-from .._workflows.step_names import note_return
-from .._workflows.step_values import (
-    CHECKS_AGAIN,
-    frame_of_child,
-    frame_of_workflow,
-)
+from .._workflows.values.generated_values import arguments_generate
+from .._workflows.journal.journal import (AWAITING, BLOCKING, Manner, Trouble,
+                                          finish)
+from .._workflows.steps.names import note_return
+from .._workflows.values.step_values import (CHECKS_AGAIN, frame_of_child,
+                                             frame_of_workflow)
 from .._workflows.workflow import Workflow
 from .cancel import Gate, Way, in_this_task
 from .event_loop import Loop

@@ -36,10 +36,10 @@ from .._functions.registry import Handler, handlers, registry
 from .._runs import leftovers, outcome, run as _run
 from .._runs.outcome import Frame
 from .._runs.run import Run
-from .._workflows import branch_order
-from .._workflows.journal import deliver
-from .._workflows.step_work import may_be_cancelled
-from .._workflows.steps import steps_of
+from .._workflows.branches import branch_order
+from .._workflows.journal.journal import deliver
+from .._workflows.steps.work import may_be_cancelled
+from .._workflows.methods import steps_of
 from . import cancel, cancel_shield, invoke, output
 from .cancel import Gate
 from .event_loop import SIGNAL_S, Loop
@@ -202,7 +202,7 @@ class Session:
 
     def tell_step(self, run: Run, text: str,
                   loop: asyncio.AbstractEventLoop | None) -> bool:
-        """See Line in _workflows/journal.py."""
+        """See Line in _workflows/journal/journal.py."""
         if os.getpid() != self._pid:
             raise RuntimeError(_FORKED)
         if loop and len(self._active) > 1:
@@ -214,7 +214,7 @@ class Session:
     def ask_step(self, run: Run, text: str, n: int,
                  loop: asyncio.AbstractEventLoop | None,
                  is_urgent: bool, is_only: bool) -> Frame | None:
-        """See Line in _workflows/journal.py. Getting the answer from the reader
+        """See Line in _workflows/journal/. Getting the answer from the reader
         takes longer than an empty step, so this thread reads it if it can."""
         if os.getpid() != self._pid:
             raise RuntimeError(_FORKED)

@@ -12,9 +12,9 @@ from typing import Any, NoReturn
 from .._base.ids import id_make
 from .._runs import outcome
 from .._runs.run import Run
-from .children import Call, Callee, failure, returned
-from .journal import Journal, Manner, Step, Trouble
-from .steps import Steps
+from .children.children import Call, Callee, failure, returned
+from .journal.journal import Journal, Manner, Step, Trouble
+from .methods import Steps
 from .workflow import Work, Workflow
 
 

@@ -16,7 +16,7 @@ from typing import Any, NoReturn
 
 from .._base.errors import StepFailed
 from .._runs.run import Again, Cancelled, Run
-from .replay import SETTLE_TURNS
+from .journal.turns import SETTLE_TURNS
 from .warn import warn
 
 CATCHES_MAX = 20  # then the pause is raised in the handler that catches it
@@ -146,7 +146,7 @@ class Pause:
         if self._tracers:
             sys.settrace(self._tracers[0])
         # gather passes on the failure of one step while another one pauses,
-        # and branches.py cancels a function that the pause does not reach.
+        # and Branches cancels a function that the pause does not reach.
         # asyncio.wait returns at the pause, although nobody has caught that.
         is_passed_on = self._n_unwinding and _strand() not in self._catches
         if not (_is_pause(raised) or is_passed_on or isinstance(

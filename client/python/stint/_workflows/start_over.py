@@ -13,8 +13,8 @@ from .._functions.registry import handlers
 from .._functions.signature import WrongCall
 from .._functions.typed_values import fitted
 from .._runs.run import Run, plain
-from .step_values import warn_of_dropped
-from .unknown_members import note_left_out, with_unknown
+from .values.step_values import warn_of_dropped
+from .values.unknown_members import note_left_out, with_unknown
 
 
 def next_arguments(run: Run, args: Sequence[Any],

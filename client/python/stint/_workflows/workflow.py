@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import hashlib
 import inspect
 import queue
 import re
@@ -22,23 +21,25 @@ from .._base.errors import Error, StepFailed
 from .._base.generated import STEP_NAME_BYTES_MAX
 from .._runs import outcome
 from .._runs.run import Again, NoRetry, Run
-from . import lost_races
-from .branches import POLL_S, Branches
-from .generated_values import GeneratedValues, arguments_generate
-from .journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line, Manner,
-                      Step, Trouble, Waits, deliver, finish)
-from .open_branches import OpenBranches
+from .branches import lost_races
+from .branches.open_branches import OpenBranches
+from .branches.outside_awaits import POLL_S, Branches
+from .branches.racing_waits import Overlaps, is_raced
+from .branches.thread_waits import ThreadWait
+from .branches.wait_task import WaitTask
+from .journal.journal import (AWAITING, BLOCKING, Box, Journal, Leaves, Line,
+                              Manner, Step, Trouble, Waits, deliver, finish)
+from .journal.replay import Replay
+from .journal.turns import SETTLE_TURNS, Turns
 from .pause import Pause, Paused
-from .racing_waits import Overlaps, is_raced
-from .replay import SETTLE_TURNS, Replay, Turns
 from .start_over import next_arguments
-from .step_names import StepNames
-from .step_rounds import StepRounds
-from .step_work import inside, is_of_first_release, try_of
-from .thread_waits import ThreadWait
-from .wait_signals import LONG_AGO, StoredWaits, Wait
-from .wait_task import WaitTask
-from .waits import STOP_THEM, Waiting
+from .steps.keys import step_key
+from .steps.names import StepNames
+from .steps.rounds import StepRounds
+from .steps.work import inside, is_of_first_release, try_of
+from .values.generated_values import GeneratedValues, arguments_generate
+from .waits.signals import LONG_AGO, StoredWaits, Wait
+from .waits.waits import STOP_THEM, Waiting
 from .warn import refusal, warn
 
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
@@ -48,18 +49,9 @@ _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
 # Does a step. It gets its manner, and its name with the count.
 Work = Callable[[Manner, str], Awaitable[Any]]
 
+
 def _is_in_step() -> bool:
     return inside.get() is not None
-
-
-def step_key(task: Mapping[str, Any], name: str) -> str:
-    """tests/vectors/step_keys.json has examples."""
-    workflow = task.get("workflow", {})
-    text = "%s/%s %s %s %d %s" % (
-        task.get("group_name", "main"), task["id"], task.get("queued_time", ""),
-        "" if workflow.get("unscheduled") else task.get("scheduled_time", ""),
-        workflow.get("generation", 0), name)
-    return hashlib.sha256(text.encode("utf-8")).hexdigest()[:32]
 
 
 @lru_cache(maxsize=1024)

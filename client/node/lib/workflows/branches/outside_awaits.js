@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: MIT
+// Tells whether a branch of a workflow may be awaiting something outside a step, so that the
+// pause can wait for it. Node.js does not say what a function awaits. So this file notes what the
+// handler starts outside its steps: timers, programs, and requests on sockets.
+//
+// A branch may begin before the first step, so a run is watched from its start. That ends for
+// a function when one of its runs has had no step, unless another has had one.
+'use strict';
+const {createHook} = require('node:async_hooks');
+const {Socket} = require('node:net');
+
+const {ChurnMap} = require('../../base/churn_map.js');
+const {current} = require('../../runs/current.js');
+const {isOwnSocket} = require('../../runs/shared_callbacks.js');
+const {inside} = require('../steps/current.js');
+
+/** @typedef {import('../../worker/run.js').Run} Run */
+/** @typedef {() => boolean} Probe tells whether one thing is still under way */
+
+const PATIENCE_MS = 5000; // what takes longer may be a service
+const LOOK_MS = 5; // between two calls of isOutside
+const LAST_MS = 1000; // of the run's timeout, which no patience uses up
+const QUIET_LOOKS = 10; // a socket has answered if it is silent for so many
+const PROBES_MAX = 1000; // of a run; then the oldest goes
+
+/** @type {Map<string, boolean>} for each function that has run, whether it has steps */
+const hasSteps = new Map();
+/** The watched runs, since when their timeouts count, and what they have started.
+ * `timers` are those since the handler last got the outcome of a step.
+ * @type {ChurnMap<Run, {sinceMs: number, probes: Map<object, Probe>, timers?: any[]}>} */
+const watched = new ChurnMap();
+/** @type {WeakMap<object, Probe>} for each socket, its last request */
+const requests = new WeakMap();
+let isWrapped = false;
+
+/** @param {any} timer */
+const isSet = (timer) => !timer._destroyed && timer.hasRef() && !timer._repeat;
+
+/** @type {Record<string, (resource: any) => boolean>} */
+const IS_UNDER_WAY = {
+    Timeout: (timer) => isSet(timer) && timer._idleTimeout < PATIENCE_MS,
+    Immediate: (immediate) => !immediate._destroyed && immediate.hasRef(),
+    PROCESSWRAP: (program) => program.hasRef() === true};
+
+/** Notes a thing, if the calling code belongs to a watched run and to none of its steps.
+ * @param {any} thing @param {Probe} probe */
+function note(thing, probe) {
+    const run = current.storage.getStore(), probes = watched.get(run)?.probes;
+    if (probes === undefined || inside.getStore()?.flow.run === run)
+        return;
+    probes.set(thing, probe);
+    if (thing._idleTimeout > 0 && timersOf(run).length < PROBES_MAX)
+        timersOf(run).push(thing);
+    if (probes.size > PROBES_MAX)
+        probes.delete(probes.keys().next().value);
+}
+
+const hook = createHook({init(id, type, trigger, resource) {
+    if (type !== 'PROMISE' && Object.hasOwn(IS_UNDER_WAY, type))
+        note(resource, () => IS_UNDER_WAY[type](resource));
+}});
+
+/** An answer may come in pieces. But once somebody else has asked, they may be for that one.
+ * @param {Socket} socket */
+function requestNote(socket) {
+    let {bytesRead} = socket, nQuiet = -Infinity;
+    const probe = () => {
+        if (socket.bytesRead !== bytesRead && (nQuiet < 0 || requests.get(socket) === probe))
+            [bytesRead, nQuiet] = [socket.bytesRead, 0];
+        return (socket.connecting || socket.readable) && nQuiet++ < QUIET_LOOKS;
+    };
+    requests.set(socket, probe);
+    note(socket, probe);
+}
+
+function socketsWrap() {
+    isWrapped = true;
+    for (const name of ['connect', 'write']) {
+        const plain = Socket.prototype[name];
+        Socket.prototype[name] = function (...args) {
+            if (watched.size > 0 && !isOwnSocket(this) && !('_isStdio' in this))
+                requestNote(this);
+            return plain.apply(this, args);
+        };
+    }
+}
+
+/** @param {Run} run */
+function watch(run) {
+    if (!isWrapped)
+        socketsWrap();
+    if (watched.size === 0)
+        hook.enable();
+    watched.set(run, {sinceMs: performance.now(), probes: new Map()});
+}
+
+/** Is told that the handler of a run begins.
+ * @param {Run} run */
+function handlerNote(run) {
+    if (hasSteps.get(run.function) !== false || run.task.workflow?.steps > 0)
+        watch(run);
+}
+
+/** Is told that a run begins its first step.
+ * @param {Run} run */
+function workflowNote(run) {
+    hasSteps.set(run.function, true);
+    if (!watched.has(run))
+        watch(run);
+}
+
+/** Tells whether a run may be that of a workflow.
+ * @param {Run | undefined} run */
+const isWatched = (run) => watched.size > 0 && watched.has(run);
+
+/** Is told that the timeout of a run begins anew.
+ * @param {Run} run @param {number} nowMs */
+function restartNote(run, nowMs) {
+    const noted = watched.get(run);
+    if (noted !== undefined)
+        noted.sinceMs = nowMs;
+}
+
+/** Is told that a run is over.
+ * @param {Run} run */
+function endNote(run) {
+    if (!isWatched(run))
+        return;
+    watched.delete(run);
+    if (!hasSteps.has(run.function))
+        hasSteps.set(run.function, false);
+    if (watched.size === 0)
+        hook.disable();
+}
+
+/** Returns the list of the timers that the handler starts until it gets the next outcome.
+ * @param {Run} run @returns {any[]} */
+function timersOf(run) {
+    const noted = watched.get(run);
+    return noted === undefined ? [] : noted.timers ??= [];
+}
+
+/** Returns the ms of the longest of these timers that has fired, or 0. One that was cleared before
+ * its time has -1.
+ * @param {any[]} timers */
+function longestFired(timers) {
+    return timers.reduce((ms, one) => one._destroyed ? Math.max(ms, one._idleTimeout) : ms, 0);
+}
+
+/** Tells whether one of these timers has at most so many ms, and is still to fire.
+ * @param {any[]} timers @param {number} ms */
+function isOneDue(timers, ms) {
+    return timers.some((one) => !one._destroyed && !one._repeat && one._idleTimeout <= ms);
+}
+
+/** Is told that the handler gets the outcome of a step.
+ * @param {Run} run */
+function outcomeNote(run) {
+    if (watched.get(run)?.timers !== undefined)
+        watched.get(run).timers = undefined;
+}
+
+/** Tells whether something that the run has started outside its steps is under way.
+ * @param {Run} run */
+function isOutside(run) {
+    const probes = watched.get(run)?.probes ?? new Map();
+    for (const [thing, probe] of probes)
+        if (!probe())
+            probes.delete(thing);
+    return probes.size > 0;
+}
+
+/** Tells whether the timeout of a watched run allows more patience.
+ * @param {Run} run */
+function hasTime(run) {
+    return performance.now() - watched.get(run).sinceMs < run.timeout * 1000 - LAST_MS;
+}
+
+/** A branch may be reading a file or importing a module. Node.js does not tell whose request
+ * that is. */
+function isFileBusy() {
+    return /** @type {any} */ (process).getActiveResourcesInfo?.()
+        .some((kind) => /^(FSReq|CloseReq)/.test(kind));
+}
+
+module.exports = {LOOK_MS, PATIENCE_MS, endNote, handlerNote, hasTime, isFileBusy, isOneDue,
+                  isOutside, isWatched, longestFired, outcomeNote, restartNote, timersOf, workflowNote};

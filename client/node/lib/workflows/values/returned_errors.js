@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: MIT
+// Keeps the errors within the value of a step, as in {data, error} or from Promise.allSettled. The
+// step's result has what JSON makes of each. Their copies are stored beside it, by their places.
+'use strict';
+const {causeBuilt, causeStored, isError} = require('../../base/stored_error.js');
+
+/** @typedef {[string[], object]} Placed the keys that lead to an error, and its stored copy */
+
+/** Returns the value with plain objects in the place of its errors, and adds these to `found`.
+ * @param {any} value that has JSON @param {Placed[]} found @param {string[]} place
+ * @returns {unknown} */
+function withoutErrors(value, found, place = []) {
+    if (value === null || typeof value !== 'object' || typeof value.toJSON === 'function')
+        return value;
+    const nBefore = found.length;
+    if (isError(value))
+        found.push([place, causeStored(value)]);
+    const members = Object.entries(value)
+        .map(([key, one]) => [key, withoutErrors(one, found, [...place, key])]);
+    return found.length === nBefore ? value
+        : Array.isArray(value) ? members.map(([, one]) => one) : Object.fromEntries(members);
+}
+
+/** Returns the value with the copies of its errors. Each has the JSON that it replaces, so a
+ * handler can pass it on.
+ * @param {unknown} value @param {Placed[]} errors @param {(field: string) => void} onMiss */
+function withErrors(value, errors, onMiss) {
+    const box = {value};
+    for (const [place, stored] of errors) {
+        const keys = ['value', ...place], last = keys.pop();
+        const holder = keys.reduce((one, key) => one[key], box), json = holder[last];
+        holder[last] = Object.defineProperties(Object(causeBuilt(stored, onMiss)), {
+            ...Object.getOwnPropertyDescriptors(json),
+            toJSON: {value: () => json, configurable: true, writable: true}});
+    }
+    return box.value;
+}
+
+module.exports = {withErrors, withoutErrors};

@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: MIT
+"""The timeout and the retries that a step has of its own, because its function
+is under @task."""
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from typing import Any, NamedTuple
+
+from ..._base.generated import TEN_YEARS_S
+from ..._functions.registry import Errors, Handler, handlers
+from ..._queueing.options import each_read
+from ..._runs.run import Retry, Run
+from ..children.mocked_tasks import task_replaced_by
+
+_RETRY_OPTIONS = ("retry_failed", "retry_delay", "retry_backoff",
+                  "retry_max_delay")
+
+
+class Rules(NamedTuple):
+    timeout_ms: int | None = None
+    retries: int | None = None
+    retry_on: Errors | None = None
+    detail: str = " retry=,,,"  # follows in the detail of a failure
+    unused: tuple[str, ...] = ()  # the options that only a task can have
+
+
+NONE = Rules()
+
+
+def _ms(seconds: float | None) -> int | None:
+    return None if seconds is None else math.ceil(round(seconds * 1000, 3))
+
+
+def _detail(*values: float | None) -> str:
+    return " retry=" + ",".join("" if v is None else "%.15g" % min(v, 10**14)
+                                for v in values)
+
+
+def rules_of(fn: Callable[..., Any]) -> Rules:
+    call = getattr(getattr(fn, "options", None), "__self__", None)
+    handler = getattr(call, "_handler", None)
+    if not isinstance(handler, Handler):  # a mock has any attribute
+        handler = task_replaced_by(fn)
+    if handler is None:
+        return NONE
+    given = {k: v for k, v in handler.defaults.items() if v is not None}
+    own = each_read(given, {})  # @task has checked them
+    retries, delay, backoff, max_delay = map(own.get, _RETRY_OPTIONS)
+    return Rules(_ms(own.get("timeout", handler.settings.get("timeout"))),
+                 retries, handler.retry_on,
+                 _detail(retries, _ms(delay), backoff, _ms(max_delay)),
+                 tuple(sorted(given.keys() - {"timeout", *_RETRY_OPTIONS})))
+
+
+def raised_option(run: Run, rules: Rules, is_timeout: bool) -> str:
+    """Returns the option, with its value, that has ended a step although the
+    workflow's @task gives more. Returns "" if there is none."""
+    handler = handlers.get(run.function)
+    now = rules_of(handler.public) if handler else NONE
+    if is_timeout and rules.timeout_ms is None and (
+            (now.timeout_ms or 0) > (_ms(run._timeout_s) or math.inf)):
+        return "timeout=%g" % run._timeout_s
+    retries = run.task.get("retry_failed", 0)
+    if rules.retries is None and now.retries and retries >= 0 and (
+            not 0 <= now.retries <= retries):
+        return "retry_failed=%d" % retries
+    return ""
+
+
+def detail_of(rules: Rules, error: Exception) -> str:
+    """Returns the detail of a failure. A Retry chooses the delay."""
+    if isinstance(error, Retry):
+        return _detail(rules.retries, _ms(min(error.after, TEN_YEARS_S)), 1, 0)
+    return rules.detail
