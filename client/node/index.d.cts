@@ -1345,5 +1345,6 @@ export interface Testing {
 }
 
 /** Gives all clients a queue in memory instead of Redis, until close() or the
- * next testing(). `now` sets its clock. With `eager`, queueing runs what is due. */
-export function testing(options?: {now?: Date | string, eager?: boolean}): Promise<Testing>;
+ * next testing(). `now` sets its clock. With `eager`, queueing runs what is due. With `replay`,
+ * a workflow runs again from its start after each of its first 100 steps. */
+export function testing(options?: {now?: Date | string, eager?: boolean, replay?: boolean}): Promise<Testing>;

@@ -25,7 +25,7 @@ const signal = (job, name, data) => t.client.signalTask(job.id, data, {name});
 
 function scenario(name, fn) {
     test(name, async () => {
-        [t, own, calls] = [await testing(), {}, {}];
+        [t, own, calls] = [await testing({replay: true}), {}, {}];
         await fn().finally(t.close);
     });
 }

@@ -25,7 +25,7 @@ exec("\n".join(re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.S)),
 
 class Recipes(unittest.TestCase):
     def setUp(self):
-        testing = stint.testing()
+        testing = stint.testing(replay=True)
         self.t = testing.__enter__()
         self.addCleanup(testing.__exit__, None, None, None)
         self.signal = self.t.client.signal_task

@@ -18,26 +18,32 @@ const {warn} = require('../workflows/warn.js');
 
 const STATUSES = {done: 'COMPLETED', failed: 'FAILED', again: 'CONTINUED',
                   timeout: 'TIMEOUT', stopped: 'STOPPED'};
+const REPLAYED_STEPS_MAX = 100; // Each replay reads all steps before it.
 
 class Held {
     #call;
     #name;
     #output = '';
     #isOver = false;
+    #replays;
+    #mustLeave = false; // for a replay
+    #hasRetry = false; // A step waits for one.
     #payload; // as it was queued
     #deadline;
     #timeout; // of what is due last, in seconds
+    hasLeft = false; // It has ended only to be replayed.
     farMs = 0; // the latest time that its sleeps and waits have named
 
     /** @param {import('./fake_redis.js').Call} call @param {string[]} taken
-     * @param {boolean} steps */
-    constructor(call, taken, steps) {
+     * @param {boolean} steps @param {boolean} replays */
+    constructor(call, taken, steps, replays) {
         const [name, group, id, record, fn, text, state, signal] = taken;
         siblingsWatch();
         racesWatch();
         allsWatch();
         this.#call = call;
         this.#name = name;
+        this.#replays = replays;
         const {fence, next, start, rules} = stateRead(record);
         const {failed = 0, past = 0, retry = 0, run = 0, begin = next} = rules;
         const task = {
@@ -142,13 +148,34 @@ class Held {
                next: reply[2] || undefined};
     }
 
+    /** Acts as a shutdown does, if the handler is about to get the outcome of a new step.
+     * @param {Record<string, any>} step */
+    #leaveAfter({status, index, kind}) {
+        this.#hasRetry ||= status === 'RETRYING';
+        if (['COMPLETED', 'FAILED'].includes(status) && index < REPLAYED_STEPS_MAX && kind !== 'part') {
+            this.#mustLeave = true;
+            Run.leave(this.run);
+        }
+    }
+
+    /** Tells whether the run would end the workflow or its round, although no replay has followed its
+     * last step.
+     * @param {Record<string, any>} frame */
+    #isDueForReplay(frame) {
+        return this.#mustLeave && !this.#hasRetry && (frame.type !== 'again' || 'start_over' in frame);
+    }
+
     /** @param {Record<string, any>} frame */
     #hear(frame) {
         const {type, text = '', percent = null, state} = frame;
         if (type === 'step') {
             this.#tick(frame);
-            if (!['begin', 'begin_call', 'abandon'].includes(frame.op))
-                Run.stepped(this.run, {n: frame.n, ...this.#step(frame)});
+            if (!['begin', 'begin_call', 'abandon'].includes(frame.op)) {
+                const answer = this.#step(frame);
+                if (this.#replays && answer.step !== undefined)
+                    this.#leaveAfter(answer.step);
+                Run.stepped(this.run, {n: frame.n, ...answer});
+            }
             if (this.#call('CLOCK') >= this.#deadline) // Only late steps are left.
                 this.check();
         } else if (type === 'output') {
@@ -179,6 +206,9 @@ class Held {
         this.#isOver = true;
         Run.close(this.run);
         this.#log(frame.traceback ?? '');
+        if (this.#isDueForReplay(frame))
+            frame = {type: 'again', left: true};
+        this.hasLeft = this.#mustLeave && 'left' in frame;
         const reason = this.run.signal.reason?.reason;
         if (reason !== undefined)
             frame = {type: reason, error: reason === 'stopped' ? reason

@@ -82,6 +82,9 @@ function stopHooksPutOff() {
 class Worker {
     #call;
     #isEager;
+    #replays;
+    /** @type {string | undefined} the function whose run has left */
+    #replayed;
     #held = new Set();
     /** @type {Promise<unknown>} */
     #turn = Promise.resolve();
@@ -89,11 +92,12 @@ class Worker {
     /** @type {'new' | 'starting' | 'started'} */
     #phase = 'new';
 
-    /** @param {import('./fake_redis.js').Call} call @param {boolean} isEager
+    /** @param {import('./fake_redis.js').Call} call @param {{eager?: boolean, replay?: boolean}} options
      * @param {() => Promise<void>} close */
-    constructor(call, isEager, close) {
+    constructor(call, {eager, replay}, close) {
         this.#call = call;
-        this.#isEager = isEager;
+        this.#isEager = Boolean(eager);
+        this.#replays = Boolean(replay);
         this.close = close;
     }
 
@@ -133,7 +137,7 @@ class Worker {
     /** @param {string[][]} taken */
     async #perform(taken) {
         const {collect} = registry.tasks.get(taken[0][4]);
-        const held = taken.map((one) => new Held(this.#call, one, !collect));
+        const held = taken.map((one) => new Held(this.#call, one, !collect, this.#replays));
         held.forEach((one) => this.#held.add(one));
         const frame = await within.run(held[0], outcome, held.map(({run}) => run));
         if (hasStopped && CLOSED.test(frame.error ?? ''))
@@ -143,14 +147,17 @@ class Worker {
             one.end(frame);
             this.#farMs = Math.max(this.#farMs, one.farMs);
         }
+        this.#replayed = held[0].hasLeft ? held[0].run.function : undefined;
     }
 
+    // A replay goes before other functions, as its run would have.
     #take() {
-        const names = [...registry.tasks.keys()];
-        return this.#call('TAKE', names.join(' '),
-                          names.filter((name) => registry.tasks.get(name).collect)
-                              .join(' '),
-                          [...keysLoad()?.secrets.keys() ?? []].join(' '));
+        const names = [...registry.tasks.keys()], first = this.#replayed;
+        this.#replayed = undefined;
+        const found = this.#call('TAKE', first ?? names.join(' '),
+                                 names.filter((name) => registry.tasks.get(name).collect).join(' '),
+                                 [...keysLoad()?.secrets.keys() ?? []].join(' '));
+        return first !== undefined && found[0].length === 0 ? this.#take() : found;
     }
 
     /** @param {number} untilMs @param {() => boolean} goesOn */
@@ -250,9 +257,9 @@ function msOf(to, nowMs) {
 }
 
 /** See index.d.cts.
- * @param {{now?: Date | string, eager?: boolean}} options */
+ * @param {{now?: Date | string, eager?: boolean, replay?: boolean}} options */
 async function testing(options = {}) {
-    namesCheck(options, ['now', 'eager']);
+    namesCheck(options, ['now', 'eager', 'replay']);
     const startMs = msOf(options.now ?? '2000-01-01T00:00:00Z', 0);
     const server = await serverMake();
     const clock = () => server.call('CLOCK');
@@ -261,7 +268,7 @@ async function testing(options = {}) {
         await memory.active.close();
     let closing;
     const chosen = setDefaultClient(null);
-    const worker = new Worker(server.call, Boolean(options.eager), close);
+    const worker = new Worker(server.call, options, close);
     memory.active = worker;
     const client = new Client();
     setDefaultClient(chosen ?? client);

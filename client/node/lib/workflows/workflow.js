@@ -615,7 +615,7 @@ class Workflow {
                 'call startOver, as the recipe for a fan-out does.');
         if (!this.#trouble && 'error' in (outcome ?? {}) && !(outcome.error instanceof StepFailed) &&
             this.#seen === 0 && this.replay?.last && !this.journal.isChanged &&
-            !this.run.isCancelled)
+            this.run.task.times_failed > 0 && !this.run.isCancelled)
             warn(this.run, 'this run has only replayed its steps, and fails. A retry gets the ' +
                 'stored values, so check a value within its step. ' +
                 (failureFrame(outcome.error).retry === 'never' ? '' : 'To fail on purpose, throw NoRetry. ') +

@@ -18,12 +18,14 @@ from .._functions.registry import handlers
 from .._queueing.encryption import keys_load
 from .._runs.outcome import answered, clean
 from .._runs.run import Run
-from .._workflows.warn import warn
+from .._workflows.journal.journal import CANCEL
 from .._workflows.methods import steps_of
+from .._workflows.warn import warn
 from .fake_redis import ResponseError, Server
 
 _STATUSES = {"done": "COMPLETED", "failed": "FAILED", "again": "CONTINUED",
              "timeout": "TIMEOUT", "stopped": "STOPPED"}
+REPLAYED_STEPS_MAX = 100  # Each replay reads all steps before it.
 
 
 def _step_read(head: str, text: str, children: str) -> dict[str, Any]:
@@ -38,11 +40,14 @@ def _step_read(head: str, text: str, children: str) -> dict[str, Any]:
 
 
 class Held:
-    def __init__(self, server: Server, taken: list[str], steps: bool) -> None:
-        self._server = server
+    def __init__(self, server: Server, taken: list[str], steps: bool,
+                 replays: bool) -> None:
+        self._server, self._replays = server, replays
+        self._has_retry = False  # A step waits for one.
         self._name, group, id, record, function, text, state, signal = taken
         self._output = ""
         self._is_over = False
+        self.has_left = False  # It has ended only to be replayed.
         self.far_ms = 0  # the latest time that its sleeps and waits have named
         st = State(record)
         attempt = st.rule("failed") - st.rule("past") + 1
@@ -134,9 +139,28 @@ class Held:
         asked = json.loads(text)
         self._tick(asked)
         if n:
-            run._flow.journal.hear({"n": n, **self._step(asked)})
+            answer = self._step(asked)
+            if self._replays and "step" in answer:
+                self._leave_after(answer["step"], asked["detail"])
+            run._flow.journal.hear({"n": n, **answer})
         if self._time_left() == 0:  # only late steps are left
             self.check()
+
+    def _leave_after(self, step: dict[str, Any], detail: str) -> None:
+        """Acts as a shutdown does, if the function is about to get the outcome
+        of a new step."""
+        self._has_retry |= step["status"] == "RETRYING"
+        self.run._must_leave |= (
+            step["status"] in ("COMPLETED", "FAILED")
+            and step["index"] < REPLAYED_STEPS_MAX and step["kind"] != "part"
+            and not step["name"].startswith(CANCEL + "#")
+            and not detail.startswith("unread"))
+
+    def _is_due_for_replay(self, frame: dict[str, Any]) -> bool:
+        """Tells whether the run would end the workflow or its round, although
+        no replay has followed its last step."""
+        return self.run._must_leave and not self._has_retry and (
+            frame["type"] != "again" or "start_over" in frame)
 
     def _tick(self, asked: dict[str, Any]) -> None:
         """Moves the timeout of the run."""
@@ -208,6 +232,9 @@ class Held:
         self._is_over = self.run._is_over = True
         self.run._hang_up()
         self._log(frame.get("traceback", ""))
+        if self._is_due_for_replay(frame):
+            frame = {"type": "again", "left": True}
+        self.has_left = self.run._must_leave and "left" in frame
         reason = self.run.cancel_reason
         state = self._encode(state=frame["state"]) if "state" in frame else ""
         if reason is not None:

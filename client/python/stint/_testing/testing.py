@@ -121,9 +121,10 @@ class Testing:
 
     __test__ = False  # pytest collects by name
 
-    def __init__(self, now: datetime | str, eager: bool) -> None:
+    def __init__(self, now: datetime | str, eager: bool,
+                 replay: bool = False) -> None:
         self._server = Server(Library(None))
-        self._is_eager = eager
+        self._is_eager, self._replays = eager, replay
         self._held: list[Held] = []
         self._turn = threading.Lock()
         self._groups: dict[object, Any] = {}  # what each Link knows here
@@ -131,6 +132,7 @@ class Testing:
         self._warnings: set[tuple[str, str]] = set()
         self._mocks: dict[int, object] = {}  # that steps have returned
         self._mocked_children: dict[str, Handler] = {}  # by their ids
+        self._replayed: str | None = None  # the function whose run has left
         self._far_ms = 0  # the latest time that a workflow has named
         branch_order.install()
         self.skip(now)
@@ -205,7 +207,8 @@ class Testing:
 
     def _do(self, taken: list[list[str]]) -> None:
         handler = self._mocked_children.get(taken[0][2], handlers[taken[0][4]])
-        held = [Held(self._server, one, not handler.collects) for one in taken]
+        held = [Held(self._server, one, not handler.collects, self._replays)
+                for one in taken]
         before = self._held
         self._held = before + held
         try:
@@ -220,13 +223,16 @@ class Testing:
         for one in held:
             one.end(frame)
             self._far_ms = max(self._far_ms, one.far_ms)
+        self._replayed = held[0].run.function if held[0].has_left else None
 
     def _take(self) -> Any:
-        keys = keys_load()
-        return self._server.call(
-            "TAKE", " ".join(handlers),
+        """A replay goes before other functions, as its run would have."""
+        keys, first, self._replayed = keys_load(), self._replayed, None
+        found = self._server.call(
+            "TAKE", first or " ".join(handlers),
             " ".join(name for name, h in handlers.items() if h.collects),
             " ".join(keys.secrets if keys else ()))
+        return self._take() if first and not found[0] else found
 
     @contextlib.contextmanager
     def _alone(self) -> Iterator[None]:
@@ -321,10 +327,12 @@ class Testing:
 
 @contextlib.contextmanager
 def testing(*, now: datetime | str = "2000-01-01T00:00:00Z",
-            eager: bool = False) -> Iterator[Testing]:
+            eager: bool = False, replay: bool = False) -> Iterator[Testing]:
     """Gives all clients of the process an empty queue in memory instead of
-    Redis. `now` sets its clock. With `eager`, queueing runs what is due."""
-    t = Testing(now, eager)
+    Redis. `now` sets its clock. With `eager`, queueing runs what is due. With
+    `replay`, a workflow runs again from its start after each of its first 100
+    steps."""
+    t = Testing(now, eager, replay)
     before, testing_switch.active = testing_switch.active, t
     chosen = default_client._chosen
     try:

@@ -774,7 +774,8 @@ class Workflow:
                  "To poll, loop with run.sleep, or use run.start_over."
                  % self.run.function)
         if (is_own_error and not self._seen and self.replay.last
-                and not self.journal.is_changed):
+                and not self.journal.is_changed
+                and self.run.task.get("times_failed")):
             warn(self.run, "this run has only replayed its steps, and fails. "
                  "A retry gets the stored values, so check a value within its "
                  "step. %s--from-step runs a step and all later ones again, "
