@@ -204,3 +204,10 @@ scenario('a workflow starts over only after the retry', async () => {
         run.step('crm', work('crm', 1), SLOW), run.sleep('nap', 30)]).then(() => run.startOver(true)));
     assert.deepEqual(times.crm, [0, 3600]);
 });
+
+scenario('a task that is the function of a step does not bring its retries along', async () => {
+    let nCharges = 0;
+    const charge = task('charge', {retry_failed: 2}, () => { throw new Error(`no ${++nCharges}`); });
+    await assert.rejects((await queue((run) => run.step('charge', charge))).result(), /no 1/);
+    assert.equal(nCharges, 1);
+});

@@ -3,13 +3,16 @@
 client/node/test/step_retries.test.mjs has the same cases."""
 import asyncio
 import contextlib
+import os
 import re
 import unittest
 from unittest import mock
 from collections import defaultdict
 from functools import partial
 
+import stint
 from stint import Again, Retry, StepFailed, current_run, task
+from stint._functions.registry import registry
 from workflow_case import Case, broken, done, double, note
 
 
@@ -217,6 +220,23 @@ class Retries(Case):
         job = self.queue(export, retry_failed=1, retry_delay=0)
         job.get()
         self.assertIn("long 1", self.steps(job, "name", "attempts"))
+
+    def test_without_step_options_a_step_has_those_of_its_workflow(self):
+        def n_charges(**options):
+            charge = mock.Mock(side_effect=OSError)
+            self.failure(self.queue(
+                lambda run: run.step("charge", slow, charge), **options))
+            return charge.call_count
+
+        self.addCleanup(setattr, registry, "step_options", None)
+        self.assertEqual(n_charges(), 3)
+        with mock.patch.dict(os.environ, STINT_STEP_OPTIONS="no"):
+            self.assertEqual(n_charges(), 1)
+            stint.configure(step_options=True)
+            self.assertEqual(n_charges(), 3)
+        stint.configure(step_options=False)
+        self.assertEqual([n_charges(), n_charges(retry_failed=1)], [1, 2])
+        self.assertRaises(TypeError, stint.configure, step_options="no")
 
     def test_a_partial_keeps_the_options(self):
         self.queue(lambda run: run.step(

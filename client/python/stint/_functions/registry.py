@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import os
 import pathlib
 import sys
 import traceback
@@ -83,6 +84,8 @@ class Registry:
         self.choices: dict[str, Names] = {}
         #: A worker has been told the names.
         self.is_served = False
+        #: A step has the options of its @task. None until it is chosen.
+        self.step_options: bool | None = None
 
     def add(self, handler: Handler) -> None:
         name = handler.name = handler.name_in(self.names or "bare")
@@ -137,7 +140,14 @@ registry = Registry()
 handlers = registry.handlers
 
 
-def configure(*, names: Names | None = None, types: bool | None = None) -> None:
+def uses_step_options() -> bool:
+    if registry.step_options is None:
+        return os.environ.get("STINT_STEP_OPTIONS") != "no"
+    return registry.step_options
+
+
+def configure(*, names: Names | None = None, types: bool | None = None,
+              step_options: bool | None = None) -> None:
     """Changes the settings that you pass. Programs that queue a task and those
     that run it must choose alike.
 
@@ -146,7 +156,15 @@ def configure(*, names: Names | None = None, types: bool | None = None) -> None:
 
     With `types=False`, arguments and results are plain JSON whatever their
     annotations, and `delay` does not compare a call with the function's
-    parameters. The default is False if $STINT_TYPES is "no"."""
+    parameters. The default is False if $STINT_TYPES is "no".
+
+    With `step_options=False`, a step has the timeout and the retries of its
+    workflow, even if its function is under @task. Only workers need this
+    setting. The default is False if $STINT_STEP_OPTIONS is "no"."""
+    if step_options is not None:
+        if not isinstance(step_options, bool):
+            raise TypeError("step_options must be True or False")
+        registry.step_options = step_options
     if types is not None:
         if not isinstance(types, bool):
             raise TypeError("types must be True or False")

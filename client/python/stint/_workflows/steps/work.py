@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 from ..._base import stored_error
 from ..._base.errors import StepFailed
 from ..._connection import testing_switch
-from ..._functions.registry import handlers
+from ..._functions.registry import handlers, uses_step_options
 from ..._functions.typed_values import Codec
 from ..._runs import outcome
 from ..._runs.exits import exit_code
@@ -91,8 +91,8 @@ async def do_step(flow: Workflow, fn: Callable[..., Any], args: Sequence[Any],
     threaded = threaded_by(fn, args) if args or type(fn) is partial else None
     inner = fn if threaded is None else threaded
     inner = inner.func if type(inner) is partial else inner
-    rules = (rules_of(inner)
-             if hasattr(inner, "options") or testing_switch.active else NONE)
+    may_be_task = hasattr(inner, "options") or testing_switch.active
+    rules = rules_of(inner) if may_be_task and uses_step_options() else NONE
     if step is None or step["status"] == "RETRYING":
         if step is not None and step.get("until"):
             await journal.ask(manner, "sleep", name, "retry")
