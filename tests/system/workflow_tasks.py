@@ -84,3 +84,19 @@ def sends(n: int) -> None:
 @stint.task
 def mails(n: int) -> None:
     stint.current_run().map("mails", sends, range(n))
+
+
+class Sms:
+    def __init__(self) -> None:
+        self.token = "t0k3n"
+
+    def send(self) -> object:
+        return self
+
+
+@stint.task
+def texts() -> bool:
+    run = stint.current_run()
+    sent = run.step("send", lambda: {"by": [Sms().send()], "n": 1})
+    run.step("plain", lambda: {"$stint": ["fields", "a", "b"]})
+    return sent["by"][0].token == Sms().token

@@ -35,7 +35,8 @@ struct stint_step {
     /* 1 if a wait has ended without its signal. */
     int timed_out;
     /* The value of a COMPLETED step or the data of its signal, as JSON. It is
-     * NULL if there is none, and for a map whose results exceed 256 KiB. */
+     * NULL if there is none, and for a map whose results exceed 256 KiB. Of a
+     * stand-in, it has only the class. */
     const char *result;
     /* Why the step has failed, and the class of the exception, or NULL. */
     const char *error;

@@ -144,6 +144,20 @@ static struct stint_step step_of_row(const struct row *row)
                                    row->value_len == 0};
 }
 
+/* Leaves only the class of each stand-in within a tagged value. It may be that
+ * of a client, with its credentials. The parser has bounded the depth. */
+static void fields_drop(json_t *data)
+{
+    json_t *tag = json_object_get(data, "$stint"), *one;
+    const char *key, *kind = json_string_value(json_array_get(tag, 0));
+    if (kind != NULL && strcmp(kind, "fields") == 0)
+        json_array_remove(tag, 2);
+    for (size_t i = 0; i < json_array_size(data); i++)
+        fields_drop(json_array_get(data, i));
+    json_object_foreach (data, key, one)
+        fields_drop(one);
+}
+
 /* Adds what the value and the parts say, and calls the user's function. */
 static int step_finish(struct journal *j, struct stint_step *step,
                        const json_t *value, struct stint_err *err)
@@ -185,6 +199,8 @@ static int step_show(struct journal *j, struct row *row, struct stint_err *err)
         value == NULL
             ? why.text
             : json_string_value(json_object_get(j->locked, step.name));
+    if (json_is_true(json_object_get(value, "tagged")))
+        fields_drop(json_object_get(value, "result"));
     int rc = step_finish(j, &step, value, err);
     json_decref(value);
     return rc;

@@ -272,15 +272,27 @@ function stepRead([head, text, children]) {
             index: Number(index)};
 }
 
+/** Leaves only the class of each stand-in that Python has put into a tagged value. It may be that of a
+ * client, with its credentials.
+ * @param {any} data @returns {unknown} */
+function withoutFields(data) {
+    if (data === null || typeof data !== 'object')
+        return data;
+    if (data.$stint?.[0] === 'fields')
+        return {$stint: data.$stint.slice(0, 2)};
+    return Array.isArray(data) ? data.map(withoutFields)
+        : Object.fromEntries(Object.entries(data).map(([key, one]) => [key, withoutFields(one)]));
+}
+
 /** @param {Record<string, any>} step */
-function stepShown({name, kind, status, attempts, start, stop, until, result, error = null,
+function stepShown({name, kind, status, attempts, start, stop, until, result, tagged, error = null,
                     error_class: errorClass = null, locked = null}) {
     const time = (ms) => ms ? timeWrite(ms) : null, isCompleted = status === 'COMPLETED';
     return {name, kind, status, attempts, start_time: time(start), stop_time: time(stop),
             duration: start && stop ? (stop - start) / 1000 : null, until: time(until),
             timed_out: kind === 'signal' && isCompleted && result === undefined && !locked,
-            result: isCompleted ? result ?? null : null, error, error_class: errorClass, locked,
-            children: []};
+            result: isCompleted ? (tagged ? withoutFields(result) : result) ?? null : null, error,
+            error_class: errorClass, locked, children: []};
 }
 
 /** The children of each part go to the step that it belongs to.

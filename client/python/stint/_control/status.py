@@ -11,6 +11,7 @@ from typing import Any
 
 from .._base.generated import COUNTS, FIELDS, SHOWN
 from .._base.ids import FUNCTION, id_time, release_of, unique_shown
+from .._base.stored_error import TAG
 from .._base.time import span, time_write
 from .._connection.routing import Link
 from .._queueing.encryption import unseal
@@ -268,10 +269,23 @@ def status_full(id: str, part: str, reply: list[Any],
     return status
 
 
+def _without_fields(data: Any) -> Any:
+    """Leaves only the class of each stand-in within a tagged value. It may be
+    that of a client, with its credentials."""
+    if isinstance(data, list):
+        return list(map(_without_fields, data))
+    if not isinstance(data, dict):
+        return data
+    if data.get(TAG, [])[:1] == ["fields"]:
+        return {TAG: data[TAG][:2]}
+    return {key: _without_fields(one) for key, one in data.items()}
+
+
 def _step_read(head: str, text: str) -> dict[str, Any]:
     _, kind, status, attempts, start, stop, until, name = head.split(" ", 7)
     value, is_completed = _object(text), status == "COMPLETED"
     start_ms, stop_ms = int(start), int(stop)
+    result = value.get("result", value.get("signal"))
     return {
         "name": name, "kind": kind, "status": status, "attempts": int(attempts),
         "start_time": _time(start_ms), "stop_time": _time(stop_ms),
@@ -279,8 +293,8 @@ def _step_read(head: str, text: str) -> dict[str, Any]:
         else None,
         "until": _time(int(until)),
         "timed_out": kind == "signal" and is_completed and not text,
-        "result": value.get("result", value.get("signal")) if is_completed
-        else None,
+        "result": None if not is_completed
+        else _without_fields(result) if value.get("tagged") else result,
         **{key: value.get(key) for key in ("error", "error_class", "locked")},
         "children": []}
 
