@@ -6,12 +6,17 @@
  * tasks. So the first sweep deletes nothing. A sweep stands still while the
  * shard is below its share.
  *
+ * Under a policy volatile-*, Redis makes room by evicting keys that expire. So
+ * nothing is deleted while more of these exist than Stint may have, because the
+ * others are a cache.
+ *
  * The memory comes from INFO, because hosted servers refuse CONFIG, and some
  * refuse INFO within a script. A reply only stores its news. All calls begin in
  * shard_tick, so they stop when the reaper loses its election. */
 #include "shard.h"
 
 #include <hiredis/hiredis.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "redis/info.h"
@@ -22,7 +27,13 @@
 #define FLOOR_PERCENT 3
 /* A sweep deletes one of this many parts of the time span. */
 #define SPAN_PARTS 4
-#define FLIGHT     8 /* groups that take a step at once */
+#define FLIGHT     8         /* groups that take a step at once */
+#define RANK_END   INT32_MAX /* behind the last ended task */
+
+/* An allowance for our keys that expire, besides those of kept ids: charts, the
+ * election, and the keys of waiting clients. */
+#define EXPIRING_OF_FLEET 50
+#define EXPIRING_OF_GROUP 10
 
 /* The reaper looks at the memory once in a period if this many bytes are free.
  * If fewer are, it looks proportionally more often, up to LOOKS_MAX times. */
@@ -83,6 +94,19 @@ static int64_t shard_look_again_ms(const struct shard *s)
     return period_ms * room / ROOM_BYTES + 1;
 }
 
+static int64_t evictable_count(const char *info)
+{
+    const char *policy = info_find(info, "maxmemory_policy");
+    int64_t n = 0;
+    if (policy == NULL || strncmp(policy, "volatile-", 9) != 0 ||
+        info_count(info, "maxmemory") == 0)
+        return 0;
+    /* Each database has a line such as "db0:keys=9,expires=2,avg_ttl=0". */
+    for (const char *at = info; (at = strstr(at, ",expires=")) != NULL; at++)
+        n = info_add(n, strtoll(at + strlen(",expires="), NULL, 10));
+    return n;
+}
+
 static void shard_read_info(struct shard *s, const char *info)
 {
     /* Redis leaves the buffers of its replicas and its log out of the count. */
@@ -92,6 +116,9 @@ static void shard_read_info(struct shard *s, const char *info)
     if (s->limit_bytes == 0)
         s->limit_bytes = s->limits->budget_bytes;
     s->is_fresh = 1;
+    s->n_evictable = evictable_count(info);
+    if (s->sweep.only_counts && s->n_evictable <= s->n_own)
+        s->rest_mono_ms = 0; /* The cache is gone. */
     if (shard_excess(s) <= 0)
         s->is_stuck = 0;
     /* Early deletion holds a shard just below its share. If it is further
@@ -120,7 +147,7 @@ static void shard_look(struct shard *s)
 {
     s->busy++;
     s->reaper->n_calls++;
-    script_ask_info(s->reaper->caller, s->group, "memory", shard_on_info, s);
+    script_ask_info(s->reaper->caller, s->group, "default", shard_on_info, s);
 }
 
 /* ---- Sweeps ----------------------------------------------------------------- */
@@ -138,6 +165,16 @@ static void sweep_follow(struct shard *s, int64_t now_ms)
     const struct shard_sweep last = s->sweep;
     int64_t floor_bytes = s->limit_bytes / 100 * FLOOR_PERCENT;
     enum shard_kind kind = SHARD_COMPLETED;
+    s->n_own = last.n_expiring + EXPIRING_OF_FLEET;
+    if (s->n_evictable > s->n_own || last.only_counts) {
+        sweep_begin(s, SHARD_NONE, 0);
+        s->sweep.only_counts = s->n_evictable > s->n_own;
+        s->rest_mono_ms =
+            s->sweep.only_counts ? now_ms + s->reaper->period_ms : 0;
+        s->is_stuck = 0;
+        s->deleted_mono_ms = 0;
+        return;
+    }
     while (kind < SHARD_NONE && last.bytes[kind] <= floor_bytes)
         kind++;
     s->is_stuck = kind == SHARD_NONE;
@@ -199,6 +236,9 @@ static void sweep_on_step(const struct redisReply *reply,
     if (reply != NULL) {
         sweep_note(s, reply);
         reply_str(reply, TRIM_REPLY_NEXT, &len);
+        if (len == 0)
+            s->sweep.n_expiring +=
+                reply_i64(reply, TRIM_REPLY_EXPIRING) + EXPIRING_OF_GROUP;
         if (reply_i64(reply, TRIM_REPLY_ASKED) == 1)
             /* The group has messages to deliver. */
             g->look_mono_ms = s->step_mono_ms;
@@ -242,7 +282,7 @@ static int sweep_is_open(struct shard *s, struct reaper_group *g)
         return 0;
     if (g->sweep != s->sweep.number) {
         g->sweep = s->sweep.number;
-        g->sweep_rank = 0;
+        g->sweep_rank = s->sweep.only_counts ? RANK_END : 0;
     }
     return g->sweep_rank >= 0;
 }

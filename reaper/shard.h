@@ -26,6 +26,8 @@ struct shard_sweep {
     int64_t spare_bytes;  /* how much of that it may still delete */
     int turn;             /* The groups before this index are done. */
     int64_t n_calls, n_deleted;
+    int only_counts;    /* It passes no task, and only finds n_expiring. */
+    int64_t n_expiring; /* how many keys of its groups may expire */
     /* For each kind, the size of the tasks that the sweep has kept, and the
      * earliest time at which one of them ended, or 0. */
     int64_t bytes[SHARD_NONE], oldest_ms[SHARD_NONE];
@@ -44,6 +46,9 @@ struct shard {
     int64_t used_bytes;
     /* This is maxmemory or the budget, or 0 if no limit is known. */
     int64_t limit_bytes;
+    /* How many keys expire, if Redis evicts these to make room. Otherwise 0. */
+    int64_t n_evictable;
+    int64_t n_own; /* how many of them may be ours, by the last sweep */
     struct shard_sweep sweep;
     /* Tasks that ended by then may be deleted. */
     int64_t ended_by_ms[SHARD_NONE];

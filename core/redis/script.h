@@ -173,6 +173,7 @@ enum {
     TRIM_REPLY_FAILED_BYTES = 7,
     TRIM_REPLY_FAILED_OLDEST = 8,
     TRIM_REPLY_ASKED = 9,
+    TRIM_REPLY_EXPIRING = 10,
 };
 /* end generated: positions */
 

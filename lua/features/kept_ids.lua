@@ -75,6 +75,15 @@ function kept_ids.count_kept(hours)
     return n
 end
 
+-- Returns how many keys these hours have at most.
+function kept_ids.count_keys(hours)
+    local n = 0
+    for _, h in ipairs(hours) do
+        n = n + math.min(h.n, 16 ^ h.digits)
+    end
+    return n
+end
+
 -- Reads all that queue_task needs from :settings, with one command. Returns how many events
 -- the group keeps, the hours of its kept ids (see read_hours), and the time when the group was
 -- paused. That time is a false value if the group is not paused.

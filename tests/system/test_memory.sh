@@ -135,6 +135,35 @@ for language in python node; do
 done
 fsck_clean
 
+# ---- Beside a cache, for which Redis makes room itself
+start_redis "$tmp/cache/socket" --maxmemory 20mb --maxmemory-policy volatile-lru
+export STINT_URL=unix://$tmp/cache/socket
+queue 300 c main
+drain main
+seq -f "SET cache%g ${padding:10000} EX 3600" 3000 | test_redis >/dev/null
+start_reaper
+has_looked() { # Each look at the memory is an INFO.
+    (($(test_redis INFO commandstats | grep -oP 'cmdstat_info:calls=\K[0-9]+') > 300))
+}
+until_true 20 "the reaper looks at the memory" has_looked
+equal "no result goes" 300 "$(kept main)"
+says uses && fail "a shortage is reported"
+seq -f "PERSIST cache%g" 3000 | test_redis >/dev/null
+until_true 20 "they go when Redis can evict nothing" is_below $((16 * mib)) test_redis
+kill_hard "$reaper_pid"
+
+# The keys of kept ids expire, too, but they are no cache.
+test_redis FLUSHALL >/dev/null
+test_redis CONFIG SET maxmemory 0 >/dev/null
+queue 900 d main
+drain main
+test_redis CONFIG SET maxmemory 22mb >/dev/null
+start_reaper
+until_true 20 "results go before Redis is full" is_below $((22 * mib * 8 / 10)) test_redis
+test_redis CONFIG SET maxmemory 20mb >/dev/null
+until_true 20 "also beside kept ids" is_below $((16 * mib)) test_redis
+kill_hard "$reaper_pid"
+
 # ---- A cluster, in which one shard is full
 cluster_start --appendonly
 export STINT_URL

@@ -13,7 +13,7 @@
 --                         deleted. It is in ms since the epoch.
 --   ARGV[7] failed_by     The same for the kind `failed`.
 -- Reply: <now_us> <deleted> <next> <freed> <newest> <completed_bytes> <completed_oldest>
---        <failed_bytes> <failed_oldest> <asked:0|1>
+--        <failed_bytes> <failed_oldest> <asked:0|1> <expiring>
 --   deleted           How many tasks the call has deleted.
 --   next              Where to go on. It is empty if the call has reached the last ended task.
 --   freed             About how many bytes the deleted tasks took.
@@ -25,12 +25,15 @@
 --   failed_oldest     Like `completed_oldest`, for the kind `failed`.
 --   asked             1 if the call has posted messages, which ask other parts whether they need
 --                     a task.
+--   expiring          In how many keys at most the group keeps the ids of deleted tasks. These
+--                     keys expire, so Redis may evict them.
 -- Refuses: INVALID
 -- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
 local hooks = require 'features.hooks'
+local kept_ids = require 'features.kept_ids'
 local trimming = require 'features.trimming'
 
 local KINDS = {completed = true, failed = true, none = true}
@@ -53,5 +56,6 @@ return function(KEYS, ARGV)
     writer.flush(w, now)
     return {num(now_us), num(#s.ids), s.next and num(s.next) or '', num(s.freed), num(s.newest),
             num(completed.bytes), num(completed.oldest or 0),
-            num(failed.bytes), num(failed.oldest or 0), w.posted and '1' or '0'}
+            num(failed.bytes), num(failed.oldest or 0), w.posted and '1' or '0',
+            num(kept_ids.count_keys(kept_ids.hours_of(w.base, now)))}
 end
