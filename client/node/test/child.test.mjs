@@ -31,6 +31,7 @@ task('large', () => 'x'.repeat(300000));
 task('talk', (run) => { run.progress(50, 'half'); run.log('a line\\n');
                         console.log('on stdout'); console.error('on stderr');
                         return 1; });
+task('vague', (run) => { run.progress(7n, Object.create(null)); run.progress(0 / 0, 'of 0'); });
 task('busy', (run) => { for (let i = 0; i <= 100; i++) run.progress(i); });
 task('odd', (run) => { run.log('a\\ud800b\\0c'); });
 task('loud', () => { for (let i = 0; i < 20000; i++)
@@ -181,6 +182,10 @@ test('progress and output', async () => {
                      {type: 'progress', percent: 100, run: busy},
                      'of many the last');
     assert.deepEqual(await d.next(), {type: 'done', run: busy});
+    const vague = d.run('vague');
+    assert.deepEqual(await d.next(), {type: 'progress', percent: 7, run: vague});
+    assert.deepEqual(await d.next(), {type: 'progress', text: 'of 0', run: vague});
+    assert.deepEqual(await d.next(), {type: 'done', run: vague});
     d.run('odd');
     assert.equal((await d.next()).text, 'a\ufffdb\ufffdc');
     await d.end();

@@ -95,6 +95,17 @@ def prints():
     print("to stderr", file=sys.stderr)
 
 @task
+def reports():
+    from decimal import Decimal
+    from fractions import Fraction
+    class Mute:
+        def __str__(self):
+            raise ValueError
+    for percent in (Decimal("12.5"), Fraction(25, 2), float("nan"), "50",
+                    Decimal("sNaN"), 10 ** 400, [1]):
+        current_run().progress(percent, Mute())
+
+@task
 def sees(sent):
     run = current_run()
     run.progress(50, "half")
@@ -406,6 +417,14 @@ class Running(ChildCase):
                          b"no end of line")
         self.assertEqual(os.read(self.d.process.stderr.fileno(), 100),
                          b"to stderr\n")
+
+    def test_no_report_of_progress_fails_its_run(self):
+        self.d.run("reports")
+        for percent in 12.5, 12.5, None, None, None, None, None:
+            got = self.d.get()
+            self.assertEqual((got["type"], got.get("percent")),
+                             ("progress", percent))
+        self.assertEqual(self.d.get()["type"], "done")
 
     def test_a_run_sees_itself(self):
         self.d.run("sees", time.monotonic())

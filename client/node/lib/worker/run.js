@@ -32,6 +32,22 @@ function stateText(frame, state) {
     }
 }
 
+/** Never throws, because a report of progress must not fail its task.
+ * @param {unknown} percent @param {unknown} text */
+function progressFrame(percent, text) {
+    const frame = {type: 'progress'};
+    const number = typeof percent === 'bigint' ? Number(percent) : percent;
+    if (Number.isFinite(number))
+        frame.percent = number;
+    try {
+        if (text != null)
+            frame.text = textClean(String(text).slice(0, TEXT_CHARS));
+    } catch {
+        // An object without a prototype has no string.
+    }
+    return frame;
+}
+
 // send(run, frame) sends a frame about a run, or its text; answer(run, value) its
 // end. Nothing is sent once the run is over. clientGet returns the client for the children
 // of a workflow, unless that is the default one.
@@ -142,17 +158,11 @@ class Run {
     }
 
     // Tells people how far the task is. Of several calls within 100 ms the last
-    // one is sent.
+    // one is sent. A percent that is no number is ignored.
     progress(percent, text) {
-        if (percent != null && !Number.isFinite(percent))
-            throw new TypeError('progress: percent must be a number');
         if (this.#replay?.holds('progress', () => this.progress(percent, text)))
             return;
-        this.#progress = {type: 'progress'};
-        if (percent != null)
-            this.#progress.percent = percent;
-        if (text != null)
-            this.#progress.text = textClean(String(text).slice(0, TEXT_CHARS));
+        this.#progress = progressFrame(percent, text);
         if (this.#timer === null)
             this.#progressSend();
     }

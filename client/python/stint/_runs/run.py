@@ -15,7 +15,7 @@ import weakref
 from collections.abc import Callable, Coroutine, Iterable, Mapping
 from contextvars import ContextVar
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING, Any, NoReturn, overload
+from typing import TYPE_CHECKING, Any, NoReturn, SupportsFloat, overload
 
 from .._base.errors import Error
 from .._base.own_threads import to_own_thread
@@ -288,16 +288,19 @@ class Run:
                 f"{call}() stands outside a step, so each replay {verb} it "
                 "again. Put it into a step, or use run.call.")
 
-    def progress(self, percent: float | None = None,
+    def progress(self, percent: SupportsFloat | None = None,
                  text: str | None = None) -> None:
         """Reports how far the run is, for the dashboard and `task_status`. Any
         thread may call it. It does nothing once the run is over, or while a
-        workflow replays or pauses."""
+        workflow replays or pauses. A percent that is no number is ignored."""
         frame: dict[str, Any] = {"type": "progress"}
-        if percent is not None:
-            frame["percent"] = percent
-        if text is not None:
-            frame["text"] = str(text)
+        with contextlib.suppress(Exception):  # A report never fails its task.
+            if percent is not None and math.isfinite(percent):
+                frame["percent"] = (percent if type(percent) is int
+                                    and abs(percent) <= 100 else float(percent))
+        with contextlib.suppress(Exception):
+            if text is not None:
+                frame["text"] = str(text)
         if not (self._flow is not None and self._flow.is_unwinding()
                 or self._is_replayed(frame)):
             self._send(self, frame)
