@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "err.h"
+#include "run/process/children.h"
 #include "run/process/guard.h"
 #include "stint_worker.h"
 #include "time/clock.h"
@@ -89,6 +90,8 @@ static void loop_tick(stint_worker *sw)
     }
     next = sooner(next, access_tick(sw));
     reload_settle(sw);
+    if (sw->children != NULL)
+        children_reap(sw->children, sw->w.held.in[HELD_RUNNING].n > 0);
     timer_set(sw, next);
 }
 

@@ -296,12 +296,27 @@ static int life_read(struct life *l, int timeout_ms)
     return fds[0].revents != 0;
 }
 
+/* Process 1 adopts what a dead worker has left, and the orphans of commands that
+ * enter its container. Children in our process group may be the caller's. */
+static void orphans_reap(const stint_supervisor *s)
+{
+    siginfo_t end;
+    do {
+        end.si_pid = 0;
+    } while (waitid(P_ALL, 0, &end, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+             end.si_pid != 0 && end.si_pid != s->pid &&
+             getpgid(end.si_pid) != getpgrp() &&
+             waitpid(end.si_pid, NULL, WNOHANG) > 0);
+}
+
 /* Reads until the process has died, then what is left in the channels. */
 static void life_watch(stint_supervisor *s, struct life *l)
 {
     siginfo_t end = {0};
     while (end.si_pid == 0) { /* on an error: somebody else reaped it */
         int is_dead = life_read(l, l->pid_fd >= 0 ? 1000 : 100);
+        if (s->own_pid == 1)
+            orphans_reap(s);
         if (is_dead || (l->pid_fd < 0 && waitid(P_PID, (id_t)s->pid, &end,
                                                 WEXITED | WNOHANG | WNOWAIT)))
             break;

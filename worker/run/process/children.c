@@ -30,6 +30,9 @@
 #define WAIT_US       2000
 #define LOOK_US       10000
 #define CGROUP_PASSES 500
+#define REAP_BUSY_US  50000 /* see children_reap */
+#define REAP_IDLE_US  999999
+#define REAPS_MAX     1000
 
 struct children {
     struct kid *by_pid[BUCKETS];
@@ -41,7 +44,8 @@ struct children {
     int list_fd; /* lists the main thread's children; -1: no such file */
     int adopts;  /* we are a subreaper */
     struct event_base *base;
-    struct event *look, *later;
+    struct event *look, *later, *reap;
+    int reap_us; /* the period of `reap`; 0 before the first children_reap */
     char *cgroup_base; /* NULL: not needed yet */
     unsigned n_cgroups;
 };
@@ -122,20 +126,31 @@ static int is_zombie(pid_t pid)
     return readlink(path, target, sizeof(target)) < 0 && errno == ENOENT;
 }
 
+/* Returns 1 for the mark of another worker's process, or of one that belongs to
+ * the worker itself (guard, nursery). */
+static int mark_is_spared(const struct children *c, uint64_t mark)
+{
+    return mark == c->mark || (mark != 0 && !mark_is_ours(c, mark));
+}
+
+/* Reaps a process that we adopted, and returns 1 if it had ended. One without a
+ * mark in our process group probably belongs to the program around us. */
+static int stranger_reap(const struct children *c, pid_t pid, uint64_t mark)
+{
+    return !mark_is_spared(c, mark) &&
+           (mark != 0 || getpgid(pid) != getpgrp()) &&
+           waitpid(pid, NULL, WNOHANG) == pid;
+}
+
 /* A process that we adopted. Kills it if it belongs to a child of ours that
- * ended. If it has ended itself, reaps it. Leaves alone what belongs to another
- * worker, to the worker itself (guard, nursery), or probably to the program
- * around us. */
+ * ended. If it has ended itself, reaps it. */
 static void stranger_kill(struct children *c, pid_t pid)
 {
     uint64_t mark = orphan_mark(pid);
     int ours = mark_is_ours(c, mark);
     struct kid *k;
 
-    if (mark == c->mark || (mark != 0 && !ours))
-        return;
-    if ((ours || getpgid(pid) != getpgrp()) &&
-        waitpid(pid, NULL, WNOHANG) == pid)
+    if (mark_is_spared(c, mark) || stranger_reap(c, pid, mark))
         return;
     if (mark == (c->mark | ORPHAN_KEPT) || (ours && mark_is_running(c, mark)))
         return;
@@ -266,6 +281,44 @@ static void on_later(evutil_socket_t fd, short what, void *arg)
     (void)what;
     if (c->settling)
         settle(c);
+}
+
+/* ---- Adopted processes that end ------------------------------------------ */
+
+/* Reaps them one by one. Returns 0 if a zombie that is not for us to reap may
+ * hide further ones. */
+static int zombies_reap(const struct children *c)
+{
+    for (int i = 0; i < REAPS_MAX; i++) {
+        siginfo_t si = {0};
+        if (waitid(P_ALL, 0, &si, WEXITED | WNOHANG | WNOWAIT) < 0 ||
+            si.si_pid == 0)
+            return 1;
+        if (kid_by_pid(c, si.si_pid) ||
+            !stranger_reap(c, si.si_pid, orphan_mark(si.si_pid)))
+            break;
+    }
+    return 0;
+}
+
+static void on_reap(evutil_socket_t fd, short what, void *arg)
+{
+    struct children *c = arg;
+
+    (void)fd;
+    (void)what;
+    if (!zombies_reap(c) && c->adopts)
+        orphans_pass(c);
+}
+
+void children_reap(struct children *c, int is_busy)
+{
+    const struct timeval tv = {0, is_busy ? REAP_BUSY_US : REAP_IDLE_US};
+
+    (void)zombies_reap(c); /* The timer looks behind what hides them. */
+    if (c->reap_us != tv.tv_usec)
+        evtimer_add(c->reap, &tv);
+    c->reap_us = (int)tv.tv_usec;
 }
 
 /* ---- The end of a child -------------------------------------------------- */
@@ -424,8 +477,9 @@ struct children *children_new(struct event_base *base, const char *worker,
     c->base = base;
     c->look = evtimer_new(base, on_look, c);
     c->later = evtimer_new(base, on_later, c);
+    c->reap = event_new(base, -1, EV_PERSIST, on_reap, c);
     c->adopts = prctl(PR_SET_CHILD_SUBREAPER, 1) == 0;
-    if (c->look && c->later)
+    if (c->look && c->later && c->reap)
         return c;
     err_set(err, STINT_SYSTEM, "events for children");
     children_free(c);
@@ -446,6 +500,8 @@ void children_free(struct children *c)
         event_free(c->look);
     if (c->later)
         event_free(c->later);
+    if (c->reap)
+        event_free(c->reap);
     if (c->list_fd >= 0)
         close(c->list_fd);
     free(c->cgroup_base);

@@ -65,6 +65,10 @@ struct children *children_new(struct event_base *base, const char *worker,
                               struct stint_err *err);
 /* 0: the process is no subreaper, so each pass looks at all processes. */
 int children_are_adopted(const struct children *c);
+/* Reaps the adopted processes that have ended. No signal tells of these, so a
+ * timer goes on doing that: twenty times a second if is_busy says that runs are
+ * under way, and otherwise once. */
+void children_reap(struct children *c, int is_busy);
 /* There must be no child left. NULL: does nothing. */
 void children_free(struct children *c);
 
