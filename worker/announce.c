@@ -65,12 +65,20 @@ static void status_send(const stint_worker *sw)
     announce(sw, text);
 }
 
+static void processes_tell(const struct config *c)
+{
+    if (c->executors[EXECUTOR_CHILDREN] != NULL)
+        children_executor_terminating(c->executors[EXECUTOR_CHILDREN]);
+}
+
 int64_t announce_tick(stint_worker *sw, int64_t now_ms)
 {
     int64_t next_ms = INT64_MAX;
-    struct executor *children = sw->config->executors[EXECUTOR_CHILDREN];
-    if (sw->w.stop.n_asked > 0 && children != NULL)
-        children_executor_terminating(children);
+    if (sw->w.stop.n_asked > 0) {
+        processes_tell(sw->config);
+        for (const struct config *c = sw->older; c != NULL; c = c->older)
+            processes_tell(c);
+    }
     if (!sw->announces)
         return next_ms;
     if (sw->w.stop.n_asked > 0 && !sw->says_stopping) {

@@ -39,7 +39,8 @@ static void pool_size(struct child_pool *p, int concurrency)
         p->n_kept = (concurrency + p->concurrency - 1) / p->concurrency;
     else
         p->n_kept = cores < concurrency ? cores : concurrency;
-    if (p->reports && p->concurrency == 0)
+    p->is_elastic = p->reports && p->concurrency == 0;
+    if (p->is_elastic)
         p->concurrency = (concurrency + p->n_kept - 1) / p->n_kept;
 }
 

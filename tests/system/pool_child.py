@@ -94,6 +94,12 @@ class Run:
             return {"type": "failed", "error": "it gives up"}
         return self.do_wait(then)
 
+    def do_orphans(self, gate):
+        """Leaves programs in the background, which end at once."""
+        for _ in range(20):
+            os.system('sleep 0.01 & echo orphan $! >>"$NOTES"')
+        return self.do_wait(gate)
+
     def do_retire(self):
         send(type="retire", reason="it feels old")
         return {}

@@ -143,7 +143,7 @@ for signal in TERM INT; do
         "$STINT" queue-task "$language" --id "$language" --timeout 900 \
             --args "[\"$tmp/$language.pid\"]" >/dev/null || fail "queueing"
     done
-    worker "children-$signal"
+    worker "children-$signal" --shutdown 1 --grace 1
     runs "${languages[@]}"
     mapfile -t children < <(cat "$tmp"/*.pid)
     kill -"$signal" "${children[@]}"
@@ -168,7 +168,7 @@ if have node; then
     equal "they share a process" "$(pid_of one)" "$(pid_of other)"
     kill -TERM "$worker_pid"
     until_true 10 "the worker shuts down" grep -q TERMINATING "$tmp/shared.log"
-    kill -TERM "$(pid_of one)"
+    kill -INT "$(pid_of one)"
     ended "$worker_pid" 10
     given_back one other
     equal "the log names the remedy" 2 "$(grep -c KillMode "$tmp/shared.log")"

@@ -114,6 +114,7 @@ void held_run(struct worker *w, struct held *h)
     struct executor *e = held_executor(h);
     h->run.must_leave = w->stop.n_asked > 0;
     h->run.is_alone = h->record.unshared != 0;
+    h->run.is_cast = h->is_cast;
     h->run.may_go_back =
         h->type->room != INT_MAX && !h->is_cast && !h->run.is_alone;
     if (h->type->collect.tasks == 0)

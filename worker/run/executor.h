@@ -160,6 +160,7 @@ struct run {
     /* It must have its process to itself, and its outcome counts for the
      * task. */
     int is_alone;
+    int is_cast;   /* It is a run of a broadcast, and waits for no slot. */
     int is_secret; /* Its task is encrypted. */
     int is_echoed; /* Its output is also copied to the worker's output. */
     /* The pool may give it back as "unrun" if it waits long for a process. */
@@ -325,6 +326,9 @@ struct child_pool {
     int processes;
     int n_kept;      /* How many it keeps even without work. 0 means all. */
     int concurrency; /* The most runs that share one process. 0 means one. */
+    /* Nobody has set that number. It is an even share of the worker's slots, and
+     * grows while other processes take no runs. */
+    int is_elastic;
     /* The worker serves the functions that its processes name in their
      * hellos. */
     int reports;
@@ -380,7 +384,7 @@ void children_executor_begin(struct executor *e);
 void children_executor_ready(struct executor *e);
 /* Asks an attached application to declare its schedules again. */
 void children_executor_declare(struct executor *e);
-/* Tells the templates, once, that the worker takes no more tasks. */
+/* Tells the processes, once, that the worker takes no more tasks. */
 void children_executor_terminating(struct executor *e);
 /* Returns 1 if an attached process has closed its socket unasked. Its runs
  * never end then. */

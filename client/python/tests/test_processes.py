@@ -9,7 +9,7 @@ import textwrap
 import unittest
 
 import test_serve
-from test_serve import STINT, setUpModule, tearDownModule  # noqa: F401
+from test_serve import STINT, family, setUpModule, tearDownModule  # noqa: F401
 
 TASKS = '''
 import asyncio, os, random, subprocess, time
@@ -108,13 +108,6 @@ def memory_mb(pids):
         if line.startswith("Pss:")) / 1024
 
 
-def family(pid):
-    children = [int(child) for task in pathlib.Path(
-        "/proc/%d/task" % pid).iterdir()
-        for child in (task / "children").read_text().split()]
-    return [pid, *(one for child in children for one in family(child))]
-
-
 class Case(test_serve.Tools, unittest.TestCase):
     FILE, SOURCE = "tasks.py", TASKS
 
@@ -208,6 +201,51 @@ class Flags(Case):
             once.options(start_time="+1h").delay()
             """))
         self.block_4(4, "--preload", "--concurrency", "4")
+
+    NATIVE = TASKS + textwrap.dedent("""
+        import ctypes
+        libc, thread = ctypes.CDLL(None), ctypes.c_ulong()
+        libc.pthread_create(ctypes.byref(thread), None, libc.pause, None)
+        """)
+
+    def test_preload_does_not_fork_beside_a_native_thread(self):
+        self.write("tasks.py", self.NATIVE + textwrap.dedent("""
+            @task
+            def has_imported():
+                return importer == os.getpid()
+            importer = os.getpid()
+            """))
+        self.queue("has_imported", "a")
+        self.start("--python", "tasks", "--preload")
+        self.assertIs(self.ends("a")["result"], True)
+        self.assertIn("event=preload threads=1", self.log())
+
+    def test_preload_forks_if_a_library_ends_its_threads_for_that(self):
+        self.write("tasks.py", self.NATIVE + textwrap.dedent("""
+            threads = [thread]
+            def end():
+                while threads:
+                    libc.pthread_cancel(thread)
+                    libc.pthread_join(threads.pop(), None)
+            os.register_at_fork(before=end)
+            """))
+        self.block_4(4, "--preload", "--concurrency", "4")
+
+    def test_a_fork_of_a_run_ends_by_sigterm(self):
+        self.write("tasks.py", TASKS + textwrap.dedent("""
+            import multiprocessing
+            @task
+            def forks():
+                fork = multiprocessing.get_context("fork").Process(
+                    target=time.sleep, args=[999])
+                fork.start()
+                fork.terminate()
+                fork.join()
+                return fork.exitcode
+            """))
+        self.queue("forks", "a")
+        self.start("--python", "tasks")
+        self.assertEqual(self.ends("a")["result"], -15)
 
     def test_a_thread_that_cannot_end_costs_its_neighbour_nothing(self):
         self.start("--python", "tasks", "--threads", "4", "--grace", "0.2")

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: MIT
 """stint worker --python and --node, and many runs in one child: the same tests
 for both languages, with a real worker."""
+import contextlib
 import json
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -144,6 +146,7 @@ class Tools:
                 cwd=self.dir, stderr=log)
         self.addCleanup(worker.wait)
         self.addCleanup(worker.terminate)
+        return worker
 
     def share(self, *words):
         self.start(*self.OPTION, "--processes", "1", "--concurrency", "100",
@@ -179,7 +182,33 @@ class Tools:
         self.until(lambda: "holds " + one in str(self.status(one)))
 
 
+def family(pid):
+    children = [int(child) for task in pathlib.Path(
+        "/proc/%d/task" % pid).iterdir()
+        for child in (task / "children").read_text().split()]
+    return [pid, *(one for child in children for one in family(child))]
+
+
 class Serving(Tools):
+    def test_runs_finish_after_a_sigterm_to_all_processes(self):
+        worker = self.start(*self.OPTION, "--shutdown", "600")
+        self.hold("stays")
+        for pid in family(worker.pid):
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGTERM)
+        time.sleep(1.5)  # A process that alone has got the signal ends by then.
+        self.write("go", "")
+        self.assertEqual(worker.wait(), 0)
+        self.assertEqual(self.status("stays")["status"], "COMPLETED")
+
+    def test_a_sigterm_to_one_process_ends_it(self):
+        self.queue("meet", ["first"], 1)
+        self.share()
+        pid = self.ends("first")["result"]
+        self.hold("dies")
+        os.kill(pid, signal.SIGTERM)
+        self.assertIn("signal 15", str(self.ends("dies", "FAILED")))
+
     def test_runs_share_a_process_and_nothing_else(self):
         self.queue("meet", ["m%d" % i for i in range(100)], 100)
         self.share("--grace", "100")

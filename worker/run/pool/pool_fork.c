@@ -41,15 +41,28 @@ void template_feed(struct pool *pool)
         place_dismiss(template);
 }
 
-/* Starts the processes as without "preload", from now on. */
-static void template_give_up(struct pool *pool, const char *connections)
+static void refusal_log(const struct log *log, const char *connections,
+                        double n_threads)
 {
-    log_warn(pool->pools->o.log, log_event("preload"),
-             log_text("connections", connections),
-             log_text("text", "the import leaves connections open, which forks "
-                              "would share. So each process imports the "
-                              "modules itself. To fork, open them in an "
-                              "on_start hook"));
+    if (n_threads > 0 && n_threads < INT32_MAX)
+        log_warn(log, log_event("preload"),
+                 log_n("threads", (int64_t)n_threads),
+                 log_text("text", "the import leaves native threads, without "
+                                  "which forks may hang. So each process "
+                                  "imports the modules itself. To fork, load "
+                                  "models in an on_start hook"));
+    else
+        log_warn(log, log_event("preload"),
+                 log_text("connections", connections),
+                 log_text("text", "the import leaves connections open, which "
+                                  "forks would share. So each process imports "
+                                  "the modules itself. To fork, open them in "
+                                  "an on_start hook"));
+}
+
+/* Starts the processes as without "preload", from now on. */
+static void template_give_up(struct pool *pool)
+{
     pool->must_not_fork = 1;
     place_dismiss(pool->template);
     for (struct place *p = pool->places; p < pool->template; p++)
@@ -62,7 +75,9 @@ void template_on_hello(struct pool *pool, const json_t *frame)
     const char *connections =
         json_string_value(json_object_get(frame, "connections"));
     if (connections != NULL) {
-        template_give_up(pool, connections);
+        refusal_log(pool->pools->o.log, connections,
+                    json_number_value(json_object_get(frame, "threads")));
+        template_give_up(pool);
         return;
     }
     place_enter(pool->template, PLACE_TEMPLATE, INT64_MAX);

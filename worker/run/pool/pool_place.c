@@ -101,6 +101,10 @@ static void idle_add(struct place *p)
                                                    : p->idle_ms + PING_MS);
     p->next_idle = p->pool->idle;
     p->pool->idle = p;
+    if (p->pool->clearing == p) {
+        p->pool->clearing_ms = p->idle_ms + WAIT_MS;
+        pools_look_at(p->pool->pools, p->pool->clearing_ms);
+    }
 }
 
 static void place_hold(struct place *p, struct pool_run *e)
@@ -141,9 +145,13 @@ static void place_let_go(struct place *p, struct pool_run *e)
     p->pool->n_held--;
 }
 
-/* Retires the process when it has had the max_tasks of the run's function. */
+/* Retires the process when it has begun the last run that max_tasks allows, be
+ * that the pool's or the function's. */
 static void place_count(struct place *p, const struct run *run)
 {
+    int64_t most = p->pool->how->max_tasks;
+    if (most > 0 && p->n_runs + p->n_held >= most)
+        place_retire(p, NULL);
     if (run->settings.max_tasks == 0)
         return;
     if (p->counts == NULL)
@@ -200,6 +208,12 @@ void place_send(struct place *p, json_t *object)
     resident_send(&p->resident, frame);
 }
 
+void place_tell_terminating(struct place *p)
+{
+    if (p->pool->pools->is_terminating && p->pool->how->argv != NULL)
+        place_send(p, json_pack("{s:s}", "type", "terminating"));
+}
+
 void place_dismiss(struct place *p)
 {
     int64_t grace_ms = MAX(p->pool->pools->o.grace_ms, EXIT_MS);
@@ -239,12 +253,16 @@ void place_retire(struct place *p, const char *why)
     p->is_retired = 1;
     p->retired_ms = clock_mono_ms();
     p->takes_more = 0;
+    if (p->pool->clearing == p)
+        p->pool->clearing = NULL;
     if (p->state == PLACE_IDLE)
         place_dismiss(p);
+    else
+        pool_replenish(p->pool);
 }
 
-/* Retires a process that has reached one of its limits. max_rss_bytes is the
- * limit of the function that it has just run, or 0. */
+/* Retires a process that uses too much memory. max_rss_bytes is the limit of the
+ * function that it has just run, or 0. */
 static void place_retire_if_spent(struct place *p, int64_t max_rss_bytes)
 {
     const struct child_pool *how = p->pool->how;
@@ -259,8 +277,6 @@ static void place_retire_if_spent(struct place *p, int64_t max_rss_bytes)
                  "it uses %" PRId64 "K of memory, and max_rss is %" PRId64 "K",
                  rss / 1024, max_rss_bytes / 1024);
         place_retire(p, why);
-    } else if (how->max_tasks > 0 && p->n_runs >= how->max_tasks) {
-        place_retire(p, NULL);
     }
 }
 

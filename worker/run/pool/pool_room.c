@@ -26,33 +26,30 @@
 
 /* ---- Room ---------------------------------------------------------------- */
 
-/* Overlapping runs could keep all processes busy for ever. So one run that
- * needs a process to itself may wait for them, and the queue lets no other run
- * pass it. */
+/* Overlapping runs could keep all processes busy for ever. So there is room for
+ * one run that needs a process to itself, for which the pool then clears one. */
 static void room_count(struct pool *pool)
 {
     const struct census c = sharing_census(pool);
-    int each = MAX(pool->how->concurrency, 1);
     int64_t now_ms = clock_mono_ms(), quiet_ms = now_ms - pool->answered_ms;
     int n_free = c.n_idle + c.n_unused;
     int n_in_line =
         pool->n_waiting - (c.n_alone > 0 ? pool->n_waiting_alone : 0);
     int waiting = MAX(n_in_line - c.n_coming, 0);
-    int n_vacant = MIN(c.n_vacant, c.n_idle);
-    if (c.n_vacant > c.n_idle + c.n_coming)
-        n_vacant += MIN(c.n_vacant - c.n_idle - c.n_coming, c.n_unused);
+    int n_idle = c.n_idle - c.n_cleared;
+    int n_vacant = MIN(c.n_vacant, n_idle);
+    if (c.n_vacant > n_idle + c.n_coming)
+        n_vacant += MIN(c.n_vacant - n_idle - c.n_coming, c.n_unused);
     pool->room.n_live = c.n_idle + c.n_busy;
     pool->room.is_brisk = quiet_ms <= (c.n_idle > 0 ? RESTED_MS : BRISK_MS);
     pool->room.alone = n_free - waiting;
-    pool->room.shared = c.room + n_vacant * each - waiting;
+    pool->room.shared = c.room + n_vacant * c.each - waiting;
     pool->room.is_stalled =
-        each > 1 && c.n_busy > 0 && c.n_retired + c.n_alone == c.n_busy &&
+        c.each > 1 && c.n_busy > 0 && c.n_retired + c.n_alone == c.n_busy &&
         c.n_coming + n_vacant == 0 && now_ms - c.retired_ms >= RETIRED_MS;
-    if (n_free == 0 && n_in_line == 0 && c.emptiest != NULL)
+    if (n_free == 0 && n_in_line == 0 &&
+        (pool->clearing != NULL || sharing_may_clear(pool, &c)))
         pool->room.alone = 1;
-    if (n_in_line > 0 &&
-        (n_free == 0 || (pool->first->run->is_alone && c.n_alone == 0)))
-        pool->room.shared = -waiting;
 }
 
 const char *abilities_lack(const struct abilities *a, const char *function,
@@ -128,6 +125,11 @@ int64_t pool_tick(struct pool *pool, int64_t now_ms)
         pause_end(&pool->pause);
         pools_wake(pool->pools);
     }
+    if (pool->clearing != NULL && now_ms >= pool->clearing_ms) {
+        pool->clearing = NULL;
+        pool_feed(pool);
+        pools_wake(pool->pools);
+    }
     if (pool->n_waiting_alone > 0)
         sharing_make_way(pool, now_ms);
     int64_t due_ms =
@@ -137,5 +139,7 @@ int64_t pool_tick(struct pool *pool, int64_t now_ms)
             surplus_give_back(pool);
         due_ms = now_ms + WAIT_MS;
     }
+    if (pool->clearing != NULL)
+        due_ms = sooner(due_ms, pool->clearing_ms);
     return sooner(due_ms, pause_due_ms(&pool->pause));
 }

@@ -7,8 +7,12 @@
  * - A run that must be alone because it was disturbed takes its turn in one of
  *   the n_kept. One process stays for the other runs, so a pool that keeps only
  *   one has two meanwhile.
+ * - If there can be no further process for such runs, a shared one is cleared:
+ *   it takes no more runs, and the others take its share.
  * - A retired process may need long to finish its runs. So it does not count
- *   among the n_kept, and gets a successor meanwhile. */
+ *   among the n_kept, and gets a successor meanwhile.
+ * - The run of a broadcast waits for no slot. It joins other runs, or gets a
+ *   spare process. */
 #include <jansson.h>
 #include <sys/param.h>
 
@@ -32,32 +36,57 @@ static int needs_own_process(const struct pool_run *e)
            !can_share(e, e->pool->hello.concurrent);
 }
 
-/* Returns how many more runs may join those of a busy process. */
-static int room_of(const struct place *p)
+/* ---- Counting ------------------------------------------------------------ */
+
+/* Returns 1 if further runs may join those of a busy process. */
+static int is_open(const struct place *p)
 {
-    const struct child_pool *how = p->pool->how;
-    int64_t n = how->concurrency;
-    if (!p->takes_more || p->is_stalled || resident_has_ended(&p->resident))
-        return 0;
-    if (how->max_tasks > 0 && how->max_tasks - p->n_runs < n)
-        n = how->max_tasks - p->n_runs;
-    return n > p->n_held ? (int)n - p->n_held : 0;
+    return p->state == PLACE_BUSY && p->run != NULL && p->takes_more &&
+           p != p->pool->clearing;
+}
+
+static int answers(const struct place *p)
+{
+    return !p->is_stalled && !resident_has_ended(&p->resident);
 }
 
 /* Counts a busy process whose runs are of functions that can share. */
-static void census_add_shared(struct census *c, struct place *p)
+static void census_add_shared(struct census *c, const struct place *p)
 {
     if (p->is_retired) {
+        c->n_staying--;
         c->n_retired++;
         c->retired_ms = MAX(c->retired_ms, p->retired_ms);
         return;
     }
     c->n_vacant--;
     c->n_alone += !p->takes_more;
-    c->room += room_of(p);
-    if (room_of(p) > 0 && !resident_is_behind(&p->resident) &&
-        (c->emptiest == NULL || p->n_held < c->emptiest->n_held))
-        c->emptiest = p;
+    c->n_open += is_open(p);
+}
+
+/* Without a bound on the processes, a new one takes the share of a process that
+ * is not open. */
+static int runs_of_each(const struct pool *pool, const struct census *c)
+{
+    int n_closed = c->n_busy - c->n_open + c->n_cleared;
+    int n = MAX(pool->n_places - n_closed, 1);
+    if (!pool->how->is_elastic || pool->how->concurrency <= 1 ||
+        n >= pool->n_kept)
+        return MAX(pool->how->concurrency, 1);
+    return (pool->pools->o.n_threads + n - 1) / n;
+}
+
+static void census_add_room(struct census *c, const struct pool *pool)
+{
+    for (struct place *p = pool->places; p < pool->places + pool->n_reached;
+         p++) {
+        if (!is_open(p) || !answers(p) || p->n_held >= c->each)
+            continue;
+        c->room += c->each - p->n_held;
+        if (!resident_is_behind(&p->resident) &&
+            (c->emptiest == NULL || p->n_held < c->emptiest->n_held))
+            c->emptiest = p;
+    }
 }
 
 struct census sharing_census(const struct pool *pool)
@@ -75,15 +104,21 @@ struct census sharing_census(const struct pool *pool)
         if (p->state == PLACE_BUSY && p->run != NULL && p->run->is_concurrent)
             census_add_shared(&c, p);
     }
+    c.n_cleared = pool->clearing != NULL && pool->clearing->state == PLACE_IDLE;
+    c.each = runs_of_each(pool, &c);
+    if (c.n_open > 0)
+        census_add_room(&c, pool);
     if (pool->n_kept == 1 && c.n_alone + pool->n_waiting_alone > 0)
         c.n_vacant += pool->n_places > 1;
     c.n_vacant = MAX(c.n_vacant, 0);
     if (pool->fault[0] != '\0')
         c.n_coming = 0;
-    if (pool->fault[0] != '\0' || c.n_idle + c.n_busy == 0)
+    if (pool->fault[0] != '\0' || c.n_idle + c.n_busy == 0 || c.n_unused < 0)
         c.n_unused = 0;
     return c;
 }
+
+/* ---- Choosing a process -------------------------------------------------- */
 
 /* An attached process has no successor. So in such a pool, a run joins the
  * others if it has not had its turn within TURN_MS. */
@@ -93,28 +128,60 @@ static int must_be_alone(const struct pool_run *e)
                                 clock_mono_ms() < e->came_ms + TURN_MS);
 }
 
+/* Returns 1 if its runs fill the worker's slots, although it could take more. */
+static int is_full(const struct pool *pool)
+{
+    return (pool->how->concurrency > 1 || pool->n_spare > 0) &&
+           pool->n_held >= pool->pools->o.n_threads;
+}
+
 /* Returns the process for a run, or NULL if the run has to wait. */
 static struct place *place_choose(struct pool *pool, const struct pool_run *e)
 {
-    if (pool->how->concurrency > 1 && pool->n_held >= pool->pools->o.n_threads)
+    if (is_full(pool))
         return NULL;
     if (needs_own_process(e))
         return pool->idle;
     const struct census c = sharing_census(pool);
+    struct place *idle = pool->idle;
+    if (idle != NULL && idle == pool->clearing && !e->run->is_alone)
+        idle = idle->next_idle;
     int must_wait =
         e->run->is_alone && c.n_alone > 0 && c.n_alone >= pool->n_kept - 1;
-    if (pool->idle != NULL && c.n_vacant > 0 && !must_wait)
-        return pool->idle;
+    if (idle != NULL && c.n_vacant > 0 && !must_wait)
+        return idle;
+    if (e->run->is_alone && !must_be_alone(e) && pool->clearing != NULL &&
+        pool->clearing->state == PLACE_BUSY && answers(pool->clearing))
+        return pool->clearing;
     return c.emptiest != NULL && !must_be_alone(e) &&
                    can_share(e, c.emptiest->hello.concurrent)
                ? c.emptiest
                : NULL;
 }
 
+/* The same for the run of a broadcast. It overfills a process only under the
+ * entry "*", because other children may rely on their `concurrency`. */
+static struct place *place_choose_for_cast(struct pool *pool,
+                                           const struct pool_run *e)
+{
+    struct place *best = place_choose(pool, e);
+    if (best != NULL || pool->idle != NULL)
+        return best != NULL ? best : pool->idle;
+    for (struct place *p = pool->places; p < pool->places + pool->n_reached;
+         p++)
+        if (pool->how->reports && !e->run->is_alone && p->state == PLACE_BUSY &&
+            p->takes_more && answers(p) && can_share(e, p->hello.concurrent) &&
+            (best == NULL || p->n_held < best->n_held))
+            best = p;
+    return best;
+}
+
+/* ---- Making room --------------------------------------------------------- */
+
 /* The timer starts the process, because a start that fails calls on_done. */
 static void place_add(struct pool *pool)
 {
-    for (int i = 0; i < pool->n_places; i++)
+    for (int i = 0; i < pool->n_places + pool->n_spare; i++)
         if (place_is_unused(&pool->places[i])) {
             pool->n_reached = MAX(pool->n_reached, i + 1);
             place_set_due(&pool->places[i], clock_mono_ms());
@@ -122,45 +189,95 @@ static void place_add(struct pool *pool)
         }
 }
 
-/* Starts the processes that this run and those behind it may get. */
+void pool_replenish(struct pool *pool)
+{
+    const struct census c = sharing_census(pool);
+    if (c.n_staying < pool->n_kept && c.n_unused > 0 && c.n_retired > 0 &&
+        !pool->pools->is_retiring && !pool->pools->is_terminating)
+        place_add(pool);
+}
+
+/* The last open process stays open, unless it is the only one. A run can wait
+ * for one of the others then. */
+int sharing_may_clear(const struct pool *pool, const struct census *c)
+{
+    return pool->clearing == NULL && c->emptiest != NULL &&
+           (c->n_open > 1 || c->n_busy == 1);
+}
+
+/* Begins to clear a process, or goes on with that. */
+static void pool_clear(struct pool *pool, const struct census *c)
+{
+    if (sharing_may_clear(pool, c))
+        pool->clearing = c->emptiest;
+    if (pool->clearing == NULL || c->n_cleared > 0)
+        return;
+    pool->clearing_ms = clock_mono_ms() + TURN_MS;
+    pools_look_at(pool->pools, pool->clearing_ms);
+}
+
+/* Starts or clears the processes that this run and those behind it may get. */
 static void pool_grow(struct pool *pool, const struct pool_run *e)
 {
     const struct census c = sharing_census(pool);
     /* A run that the worker has taken before may come to a retired pool. */
-    if (pool->pools->is_retiring && c.n_staying == 0)
+    if ((pool->pools->is_retiring && c.n_staying == 0 && c.n_unused == 0) ||
+        (e->run->is_cast && c.n_coming + c.n_idle == 0 &&
+         pool->fault[0] == '\0')) {
         place_add(pool);
-    if (c.n_unused == 0)
         return;
+    }
     int n = pool->pools->o.n_threads - pool->n_held;
-    int n_wanted = 0, n_vacant = c.n_vacant;
-    for (; e != NULL && n_wanted < n; e = e->next)
+    int n_wanted = 0, n_vacant = c.n_vacant, must_clear = 0;
+    for (; e != NULL && n_wanted < n && c.n_unused + c.n_open > 0;
+         e = e->next) {
         n_wanted += needs_own_process(e) || n_vacant-- > 0;
+        if (needs_own_process(e) ? c.n_unused + c.n_idle == 0
+                                 : must_be_alone(e) && c.n_alone == 0 &&
+                                       (c.n_vacant == 0 || c.n_unused == 0))
+            must_clear = 1;
+    }
     n = n_wanted - c.n_coming - c.n_idle;
     for (int i = 0; i < n && i < c.n_unused; i++)
         place_add(pool);
+    if (must_clear && c.n_coming == 0)
+        pool_clear(pool, &c);
 }
 
-/* The queue keeps its order. But while one process works off the runs that must
- * be alone, other runs may pass these. */
+/* Returns 1 if a run behind this waiting one may find a process. */
+static int may_be_passed(const struct pool *pool, const struct pool_run *e)
+{
+    if (e->run->is_cast || is_full(pool))
+        return e->run->is_cast;
+    return pool->idle != NULL ||
+           ((e->run->is_alone || needs_own_process(e)) &&
+            pool->how->concurrency > 1 && sharing_census(pool).room > 0);
+}
+
+/* The queue keeps its order, but a run that has to wait holds up no run that
+ * fits elsewhere. */
 void pool_feed(struct pool *pool)
 {
     for (struct pool_run *e = pool->first, *next; e != NULL; e = next) {
-        struct place *p = place_choose(pool, e);
+        struct place *p = e->run->is_cast ? place_choose_for_cast(pool, e)
+                                          : place_choose(pool, e);
         next = e->next;
         if (p != NULL) {
+            if (e->run->is_alone || needs_own_process(e))
+                pool->clearing = NULL;
             queue_remove(e);
             e->is_concurrent = can_share(e, p->hello.concurrent);
             place_take(p, e);
-        } else if (e->run->is_alone && sharing_census(pool).n_alone > 0) {
-            while (next != NULL && next->run->is_alone)
-                next = next->next;
-        } else {
-            pool_grow(pool, e);
-            return;
+            continue;
         }
+        pool_grow(pool, e);
+        if (!may_be_passed(pool, e))
+            return;
+        while (next != NULL && !e->run->is_cast &&
+               next->run->is_alone == e->run->is_alone &&
+               needs_own_process(next) == needs_own_process(e))
+            next = next->next;
     }
-    if (pool->first != NULL)
-        pool_grow(pool, pool->first);
 }
 
 /* Long runs in all processes could keep a run that must be alone waiting for
@@ -168,9 +285,10 @@ void pool_feed(struct pool *pool)
 void sharing_make_way(struct pool *pool, int64_t now_ms)
 {
     const struct census c = sharing_census(pool);
+    struct place *p = pool->clearing != NULL ? pool->clearing : c.emptiest;
     if (pool->first->run->is_alone &&
         now_ms >= pool->first->came_ms + TURN_MS &&
-        c.n_alone + c.n_vacant == 0 && c.n_unused > 0 && c.emptiest != NULL)
-        place_retire(c.emptiest, "a run needs a process to itself");
+        c.n_alone + c.n_vacant == 0 && c.n_unused > 0 && p != NULL)
+        place_retire(p, "a run needs a process to itself");
     pool_feed(pool);
 }

@@ -194,6 +194,7 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
                                json_object_get(frame, "url")));
     pool->n_warned = 0;
     pool->noted_ms = 0;
+    place_tell_terminating(p);
     place_rest(p);
 }
 
@@ -314,6 +315,8 @@ void place_on_gone(struct resident *r)
     abilities_forget(&p->hello);
     json_decref(p->counts);
     p->counts = NULL;
+    if (p == p->pool->clearing)
+        p->pool->clearing = NULL;
     if (p == p->pool->template)
         template_forget_ask(p->pool);
     pools_wake(p->pool->pools);

@@ -69,7 +69,10 @@ static void pools_start(struct executor *e, struct run *run)
     struct pools *ps = (struct pools *)e;
     struct pool *pool = pool_find(ps, run->how);
     struct pool_run *r = pool_run_new(pool, run, clock_mono_ms());
-    queue_insert(r, pool->last);
+    struct pool_run *prev = pool->last;
+    while (run->is_cast && prev != NULL && !prev->run->is_cast)
+        prev = prev->prev;
+    queue_insert(r, prev);
     pool_feed(pool);
     if (r->place != NULL || r->error[0] != '\0')
         return;
@@ -211,12 +214,13 @@ void children_executor_declare(struct executor *e)
 void children_executor_terminating(struct executor *e)
 {
     struct pools *ps = (struct pools *)e;
-    for (int i = 0; i < ps->n_pools && !ps->is_terminating; i++) {
-        struct place *template = ps->pools[i].template;
-        if (template != NULL && template->state == PLACE_TEMPLATE)
-            place_send(template, json_pack("{s:s}", "type", "terminating"));
-    }
+    if (ps->is_terminating)
+        return;
     ps->is_terminating = 1;
+    for (struct place *p = ps->places; p < ps->places_end; p++)
+        if (p->state == PLACE_TEMPLATE || p->state == PLACE_IDLE ||
+            p->state == PLACE_BUSY)
+            place_tell_terminating(p);
 }
 
 int children_executor_is_deserted(const struct executor *e)
@@ -255,6 +259,13 @@ static int most_processes(const struct pools *ps, const struct child_pool *how)
     return how->processes > 0 ? how->processes : ps->o.n_threads;
 }
 
+/* A broadcast gets a process beyond the concurrency, but not beyond a number of
+ * processes that the user has set. */
+static int spare_processes(const struct child_pool *how)
+{
+    return how->processes == 0 && how->attach_fd == 0;
+}
+
 /* Adds a pool, and gives it the next places. */
 static void pool_add(struct pools *ps, const struct child_pool *how)
 {
@@ -269,11 +280,13 @@ static void pool_add(struct pools *ps, const struct child_pool *how)
                       .how = how,
                       .places = ps->places_end,
                       .n_places = n,
+                      .n_spare = spare_processes(how),
                       .start_timeout_ms = start_ms > 0 ? start_ms : INT64_MAX};
     pool->n_kept = pool->n_reached =
         how->n_kept > 0 && how->n_kept < n ? how->n_kept : n;
     if (how->attach_fd > 0)
         ps->attached = pool->places;
+    n += pool->n_spare;
     pool->template = how->preloads ? &pool->places[n] : NULL;
     for (int i = 0; i < n + how->preloads; i++) {
         struct place *p = ps->places_end++;
@@ -292,7 +305,8 @@ static int pools_init(struct pools *ps, struct stint_err *err)
     int n_functions = 0, n_places = 1;
     for (int i = 0; i < o->n_pools; i++) {
         n_functions += child_pool_is_of_functions(o->pools[i]);
-        n_places += most_processes(ps, o->pools[i]) + o->pools[i]->preloads;
+        n_places += most_processes(ps, o->pools[i]) +
+                    spare_processes(o->pools[i]) + o->pools[i]->preloads;
     }
     *home = (struct resident_home){.base = o->base,
                                    .children = o->children,

@@ -142,13 +142,18 @@ struct pool {
     const struct child_pool *how; /* its settings; borrowed */
     struct place *places;
     int n_places;           /* the most processes that it may have */
+    int n_spare;            /* It may have this many more for a broadcast. */
     int n_kept;             /* how many it keeps even without work */
     int n_reached;          /* Places from this index on were never used. */
     struct place *template; /* a place after these, or NULL */
     struct place *forking;  /* the place for which the template forks now */
-    int must_not_fork;      /* The template has had open connections. */
+    int must_not_fork;      /* The template has refused to fork. */
     struct place *idle;     /* a list that begins with the last one used */
     int n_held;             /* how many runs its processes have */
+    /* The process that is being cleared for a run that needs one to itself, or
+     * NULL. No run that can share goes to it until clearing_ms. */
+    struct place *clearing;
+    int64_t clearing_ms;
 
     struct pool_run *first, *last; /* the queue of runs without a process */
     int n_waiting;                 /* its length */
@@ -173,7 +178,8 @@ struct pool {
 /* What the places of a pool do at one moment. */
 struct census {
     int n_idle, n_busy;
-    int n_staying; /* processes that run or start, and do not end */
+    int n_cleared; /* 1 if the process that is being cleared is idle */
+    int n_staying; /* processes that run or start, and are not retired */
     int n_coming;  /* places whose process starts or ends */
     int n_unused;  /* places at which a process may be started */
     /* The rest is about processes with runs of functions that can share. */
@@ -181,6 +187,8 @@ struct census {
     int n_alone;            /* how many have a run that must be alone */
     int n_retired;          /* how many are retired */
     int64_t retired_ms;     /* when the last of these was retired */
+    int n_open;             /* how many take more runs when they have room */
+    int each;               /* how many runs each of these may have */
     int room;               /* how many more runs they can take */
     struct place *emptiest; /* the one with room and the fewest runs, or NULL */
 };
@@ -198,7 +206,7 @@ struct pools {
     int64_t next_ms;        /* Nothing is due before this time. */
     int is_retiring;        /* Idle processes exit, and none is started. */
     int is_ready;           /* An attached process was sent "ready". */
-    int is_terminating;     /* The templates were sent "terminating". */
+    int is_terminating;     /* The processes were sent "terminating". */
     int is_deserted;        /* An attached process has closed its socket. */
     struct pool_run *over;  /* runs whose on_done the timer has to call */
     struct pool_run *spare; /* memory for the next runs */
@@ -239,6 +247,8 @@ void place_rest(struct place *p);
 void place_retire(struct place *p, const char *why);
 /* Ends the process of a retiring pool, unless it has runs or may get one. */
 void place_vacate(struct place *p);
+/* Tells the process that the worker shuts down, if that is so. */
+void place_tell_terminating(struct place *p);
 /* Tells the process to exit. */
 void place_dismiss(struct place *p);
 void place_kill(struct place *p);
@@ -278,7 +288,7 @@ void place_on_gone(struct resident *r);
 /* Has the template fork a process for the next place that waits. It starts the
  * template if need be, and ends it if the pool is not needed. */
 void template_feed(struct pool *pool);
-/* Begins to fork, unless the hello names connections that forks would share. */
+/* Begins to fork, unless the hello names connections or native threads. */
 void template_on_hello(struct pool *pool, const struct json_t *frame);
 void template_on_forked(struct pool *pool, const struct json_t *frame);
 /* Gives up the fork that the template was asked for. The place for that fork
@@ -327,6 +337,11 @@ int64_t pool_tick(struct pool *pool, int64_t now_ms);
 struct census sharing_census(const struct pool *pool);
 /* Gives waiting runs to processes, and starts processes for the rest. */
 void pool_feed(struct pool *pool);
+/* Starts a process if the pool has fewer than it keeps, and a place for it. */
+void pool_replenish(struct pool *pool);
+/* Returns 1 if a run that needs a process to itself can get one by waiting until
+ * the runs of a shared process have ended. */
+int sharing_may_clear(const struct pool *pool, const struct census *c);
 /* Frees processes for the waiting runs that must be alone. At least one such
  * run must wait. */
 void sharing_make_way(struct pool *pool, int64_t now_ms);

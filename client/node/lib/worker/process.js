@@ -14,6 +14,7 @@ const {handledWatch, uncaughtJudge} = require('./uncaught.js');
 
 const FLUSH_MS = 2000; // should nobody read the pipes any more
 const READ_BYTES = 65536;
+const SIGTERM_MS = 1000; // see sigtermOutlast
 
 /** @param {number} status */
 async function exit(status) {
@@ -41,11 +42,31 @@ function socketOpen(fd) {
     return socket.pause();
 }
 
+/** Lets runs finish after a SIGTERM to all processes of a worker. The process cannot see who else
+ * has got the signal. So it takes no more runs, and waits for the worker to say that it shuts down.
+ * Otherwise the signal was meant for this process alone, and ends it.
+ * @param {Child} child @param {() => boolean} isTerminating */
+function sigtermOutlast(child, isTerminating) {
+    const end = () => {
+        if (isTerminating())
+            return;
+        process.off('SIGTERM', hear);
+        process.kill(process.pid, 'SIGTERM');
+    };
+    const hear = () => {
+        if (isTerminating() || process.listenerCount('SIGTERM') > 1) // The application handles it.
+            return;
+        child.send({type: 'retire', reason: 'it has got SIGTERM'});
+        setTimeout(() => setImmediate(end), SIGTERM_MS); // Frames are read between these two.
+    };
+    process.prependListener('SIGTERM', hear);
+}
+
 /** @param {net.Socket} socket @param {number} fd
  * @param {{grace?: number} | null} options null: the worker does not know "retire" */
 function childStart(socket, fd, options) {
     const graceMs = (options?.grace ?? GRACE_S) * 1000;
-    let status = 0, isSpoilt = false;
+    let status = 0, isSpoilt = false, isTerminating = false;
     const leaveIfSpoilt = () => {
         if (isSpoilt && options === null && child.isIdle) {
             status = 1;
@@ -53,6 +74,7 @@ function childStart(socket, fd, options) {
         }
     };
     const child = new Child(socket, {isGuest: false, fd, graceMs, onIdle: leaveIfSpoilt,
+        onTerminating: () => { isTerminating = true; },
         async onEnd(fault) {
             if (fault !== undefined)
                 process.stderr.write(`stint: from the worker: ${fault}\n`);
@@ -61,6 +83,7 @@ function childStart(socket, fd, options) {
             await leave(fault === undefined ? status : 1, graceMs);
         }});
     socket.resume();
+    sigtermOutlast(child, () => isTerminating);
     handledWatch([child]);
     process.on('uncaughtException', (err, origin) => {
         const isException = origin !== 'unhandledRejection';

@@ -41,6 +41,7 @@ const NEVER_SET = new Int32Array(new SharedArrayBuffer(4)); // to sleep on
  * @property {() => import('../client/client.js').Client} [clientGet] for the children of workflows
  * @property {(worker: string) => void} [onReady]
  * @property {() => unknown} [onDeclare] declares the schedules again
+ * @property {() => void} [onTerminating] the worker begins to shut down
  * @property {() => void} [onIdle] the last run has ended */
 
 /** @typedef {object} Going a run that has not been answered
@@ -233,6 +234,9 @@ class Child {
             break;
         case 'declare':
             this.#host.onDeclare?.();
+            break;
+        case 'terminating':
+            this.#host.onTerminating?.();
             break;
         case 'ready':
             this.#host.onReady?.(frame.worker ?? '');

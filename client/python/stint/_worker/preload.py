@@ -1,18 +1,23 @@
 # SPDX-License-Identifier: MIT
 """The template of --preload: it has imported the tasks, and forks the worker's
 children, which share its memory (worker/PROTOCOL.md). It does not fork while a
-connection is open: forks that shared one would get each other's answers."""
+connection is open: forks that shared one would get each other's answers. Nor
+does it fork beside native threads, for which a fork would wait for ever."""
 from __future__ import annotations
 
+import _thread
 import asyncio
 import contextlib
 import gc
 import os
 import select
+import signal
 import socket
 import stat
 import sys
 import threading
+import time
+import warnings
 from collections.abc import Callable
 from typing import Any
 
@@ -125,6 +130,35 @@ def _connections_left() -> list[str]:
     return find()
 
 
+def _count_native_threads() -> int:
+    """Leaves out those of jemalloc, which pandas loads with pyarrow. They only
+    free memory, and a fork does without them."""
+    n = 0
+    for thread in os.listdir("/proc/self/task"):
+        with contextlib.suppress(OSError), open(  # It may have ended.
+                "/proc/self/task/%s/comm" % thread, "rb") as name:
+            n += not name.read().startswith(b"jemalloc")
+    return max(n - 1 - _thread._count(), 0)
+
+
+def _threads_left() -> int:
+    """Returns how many native threads a fork would lack. A library that is
+    prepared for forks ends its threads at the first one, as numpy's does."""
+    if always_forks or not _count_native_threads():
+        return 0
+    with contextlib.suppress(OSError), warnings.catch_warnings():
+        warnings.simplefilter("ignore", DeprecationWarning)
+        if (pid := os.fork()) == 0:
+            os._exit(0)
+        os.kill(pid, signal.SIGKILL)  # A hook of the fork may hang.
+        os.waitpid(pid, 0)
+    for _ in range(50):  # A thread is listed for a moment after its end.
+        if not (n := _count_native_threads()):
+            break
+        time.sleep(0.02)
+    return n
+
+
 def _prepare() -> None:
     others = [t.name for t in threading.enumerate()
               if t is not threading.current_thread()]
@@ -145,6 +179,8 @@ def fork_children(sock: socket.socket,
     if connections := _connections_left():
         _send(sock, type="hello", protocol=1,
               connections=", ".join(connections))
+    elif threads := _threads_left():
+        _send(sock, type="hello", protocol=1, connections="", threads=threads)
     else:
         _prepare()
         _send(sock, type="hello", protocol=1, forks=True)

@@ -21,9 +21,14 @@ from . import output, preload
 from .event_loop import Loop
 from .frames import frame
 from .protocol import GRACE_S, Session
+from .sigterm import Sigterm
 
 
 class Child(Session):
+    def sigterm(self) -> Sigterm:
+        return Sigterm(lambda: self._is_terminating, lambda: self._send(
+            {"type": "retire", "reason": "it has got SIGTERM"}))
+
     def _lost(self, text: str) -> NoReturn:
         """Ends the process at once, from any thread."""
         output.flush()
@@ -109,17 +114,23 @@ def _serve(on_terminating: Callable[[], object] | None) -> None:
     loop = Loop()
     child = Child(sock, loop, grace=grace,
                   threads=bool(options.get("threads")))
+    sigterm = child.sigterm()
+    before, in_parent, in_child = sigterm.hooks
     if options.get("preload"):
+        sigterm.install()  # Each fork would copy pages for that.
         preload.fork_children(sock, on_terminating)
         loop.owner = threading.current_thread()  # gevent has made it anew
     elif any(handler.is_async for handler in handlers.values()):
         loop.open()  # only this thread finds a loop that the import has used
     os.register_at_fork(after_in_child=sock.close)
+    os.register_at_fork(before=before, after_in_parent=in_parent,
+                        after_in_child=in_child)
     try:
         child.start()
     except Exception as e:
         tell(e)
         sys.exit(1)
+    sigterm.install()
     child.serve(options.get("threads") or 0)
     # Neither a stop hook nor threads that tasks left may keep the process.
     _end_after(max(GRACE_S, grace))

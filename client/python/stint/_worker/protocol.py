@@ -114,6 +114,7 @@ class Session:
         self._server = 0  # the ident of the serving thread
         self._poll = select.poll()  # what the serving thread waits for
         self._quits = False  # Ctrl-C was pressed
+        self._is_terminating = False  # The worker shuts down.
         self._prepare_hello()
         leftovers.install()
         branch_order.install()
@@ -460,6 +461,9 @@ class Session:
         if active := self._active.get(o["run"]):
             active.run._must_leave = True
 
+    def _on_terminating(self, _: Frame) -> None:
+        self._is_terminating = True
+
     def _on_saved(self, o: Frame) -> None:
         if active := self._active.get(o["run"]):
             active.run._saved.put(True)
@@ -695,7 +699,7 @@ class Session:
 _FRAMES: dict[str, Callable[[Session, Frame], None]] = {
     "ping": Session._on_ping, "run": Session._on_run,
     "cancel": Session._on_cancel, "saved": Session._on_saved,
-    "leave": Session._on_leave,
+    "leave": Session._on_leave, "terminating": Session._on_terminating,
     "ready": lambda session, o: session._ready(o.get("worker", "")),
     "declare": lambda session, _: session._declare(),
     "exit": lambda session, _: session._hand_over(False),
