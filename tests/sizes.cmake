@@ -14,7 +14,7 @@ set(quick_system
   why workflow_steering)
 set(quick_python
   aio calling child client control earlier_programs gather package queueing readme seal
-  vectors workflow_threads workflow_timeouts workflow_worker)
+  threads vectors workflow_threads workflow_timeouts workflow_worker)
 set(quick_node
   client context earlier_programs gather job json readme reply_order schedules seal
   vectors worker workflow_worker)

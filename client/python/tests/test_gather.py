@@ -118,6 +118,13 @@ class Alone(Case):
             echo.delay(1)
         self.assertEqual(self.queued(), [0, 1])
 
+    def test_a_list_among_the_options_counts_as_it_is_at_each_delay(self):
+        tags = ["a"]
+        tagged = echo.options(tags=tags)
+        tagged.delay(0)
+        tags.append("b")
+        self.assertEqual(tagged.delay(1).status()["tags"], ["a", "b"])
+
     def test_options_that_only_look_the_same(self):
         def status(**options):
             return self.client.task_status(

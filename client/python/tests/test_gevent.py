@@ -1,8 +1,12 @@
 # SPDX-License-Identifier: MIT
 """A module that calls gevent.monkey.patch_all(), with the real worker."""
+import os
+import subprocess
+import sys
 import unittest
 
 import test_serve
+from redis_server import Server
 from test_serve import setUpModule, tearDownModule  # noqa: F401
 
 TASKS = """
@@ -64,3 +68,34 @@ class Patched(test_serve.Tools, unittest.TestCase):
 
     def test_threads(self) -> None:
         self.runs_and_cancels("--threads", "2")
+
+
+LOOPS = """
+from gevent import monkey
+monkey.patch_all()
+
+import gevent, stint
+
+@stint.task
+def noop():
+    pass
+
+def loop(n):
+    while len(order) < 400:
+        noop.delay()
+        order.append(n)
+
+order = []
+gevent.joinall([gevent.spawn(loop, n) for n in range(4)], raise_error=True)
+print(min(map(order.count, range(4))))
+"""
+
+
+class Queueing(unittest.TestCase):
+    def test_greenlets_that_loop_over_delay_all_get_turns(self) -> None:
+        server = Server()
+        self.addCleanup(server.close)
+        fewest = subprocess.check_output(
+            [sys.executable, "-c", LOOPS],
+            env={**os.environ, "STINT_URL": server.url})
+        self.assertGreater(int(fewest), 10)

@@ -207,7 +207,8 @@ class Troubles(Tools):
         [other] = self.queue(1)
         ended = self.in_threads([other])
         self.asleep([other])
-        id, watch = self.client._queue_awaited({"function": "f"})
+        watch = Watch(self.client._link)
+        id = self.client._queue_one({"function": "f"}, None, watch).id
         self.client.stop_task(id)
         until(lambda: watch._inboxes.n_missed)
         sleep = threading.Thread(target=watch.sleep, daemon=True,

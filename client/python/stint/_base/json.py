@@ -6,7 +6,6 @@ from __future__ import annotations
 import json
 import math
 import re
-from collections.abc import Callable
 from json.encoder import encode_basestring
 from typing import Any
 
@@ -17,7 +16,6 @@ _DIFFERENT = ("e+", "e-", "\\u")
 _TOKEN = re.compile(r'("(?:[^"\\]|\\.)*")|e[+-][0-9]+')
 _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 _scan = vars(json.JSONDecoder())["scan_once"]
-_SCALARS: dict[type, Callable[[Any], str]] = {str: encode_basestring, int: repr}
 _SHORT = 8  # items of a list
 _ESCAPE = re.compile(r"\\(?:u(....)|.)")
 
@@ -83,21 +81,19 @@ def sort(v: Any) -> Any:
     return v
 
 
-def _write(v: Any) -> str:
-    """For each call, json builds an encoder, which takes longer than most
-    arguments and results do."""
-    kind = type(v)
-    if kind in _SCALARS:
-        return _SCALARS[kind](v)
-    if kind is list and len(v) <= _SHORT:
-        texts = []
-        for one in v:
-            if type(one) not in _SCALARS:
-                break
-            texts.append(_SCALARS[type(one)](one))
+def _flat(values: list[Any]) -> str | None:
+    """Writes the usual arguments, a few plain strings and integers, or returns
+    None. For each call, json builds an encoder, which takes longer."""
+    texts = []
+    for one in values:
+        if type(one) is str and one.isascii() and \
+                "\\u" not in (text := encode_basestring(one)):
+            texts.append(text)
+        elif type(one) is int and -2**63 <= one < 2**63:
+            texts.append(repr(one))
         else:
-            return "[%s]" % ",".join(texts)
-    return _encode(v)
+            return None
+    return "[%s]" % ",".join(texts)
 
 
 def loads(text: str) -> Any:
@@ -115,8 +111,10 @@ def dumps(v: Any, depth: int = JSON_DEPTH_MAX) -> str:
     Unfit."""
     if type(v) is int and -2**63 <= v < 2**63:
         return repr(v)
+    if type(v) is list and len(v) <= _SHORT and depth and (flat := _flat(v)):
+        return flat
     _check(v, depth)
-    text = _write(v)
+    text: str = encode_basestring(v) if type(v) is str else _encode(v)
     for part in _DIFFERENT:
         if part in text:
             return _TOKEN.sub(_token, text)

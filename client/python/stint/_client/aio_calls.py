@@ -15,7 +15,7 @@ from .._connection.aio_wire import (ClusterWire, FiberDeadline, SentinelWire,
                                     Wire)
 from .._queueing.encryption import keys_load
 from .._queueing.record import Task
-from .._queueing.send import resume_simple
+from .._queueing.send import resume
 from .._queueing.send_together import Gatherer
 from .._runs import tracing
 from .._runs.hooks import context_of
@@ -81,7 +81,7 @@ async def queue(client: _Sync, options: Mapping[str, Any],
         def alone() -> None:
             with link.deadline.call(time.monotonic() - start):
                 if why is not None:
-                    resume_simple(link, t, why)
+                    resume(link, t, why)
                 twin._queue_any([t], None)
 
         await call_order.run(link, alone, number=number)

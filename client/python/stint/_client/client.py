@@ -40,8 +40,9 @@ from .._queueing.durability import durability_check, durability_wait
 from .._queueing.encryption import Keys, keys_load
 from .._queueing.options import options_read
 from .._queueing.parents import deliver, is_far, parents_order
-from .._queueing.record import Task
-from .._queueing.send import Flight, Progress, resume_simple, send_simple
+from .._queueing.record import Form, Task
+from .._queueing.send import Flight, Progress, resume
+from .._queueing.send_shared import try_once
 from .._runs import tracing
 from .._runs.hooks import context_of
 from .arguments import checking
@@ -197,16 +198,30 @@ class Client:
         return _ids_told(given, duplicate)
 
     def _queue(self, given: Tasks, progress: Progress | None) -> None:
-        t = given[0]
-        if len(given) == 1 and t.is_simple and progress is None and \
-                not testing_switch.active:
-            call_order.enter(self._link, (t.group,))
-            self._link.register(t.group)
-            why = send_simple(self._link, given)
+        t, link = given[0], self._link
+        # A client that repeats calls needs a Flight to judge an id that exists.
+        if len(given) == 1 and t.may_share and progress is None and \
+                (t.made or not link.repeats) and not testing_switch.active:
+            if not link.is_blocking:
+                call_order.enter(link, (t.group,))
+            why = try_once(link, t)
             if why is None:
                 return
-            resume_simple(self._link, t, why)
+            resume(link, t, why)
+        t.watch = ""
         self._queue_any(given, progress)
+
+    def _queue_one(self, options: Mapping[str, Any], form: Form | None,
+                   watch: Watch | None = None) -> Task:
+        """Queues the task of a `delay`. It has the name of the watch if Redis
+        has noted that, too."""
+        with tracing.sending((options,)) as (traced,):
+            t = Task(traced, 0, keys_load(), context_of(traced), form)
+            if watch is not None and t.is_simple and watch.may_block():
+                t.watch = watch.name
+            with self._link.deadline.call():
+                self._queue([t], None)
+        return t
 
     def _queue_any(self, given: Tasks, progress: Progress | None) -> None:
         call_order.enter(self._link, (t.group for t in given))
@@ -603,34 +618,6 @@ class Client:
                 ended.update(_ended(here))
                 ended.update((id, "GONE") for id in open_ if id not in here)
 
-    def _queue_awaited(self,
-                       options: dict[str, Any]) -> tuple[str, Watch | None]:
-        """Queues a task for which the caller will probably wait. Returns its
-        id, and the watch if Redis has noted that, too."""
-        watch = Watch(self._link)
-        with tracing.sending([options]) as (traced,):
-            t = Task(traced, 0, keys_load(), context_of(traced))
-            if t.is_simple and watch.may_block():
-                t.watch = watch.name
-            with self._link.deadline.call():
-                self._queue([t], None)
-        return _ids_told([t], None)[0], watch if t.watch else None
-
-    def _queue_watched(self, t: Task, watch: Watch) -> bool:
-        """Returns True if Redis has noted the watch, too."""
-        with self._link.deadline.call():
-            if watch.may_block() and not t.rules and not t.depends:
-                t.rules = "watch=" + watch.name
-                try:
-                    self._queue([t], None)
-                    return True
-                except Refused as why:
-                    if "rules" not in why.errors:
-                        raise
-                    t.rules, self._link.may_watch = "", False  # older functions
-            self._queue([t], None)
-            return False
-
     def queue_and_wait(self, /, function: str, args: Sequence[Any] = (),
                        vars: Mapping[str, Any] | None = None, *,
                        wait: float | None = None,
@@ -643,8 +630,11 @@ class Client:
         wanted = _task_options(function, args, vars, options)
         with tracing.sending([wanted]) as (traced,):
             t = Task(traced, 0, keys_load(), context_of(traced))
-            is_watched = self._queue_watched(t, watch)
-        if is_watched:
+            if not t.rules and watch.may_block():
+                t.watch = watch.name
+            with self._link.deadline.call():
+                self._queue([t], None)
+        if t.watch:
             part = self._link.route(t.group, t.id)
             told = watch.sleep(part, [t.id], until, is_known=True)
             if told and traced.get("id") is None:

@@ -34,6 +34,7 @@ class Deadline(threading.local):
         self.losses = 0  # of connections: the client of a cluster repeats calls
         self.refusal = ""  # why a handshake of TLS failed in this try
         self.block_s = 0.0  # a reply may take so much longer
+        self.has_turn = False  # so its commands need not wait for one
         self._until: float | None = None
 
     def call(self, spent_s: float = 0) -> AbstractContextManager[None]:

@@ -31,13 +31,19 @@ def _pack_words(words: Sequence[Any]) -> bytes:
     return b"".join(parts)
 
 
-_pack_head = functools.lru_cache(256)(_pack_words)
+_pack_kept = functools.lru_cache(256)(_pack_words)
 
 
 def pack(command: Sequence[Any]) -> bytes:
     """Writes a command in Redis's protocol."""
+    if len(command) == 13 and command[1] == "stint_queue_task":
+        # From one task to the next, mostly only the id and the text change.
+        id, text = command[7].encode(), command[12]
+        return b"*13\r\n%b$%d\r\n%b\r\n%b$%d\r\n%b\r\n" % (
+            _pack_kept(tuple(command[:7])), len(id), id,
+            _pack_kept(tuple(command[8:12])), len(text), text)
     n = _HEAD_WORDS if command[0] == "FCALL" else 0
-    return b"*%d\r\n%b%b" % (len(command), _pack_head(tuple(command[:n])),
+    return b"*%d\r\n%b%b" % (len(command), _pack_kept(tuple(command[:n])),
                              _pack_words(command[n:]))
 
 

@@ -4,7 +4,6 @@ believed to have one part until Redis says otherwise: queue_task refuses a wrong
 number, and a client that does not find a task asks."""
 from __future__ import annotations
 
-import math
 import time
 from collections.abc import Hashable, Iterable
 from typing import TYPE_CHECKING, Any
@@ -21,6 +20,7 @@ from .turns import Turns
 from .verbs import Verb
 
 if TYPE_CHECKING:
+    from .._queueing.send_shared import SharedCall
     from .._queueing.send_together import Gatherer
     from .call_order import Places, Repeated
     from .inbox import Inboxes
@@ -54,6 +54,8 @@ class Link:
         self.inboxes: WeakValueDictionary[Hashable, Inboxes] = (
             WeakValueDictionary())  # by Deadline.scope()
         self.repeats = opened.repeats
+        self.is_blocking = opened.deadline is None  # not of stint.aio
+        self.shared_calls: dict[str, SharedCall] = {}  # open ones, by part
         self.gatherer: Gatherer | None = None  # of stint.aio
         self.places: Places = {}  # of stint.aio
         self.repeated: Repeated = {}
@@ -61,7 +63,7 @@ class Link:
                              self.deadline, Library(library))
         # stint.aio takes turns by itself. In a cluster, a node that hangs would
         # hold up the calls to all others.
-        if self.is_made and opened.deadline is None and not self.is_cluster:
+        if self.is_made and self.is_blocking and not self.is_cluster:
             self.caller.turns = Turns(self.deadline)
         self._known: dict[str, _Group] = {}
 
@@ -129,24 +131,32 @@ class Link:
         n = self.parts_of(group)
         return group if n == 1 else part_name(group, part_of_id(id, n))
 
-    def is_registered(self, group: str, again_s: float | None = None) -> bool:
+    def is_registered(self, group: str) -> bool:
         """Returns True if `register` has nothing to do."""
-        if again_s is None:
-            again_s = math.inf if self.is_cluster else REGISTER_AGAIN_S
         known = self._groups.get(group, _Group)
-        return (known.is_registered
-                and time.monotonic() - known.registered_at < again_s)
+        return known.is_registered and (self.is_cluster or (
+            time.monotonic() - known.registered_at < REGISTER_AGAIN_S))
 
-    def register(self, group: str, again_s: float | None = None) -> None:
+    def register(self, group: str, again_s: float | None = None) -> int:
         """Tells the fleet of the group, and again after so many seconds: Redis
         may have lost its data. In a cluster the default is never, as the group
-        must go on while the fleet's node is away."""
-        if self.is_registered(group, again_s):
-            return
-        known, now = self._groups.setdefault(group, _Group()), time.monotonic()
+        must go on while the fleet's node is away. Returns its parts."""
+        groups, now = self._groups, time.monotonic()
+        known = groups.get(group) or groups.setdefault(group, _Group())
+        if known.is_registered and (
+                now - known.registered_at < (again_s or REGISTER_AGAIN_S)
+                or self.is_cluster and not again_s):
+            return known.parts
         text = group if known.parts == 1 else "%s %d" % (group, known.parts)
-        self.call("fleet_heartbeat", None, "", "{}", "0", text)
+        if again_s is None:
+            known.registered_at = now  # Other threads need not renew it, too.
+        try:
+            self.call("fleet_heartbeat", None, "", "{}", "0", text)
+        except BaseException:
+            known.is_registered = False
+            raise
         known.is_registered, known.registered_at = True, now
+        return known.parts
 
     def group_names(self) -> list[str]:
         """Returns all groups. There may be thousands: Redis lists them in

@@ -5,6 +5,7 @@ Every call may be repeated: so calls without a reply, and those that Redis
 cannot serve yet, are repeated until the deadline."""
 from __future__ import annotations
 
+import functools
 import hashlib
 import os
 import re
@@ -139,6 +140,15 @@ class Library:
         return True
 
 
+def _key(namespace: str, group: str | None) -> str:
+    return "{%s}" % (namespace if group is None else f"{namespace}:{group}")
+
+
+@functools.lru_cache(256)
+def _head(verb: Verb, namespace: str, group: str | None) -> tuple[Any, ...]:
+    return "FCALL", "stint_" + verb, 1, _key(namespace, group), PROTOCOL, "0"
+
+
 class Caller:
     def __init__(self, redis: Any, shown: str, namespace: str,
                  deadline: Deadline, library: Library) -> None:
@@ -156,9 +166,7 @@ class Caller:
     def key(self, group: str | None) -> str:
         """Returns the key that all keys of a group begin with. None: the
         fleet."""
-        if group is None:
-            return "{%s}" % self.namespace
-        return "{%s:%s}" % (self.namespace, group)
+        return _key(self.namespace, group)
 
     def command(self, *args: Any) -> Any:
         """Sends a command. Raises Failed."""
@@ -169,7 +177,7 @@ class Caller:
                 return testing_switch.active._command(*args)
             asked = self.primary.by_sentinel and (self.primary.address(),
                                                   time.monotonic())
-            if self.turns is None or deadline.block_s:
+            if self.turns is None or deadline.block_s or deadline.has_turn:
                 reply = self.redis.execute_command(*args)
             else:
                 reply = self.turns.call(self.redis.execute_command, args)
@@ -229,21 +237,16 @@ class Caller:
         self.command("SCRIPT LOAD", self._scripts.text(verb))
         return self.command("EVALSHA", self._scripts.sha1(verb), *words)
 
-    def _fcall_of(self, verb: Verb, group: str | None,
-                  args: Any) -> tuple[Any, ...]:
-        return ("FCALL", "stint_" + verb, 1, self.key(group), PROTOCOL, "0",
-                *args)
-
     def plain_command(self, verb: Verb, group: str,
                       args: Any) -> tuple[Any, ...] | None:
         """Returns the command for a call, or None if `once` may need more than
         that command."""
         if not self._is_loaded or self._scripts is not None:
             return None
-        return self._fcall_of(verb, group, args)
+        return (*_head(verb, self.namespace, group), *args)
 
     def _fcall(self, verb: Verb, group: str | None, args: Any) -> list[Any]:
-        command = self._fcall_of(verb, group, args)
+        command = (*_head(verb, self.namespace, group), *args)
         if self._scripts is not None and not testing_switch.active:
             reply = self._evalsha(verb, command[2:])
         else:

@@ -31,6 +31,7 @@ def declaration(id: str, options: Mapping[str, Any]) -> Task:
         raise Refused(errors)
     task = Task({**options, "id": id}, 0, keys_load())
     task.rules = ("declare=%s %s" % (task.start, task.rules)).rstrip()
+    task.may_share = False
     return task
 
 

@@ -58,7 +58,8 @@ def _codec(annotation: Any, names: dict[str, Any]) -> Codec:
 def _are_json(*values: Any) -> bool:
     try:
         for value in values:
-            _json.check(value)
+            if type(value) is not str or not value.isascii() or "\0" in value:
+                _json.check(value)
     except Unfit:
         return False
     return True

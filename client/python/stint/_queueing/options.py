@@ -107,8 +107,6 @@ def _json_text(*kinds: type) -> _Reader:
     def read(v: Any, *_: float) -> str:
         if not isinstance(v, kinds):
             raise Wrong
-        if type(v) is dict and not v:  # as vars mostly is
-            return "{}"
         try:
             return _json.dumps(v)
         except _json.Unfit as why:

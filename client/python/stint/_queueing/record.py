@@ -31,6 +31,10 @@ _SIMPLE = frozenset((
     "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled",
     "result_ttl", "discard_results", "max_crashes", "sync_output", "tags",
     "on_failure"))
+# With these, it still takes one call, which it may share with other tasks.
+_SHARED = _SIMPLE | {"id", "limits", "unique", "unique_for", "on_duplicate"}
+_OWN = ("args", "vars", "traceparent")  # differ from task to task
+_ARGS, _VARS, _TRACE = (CHECKS[name][1] for name in _OWN)
 
 
 def _whole(text: str) -> float:
@@ -49,25 +53,6 @@ def unique_key(function: str, args: str, vars: str, keys: Keys | None, *,
     sha1 = hashlib.sha1(("[%s]" % ",".join(parts)).encode("utf-8"),
                         usedforsecurity=False).hexdigest()
     return keys.digest(sha1) if keys else sha1
-
-
-def _unique_key(f: Options, keys: Keys | None) -> str | None:
-    """Returns the task's own key, or the default one, or None."""
-    if isinstance(f.get("unique"), str):
-        return str(f["unique"])
-    if not f.get("unique") and not f.get("unique_for"):
-        return None
-    return unique_key(f["function"], f.get("args", "[]"), f.get("vars", "{}"),
-                      keys)
-
-
-def _former_rule(f: Options, key: str, keys: Keys | None) -> str:
-    """Names the key that older clients make of the task, if that is another."""
-    texts = f.get("args", "[]"), f.get("vars", "{}")
-    if isinstance(f.get("unique"), str) or not any(".0" in t for t in texts):
-        return ""
-    former = unique_key(f["function"], *texts, keys, as_spelled=True)
-    return "" if former == key else " former=" + former
 
 
 def _context(values: Mapping[str, Any], index: int) -> str:
@@ -112,48 +97,44 @@ def _rules(f: Options) -> str:
     return " ".join(rules)
 
 
-def _arguments(f: Options) -> list[str]:
-    members = []
-    for name in "args", "vars", "context":
-        if name in f and len(f[name]) > 2:  # it is not empty
-            members.append(f'"{name}":{f[name]}')
-    return members
+def _members(f: Options) -> str:
+    """Writes the options that the stored JSON has, each behind a comma."""
+    return "".join(',"%s":%s' % (name, _json.dumps(f[name])) for name in STORED
+                   if name in f and f[name] != FIELDS[name].default
+                   and (name != "task_name" or f[name] != f["function"]))
 
 
-def _members(f: Options) -> list[str]:
-    """Writes the options that the stored JSON has."""
-    return ['"%s":%s' % (name, _json.dumps(f[name])) for name in STORED
-            if name in f and f[name] != FIELDS[name].default
-            and (name != "task_name" or f[name] != f["function"])]
-
-
-def _stored(f: Options, members: list[str]) -> bytes:
-    """Writes what Redis keeps: the function, and the rest as JSON."""
-    first = (['"sealed":"%s"' % f["sealed"]] if "sealed" in f
-             else _arguments(f))
-    return ("%s {%s}" % (f["function"], ",".join(first + members))).encode()
-
-
-class _Form:
+class Form:
     """What follows from the options apart from args, vars and traceparent.
-    Tasks share it, so nobody may change it."""
+    Tasks share it, so nobody may change it. Raises Refused."""
 
     def __init__(self, options: Mapping[str, Any]) -> None:
         f = self.options = options_read(options, 0)
-        self.rules, self.members = _rules(f), _members(f)
-        self.is_simple = f.keys() <= _SIMPLE
+        self.members = _members(f)
+        self.has_key = bool(f.get("unique") or f.get("unique_for"))
         level, _, replicas = str(f.get("durability", 1)).partition("replicas=")
-        self.level = int(level or 1)
-        self.replicas = int(replicas or self.level == 3)
+        #: The attributes with which each Task begins.
+        self.fields = {
+            "id": f.get("id"), "made": "id" not in f, "function": f["function"],
+            "group": f.get("group_name", "main"), "rules": _rules(f),
+            "start": f.get("start_time", "+0"), "stop": f.get("stop_time", ""),
+            "is_simple": f.keys() <= _SIMPLE, "may_share": f.keys() <= _SHARED,
+            "depends": f.get("depends_on", []), "cronline": f.get("cronline"),
+            "broadcast": f.get("broadcast", False),
+            "timezone": f.get("timezone", "UTC"), "level": int(level or 1),
+            "replicas": int(replicas or level == "3")}
 
 
 @functools.lru_cache(FORMS_KEPT, typed=True)  # typed, since True == 1
-def _kept_form(**options: Any) -> _Form:
-    return _Form(options)
+def _kept_form(**options: Any) -> Form:
+    return Form(options)
 
 
-def _form(options: Options) -> _Form:
+def _form(given: Mapping[str, Any]) -> Form:
     """Checks options that come again and again only once."""
+    options = dict(given)
+    for name in _OWN:
+        options.pop(name, None)
     for name, value in options.items():
         if type(value) in _KEPT_TYPES and name in CHECKS:
             continue
@@ -161,77 +142,99 @@ def _form(options: Options) -> _Form:
                 name in CHECKS and all(type(one) is str for one in value):
             options[name] = tuple(value)
         else:
-            return _Form(options)
+            return Form(options)
     return _kept_form(**options)
 
 
-def _read(options: Mapping[str, Any], index: int) -> tuple[_Form, Options]:
-    """Returns the form, and what options_read would return."""
-    shared = dict(options)
-    own: Options = {}
-    try:
-        for name in "args", "vars", "traceparent":
-            if name in shared:
-                own[name] = CHECKS[name][1](shared.pop(name), 0, 0)
-        form = _form(shared)
-    except (Wrong, Refused):
-        options_read(options, index)  # it names all that is wrong
-        raise
-    return form, {**form.options, **own}
-
-
 class Task:
-    """A checked task, as the script queue_task takes it. Raises Refused."""
+    """A checked task, as the script queue_task takes it. Raises Refused. Pass
+    the form of an earlier task if only args, vars and traceparent differ."""
 
-    __slots__ = ("_options", "broadcast", "cronline", "depends", "duplicate",
-                 "function", "generation", "group", "id", "index", "level",
-                 "is_simple", "made", "may_exist", "note", "replicas", "rules",
-                 "start", "stop", "text", "timezone", "watch")
+    id: str
+    made: bool  # no other task can have the id
+    function: str
+    group: str
+    rules: str
+    start: str
+    stop: str
+    is_simple: bool
+    may_share: bool
+    depends: list[str]
+    cronline: str | None
+    broadcast: bool
+    timezone: str
+    level: int
+    replicas: int
+    may_exist = False  # it has been sent, perhaps with success
+    watch = ""  # who waits for it, if its first try may tell Redis
+    # KEPT or REPLACED, and the id of the other task
+    duplicate: tuple[str, str] | None = None
+    note = ""  # what Redis says about a declaration, as "restarted"
+    generation = 0  # above those of its parents in the same list
 
     def __init__(self, options: Mapping[str, Any], index: int = 0,
                  keys: Keys | None = None,
-                 context: Mapping[str, Any] | None = None) -> None:
-        form, f = _read(options, index)
-        self.is_simple = form.is_simple
-        self.watch = ""  # who waits for it, if `send_simple` may tell Redis
-        self.may_exist = False  # it has been sent, perhaps with success
+                 context: Mapping[str, Any] | None = None,
+                 form: Form | None = None) -> None:
+        args, vars, trace = "[]", "{}", None
+        try:
+            form = form or _form(options)
+            if "args" in options:
+                args = _ARGS(options["args"], 0, 0)
+            given = options.get("vars", {})
+            if type(given) is not dict or given:
+                vars = _VARS(given, 0, 0)
+            if "traceparent" in options:
+                trace = _TRACE(options["traceparent"], 0, 0)
+        except (Wrong, Refused):
+            options_read(options, index)  # it names all that is wrong
+            raise
+        self.__dict__ = form.fields.copy()
+        self.form, self._trace = form, trace
         self.index = index  # in the list as it was given
-        self.made = "id" not in f  # no other task can have the id
-        self.id: str = f.get("id") or ids.id_make()
-        key = None if form.is_simple else _unique_key(f, keys)
-        former = "" if key is None else _former_rule(f, key, keys)
-        if key is not None:
-            f["unique"] = key
-            self.id = f.get("id") or ids.id_join(self.id, key)
-        # KEPT or REPLACED, and the id of the other task
-        self.duplicate: tuple[str, str] | None = None
-        self.note = ""  # what Redis says about a declaration, as "restarted"
-        self.group: str = f.get("group_name", "main")
-        self.function: str = f["function"]
-        self.start: str = f.get("start_time", "+0")
-        self.stop: str = f.get("stop_time", "")
-        self.rules = (form.rules if key in (None, form.options.get("unique"))
-                      else _rules(f) + former)
+        if self.made:
+            self.id = ids.id_make()
+        if form.has_key:
+            self._key_set(args, vars, keys)
+        own = ',"args":' + args if args != "[]" else ""
+        if vars != "{}":
+            own += ',"vars":' + vars
         if context:
-            f["context"] = _context(context, index)
+            own += ',"context":' + _context(context, index)
         if keys:
             self.rules = ("%s seal=%s" % (self.rules, keys.id)).lstrip()
-            plain = "{%s}" % ",".join(_arguments(f))
+            plain = "{%s}" % own[1:]
             if len(plain.encode("utf-8")) <= ARGS_BYTES_MAX:  # else refused
-                f["sealed"] = keys.seal(self.function, self.id, plain)
-        self.text = _stored(f, _members(f) if "traceparent" in f
-                            else form.members)
-        self.depends: list[str] = f.get("depends_on", [])
-        self._options = f if self.depends else None
-        self.generation = 0  # above those of its parents in the same list
-        self.level, self.replicas = form.level, form.replicas
-        self.broadcast = f.get("broadcast", False)
-        self.cronline: str | None = f.get("cronline")
-        self.timezone: str = f.get("timezone", "UTC")
+                own = ',"sealed":"%s"' % keys.seal(self.function, self.id,
+                                                   plain)
+        self._own = own if self.depends else ""
+        self._text_set(own + (self._members() if trace else form.members))
         if len(self.text) - len(self.function) - 1 > ARGS_BYTES_MAX:
             how = ", plain or encrypted" if keys else ""
             raise Refused({"args": "too big: with vars more than %d bytes%s"
                                    % (ARGS_BYTES_MAX, how)}, index=index)
+
+    def _members(self, **changed: Any) -> str:
+        if self._trace:
+            changed["traceparent"] = self._trace
+        return _members({**self.form.options, **changed})
+
+    def _text_set(self, members: str) -> None:
+        """Writes what Redis keeps: the function, and the rest as JSON."""
+        self.text = f"{self.function} {{{members[1:]}}}".encode()
+
+    def _key_set(self, args: str, vars: str, keys: Keys | None) -> None:
+        """Makes the default unique key, unless the task has its own."""
+        key = self.form.options.get("unique")
+        if not isinstance(key, str):
+            key = unique_key(self.function, args, vars, keys)
+            self.rules = _rules({**self.form.options, "unique": key})
+            if ".0" in args or ".0" in vars:  # Older clients make another key.
+                former = unique_key(self.function, args, vars, keys,
+                                    as_spelled=True)
+                self.rules += "" if former == key else " former=" + former
+        if self.made:
+            self.id = ids.id_join(self.id, key)
 
     def size(self) -> int:
         size = len(self.text) + 1024
@@ -242,12 +245,11 @@ class Task:
     def depend_on(self, refs: list[str]) -> None:
         """Takes the parents as GROUP/ID, in their order. A worker looks for an
         id alone in the task's own group, so the text keeps other groups."""
-        given = self._options["depends_on"] if self._options else self.depends
+        given = self.form.options.get("depends_on", self.depends)
         named = [name if "/" in name or ref.startswith(self.group + "/")
                  else ref for name, ref in zip(given, refs)]
-        if self._options and named != given:
-            f = {**self._options, "depends_on": named}
-            self.text = _stored(f, _members(f))
+        if "depends_on" in self.form.options and named != given:
+            self._text_set(self._own + self._members(depends_on=named))
         self.depends = refs
 
     def cron_start(self, now_ms: int) -> None:

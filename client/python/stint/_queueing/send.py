@@ -3,8 +3,8 @@
 reply was lost is sent again, marked as repeated. A chunk for a wrong number of
 parts wrote nothing; its tasks go out anew.
 
-Simple tasks first get one try by `send_simple`, which leaves every other
-outcome than success to a Flight."""
+A lone task that needs only one call first gets one try, perhaps with the tasks
+of other callers. If that fails, `resume` leaves it to a Flight."""
 from __future__ import annotations
 
 from collections import deque
@@ -38,7 +38,7 @@ def _names_size(rules: str, before: str) -> int:
     return n * (CHUNK_BYTES_MAX // CHUNK_NAMES_MAX)
 
 
-class _Chunk:
+class Chunk:
     """Tasks for one call. parts: how many the group is believed to have; again:
     Redis may have the tasks."""
 
@@ -65,8 +65,8 @@ class _Chunk:
         return True
 
 
-def _words(link: Link, tasks: list[Task], again: bool, parts: int,
-           permits: str = "") -> list[Any]:
+def call_words(link: Link, tasks: list[Task], again: bool, parts: int,
+               permits: str = "") -> list[Any]:
     """Returns the arguments of the script queue_task."""
     head = "1" if again else "0"
     if parts > 1:
@@ -77,16 +77,37 @@ def _words(link: Link, tasks: list[Task], again: bool, parts: int,
         for ref in t.depends:
             of, _, id = ref.partition("/")
             rules += " after=%s/%s" % (link.route(of, id), id)
+        if t.watch:  # the task is alone
+            rules += " watch=" + t.watch
         words += t.id, t.function, t.start, t.stop, rules.lstrip(), t.text
     return words
 
 
-def simple_words(link: Link, tasks: list[Task]) -> list[Any]:
-    t = tasks[0]
-    words = _words(link, tasks, link.repeats, link.parts_of(t.group))
-    if t.watch:  # the task is alone, and its rules stand before its text
-        words[-2] = ("%s watch=%s" % (t.rules, t.watch)).lstrip()
-    return words
+def send_once(link: Link, part: str, parts: int,
+              tasks: list[Task]) -> list[Any]:
+    """Returns the reply for tasks of a registered group. Raises Failed."""
+    words = call_words(link, tasks, link.repeats, parts)
+    if link.is_blocking:
+        return link.caller.once("queue_task", part, *words)
+    with call_order.sending(link):
+        return link.caller.once("queue_task", part, *words)
+
+
+def refused_indexes(reply: list[Any]) -> set[int]:
+    if len(reply) < 5 or reply[2] in ("KEPT", "REPLACED"):
+        return set()
+    return set(map(int, reply[1:-3:4]))
+
+
+def queued_note(tasks: list[Task], reply: list[Any]) -> None:
+    """Notes the duplicates. Raises Refused for the first task that is."""
+    if refused_indexes(reply):
+        errors = {reply[i + 2]: reply[i + 3]
+                  for i in range(1, len(reply) - 3, 4) if reply[i] == reply[1]}
+        raise Refused(errors, reply[2], tasks[int(reply[1])].index)
+    for i in range(1, len(reply) - 3, 4):
+        t = tasks[int(reply[i])]
+        t.duplicate, t.note = (reply[i + 1], reply[i + 3]), reply[i + 2]
 
 
 def simple_outcome(reply: list[Any]) -> Failed | None:
@@ -94,22 +115,25 @@ def simple_outcome(reply: list[Any]) -> Failed | None:
     return None if is_queued else Failed("INVALID", "a task was refused")
 
 
-def send_simple(link: Link, tasks: list[Task]) -> Failed | None:
-    """Tries once to queue simple tasks of one part of a registered group.
-    Returns None if Redis has them. Otherwise each needs a Flight."""
-    part = link.route(tasks[0].group, tasks[0].id)
+def try_alone(link: Link, part: str, parts: int, t: Task) -> Failed | None:
+    """Tries once to queue a task. Returns None if Redis has it, and otherwise
+    what `resume` takes. Raises Refused."""
     try:
-        with call_order.sending(link):
-            return simple_outcome(link.caller.once(
-                "queue_task", part, *simple_words(link, tasks)))
+        reply = send_once(link, part, parts, [t])
     except Failed as why:
         return why
+    if len(reply) < 5:
+        return None
+    if t.watch:  # Redis may have refused only that.
+        return simple_outcome(reply)
+    queued_note([t], reply)
+    return None
 
 
-def resume_simple(link: Link, t: Task, why: Failed) -> None:
-    """Prepares the Flight of a task that `send_simple` has not queued. Raises
-    Error if the failure is final."""
-    t.may_exist, t.watch = True, ""
+def resume(link: Link, t: Task, why: Failed) -> None:
+    """Prepares the Flight of a task whose try has failed. Raises Error if the
+    failure is final."""
+    t.may_exist = t.made or why.code == "UNKNOWN"
     call_order.repeat(link, t.group)
     if not (link.deadline.pause(1) if why.may_retry() else why.code in _ALONE):
         raise why.as_error() from why.__cause__
@@ -130,9 +154,9 @@ class Flight:
                 first = i
         self._send_all(tasks[first:])
 
-    def _deal(self, tasks: list[Task]) -> deque[_Chunk]:
-        chunks: deque[_Chunk] = deque()
-        last: dict[str, _Chunk] = {}  # of each part
+    def _deal(self, tasks: list[Task]) -> deque[Chunk]:
+        chunks: deque[Chunk] = deque()
+        last: dict[str, Chunk] = {}  # of each part
         for group in dict.fromkeys(t.group for t in tasks):
             self.link.register(group)
         for t in tasks:
@@ -141,7 +165,7 @@ class Flight:
             # all its calls say so, where no other task can have the id.
             again = t.may_exist or (t.made and self.link.repeats)
             if base not in last or not last[base].take(t, again):
-                last[base] = _Chunk(t.group, base,
+                last[base] = Chunk(t.group, base,
                                     self.link.parts_of(t.group), again)
                 last[base].take(t, again)
                 chunks.append(last[base])
@@ -185,10 +209,10 @@ class Flight:
         else:  # it is being changed
             self.link.refresh(group)
 
-    def _send(self, chunk: _Chunk) -> list[Any]:
+    def _send(self, chunk: Chunk) -> list[Any]:
         link = self.link
-        args = _words(link, chunk.tasks, chunk.again, chunk.parts,
-                      batches_join(link, chunk.base, chunk.tasks))
+        args = call_words(link, chunk.tasks, chunk.again, chunk.parts,
+                          batches_join(link, chunk.base, chunk.tasks))
         losses = link.deadline.losses
         is_last = len(self.queued) + len(chunk.tasks) == self.count
         with call_order.sending(link, is_last):
@@ -199,18 +223,8 @@ class Flight:
                                     "sent twice")
         return reply
 
-    def _judge(self, chunk: _Chunk, reply: list[Any]) -> None:
-        if len(reply) >= 5 and reply[2] in ("KEPT", "REPLACED"):
-            for i in range(1, len(reply) - 3, 4):
-                t = chunk.tasks[int(reply[i])]
-                t.duplicate = reply[i + 1], reply[i + 3]
-                t.note = reply[i + 2]
-        elif len(reply) >= 5:
-            errors = {reply[i + 2]: reply[i + 3]
-                      for i in range(1, len(reply) - 3, 4)
-                      if reply[i] == reply[1]}
-            bad = chunk.tasks[int(reply[1])]
-            raise Refused(errors, reply[2], bad.index)
+    def _judge(self, chunk: Chunk, reply: list[Any]) -> None:
+        queued_note(chunk.tasks, reply)
         self.queued += chunk.tasks
         if self.progress is not None:
             self.progress(len(self.queued), self.count)

@@ -17,7 +17,7 @@ from .._connection.deadline import REPLY_S
 from .._connection.routing import Link
 from .._connection.scripts import Failed, classify
 from .record import Task
-from .send import send_simple, simple_outcome, simple_words
+from .send import call_words, send_once, simple_outcome
 
 Outcome = Optional[Failed]  # None: Redis has the task
 _Key = tuple[asyncio.AbstractEventLoop, str]  # with the part of the group
@@ -100,20 +100,25 @@ class Gatherer:
                 return Failed("PARTS", "the group has other parts")
             # A fiber may cost a thread. One server needs none.
             command = type(link.redis) is Wire and link.caller.plain_command(
-                "queue_task", part, simple_words(link, tasks))
+                "queue_task", part,
+                call_words(link, tasks, link.repeats, call.parts))
             spent_s = time.monotonic() - start
             if command:
                 return await self._command(command, spent_s, call.place)
             return await call_order.run(
-                link, lambda: self._in_fiber(tasks, spent_s), call.place)
+                link, lambda: self._in_fiber(part, call.parts, tasks, spent_s),
+                call.place)
+        except Failed as why:
+            return why
         except Error as why:
             return Failed(why.code, str(why))
         except Exception as why:  # each caller meets it again, and raises it
             return Failed("ERR", str(why))
 
-    def _in_fiber(self, tasks: list[Task], spent_s: float) -> Outcome:
+    def _in_fiber(self, part: str, parts: int, tasks: list[Task],
+                  spent_s: float) -> Outcome:
         with self._link.deadline.call(spent_s):
-            return send_simple(self._link, tasks)
+            return simple_outcome(send_once(self._link, part, parts, tasks))
 
     async def _command(self, command: tuple[Any, ...], spent_s: float,
                        place: call_order.Place) -> Outcome:

@@ -23,6 +23,7 @@ from .._functions.registry import Handler
 from .._functions.signature import Arguments
 from .._queueing.option_types import Options
 from .._queueing.options import defaults_read
+from .._queueing.record import Form
 from .._runs.run import _running
 
 if TYPE_CHECKING:
@@ -35,6 +36,10 @@ R = TypeVar("R", covariant=True)  # the result
 
 class Call(Generic[P, R]):
     """A function with options for its tasks."""
+
+    # The form of the first task, a copy of the options that it was made of, and
+    # these as Client.queue_tasks takes them.
+    _prepared: tuple[Form | None, object, Mapping[str, Any]] = None, None, {}
 
     def __init__(self, handler: Handler, options: Mapping[str, Any],
                  given: frozenset[str] = frozenset()) -> None:
@@ -59,18 +64,29 @@ class Call(Generic[P, R]):
         return Call(self._handler, {**self._options, **more},
                     self._given.union(more))
 
-    def _queue(self, client: Client, call: Arguments) -> str:
-        options = self._options
+    def _queue(self, client: Client, call: Arguments,
+               is_awaited: bool = False) -> tuple[str, Watch | None]:
+        """Returns the id, and the watch if Redis has noted one."""
+        options, link = self._options, client._link
         if self._needs_redis:
-            call_order.enter(client._link, [self._group])
+            call_order.enter(link, [self._group])
         if self._copies_schedule:
-            options = single_run(client._link, self._handler, options,
-                                 self._given)
+            options = single_run(link, self._handler, options, self._given)
         if self._has_default_key:
             options = {**options, "unique": unique_key.key_of(
-                client._link, self._group, self.name, call,
+                link, self._group, self.name, call,
                 self._handler.signature.shortest(*call))}
-        return client.queue_task(self._handler.name, *call, **options)
+        form, of, named = self._prepared
+        if of != options:  # The program may have changed a list in them.
+            form, named = None, _task_options(self.name, (), None, options)
+        t = client._queue_one({**named, "args": call[0], "vars": call[1]}, form,
+                              watch := Watch(link) if is_awaited else None)
+        if form is None and not self._needs_redis:
+            self._prepared = t.form, {
+                name: value.copy() if isinstance(value, list) else value
+                for name, value in options.items()}, named
+        return t.duplicate[1] if t.duplicate else t.id, (
+            watch if t.watch else None)
 
     def _job(self, client: Client, id: str,
              watch: Watch | None = None) -> Job[R]:
@@ -87,17 +103,14 @@ class Call(Generic[P, R]):
         client = default_client()
         # A program that has waited for the last job will wait for this one.
         is_awaited, self._habit.is_awaited = self._habit.is_awaited, False
-        if is_awaited and not self._needs_redis:
-            return self._job(client, *client._queue_awaited(
-                _task_options(self.name, *call, self._options)))
-        return self._job(client, self._queue(client, call))
+        return self._job(client, *self._queue(client, call, is_awaited))
 
     async def adelay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
         """The same as `delay`, for asyncio."""
         call = self._handler.signature.encode(args, vars)
         client = default_client()
         if self._needs_redis:
-            id = await aio_calls.call(client, lambda c: self._queue(c, call))
+            id, _ = await aio_calls.call(client, lambda c: self._queue(c, call))
         else:
             id = await aio_calls.queue(
                 client, _task_options(self.name, *call, self._options))
