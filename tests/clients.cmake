@@ -101,5 +101,8 @@ foreach(age old new)
   foreach(name client cluster)
     node_test(${name}_drivers-${age} ${name} WITH node-redis-${age} ioredis-${age})
   endforeach()
+  foreach(name races open_branches) # for the private interfaces of Node.js
+    node_test(${name}_runtimes-${age} ${name} WITH runtimes-${age} node-testing)
+  endforeach()
 endforeach()
 node_test(workflow_worker_many workflow_worker ENV MANY=1)

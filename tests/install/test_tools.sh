@@ -286,6 +286,13 @@ case_yarn() {
 
 # ---- Python -----------------------------------------------------------------------
 
+# These fail on a Python that lacks a private interface of docs/architecture.md.
+of_private_names=(test_failed_gathers test_open_branches test_outside_awaits
+    test_lost_races.LostRaces.test_a_step_that_goes_on_is_late_again
+    test_races.Races.test_a_race_reports_the_signal_that_its_loser_takes
+    test_races.Races.test_as_completed_starts_its_branches_in_the_order_of_their_list
+    test_step_closures.Closures.test_each_step_of_a_loop_gets_its_own_item)
+
 case_pip() {
     local venv="$tmp/a venv" program
     local main=("$venv/bin/python" main.py)
@@ -297,7 +304,7 @@ case_pip() {
     grep -q 'does not provide the extra' "$tmp/command.log" && fail "an extra is missing"
     application_run "pip" own
     quietly env -C "$root/client/python/tests" "$venv/bin/python" -B -m unittest \
-        test_failed_gathers test_open_branches
+        "${of_private_names[@]}"
     ok "the private names of asyncio in the oldest Python"
     program=$(echo "$venv"/lib/*/site-packages/stint_program)
     self_contained "the wheel" "$program"
@@ -319,7 +326,7 @@ case_uv() {
     quietly "$uv" add ${PIP_CONSTRAINT:+--constraints "$PIP_CONSTRAINT"} "${wheel}[testing,types]"
     application_run "uv" own
     quietly env -C "$root/client/python/tests" "$PWD/.venv/bin/python" -B -m unittest \
-        test_annotations test_failed_gathers test_open_branches
+        test_annotations "${of_private_names[@]}"
     ok "annotations and the private names of asyncio in the newest Python"
 }
 

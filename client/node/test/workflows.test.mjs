@@ -423,7 +423,8 @@ scenario('the pause waits for a branch that awaits a timer, a server or a progra
             assert.deepEqual([done, await outputOf(job)], [['ask'], ''], String(outside));
         }
     }
-    server.close().closeAllConnections();
+    server.close();
+    server.closeAllConnections();
 });
 
 scenario('the pause waits for no service, and not until the timeout', async () => {

@@ -6,8 +6,6 @@ import unittest
 from datetime import date
 from functools import partial
 
-from asgiref.sync import sync_to_async
-
 from workflow_case import Case
 
 
@@ -39,6 +37,8 @@ class Closures(Case):
         self.assertEqual(self.output(job), "")
 
     def test_sync_to_async_gets_its_item(self):
+        from asgiref.sync import sync_to_async  # The other cases need none.
+
         async def saves(run):
             return await asyncio.gather(*[
                 run.step(who, sync_to_async(lambda: who)) for who in "ab"])
