@@ -360,6 +360,15 @@ scenario('the earliest event wins a race', async () => {
     }
 });
 
+scenario('a step that has lost against a timer loses in each replay', async () => {
+    await resultOf(async (run) => {
+        const timer = sleep(20, 'timer');
+        note(await Promise.race([run.step('slow', () => timer.then(() => sleep(20, 'step'))), timer]));
+        await run.sleep('s', 1);
+    });
+    assert.deepEqual(done, ['timer', 'timer']);
+});
+
 scenario('Stint does not fire a timer beside a wait', async () => {
     const timers = [];
     const late = () => new Promise((resolve) => timers.push(setTimeout(resolve, 1e6, 'late')));
