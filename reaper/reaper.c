@@ -2,7 +2,10 @@
 /* For each group, the reaper asks the verb wake when each duty is due, and does
  * those that are. It asks again when the next one is due, or after a period.
  * wake also puts a lost marker back. Each group has one call under way at a
- * time. */
+ * time.
+ *
+ * The duties take turns: each gets one call in a round, and every round begins
+ * with wake. So a long pruning does not keep the reaper from a lost worker. */
 #include "reaper.h"
 
 #include <hiredis/hiredis.h>
@@ -296,12 +299,14 @@ static void reaper_on_duty(const struct redisReply *reply,
                g->doing == SCRIPT_RECOVER ? STINT_LOG_INFO : STINT_LOG_DEBUG,
                log_event(lua_scripts[g->doing].name),
                log_text("group", g->name), log_n("tasks", moved));
-    if (reply_i64(reply, 2) == 1 && moved > 0) /* More is due. */
-        g->due |= g->doing == SCRIPT_EXPIRE    ? DUTY_EXPIRE
-                  : g->doing == SCRIPT_RECOVER ? DUTY_RECOVER
-                  : g->doing == SCRIPT_FIRE    ? DUTY_FIRE
-                  : g->doing == SCRIPT_SETTLE  ? DUTY_SETTLE
-                                               : DUTY_PRUNE;
+    if (reply_i64(reply, 2) == 1 && moved > 0) { /* More is due. */
+        g->unfinished |= g->doing == SCRIPT_EXPIRE    ? DUTY_EXPIRE
+                         : g->doing == SCRIPT_RECOVER ? DUTY_RECOVER
+                         : g->doing == SCRIPT_FIRE    ? DUTY_FIRE
+                         : g->doing == SCRIPT_SETTLE  ? DUTY_SETTLE
+                                                      : DUTY_PRUNE;
+        g->looks_again = 1;
+    }
     g->look_mono_ms = now_ms; /* Ask when the next duty is due. */
     reaper_next(g, now_ms);
 }
@@ -665,7 +670,8 @@ static void reaper_on_wake(const struct redisReply *reply,
     reaper_met(g, now_ms);
     int64_t redis_us = reply_i64(reply, 0), redis_ms = redis_us / 1000;
     reaper_saw_clock(r, g->name, redis_us, now_ms);
-    g->due = 0;
+    g->due = g->unfinished;
+    g->unfinished = 0;
     int64_t wait_ms = r->period_ms;
     for (size_t i = WAKE_REPLY_EXPIRE; i <= WAKE_REPLY_FIRE; i++) {
         int64_t at_ms = reply_i64(reply, i);

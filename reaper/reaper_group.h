@@ -23,6 +23,7 @@ struct reaper_group {
     int stays;            /* for reaper_sweep */
     enum script_id doing; /* the verb of the call under way */
     int due;              /* duties still to do, a set of enum duty */
+    int unfinished;       /* duties that go on in the next round */
     int64_t fire_mono_ms; /* DUTY_FIRE waits until then. */
     /* How far the clock had gone back in an earlier jump. It is corrected after
      * back_ms, because nobody can tell whether that was done already. */

@@ -82,16 +82,21 @@ static void answer(struct setting *s, const char *const *words, size_t n)
     fn(&reply, NULL, s->noting.arg);
 }
 
-/* It looks, and hears Redis's time and when the next lease ends. */
-static void look(struct setting *s, int64_t redis_ms, int64_t lease_ms)
+/* It has asked, and hears Redis's time and when the next lease ends. */
+static void hear(struct setting *s, int64_t redis_ms, int64_t lease_ms)
 {
     char us[32], lease[32];
     snprintf(us, sizeof(us), "%lld000", (long long)redis_ms);
     snprintf(lease, sizeof(lease), "%lld", (long long)lease_ms);
-    reaper_look(&s->reaper, "main");
     assert_string_equal(s->noting.name, "stint_wake");
     const char *const words[] = {us, "", lease, "", "", "0", "0", "0"};
     answer(s, words, 8);
+}
+
+static void look(struct setting *s, int64_t redis_ms, int64_t lease_ms)
+{
+    reaper_look(&s->reaper, "main");
+    hear(s, redis_ms, lease_ms);
 }
 
 static void close_down(struct setting *s)
@@ -114,13 +119,39 @@ TEST(recover_goes_by_the_time_that_was_seen)
     char seen[32];
     snprintf(seen, sizeof(seen), "%lld", (long long)EPOCH_MS);
     assert_string_equal(s.noting.before, seen);
-    /* There is more, and our own clock has gone on by 7 ms. */
+    /* There is more, and both clocks have gone on by 7 ms. */
     now_mono_ms += 7;
     const char *const more[] = {"1", "100", "1"};
     answer(&s, more, 3);
+    hear(&s, EPOCH_MS + 7, EPOCH_MS - 1);
     assert_string_equal(s.noting.name, "stint_recover");
     snprintf(seen, sizeof(seen), "%lld", (long long)EPOCH_MS + 7);
     assert_string_equal(s.noting.before, seen);
+    close_down(&s);
+}
+
+TEST(a_lost_worker_does_not_wait_for_pruning)
+{
+    struct setting s;
+    char us[32];
+    set_up(&s);
+    look(&s, EPOCH_MS - LEASE_MS, EPOCH_MS + 1);
+    now_mono_ms += LEASE_MS;
+    snprintf(us, sizeof(us), "%lld000", (long long)EPOCH_MS);
+    reaper_look(&s.reaper, "main");
+    const char *const prune_is_due[] = {us, "", "", "1", "", "0", "0", "0"};
+    const char *const more[] = {"1", "100", "1"};
+    answer(&s, prune_is_due, 8);
+    assert_string_equal(s.noting.name, "stint_prune");
+    now_mono_ms += 5;
+    answer(&s, more, 3);
+    hear(&s, EPOCH_MS + 5, EPOCH_MS + 1);
+    assert_string_equal(s.noting.name, "stint_recover");
+    answer(&s, more, 3);
+    assert_string_equal(s.noting.name, "stint_prune");
+    const char *const none[] = {"1", "0", "0"};
+    answer(&s, none, 3);
+    hear(&s, EPOCH_MS + 5, EPOCH_MS + LEASE_MS);
     close_down(&s);
 }
 
