@@ -10,7 +10,7 @@ set(quick_system
   children cli control cron declare doctor durability earlier_programs embedded errors
   events expire exports files fleet follow fsck golden guard guides hand_over http_doc
   idle keys_doc languages limit log missed orphans pause poison recover redis_restart
-  requeue rest schedules shutdown spool stop summary symbols tables testing_doc webhooks
+  requeue rest schedules shutdown spool stop summary symbols tables testing_doc turns webhooks
   why workflow_steering)
 set(quick_python
   aio calling child client control earlier_programs gather package queueing readme seal
@@ -22,7 +22,7 @@ list(TRANSFORM quick_system PREPEND system/test_)
 list(TRANSFORM quick_python PREPEND python/test_)
 list(TRANSFORM quick_node PREPEND node/)
 set(quick_tests ${quick_system} ${quick_python} ${quick_node}
-  "unit/.*" "script/.*" "sim/(fleet|workflows|anew|cycle|rollback|late)"
+  "unit/.*" "script/.*" "sim/(fleet|busy|workflows|anew|cycle|rollback|late)"
   "torture/(short_campaign|test_check|test_pieces)")
 
 # "all" is for tests/run --all. It is the size of every test that no list names, and

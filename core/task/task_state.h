@@ -160,8 +160,9 @@ struct task_state {
     int64_t times_past;
     /* The task was requeued after its `stop_time`, and runs once. */
     int late;
-    /* Since when the task has a slot in each of its limits, in ms since the
-     * epoch. */
+    /* The task has a slot in each of its limits. The value is its place in the
+     * queue, in ms since the epoch: when it got the slots or, if none of the
+     * limits has `running`, when it was due. */
     int64_t slot_ms;
     /* The task has given back its slots, for example to wait for a retry, but
      * keeps its place: at a limit that runs one task at a time, it comes before

@@ -55,6 +55,7 @@ function assignment.new(base, argv, now, now_us)
         -- writer, so the flush writes whatever is appended to them.
         reply = {fence, '0', '0', nil, nil, nil}, -- with room for one task
         taken = 0,        -- how many tasks, not counting copies of broadcasts
+        n_aside = 0,      -- how many tasks were read from a queue, but not given to the worker
         bytes = 0,        -- how many bytes of payloads count against BYTES_MAX
         has_more = false, -- whether another call might get more tasks at once
         states = list(w, 'HSET', k.STATE),

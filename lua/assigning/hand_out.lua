@@ -45,7 +45,7 @@ end
 -- Moves a task that this worker cannot run to the queue of its function.
 local function park(a, id, score, r, task)
     r.parked = '1'
-    limits.park(a.w, id, r, a.now)
+    limits.park(a.w, id, r, task, a.now)
     moves.requeue(a.w, id, r, r.next, task, turn_of(r, score))
 end
 
@@ -102,11 +102,11 @@ local function decide(a, id, score, text, task)
     end
 end
 
--- Deals with the tasks in `due` (see assigning/pick.lua), from the first on. Returns how many
--- tasks were dealt with. The caller removes those tasks from their queue.
+-- Deals with the tasks in `due` (see assigning/pick.lua), from the first on, until the worker has
+-- enough. Returns how many tasks were dealt with. The caller removes those tasks from their queue.
 function hand_out.tasks(a, due)
     local ids, i = due.ids, 1
-    while ids[i] and not a.w.is_spent do
+    while ids[i] and a.taken < a.n_wanted and not a.w.is_spent do
         local after = assignment.take_simple(a, due, i)
         if after == i and not a.expired[ids[i]] then
             decide(a, ids[i], due.scores[i], due.states[i], due.tasks[i])

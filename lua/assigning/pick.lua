@@ -3,9 +3,9 @@
 -- as text) and tasks (the payloads). Then this phase removes from the queue the tasks that
 -- hand_out.lua has dealt with.
 --
--- A call ends when the worker has all the tasks that it asked for, or when one of two budgets
--- is used up. One budget is assignment.BYTES_MAX. The other bounds the work on limits, and
--- features/limits.lua sets w.is_spent when that budget is used up.
+-- A call ends when the worker has all the tasks that it asked for, or when one of three budgets
+-- is used up: assignment.BYTES_MAX, ASIDE_MAX, or the work on limits, for which features/limits.lua
+-- sets w.is_spent.
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
 local reads = require 'base.reads'
@@ -21,11 +21,14 @@ local PICK_PAST = 500   -- how many tasks of other functions pick.of_one_functio
 -- Replaces PICK_PAST if the function has a circuit breaker. The breaker may park the tasks that
 -- are found, and that takes more time.
 local PARK_PAST = 100
+-- A call reads on behind the tasks that it sets aside, until it has set so many aside. The worker's
+-- slot is idle meanwhile, so a call for each of them would be too slow.
+local ASIDE_MAX, ASIDE_PAGE = 60, 20
 
 local pick = {}
 
 local function has_budget(a)
-    return a.bytes <= assignment.BYTES_MAX and not a.w.is_spent
+    return a.bytes <= assignment.BYTES_MAX and not a.w.is_spent and a.n_aside < ASIDE_MAX
 end
 
 -- Returns how many more tasks the worker may take from a queue.
@@ -55,45 +58,59 @@ end
 -- ZRANGEBYSCORE. Usually any task that is due may be taken. A queue of parked tasks is an
 -- exception. It is tried before the other queues of the same priority, so its tasks could
 -- overtake older tasks there. To prevent that, its bound is the due time of the oldest task in
--- those other queues.
+-- those other queues. A queue that its breaker holds does not count.
 local function highest_score(a, at)
     local priority = a.queues[at].fn and match(a.queues[at].level, '^(%-?%d+)z?:')
     local time = a.now
     for k = at + 1, priority and #a.queues or 0 do
         local other = a.queues[k]
-        if match(other.level or '0', '^%-?%d+') == priority then
+        if match(other.level or '0', '^%-?%d+') == priority and room_in(a, other.key) > 0 then
             time = math.min(time, tonumber(ranges.first_score(other.key) or time))
         end
     end
     return string.format('(%d', time + 1)
 end
 
-local function take_from(a, at)
-    local w, key = a.w, a.queues[at].key
-    local limit = a.queues[at].has_suspects and 1 or room_in(a, key)
-    -- An open circuit breaker lets single tasks run as trials (features/breaker.lua). It may
-    -- ask for the newest task of the queue instead of the first.
-    local newest = limit > 0 and a.breakers and a.breakers[key] and a.breakers[key].newest
-    local ids, scores
-    if newest then
-        ids, scores = {newest.id}, {newest.score}
-    else
-        ids, scores = ranges.first_of(key, highest_score(a, at), limit)
-    end
+-- Hands out the tasks with these ids and scores. Returns how many of them were dealt with.
+local function hand_out_page(a, ids, scores)
     drop_what_does_not_fit(a, ids)
     if not ids[1] then
-        return
+        return 0
     end
+    local taken = a.taken
     local n = hand_out.tasks(a, {ids = ids, scores = scores,
                                  states = reads.fetch(a.states.key, ids),
                                  tasks = reads.fetch(a.k.TASK, ids)})
     a.states.is_ours = true -- :state was just read as a hash, so flush need not check its type.
-    if newest or (a.n_expired or 0) > 0 then
-        for i = 1, n do
+    a.n_aside = a.n_aside + n - (a.taken - taken)
+    return n
+end
+
+local function take_from(a, at)
+    local w, key = a.w, a.queues[at].key
+    local b, has_suspects = a.breakers and a.breakers[key], a.queues[at].has_suspects
+    local limit = has_suspects and 1 or room_in(a, key)
+    -- An open circuit breaker lets single tasks run as trials (features/breaker.lua). It may
+    -- ask for the newest task of the queue instead of the first.
+    if limit > 0 and b and b.newest then
+        if hand_out_page(a, {b.newest.id}, {b.newest.score}) > 0 then
+            put(w, 'ZREM', key, b.newest.id)
+        end
+        return
+    end
+    local highest, n_gone = highest_score(a, at), 0
+    repeat
+        local ids, scores = ranges.first_of(key, highest, limit, n_gone)
+        local n = hand_out_page(a, ids, scores)
+        for i = 1, (a.n_expired or 0) > 0 and n or 0 do
             put(w, 'ZREM', key, ids[i])
         end
-    else -- The tasks are exactly the first n of the queue, and removing by rank is quicker.
-        w.heads[#w.heads + 1] = {key, n}
+        local goes_on = n == limit and a.taken < a.n_wanted and not (b or has_suspects)
+        n_gone, limit = n_gone + n, ASIDE_PAGE
+    until not (goes_on and has_budget(a))
+    if n_gone > 0 and (a.n_expired or 0) == 0 then
+        -- The tasks are exactly the first ones of the queue, and removing by rank is quicker.
+        w.heads[#w.heads + 1] = {key, n_gone}
     end
 end
 

@@ -95,7 +95,7 @@ function queues.put_in_order(a)
     end
     a.has_rare_tasks = queues.has_rare_tasks(a)
     a.breakers = a.has_settings and breaker.read_for_assign(a.w, a.now, levels, a.known)
-    if a.has_rare_tasks and not a.has_suspect and a.n_run > 0 then
+    if a.has_rare_tasks and not a.has_suspect and a.n_wanted > 0 then
         order[1] = {key = a.base .. keys.SUSPECTS, has_suspects = true}
     end
     for i = #levels - 1, 1, -2 do -- from the highest priority down

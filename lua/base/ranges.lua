@@ -14,20 +14,20 @@ function ranges.first_score(key)
 end
 
 -- Returns the first `limit` members of a sorted set with scores up to `max`, and a list of their
--- scores.
+-- scores. It skips the first `skip` members.
 --
 -- Redis 7.0 is slow to print a score, so this function avoids asking for scores. It relies on the
 -- fact that tasks that were queued together have the same score. It reads a few members with
 -- their scores. Then it reads, without scores, all further members that have the same score as
 -- the last of those few. It repeats these two steps as long as the second one finds many members,
 -- and otherwise reads the rest with scores.
-function ranges.first_of(key, max, limit)
+function ranges.first_of(key, max, limit, skip)
     local ids, scores, n = {}, {}, 0
     local has_runs = true
     while n < limit do
         local step = has_runs and limit - n > 3 * PROBE and PROBE or limit - n
         local found = redis.call('ZRANGEBYSCORE', key, '-inf', max,
-                                 'WITHSCORES', 'LIMIT', num(n), num(step))
+                                 'WITHSCORES', 'LIMIT', num(skip + n), num(step))
         for i = 2, #found, 2 do
             n = n + 1
             ids[n], scores[n] = found[i - 1], found[i]
@@ -37,7 +37,7 @@ function ranges.first_of(key, max, limit)
         end
         local score = scores[n]
         local equal = redis.call('ZRANGEBYSCORE', key, '-inf', score,
-                                 'LIMIT', num(n), num(limit - n))
+                                 'LIMIT', num(skip + n), num(limit - n))
         for i = 1, #equal do
             ids[n + i], scores[n + i] = equal[i], score
         end

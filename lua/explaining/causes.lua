@@ -6,8 +6,8 @@ local payloads = require 'base.payloads'
 local records = require 'base.records'
 local batches = require 'features.batches'
 local breaker = require 'features.breaker'
-local census = require 'features.census'
 local limits = require 'features.limits'
+local offers = require 'features.offers'
 local steps = require 'features.steps'
 local facts = require 'explaining.facts'
 
@@ -38,7 +38,7 @@ local function cause_of_due(t, r)
         return 'cause_zone'
     elseif r.parked and r.seal then
         return 'cause_key', r.seal
-    elseif r.parked and not census.functions_served(t.base, t.now)[fn] then
+    elseif r.parked and not offers.functions_served(t.base, t.now)[fn] then
         return 'cause_function'
     end
     return limits.line_of(r) and 'cause_limit' or 'cause_worker'

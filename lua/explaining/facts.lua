@@ -9,6 +9,7 @@
 local keys = require 'base.keys'
 local numbers = require 'base.numbers'
 local num = require('base.numbers').num
+local payloads = require 'base.payloads'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local texts = require 'base.texts'
@@ -17,9 +18,11 @@ local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
 local limits = require 'features.limits'
 local obstacles = require 'features.obstacles'
+local offers = require 'features.offers'
 
 local SUSPECT_PRIORITY = 1000 -- Workers take suspects before tasks of any priority.
 local MINUTE = 60000
+local WORKERS_COUNTED = 200 -- how many workers facts.prefetched() looks at
 
 local facts = {}
 
@@ -33,7 +36,8 @@ function facts.of_task(base, id, now)
 end
 
 -- Returns how many workers have a lease on the group, how many of these are disabled, how
--- many tasks have ended in the last minute, and since when the group has been paused.
+-- many tasks have ended in the last minute, since when the group has been paused, and how many
+-- parts it has.
 function facts.of_group(t)
     local base, now = t.base, t.now
     -- The score of an ended task is the time until which it is kept. So this count finds only the
@@ -42,7 +46,8 @@ function facts.of_group(t)
                              num(now + numbers.DAY - MINUTE), num(now + numbers.DAY))
     return {workers = redis.call('ZCOUNT', base .. keys.WORKERS, num(now), '+inf'),
             resting = redis.call('ZCOUNT', base .. keys.RESTING, num(now), '+inf'),
-            ended = ended, paused_since = reads.paused_since(base)}
+            ended = ended, paused_since = reads.paused_since(base),
+            parts = tonumber(redis.call('GET', base .. keys.PARTS) or 1) or 1}
 end
 
 -- Returns true if the lease of the task's worker has ended, and no reaper has acted on that yet.
@@ -62,36 +67,56 @@ local function waits_for_worker(t)
         return false
     end
     return not r or r.status == 'QUEUED'
-        and not (r.disabled or r.open_parents or r.limits and not r.slot)
+        and not (r.disabled or r.open_parents or r.limits and not r.slot and not r.parked)
 end
 
 -- Returns a table from the key of each queue that workers take tasks from to that queue's
--- priority. It leaves out the sets of parked tasks, which it recognizes by the colon in their
--- names in :levels.
-local function queue_priorities(base)
+-- priority. A queue of parked tasks counts if a live worker can run them and no breaker is open.
+local function queue_priorities(t, name)
+    local base, served, breakers = t.base, nil, nil
     local sets = {[base .. keys.QUEUED] = 0, [base .. keys.SUSPECTS] = SUSPECT_PRIORITY}
-    local levels = priorities.levels_of(base)
+    local levels = priorities.levels_of(base, {name})
     for i = 1, #levels, 2 do
-        if not string.find(levels[i], ':', 1, true) then
+        local parked, fn = string.match(levels[i], ':(([^@]+).*)$')
+        if parked then
+            served = served or offers.functions_served(base, t.now)
+            breakers = breakers or breaker.read_breakers(base, t.now)
+        end
+        if not parked or parked == name
+            or served[parked] and not (breakers[fn] and breakers[fn].is_open) then
             sets[base .. keys.QUEUED_OF .. levels[i]] = tonumber(levels[i + 1])
         end
     end
     return sets
 end
 
--- Returns how many due tasks workers will take before this one. For a task that waits for
--- something else than a worker, it returns 0.
+-- Returns how many tasks of the part live workers have prefetched.
+function facts.prefetched(t)
+    local n = 0
+    for _, worker in ipairs(redis.call('ZRANGE', t.base .. keys.WORKERS, num(t.now), '+inf',
+                                       'BYSCORE', 'LIMIT', '0', num(WORKERS_COUNTED))) do
+        n = n + redis.call('SCARD', t.base .. keys.ASSIGNED_OF .. worker)
+    end
+    return n
+end
+
+-- Returns how many due tasks of its part workers will take before this one. For a task that waits
+-- for something else than a worker, it returns 0.
 function facts.ahead(t)
     if not waits_for_worker(t) then
         return 0
     end
     local r, ahead = t.r or {}, 0
-    local own = r.suspect_losses and SUSPECT_PRIORITY or tonumber(r.priority or '0')
-    for key, priority in pairs(queue_priorities(t.base)) do
-        if priority > own then
-            ahead = ahead + redis.call('ZCOUNT', key, '-inf', '(' .. num(t.now + 1))
-        elseif priority == own then
+    local own_key = placement.queued_set(t.base, r, t.task)
+    local own_score = redis.call('ZSCORE', own_key, t.id) or num(t.due)
+    local own = r.suspect_losses and not r.parked and SUSPECT_PRIORITY
+        or tonumber(r.priority or '0')
+    for key, priority in pairs(queue_priorities(t, payloads.asked_as(r, t.task))) do
+        if key == own_key then
             ahead = ahead + (redis.call('ZRANK', key, t.id) or 0)
+        elseif priority >= own then
+            local below = priority > own and num(t.now + 1) or own_score
+            ahead = ahead + redis.call('ZCOUNT', key, '-inf', string.format('(%s', below))
         end
     end
     return ahead
@@ -117,7 +142,8 @@ end
 
 -- Returns nil, unless the task is due and a limit holds it back. Then it returns:
 --   limit    the name of that limit
---   lack     what the limit lacks: 'running' or 'rate'; or 'order' if an earlier task is first
+--   lack     what the limit lacks: 'running' for a slot, or 'rate'; or 'order' if an earlier
+--            task is first
 --   ahead    how many tasks are ahead of this one in the limit's line
 --   room_at  when the limit has room again, if that is known
 --   other    the id of the task that has the slot or is first, if there is one
@@ -139,6 +165,8 @@ function facts.limit_wait(t)
             return nil
         end
         i, lack = 1, 'order'
+    elseif lack == 'rate' and not room_at then
+        lack = 'running' -- Tasks that have not started hold all the slots of the rate.
     end
     other = other or lack == 'running' and obstacles.slot_holder(w, head.names[i]) or nil
     return {limit = texts.limit_shown(head.names[i]), lack = lack, room_at = room_at,

@@ -207,6 +207,13 @@ local function explain_position(e, group)
     else
         say(e, 'in_standing_line', {ahead = e.ahead})
     end
+    local prefetched = facts.prefetched(e.t)
+    if prefetched > 0 then
+        say(e, 'prefetched_go_first', {count = prefetched})
+    end
+    if group.parts > 1 then
+        say(e, 'parts_take_turns', {parts = group.parts})
+    end
     local capacity, busy = e.fleet.capacity, e.fleet.busy
     if capacity == 1 and busy >= 1 then
         say(e, 'only_slot_taken')

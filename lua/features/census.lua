@@ -8,6 +8,7 @@ local records = require 'base.records'
 local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
 local limit_totals = require 'features.limit_totals'
+local offers = require 'features.offers'
 local steps = require 'features.steps'
 
 local find, match = string.find, string.match
@@ -22,7 +23,6 @@ local FEW = 200
 local BROADCASTS_COUNTED = 20
 local PARKED_TIMED = 200 -- how many queues of parked tasks longest_hold searches
 local DORMANT_LINES = 200 -- how many lines of limits count_dormant searches
-local WORKERS_READ, NAMES_BYTES = 50, 16384 -- the bounds of functions_served
 
 -- Returns how many copies the running broadcasts have. Copies are stored like tasks, but
 -- nobody has queued them, so the counts leave them out.
@@ -69,23 +69,6 @@ local function count_dormant(base, far, sets, lines, n_lined)
     return n
 end
 
--- Returns the set of the functions that live workers have named in their offers. A parked task
--- of such a function only waits for a free process.
-function census.functions_served(base, now)
-    local served, seen, bytes = {}, {}, 0
-    for _, worker in ipairs(redis.call('ZRANGE', base .. keys.WORKERS, num(now), '+inf',
-                                       'BYSCORE', 'LIMIT', '0', num(WORKERS_READ))) do
-        local names = bytes < NAMES_BYTES and redis.pcall('HGET', base .. keys.OFFERS, worker)
-        if type(names) == 'string' and not seen[names] then
-            seen[names], bytes = true, bytes + #names
-            for name in string.gmatch(names, '%S+') do
-                served[name] = true
-            end
-        end
-    end
-    return served
-end
-
 -- Returns the longest time that a task has been due, among those that are parked in the queues
 -- `parked` or wait in the `lines` of limits.
 local function longest_hold(base, now, parked, lines)
@@ -128,7 +111,7 @@ function census.count_tasks(base, now, wants_dormant)
         local b = fn and breakers[fn]
         parked[#parked + 1] = fn and level
         local plain = not b and not wants_dormant and match(level, '%d:([^@]+)$')
-        served = served or plain and census.functions_served(base, now)
+        served = served or plain and offers.functions_served(base, now)
         if b and b.is_over or plain and plain == fn and served[fn] then
             sets[#sets + 1] = base .. keys.QUEUED_OF .. level
         elseif b then

@@ -36,6 +36,7 @@ local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
+local reads = require 'base.reads'
 local records = require 'base.records'
 local turns = require 'base.turns'
 local writer = require 'base.writer'
@@ -212,7 +213,8 @@ end
 
 -- Takes the record of a task in `line`, as text, and the task's score there. Returns the text of
 -- the record with which the task has its slots, and the decoded record, or only its rules if the
--- task is simple. Returns nil if the record says that the task does not belong in this line.
+-- task is simple. The fourth result is its score in the queue, unless it joins the end. Returns nil
+-- if the record says that the task does not belong in this line.
 --
 -- A client that is about to stop many tasks first sets r.doomed_until on them
 -- (verbs/change/postpone_task.lua). Such a task does not pass, and blocks its line. The results
@@ -222,8 +224,11 @@ local function with_slots(w, line, text, score, now)
     local ending = limits.pair_of(line)
     local rules = text and sub(text, -#ending) == ending
         and simple.read_queued(sub(text, 1, -#ending - 1))
+    local due = math.floor(score)
     if rules then
-        return text .. limits.pairs_of_slots(w, line, turn, now), rules
+        local at = limits.score_in_queue(w, line, due, nil, now)
+        return text .. limits.pairs_of_slots(w, line, turn, at), rules, nil,
+            at < now and turns.score_of(at, turn)
     end
     local r = text and records.decode(text)
     if not r or limits.line_of(r) ~= line then
@@ -232,8 +237,10 @@ local function with_slots(w, line, text, score, now)
         return nil, nil, tonumber(r.doomed_until)
     end
     r.turn_in_line = r.keeps_place and 'first' or turn > 0 and num(turn) or nil
-    r.passed_under, r.slot, r.keeps_place = limits.settings_of(w, r.limits), num(now), nil
-    return records.encode(r), r
+    local at = limits.score_in_queue(w, line, due, r.former_slot, now)
+    r.passed_under, r.slot = limits.settings_of(w, r.limits), num(at)
+    r.keeps_place, r.former_slot = nil, nil
+    return records.encode(r), r, nil, at < now and turns.score_of(at, turn)
 end
 
 -- Returns the queue that the task with the record `r` enters, and makes it known to workers.
@@ -252,7 +259,7 @@ local function queue_for(w, r, now)
     return queue
 end
 
--- Lets the first tasks of a line pass: gives them their slots, and moves them to the end of their
+-- Lets the first tasks of a line pass: gives them their slots, and moves them into their
 -- queue. `found` is a flat list of the ids and scores of the line's first tasks, and `ids` lists
 -- those that are to pass. A task that does not belong in this line is only removed from it. Returns
 -- how many tasks have passed, and r.doomed_until if a task blocks the line.
@@ -263,8 +270,8 @@ local function let_pass(w, line, found, ids, now)
     local slots, states, entries = {nil, nil}, {nil, nil}, {nil, nil}
     local n_gone, n, n_entered, queue, blocked_until = 0, 0, 0, nil, nil
     for i = 1, #ids do
-        local id, text, r = ids[i]
-        text, r, blocked_until = with_slots(w, line, texts[i], found[2 * i], now)
+        local id, text, r, score = ids[i]
+        text, r, blocked_until, score = with_slots(w, line, texts[i], found[2 * i], now)
         if blocked_until then
             break
         elseif text then
@@ -275,7 +282,7 @@ local function let_pass(w, line, found, ids, now)
             end
             queue = its_queue
             slots[n + 1], slots[n + 2], states[n + 1], states[n + 2] = '0', id, id, text
-            entries[n + 1], entries[n + 2], n = score_at_end(w, queue, id, now), id, n + 2
+            entries[n + 1], entries[n + 2], n = score or score_at_end(w, queue, id, now), id, n + 2
         end
         n_gone = i
     end
@@ -451,10 +458,17 @@ local function look_at_lines(w, after, now)
 end
 
 -- Handles the entry -ID. A parked task has kept its slots for a worker (see limits.park), and the
--- time for that is over. If the task is still parked, it gives back its slots.
+-- time for that is over. If the task is still parked and no worker can run it, it gives back its
+-- slots. So does a task whose payload is too large to be read here.
 local function look_at_parked(w, id, now)
     local r = stored_record(w, id)
-    if r and r.status == 'QUEUED' and r.parked and r.slot then
+    if not (r and r.status == 'QUEUED' and r.parked and r.slot) then
+        return
+    end
+    local task = reads.small_task(w.base, id)
+    if task and limits.worker_for(w, r, task, now) then
+        look_again(w, '-' .. id, now + limits.SOUGHT_MS)
+    else
         r.keeps_place = limits.keeps_place(w, r) and '1' or nil
         local score = r.keeps_place and '0' or turns.score_of(r.next, limits.turn_in_line(r))
         trade_slots_for_place(w, id, r, score, now)

@@ -1,7 +1,7 @@
 -- Limits say how many tasks may run at once, start in a period, or wait. A task names its limits,
 -- such as api/acme and gpu. It waits in a *line* until all of them have room. Then it *passes*:
--- it gets a *slot* in each of them, and goes to the end of the ordinary queue. The task gives the
--- slots back when its run ends, so each run has to pass anew.
+-- it gets a *slot* in each of them, and enters the ordinary queue: see score_in_queue(). The task
+-- gives the slots back when its run ends, so each run has to pass anew.
 --
 -- This file reads the values of limits, and moves tasks into lines and out of slots.
 -- features/obstacles.lua says whether a task may pass, and features/gates.lua lets it pass. A new
@@ -35,7 +35,8 @@
 --
 -- Fields of a record:
 --   limits        the limits that the task names, sorted and joined with "+"
---   slot          since when the task has its slots
+--   slot          the task has its slots. The value is its score in the ordinary queue
+--   former_slot   what `slot` was before the task lost its slots without finishing a run
 --   keeps_place   the task keeps its place: 2 for a workflow that wakes, and otherwise 1. It has
 --                 no slot meanwhile. A disabled task is in no line, but keeps this field until it
 --                 is enabled
@@ -43,7 +44,7 @@
 --   turn_in_line  the turn (base/turns.lua) that the task had in its line when it passed, or
 --                 "first" if it was keeping its place. If the task is sent back before it
 --                 starts, this field lets it return to the same position
---   sought_by     the worker that has taken the task out of parking: see park()
+--   sought_by     a worker that can run the parked task: see park()
 --
 -- The rule that must not break: a task has all of its slots or none, and it waits for no
 -- limit while it has them. So two tasks never wait for each other's slots, however the
@@ -51,12 +52,14 @@
 local keys = require 'base.keys'
 local memo = require 'base.memo'
 local num = require('base.numbers').num
+local payloads = require 'base.payloads'
 local ranges = require 'base.ranges'
 local records = require 'base.records'
 local turns = require 'base.turns'
 local writer = require 'base.writer'
 local put = require('base.writer').put
 local placement = require 'task.placement'
+local offers = require 'features.offers'
 
 local format, match = string.format, string.match
 
@@ -68,12 +71,13 @@ local NOT_STARTED = '0' -- the score in :slots of a task whose run has not begun
 -- :lines. Then line_up() does not add the line again.
 local LISTED = 1
 
--- How long a parked task keeps its slots while it waits for the worker in r.sought_by, in ms: see
--- park(). This has to be longer than the longest pause between two trials of a circuit breaker.
+-- How long a parked task keeps its slots until features/gates.lua checks that a worker can still run
+-- it, in ms. This has to be longer than the longest pause between two trials of a circuit breaker.
 local SOUGHT_MS = 90000
 
 local limits = {}
 
+limits.SOUGHT_MS = SOUGHT_MS
 limits.NAMES_MAX = 3 -- how many limits a task may name
 
 -- ---- Names and values -------------------------------------------------------------
@@ -193,11 +197,25 @@ function limits.settings_of(w, line)
 end
 
 -- Returns the pairs that the text of a record gains after its limits when the task passes them.
--- `turn` is the task's turn in its line.
-function limits.pairs_of_slots(w, line, turn, now)
+-- `turn` is the task's turn in its line, and `at` its score in the queue.
+function limits.pairs_of_slots(w, line, turn, at)
     local settings = limits.settings_of(w, line)
-    local text = settings and ' slot=' .. num(now) .. ' under=' .. settings or ' slot=' .. num(now)
+    local text = settings and ' slot=' .. num(at) .. ' under=' .. settings or ' slot=' .. num(at)
     return turn > 0 and text .. ' stood=' .. num(turn) or text
+end
+
+-- Returns the score in the queue for a task of `line` that passes now. With `running`, the task
+-- joins the end of the queue, so that customers take turns, unless it has had its turn before.
+-- Any other task stands where it would without limits.
+function limits.score_in_queue(w, line, due, former_slot, now)
+    local names, at = limits.names(line), due
+    for i = 1, #names do
+        if limits.of(w, names[i]).running then
+            at = math.max(tonumber(former_slot or now), due)
+            break
+        end
+    end
+    return math.max(math.min(at, now), 1) -- A slot of 0 would read as none.
 end
 
 -- Returns true if the present `value` of a limit is stricter than its old value `was`. `was` is
@@ -519,6 +537,9 @@ function limits.free_slots(w, id, r)
     end
     limits.end_seeking(w, id, r)
     r.slot, r.keeps_place, r.passed_under, r.turn_in_line = nil, nil, nil, nil
+    if r.former_slot then
+        r.former_slot = nil
+    end
 end
 
 -- Returns true if a task that has its slots is *under way*, which means that its work has begun.
@@ -557,30 +578,60 @@ end
 -- had in its line, or nil if it had no slots.
 function limits.step_back(w, id, r)
     local keeps_place = r.keeps_place or r.slot and is_under_way(w, r)
-    local turn = limits.turn_in_line(r)
+    local turn, former_slot = limits.turn_in_line(r), r.slot or r.former_slot
     limits.free_slots(w, id, r)
-    r.keeps_place = keeps_place and '1' or nil
+    r.keeps_place, r.former_slot = keeps_place and '1' or nil, former_slot
     return turn
 end
 
--- Prepares a task for being parked, because a worker lacks its function or its key.
+-- Returns a live worker that has named the task's function and key, or nil. A call reads the
+-- workers only once.
+function limits.worker_for(w, r, task, now)
+    w.served = w.served or offers.functions_served(w.base, now)
+    return not r.zone_was_missing and w.served[payloads.asked_as(r, task)] or nil
+end
+
+-- Prepares a task for being parked, because a worker lacks its function, its key or a free process.
 --
--- A parked task normally gives back its slots (see line_up), so that a task that nobody can run
--- blocks no others. That could lead to an endless loop:
---   1. Worker A cannot run the task, and parks it. The task gives back its slots.
---   2. Worker B can run the task, but the task has no slots. So B puts it back into its line.
---   3. The task passes its limits, A happens to get it first, and parks it again.
--- To break the loop, B writes its name into r.sought_by in step 2. If B is still alive in step 3,
--- the parked task keeps its slots for SOUGHT_MS, so that B can take it straight from parking.
-function limits.park(w, id, r, now)
+-- The task keeps its slots and its score if another live worker can run it. Otherwise the next task
+-- of its line would pass and be parked, and so on, and the whole line would get ahead of the other
+-- customers. A task that nobody can run gives back its slots (see line_up), so that it blocks no
+-- others.
+--
+-- Redis does not know the functions of every worker. So a worker that takes a task out of parking
+-- and has to put it back into its line also writes its name into r.sought_by. The task could
+-- otherwise go round for ever between that worker and one that parks it.
+function limits.park(w, id, r, task, now)
     local lease = r.sought_by and r.slot
         and redis.call('ZSCORE', w.base .. keys.WORKERS, r.sought_by)
-    if lease and tonumber(lease) >= now then
+    local worker = lease and tonumber(lease) >= now and r.sought_by
+        or r.slot and limits.worker_for(w, r, task, now)
+    if worker then
+        r.sought_by = worker
         put(w, 'ZADD', w.base .. keys.GATES, num(now + SOUGHT_MS), '-' .. id)
         w.is_gated = true
     else
         limits.end_seeking(w, id, r)
     end
+end
+
+-- Lets a task whose run was cut off keep its slots, as if it had not begun, and returns true. It
+-- must pass anew if a rate has to count its next start, or if a limit has been lowered.
+local function keep_slots(w, id, r)
+    local names = limits.names(r.limits)
+    for _, name in ipairs(names) do
+        local limit = limits.of(w, name)
+        if limit.rate or limit.running
+            and redis.call('ZCARD', w.base .. keys.SLOTS_OF .. name) > limit.running then
+            return false
+        end
+    end
+    for _, name in ipairs(names) do
+        put(w, 'ZADD', w.base .. keys.SLOTS_OF .. name, NOT_STARTED, id)
+    end
+    r.turn_in_line = is_under_way(w, r) and 'first' or nil
+    r.passed_under = limits.settings_of(w, r.limits)
+    return true
 end
 
 -- Prepares a task for becoming QUEUED: takes back its slots, and enters it in the order of
@@ -603,13 +654,17 @@ function limits.line_up(w, id, r, score)
         return
     end
     local names = limits.names(r.limits)
-    if r.is_new == 'behind' and not names[2] then
+    local was_cut_off = r.status == 'RUNNING' and r.token == '-' and score + 0 < r.next + 1
+    if r.is_new == 'behind' and not names[2] or r.slot and was_cut_off and keep_slots(w, id, r) then
         return
     elseif r.slot then
         for _, name in ipairs(names) do
             put(w, 'ZREM', w.base .. keys.SLOTS_OF .. name, id)
         end
         r.keeps_place = limits.keeps_place(w, r) and '1' or nil
+        if was_cut_off then
+            r.former_slot = r.slot
+        end
         r.slot, r.passed_under, r.turn_in_line = nil, nil, nil
     elseif r.is_waking and has_rate(w, r) and not runs_in_order(w, r) then
         -- It has given up its place for its children, but must not stand behind tasks that wait

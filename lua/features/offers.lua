@@ -17,6 +17,7 @@
 -- before it sends the list of its tasks in a heartbeat. So it never runs a task that Redis has
 -- taken back for being missing from that list.
 local keys = require 'base.keys'
+local num = require('base.numbers').num
 
 local find, match = string.find, string.match
 
@@ -24,6 +25,7 @@ local offers = {}
 
 local OFFERS_STEP = 4 -- how many offers are tried for one task
 local HANDED = '-1'   -- the score of a handed task in :signal:WORKER
+local WORKERS_READ, NAMES_BYTES = 50, 16384 -- the bounds of functions_served
 
 -- Opens an offer of the worker. `score` is its score in :idle.
 function offers.open(base, worker, score)
@@ -34,6 +36,23 @@ end
 function offers.forget(base, worker)
     redis.pcall('ZREM', base .. keys.IDLE, worker)
     redis.pcall('HDEL', base .. keys.OFFERS, worker)
+end
+
+-- Returns a table from each function that live workers can run to one of those workers. It also has
+-- FUNCTION@KEY for their encryption keys. A parked task of such a function only waits for a slot.
+function offers.functions_served(base, now)
+    local served, seen, bytes = {}, {}, 0
+    for _, worker in ipairs(redis.call('ZRANGE', base .. keys.WORKERS, num(now), '+inf',
+                                       'BYSCORE', 'LIMIT', '0', num(WORKERS_READ))) do
+        local names = bytes < NAMES_BYTES and redis.pcall('HGET', base .. keys.OFFERS, worker)
+        if type(names) == 'string' and not seen[names] then
+            seen[names], bytes = true, bytes + #names
+            for name in string.gmatch(names, '%S+') do
+                served[name] = worker
+            end
+        end
+    end
+    return served
 end
 
 -- Takes the first offer of a live worker that knows the function. Returns the worker and its

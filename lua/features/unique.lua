@@ -23,9 +23,11 @@ local reads = require 'base.reads'
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local texts = require 'base.texts'
+local turns = require 'base.turns'
 local list = require('base.writer').list
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local placement = require 'task.placement'
 local request = require 'task.request'
 local batches = require 'features.batches'
 local events = require 'features.events'
@@ -334,6 +336,27 @@ function unique.find_duplicates(q)
     end
 end
 
+-- Gives the new record `r` the place of the waiting task `was`, if both are due. That includes its
+-- slots. The caller queues the task by q.places.
+local function keep_place(w, q, i, r, was, set)
+    local id, due = q.ids[i], tonumber(request.time_of(q, q.argv[6 * i + request.START]))
+    local keeps = was.next <= q.now and due <= q.now
+        and not (was.open_parents or q.parents[i] or r.disabled)
+    if keeps then
+        q.places = q.places or {}
+        q.places[i] = {due = math.min(due, was.next),
+                       turn = was.status == 'QUEUED' and turns.turn_in(set, id) or nil}
+        r.turn = was.turn
+    end
+    if keeps and was.limits and was.limits == r.limits and not was.is_waking then
+        limits.end_seeking(w, id, was)
+        r.slot, r.former_slot, r.keeps_place = was.slot, was.former_slot, was.keeps_place
+        r.passed_under, r.turn_in_line = was.passed_under, was.turn_in_line
+    elseif was.limits then
+        limits.free_slots(w, id, was)
+    end
+end
+
 -- Writes the unique key into `r`, the new record of task i.
 --
 -- If the task replaces another one, it inherits that task's id, earlier runs and children. A
@@ -365,10 +388,9 @@ function unique.take_key(w, q, i, r, now)
             put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
             batches.drop_held(w, id, was)
         end
-        moves.leave(w, id, was, was.parked and redis.call('HGET', w.base .. keys.TASK, id))
-        if was.limits then
-            limits.free_slots(w, id, was)
-        end
+        local task = was.parked and redis.call('HGET', w.base .. keys.TASK, id)
+        moves.leave(w, id, was, task)
+        keep_place(w, q, i, r, was, (placement.set_of(w.base, was, task)))
         return
     end
     -- The run goes on, with its worker and its slots.

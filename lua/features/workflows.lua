@@ -135,8 +135,16 @@ local function start_over(w, id, r, result, now, json)
     return now
 end
 
+-- Ends a run that has left for a shutdown. The workflow keeps its place, as a released task does.
+local function leave(w, id, r, result, now)
+    local _, is_interrupted = workflows.go_on(w, id, r, result, now)
+    r.former_slot = r.slot
+    return math.min(r.next, now), is_interrupted
+end
+
 -- The ways in which a workflow's run can be CONTINUED, by their words in a report.
-workflows.ENDINGS = {flow = workflows.pause, next = workflows.go_on, over = start_over}
+workflows.ENDINGS = {flow = workflows.pause, next = workflows.go_on, left = leave,
+                     over = start_over}
 
 -- Returns a true value if the workflow has paused for called tasks, alone or beside other waits. Its
 -- r.next may still lie ahead, because a change of many tasks postpones it.

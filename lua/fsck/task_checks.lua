@@ -39,6 +39,8 @@ local function check_placement(f, id, r, task)
     if not found then
         faults.report(f, id .. ': is ' .. r.status .. ', but not in ' .. home)
     elseif kind == 'Z' and math.floor(found) ~= score
+        -- A parked task keeps its score when it loses its slots, and older versions use r.next.
+        and not (r.parked and r.limits and found + 0 >= r.next and found + 0 < f.now + 1)
         and not (retention.is_long(r) and retention.usual(tonumber(found)) == score)
         and not (ENDED[r.status] and (found == retention.FOR_GOOD
                                       or r.caller and retention.is_held(tonumber(found)))) then

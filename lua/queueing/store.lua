@@ -228,6 +228,8 @@ local function store_with_record(w, q, out, i)
     local failure = hooks.on_queue(w, q, i, r)
     if r.renew_at then -- The task replaces a running unique task, and starts after that run.
         unique.renew(w, id, r, due, q.argv[6 * i + FUNCTION])
+    elseif q.places and q.places[i] then -- It replaces a due task, and takes that task's place.
+        moves.requeue(w, id, r, q.places[i].due, q.tasks[i], q.places[i].turn)
     elseif failure then
         r.next = tonumber(due)
         moves.finish(w, id, r, 'FAILED', q.now, failure)

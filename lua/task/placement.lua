@@ -69,9 +69,9 @@ end
 -- tasks of one ms (base/turns.lua).
 function placement.score_of(r, task)
     if r.status == 'QUEUED' then
-        -- A task that has passed its limits is sorted by the time when it passed, which is
-        -- r.slot. Any other task, and any parked task, is sorted by the time when it is due.
-        return tonumber(not r.parked and r.slot or r.next)
+        -- A task that has passed its limits is sorted by r.slot (features/limits.lua). Any other
+        -- task is sorted by the time when it is due.
+        return tonumber(r.slot or r.next)
     elseif r.status == 'RUNNING' then -- Only a broadcast is in a sorted set while it runs.
         return tonumber(r.fence)
     end

@@ -164,14 +164,12 @@ TEST(test_unknown_function)
     rules_queue_at("a", "ns:g/x", "-3", "", "");
     rules_queue_at("b", "ns:g/x", "-2", "", "level=5");
     rules_queue_at("c", "f", "-1", "", "");
-    /* One slot: what is in the way is parked, and there is more. */
+    /* One slot: what is in the way is parked, and the same call goes on. */
     REDIS("1", "DEL {stint:main}:wake");
-    EXPECT("999999999999 1", "assign", "w1", "t", "1", "0", "f");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "c");
     REDIS("999999999998", "ZSCORE {stint:main}:queued:5:ns:g/x b");
-    REDIS("999999999999", "ZSCORE {stint:main}:wake w");
     REDIS("999999999997", "ZSCORE {stint:main}:queued:0:ns:g/x a");
     REDIS("999999999997", "ZSCORE {stint:main}:wake:ns:g/x w");
-    assert_string_equal(rules_assign("w1", 1, 0, "f"), "c");
     assert_int_equal(rules_number("a", "parked"), 1);
     assert_string_equal(rules_assign("w1", 5, 0, "f"), "");
     REDIS("1", "DEL {stint:main}:wake:ns:g/x");

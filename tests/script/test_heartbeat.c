@@ -18,10 +18,24 @@ TEST(test_tells_what_blocking_calls_have_missed)
 {
     EXPECT("OK 0 0 0 0", "heartbeat", "w1", "1000", "0", "waits");
     rules_queue("a", "");
-    EXPECT("OK 0 marker 0 0 0", "heartbeat", "w1", "1000", "0", "waits");
+    EXPECT("OK 0 marker due 0 0 0", "heartbeat", "w1", "1000", "0", "waits");
     REDIS("1", "ZADD {stint:main}:signal:w1 0 s");
-    EXPECT("OK 0 marker signal 0 0 0", "heartbeat", "w1", "1000", "0", "waits");
+    EXPECT("OK 0 marker signal due 0 0 0", "heartbeat", "w1", "1000", "0",
+           "waits");
     EXPECT("OK 0 0 0 0", "heartbeat", "w1", "1000", "0");
+}
+
+/* Another worker may have the marker. */
+TEST(test_tells_of_due_tasks)
+{
+    rules_queue_at("a", "f", "+1", "", "");
+    REDIS("1", "DEL {stint:main}:wake");
+    EXPECT("OK 0 0 0 0", "heartbeat", "w1", "1000", "0", "waits");
+    rules_now += 1;
+    EXPECT("OK 0 due 0 0 0", "heartbeat", "w1", "1000", "0", "waits");
+    assert_string_equal(rules_assign("w2", 1, 0, "g"), "");
+    REDIS("0", "EXISTS {stint:main}:queued {stint:main}:wake");
+    EXPECT("OK 0 due 0 0 0", "heartbeat", "w1", "1000", "0", "waits");
 }
 
 TEST(test_without_a_list_changes_no_task)

@@ -49,7 +49,7 @@ TEST(test_never_over_running_when_a_worker_dies)
     advance(HOUR);
     assert_string_equal(rules_assign("w2", 9, 0, "f"), "");
     EXPECT("2 0", "recover", "100", "0");
-    assert_string_equal(rules_assign("w2", 9, 0, "f"), "t1 t0");
+    assert_string_equal(rules_assign("w2", 9, 0, "f"), "t0 t1");
 }
 
 TEST(test_strict_order_with_running_1)

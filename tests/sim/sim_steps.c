@@ -149,6 +149,9 @@ int64_t sim_steps_continued(const struct sim *s, struct sim_task *t)
         sim_steps_restart(t);
     else if (again->state != NULL && !again->starts_over)
         t->steps.state = strtoll(again->state, NULL, 10);
+    if (again->has_left && !t->is_outdated &&
+        t->before.next_ms < sim_redis_ms(s))
+        return t->before.next_ms; /* It keeps its place. */
     if (t->is_outdated || again->starts_over || again->has_left)
         return sim_redis_ms(s);
     if (again->is_pause)

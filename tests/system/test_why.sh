@@ -87,7 +87,7 @@ done
 until_true 5 "one is in hand" has_status ASSIGNED q1
 why "in hand" "ASSIGNED: Worker one." q1
 why "ahead" "3 tasks are ahead of it" q5
-why "next" "It is due and the next in line." q2
+why "next" "It is due and the next in line. Workers have also prefetched 1 task." q2
 exits "as JSON" 0 "$STINT" why q5 --json
 equal "so many" 3 "$(json_field ahead <<<"$out")"
 until_true 3 "the slots are taken" \

@@ -56,6 +56,24 @@ int assigned_take(struct worker_group *g, struct config *config,
     return is_cast;
 }
 
+/* Counts n tasks against the group's share: see decide/share.c. */
+static void share_count(struct worker_group *g, int n)
+{
+    if (n == 0)
+        return;
+    g->head->share.used += group_share_cost(g, n);
+    g->head->share.turn = g->share.part_turn = ++g->worker->groups.n_turns;
+}
+
+/* A change of a prefetched task puts it back into its queue. If changes come
+ * faster than slots, we would prefetch it again and again, and never start it. So
+ * we prefetch nothing until we have asked its group for a task to start at once. */
+void assigned_lose(struct worker_group *g)
+{
+    g->head->share.used -= group_share_cost(g, 1);
+    g->lost_prefetched = g->is_hungry = 1;
+}
+
 static void on_assign(const struct redisReply *reply,
                       const struct stint_err *err, void *arg)
 {
@@ -90,6 +108,8 @@ static void on_assign(const struct redisReply *reply,
     g->has_casts |= casts > 0 && n_casts == casts; /* there may be more */
     if (gathering != NULL)
         gathering_on_reply(w, gathering, reply_n(reply) > 3);
+    else
+        share_count(g, (int)(reply_n(reply) / 3) - 1 - n_casts);
     worker_wake(w);
 }
 
@@ -103,6 +123,20 @@ static void token_write(const struct worker *w, char *text, size_t cap)
     if (getrandom(&token, sizeof(token), 0) != (ssize_t)sizeof(token))
         token = (uint64_t)w->clock.mono_ms() * 2654435761u;
     snprintf(text, cap, "%012" PRIx64, token & 0xffffffffffff);
+}
+
+char *args_add_functions(struct args *a, const struct worker *w,
+                         const struct task_type *types, int n_types, int least)
+{
+    for (int i = 0; i < n_types; i++)
+        if (types[i].room >= least)
+            args_add_str(a, types[i].name);
+    char *sealed = sealed_names(w, types, n_types);
+    int at = 0; /* For each key, the names go through all functions in order. */
+    for (char *name = sealed; name && *name; name += strlen(name) + 1)
+        if (types[at++ % n_types].room >= least)
+            args_add_str(a, name);
+    return sealed;
 }
 
 /* Sends the assign that the last of g->asks describes. It leaves out functions
@@ -120,14 +154,7 @@ static void assign_send(struct worker_group *g, const char *slots,
     args_add_str(&a, token);
     args_add_str(&a, slots);
     args_add_i64(&a, n_prefetch);
-    for (int i = 0; i < n_types; i++)
-        if (types[i].room >= least)
-            args_add_str(&a, types[i].name);
-    char *sealed = sealed_names(w, types, n_types);
-    int at = 0; /* For each key, the names go through all functions in order. */
-    for (char *name = sealed; name && *name; name += strlen(name) + 1)
-        if (types[at++ % n_types].room >= least)
-            args_add_str(&a, name);
+    char *sealed = args_add_functions(&a, w, types, n_types, least);
     if (zones_are_avoided(w))
         args_add_str(&a, "!zone");
     script_call(w->redis.caller, SCRIPT_ASSIGN, g->name, &a, on_assign, g);
@@ -163,6 +190,7 @@ void call_assign(struct worker *w, struct worker_group *g, int n_run,
     g->has_marker = g->has_function_marker = 0;
     g->has_casts &= casts == 0;
     g->is_hungry = 0;
+    g->lost_prefetched &= n_run == 0;
     assign_send(g, slots, n_prefetch, w->config->types, w->config->n_types,
                 least);
 }

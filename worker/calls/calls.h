@@ -41,8 +41,15 @@ struct held_given assigned_read(const struct redisReply *reply, size_t i);
  * broadcast. */
 int assigned_take(struct worker_group *g, struct config *config,
                   struct held_given given);
-/* Tells Redis that up to n prefetched tasks begin, and begins them. */
-void call_start(struct worker *w, struct worker_group *g, int n);
+/* Call it when Redis has taken back a prefetched task of the group. */
+void assigned_lose(struct worker_group *g);
+/* Adds the names of the functions that have at least this room, also with each
+ * of our encryption keys. The caller frees the result after the call. */
+char *args_add_functions(struct args *a, const struct worker *w,
+                         const struct task_type *types, int n_types, int least);
+/* Tells Redis that the first n prefetched tasks begin, and begins them. It skips
+ * those that cannot start now. Returns how many it has sent. */
+int call_starts(struct worker *w, int n);
 /* These send the tasks that are DONE: the first those with a status, and the
  * second those without. With with_offer, the report also offers a slot. */
 void call_report(struct worker *w, struct worker_group *g, int with_offer);

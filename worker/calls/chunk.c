@@ -83,13 +83,16 @@ static void on_chunk(const struct redisReply *reply,
                      log_text("text", "its run has ended, but Redis has lost "
                                       "the task or taken it back"));
         }
-        if (reply == NULL)
+        if (reply == NULL) {
             held_move(&w->held, h, is_start ? HELD_ASSIGNED : HELD_DONE);
-        else if (is_start &&
-                 strcmp(reply_str(reply, (size_t)i + 1, &len), "OK") == 0)
-            held_begin(w, h);
-        else
+        } else if (!is_start) {
             held_free(w, h);
+        } else if (strcmp(reply_str(reply, (size_t)i + 1, &len), "OK") == 0) {
+            held_begin(w, h);
+        } else {
+            assigned_lose(b->group);
+            held_free(w, h);
+        }
     }
     if (strcmp(reply_str(reply, (size_t)b->n + 1, &len), "MORE") == 0)
         /* There are messages to deliver, or children to settle. */
@@ -212,24 +215,44 @@ static size_t limits_bytes(const struct held *h)
     return (size_t)h->record.n_limits * (CHUNK_BYTES_MAX / CHUNK_NAMES_MAX);
 }
 
-void call_start(struct worker *w, struct worker_group *g, int n)
+static int may_start(const struct worker *w, const struct held *h)
+{
+    return !h->group->must_list && !h->group->is_listing &&
+           !(w->rooms.is_tight && h->config == w->config && h->type->room <= 0);
+}
+
+/* Starts the tasks of the group that are among the first n that may start.
+ * Returns how many it has started. */
+static int group_start(struct worker *w, struct worker_group *g, int n)
 {
     struct chunk *b = chunk_new(w, g, SCRIPT_START);
     struct held *next;
     size_t bytes = 0;
     for (struct held *h = w->held.in[HELD_ASSIGNED].first;
-         h != NULL && b->n < n && b->n < CHUNK_TASKS_MAX &&
+         h != NULL && n > 0 && b->n < CHUNK_TASKS_MAX &&
          bytes < CHUNK_BYTES_MAX;
          h = next) {
         next = h->next;
-        if (h->group != g ||
-            (w->rooms.is_tight && h->config == w->config && h->type->room <= 0))
+        if (!may_start(w, h))
+            continue;
+        n--;
+        if (h->group != g)
             continue;
         bytes += limits_bytes(h);
         held_move(&w->held, h, HELD_STARTING);
         b->held[b->n++] = h;
     }
+    int n_started = b->n;
     chunk_send(b);
+    return n_started;
+}
+
+int call_starts(struct worker *w, int n)
+{
+    int left = n;
+    for (int i = 0; i < w->groups.n && left > 0; i++)
+        left -= group_start(w, &w->groups.at[i], left);
+    return n - left;
 }
 
 /* Sends tasks that are DONE: those with a status to report, or those

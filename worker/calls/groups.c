@@ -38,7 +38,9 @@ static struct worker_group *group_add(struct worker *w, const char *group,
     g->due_mono_ms = INT64_MAX;
     g->count.left = -1;
     g->must_list = part > 0; /* the worker runs already */
-    g->share.turn = (int)(w->record.pid % SERVED_MAX); /* spreads workers */
+    /* Workers go through the parts in different orders. */
+    g->share.part_turn =
+        -((part + 1) * (w->record.pid % 65520 + 1) * 40503 % 65521);
     return g;
 }
 

@@ -61,8 +61,18 @@ static void stale_drop(struct worker_group *g, const struct redisReply *reply,
                  log_text("text", "not ours any more"));
         if (h->state == HELD_RUNNING)
             w->record.run_lost_ms = g->heard_us / 1000;
+        if (h->state == HELD_ASSIGNED)
+            assigned_lose(g);
         held_drop(w, h);
     }
+}
+
+/* A full worker does not wait for markers. It learns of due tasks here. */
+static void due_hear(struct worker_group *g, const char *words)
+{
+    const struct worker_wait *wait = wakeups_find(g, 1);
+    g->is_hungry |=
+        wait != NULL && !wait->is_waiting && strstr(words, "due") != NULL;
 }
 
 static void on_heartbeat(const struct redisReply *reply,
@@ -92,6 +102,7 @@ static void on_heartbeat(const struct redisReply *reply,
          * leader. */
         reaper_look(&w->reaper, g->name);
     unwoken_hear(g, reply_str(reply, 2, &len));
+    due_hear(g, reply_str(reply, 2, &len));
     if (reply_i64(reply, 3) == 1 && !worker_rests(w))
         g->has_casts = g->is_hungry = 1;
     g->n_lists = was_listed ? g->n_lists + 1 : 0;

@@ -15,6 +15,7 @@
 #include <hiredis/hiredis.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static void offer_end(struct worker_group *g)
@@ -66,12 +67,13 @@ static void offer_send(struct worker *w, struct worker_group *g, int64_t number)
     args_init(&a);
     args_add_str(&a, w->name);
     args_add_i64(&a, number);
-    for (int i = 0; i < w->config->n_types; i++)
-        args_add_str(&a, w->config->types[i].name);
-    g->offer.has_functions = g->offer.was_named = 1;
+    char *sealed =
+        args_add_functions(&a, w, w->config->types, w->config->n_types, 0);
+    g->offer.has_functions = 1;
     g->sending++;
     script_call(w->redis.caller, SCRIPT_OFFER, g->name, &a, on_offer, g);
     args_close(&a);
+    free(sealed);
 }
 
 void call_offer(struct worker *w, struct worker_group *g)

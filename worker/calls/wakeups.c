@@ -30,6 +30,8 @@
 #define BLOCK_LEAST_MS 30000
 #define BLOCK_MOST_MS  120000
 #define AWAY_MS        3000 /* a connection may take so long to come back */
+/* How long a call blocks that leaves out the markers of some functions. */
+#define BLOCK_PARTIAL_MS 1000
 
 /* ---- The connections ----------------------------------------------------- */
 
@@ -167,6 +169,16 @@ void wait_on_state(struct worker_wait *wait, int connected)
 
 /* ---- Replies ------------------------------------------------------------- */
 
+/* `name` is FUNCTION or FUNCTION@KEY, or stands for the suspects. */
+static void function_hear_marker(struct worker_group *g, const char *name)
+{
+    struct config *c = g->worker->config;
+    const struct task_type *t = config_find(c, name, strcspn(name, "@"));
+    g->has_function_marker = 1;
+    for (int i = 0; i < c->n_types; i++)
+        c->types[i].has_marker |= t == &c->types[i];
+}
+
 /* We took the marker of a group: score says when its next task is due. */
 static void wait_hear_marker(struct worker_wait *wait, const char *key,
                              double score)
@@ -180,8 +192,10 @@ static void wait_hear_marker(struct worker_wait *wait, const char *key,
             (key[n] != '\0' && key[n] != ':'))
             continue;
         int64_t at = worker_group_mono_ms(g, (int64_t)score);
+        wait->turn = i - wait->first + 1;
         g->has_marker = 1;
-        g->has_function_marker |= key[n] == ':';
+        if (key[n] == ':')
+            function_hear_marker(g, key + n + 1);
         g->has_passed_on = 0; /* for a group that we leave */
         if (at <= w->clock.mono_ms() || g->redis_off_us == 0)
             g->is_hungry = 1;
@@ -283,25 +297,47 @@ static void keys_add_wake(struct keys *k, const struct worker_wait *wait,
     keys_add(k, key);
 }
 
-static void keys_add_work(struct keys *k, const struct worker_wait *wait)
+/* Adds the markers of parked tasks, except those of functions without room. We
+ * could only put such a marker back, and would then take it again. Returns 1 if
+ * it has left any out. */
+static int keys_add_parked(struct keys *k, const struct worker_wait *wait,
+                           const char *group, const char *sealed)
+{
+    const struct worker *w = wait->worker;
+    int n = w->config->n_types, is_partial = 0;
+    /* For each key, the sealed names go through all functions in order. */
+    for (int at = 0; at < n || (sealed != NULL && *sealed != '\0'); at++) {
+        struct task_type *t = &w->config->types[at % n];
+        if (w->rooms.is_tight && t->room <= 0)
+            is_partial = t->is_omitted = 1;
+        else
+            keys_add_wake(k, wait, group, at < n ? t->name : sealed);
+        if (at >= n)
+            sealed += strlen(sealed) + 1;
+    }
+    return is_partial;
+}
+
+/* Redis pops the first key that has a marker, so the groups take turns at being
+ * first. Returns 1 if markers were left out. */
+static int keys_add_work(struct keys *k, const struct worker_wait *wait)
 {
     const struct worker *w = wait->worker;
     char *sealed = sealed_names(w, w->config->types, w->config->n_types);
-    for (int i = wait->first; i < wait_end(wait); i++) {
-        const struct worker_group *g = &w->groups.at[i];
+    int n = wait_end(wait) - wait->first, is_partial = 0;
+    for (int i = 0; i < n; i++) {
+        const struct worker_group *g =
+            &w->groups.at[wait->first + (wait->turn + i) % n];
         if (g->stay != GROUP_SERVED)
             continue;
         if (w->held.suspects == 0)
             keys_add_wake(k, wait, g->name, "!lost");
         keys_add_wake(k, wait, g->name, NULL);
-        if (zones_are_avoided(w))
-            continue;
-        for (int f = 0; f < w->config->n_types; f++)
-            keys_add_wake(k, wait, g->name, w->config->types[f].name);
-        for (char *name = sealed; name && *name; name += strlen(name) + 1)
-            keys_add_wake(k, wait, g->name, name);
+        if (!zones_are_avoided(w))
+            is_partial |= keys_add_parked(k, wait, g->name, sealed);
     }
     free(sealed);
+    return is_partial;
 }
 
 static void keys_add_signals(struct keys *k, const struct worker_wait *wait)
@@ -331,12 +367,12 @@ static void wait_send(struct worker_wait *wait)
     check(k.at != NULL);
     args_init(&k.args);
     args_add_str(&k.args, "BZPOPMIN");
-    if (wait->for_work)
-        keys_add_work(&k, wait);
-    else
+    int is_partial = wait->for_work && keys_add_work(&k, wait);
+    if (!wait->for_work)
         keys_add_signals(&k, wait);
-    wait->block_ms =
-        wait_is_deaf(wait) ? PROBE_MS : wakeups_block_ms(wait->worker);
+    wait->block_ms = is_partial           ? BLOCK_PARTIAL_MS
+                     : wait_is_deaf(wait) ? PROBE_MS
+                                          : wakeups_block_ms(wait->worker);
     args_add_i64(&k.args, wait->block_ms / 1000);
     wait->sent_mono_ms = wait->worker->clock.mono_ms();
     wait->missed_mono_ms = wait->is_dropped = 0;

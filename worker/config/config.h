@@ -38,6 +38,7 @@ struct task_type {
     /* The rest is for decide/rooms.c. */
     int room;       /* how many runs can start now, or ROOM_DOWN */
     int is_omitted; /* An assign has left it out, so its tasks may wait. */
+    int has_marker; /* We have taken a marker of its parked tasks. */
 };
 
 struct config {

@@ -14,8 +14,9 @@ int64_t worker_tick(struct worker *w, int64_t now_mono_ms);
 
 /* share.c. Returns 1 if the group would take some of these free slots now. */
 int share_wants(const struct worker_group *g, int slots);
-/* Shares out the free slots to the groups that want some, in g->share.slots. */
-void share_slots(struct worker *w, int slots);
+/* Shares out the free slots and the room for prefetching to the groups that
+ * want some, in g->share.slots and g->share.prefetch. */
+void share_slots(struct worker *w, int slots, int prefetch);
 
 /* rooms.c. Asks the executors what they can start. Fills w->rooms, and the room
  * of each function. */

@@ -19,21 +19,18 @@ static int group_may_offer(const struct worker_group *g)
            !g->is_listing && !g->offer.is_denied && wakeups_hear_signals(g);
 }
 
-/* Do tasks wait for a slot? many: more than the last assign took. */
-static int has_waiting(const struct worker *w, int many)
+static int has_waiting(const struct worker *w)
 {
-    for (int i = 0; i < w->groups.n; i++) {
-        const struct worker_group *g = &w->groups.at[i];
-        if (many ? g->has_more && g->stay == GROUP_SERVED : share_wants(g, 0))
+    for (int i = 0; i < w->groups.n; i++)
+        if (share_wants(&w->groups.at[i], 0))
             return 1;
-    }
     return 0;
 }
 
 /* A worker of several groups keeps one slot for whichever has a task. */
 static int offers_room(const struct worker *w)
 {
-    if (!worker_may_offer(w) || has_waiting(w, 0) || has_waiting(w, 1))
+    if (!worker_may_offer(w) || has_waiting(w) || worker_has_backlog(w))
         return 0;
     int n = w->config->concurrency - worker_used_slots(w);
     return (n < rooms_for_any(w) ? n : rooms_for_any(w)) -
@@ -46,14 +43,15 @@ int offer_fits_report(const struct worker_group *g)
            group_may_offer(g) && offers_room(g->worker) > 0;
 }
 
-/* Redis sets tasks aside for which we have no free process. It counts them as
- * unknown, unless it knows that we serve their functions. */
+/* Redis sets a task aside if some worker cannot run it. Unless Redis knows that
+ * we serve its function, the task counts as unknown, and loses the slots of its
+ * limits. */
 static void functions_name(struct worker *w)
 {
     for (int i = 0; i < w->groups.n; i++) {
         struct worker_group *g = &w->groups.at[i];
         if (!g->offer.has_functions && g->offer.stage == OFFER_NONE &&
-            (w->rooms.is_tight || g->offer.was_named) && group_may_offer(g))
+            group_may_offer(g))
             call_offer_nothing(w, g);
     }
 }
@@ -61,12 +59,9 @@ static void functions_name(struct worker *w)
 int64_t offers_tick_open(struct worker *w, int64_t now_ms)
 {
     int64_t next = INT64_MAX;
-    if (w->config->n_pools > 0)
-        functions_name(w);
     /* A busy worker offers only when it reports, so long runs spread evenly. */
-    if (worker_used_slots(w) > 0)
-        return next;
-    for (int i = 0, room = offers_room(w); i < w->groups.n && room > 0; i++) {
+    int room = worker_used_slots(w) > 0 ? 0 : offers_room(w);
+    for (int i = 0; i < w->groups.n && room > 0; i++) {
         struct worker_group *g = &w->groups.at[i];
         if (g->offer.stage != OFFER_NONE || !group_may_offer(g))
             continue;
@@ -77,6 +72,7 @@ int64_t offers_tick_open(struct worker *w, int64_t now_ms)
             room--;
         }
     }
+    functions_name(w);
     return next;
 }
 
@@ -84,8 +80,8 @@ void offers_tick_close(struct worker *w, int64_t now_ms)
 {
     if (worker_offered_slots(w) == 0)
         return;
-    int all = !worker_may_offer(w) || has_waiting(w, 1) ||
-              (has_waiting(w, 0) &&
+    int all = !worker_may_offer(w) || worker_has_backlog(w) ||
+              (has_waiting(w) &&
                (worker_free_slots(w) == 0 || rooms_are_asked_for(w)));
     for (int i = 0; i < w->groups.n; i++) {
         struct worker_group *g = &w->groups.at[i];

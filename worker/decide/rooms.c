@@ -13,12 +13,17 @@
 #include "decide/decide.h"
 #include "held/gathering.h"
 
-/* The pause after a marker that may be for a function without room. Without it,
- * the worker would take that marker again at once. */
-#define REST_MS  50
 #define WIDE_MAX 8 /* wide assigns in a row */
 
 /* ---- Looking ------------------------------------------------------------- */
+
+static int has_function_marker(const struct worker *w)
+{
+    for (int i = 0; i < w->groups.n; i++)
+        if (w->groups.at[i].has_function_marker)
+            return 1;
+    return 0;
+}
 
 /* Returns how many held tasks will still need one of the pool's processes. */
 static int pool_claims(const struct worker *w, const struct child_pool *pool)
@@ -116,7 +121,7 @@ void rooms_look(struct worker *w)
     const struct config *c = w->config;
     const struct child_pool *pool = NULL;
     struct room_query q;
-    int claims = 0, has_trouble = 0;
+    int claims = 0, has_trouble = 0, has_marker = has_function_marker(w);
     int has_processes = c->n_pools > 0 || c->executors[EXECUTOR_PROGRAM];
     r->is_tight = r->narrowest = r->n_full = r->n_down = 0;
     r->widest = r->least = ROOM_DOWN;
@@ -127,13 +132,18 @@ void rooms_look(struct worker *w)
     }
     for (int i = 0; i < c->n_types && has_processes; i++) {
         struct task_type *t = &c->types[i];
+        int was_down = t->room == ROOM_DOWN;
         t->room = INT_MAX;
+        t->has_marker &= has_marker;
         if (room_ask(w, t, &q)) {
             claims = t->pool == pool ? claims : pool_claims(w, t->pool);
             pool = t->pool;
             t->room = room_of(w, &q, claims);
             has_trouble = has_trouble || trouble_note(w, &q);
         }
+        if (was_down != (t->room == ROOM_DOWN)) /* See functions_name. */
+            for (int k = 0; k < w->groups.n; k++)
+                w->groups.at[k].offer.has_functions = 0;
         room_note(w, t);
     }
     if (!has_trouble)
@@ -163,6 +173,12 @@ int rooms_prefetch(const struct worker *w)
 {
     if (w->is_disabled || (w->rooms.is_tight && w->rooms.widest == ROOM_DOWN))
         return 0;
+    /* A group cannot take its share while its assign is under way. */
+    for (int i = 0; w->slots.prefetch > 0 && i < w->groups.n; i++) {
+        const struct worker_group *g = &w->groups.at[i];
+        if (g->assigning > 0 || (g->lost_prefetched && g->stay == GROUP_SERVED))
+            return 0;
+    }
     return w->slots.prefetch - w->held.in[HELD_ASSIGNED].n;
 }
 
@@ -170,13 +186,8 @@ int rooms_prefetch(const struct worker *w)
  * function's marker, because a wide assign might leave that function out. */
 static int may_go_wide(const struct worker *w)
 {
-    int has_more = 0;
-    for (int i = 0; i < w->groups.n; i++) {
-        if (w->groups.at[i].has_function_marker)
-            return 0;
-        has_more |= w->groups.at[i].has_more;
-    }
-    return has_more && w->rooms.took_wide && w->rooms.n_wide < WIDE_MAX;
+    return !has_function_marker(w) && worker_has_backlog(w) &&
+           w->rooms.took_wide && w->rooms.n_wide < WIDE_MAX;
 }
 
 int rooms_choose(struct worker *w, int slots)
@@ -184,9 +195,21 @@ int rooms_choose(struct worker *w, int slots)
     struct worker_rooms *r = &w->rooms;
     if (!r->is_tight || slots == 0)
         return slots;
+    /* Only an assign without slots prefetches for a function without room. It
+     * goes first, so that the group whose turn it is gets that room. */
+    if (r->n_full > 0 && rooms_prefetch(w) > 0)
+        return 0;
     int narrow = r->narrowest - worker_asked_slots(w);
     r->n_wide = narrow < slots && may_go_wide(w) ? r->n_wide + 1 : 0;
     return r->n_wide > 0 || slots < narrow ? slots : narrow;
+}
+
+static int would_omit_marked(const struct worker *w, int least)
+{
+    for (int i = 0; i < w->config->n_types; i++)
+        if (w->config->types[i].has_marker && w->config->types[i].room < least)
+            return 1;
+    return 0;
 }
 
 void rooms_assign(struct worker *w, struct worker_group *g, int least, int n,
@@ -200,12 +223,11 @@ void rooms_assign(struct worker *w, struct worker_group *g, int least, int n,
     }
     if (n == 0)
         least = 0;
-    if (g->has_function_marker && r->n_down + (least > 0 ? r->n_full : 0) > 0) {
+    if (g->has_function_marker && would_omit_marked(w, least)) {
         /* Only an assign that names the marker's function passes the marker
          * on. */
         least = ROOM_DOWN;
         n = n_prefetch = 0;
-        r->rest_mono_ms = w->clock.mono_ms() + REST_MS;
     } else if (has_casts && least > 0) {
         least = n = n_prefetch = 0;
     }

@@ -1,11 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* Which groups fill the free slots of a worker. Over time each group gets slots
- * in proportion to its weight, however many parts it has:
+/* Which groups fill the free slots of a worker, and its room for prefetching.
+ * Groups with work get tasks in proportion to their weights, however many parts
+ * they have:
  *
- * - The slots go out an eighth at a time. Each goes to the group with the most
- *   credit, which pays for it to the others.
- * - All slots of a group go to one of its parts, in turns: one call that takes
- *   ten tasks costs Redis less than ten calls that take one. */
+ * - A group's `used` grows with each task that it has brought, divided by its
+ *   weight. So an assign that brings nothing costs no turn.
+ * - The slots go out an eighth at a time, each to the group that has used the
+ *   least. A group that had no work comes back level with that group, and so
+ *   saves nothing up.
+ * - All slots of a group go to the part that has waited longest: one call that
+ *   takes ten tasks costs Redis less than ten calls that take one. */
+#include <sys/param.h>
+
 #include "decide/decide.h"
 
 #define STEPS 8
@@ -32,79 +38,88 @@ int share_wants(const struct worker_group *g, int slots)
            ((g->is_hungry && is_ready(g)) || may_follow(g, slots));
 }
 
-static int part_wants(const struct worker_group *g, int slots)
+static int part_room(const struct worker_group *g)
 {
-    return g->share.slots < CHUNK_TASKS_MAX && share_wants(g, slots);
+    return CHUNK_TASKS_MAX - g->share.slots - g->share.prefetch;
 }
 
-/* Counts the parts of each group that want slots. */
-static void parts_count(struct worker *w, int slots)
+static int has_work(const struct worker_group *g)
 {
-    for (int i = 0; i < w->groups.n; i++) {
-        w->groups.at[i].share.slots = 0;
-        w->groups.at[i].share.n_parts = 0;
-    }
+    return g->stay == GROUP_SERVED && (g->is_hungry || g->assigning > 0);
+}
+
+/* Lets no group with work fall far behind the others. It would take all slots
+ * until it had caught up. */
+static void used_level(struct worker *w)
+{
+    int held = w->config->concurrency + w->slots.ahead + w->slots.prefetch;
+    int64_t least = INT64_MAX, most = 0;
     for (int i = 0; i < w->groups.n; i++) {
         const struct worker_group *g = &w->groups.at[i];
-        g->head->share.n_parts += part_wants(g, slots);
+        if (has_work(g)) {
+            least = MIN(least, g->head->share.used);
+            most = MAX(most, g->head->share.used);
+        }
+    }
+    if (least != INT64_MAX)
+        w->groups.used =
+            MAX(w->groups.used, MAX(least, most - held * SHARE_UNIT));
+    for (int i = 0; i < w->groups.n; i++) {
+        struct worker_group *g = &w->groups.at[i];
+        g->share.used = MAX(g->share.used, w->groups.used);
     }
 }
 
-/* Returns part 0 of the group that gets the next n slots, or NULL if no group
- * wants any. */
-static struct worker_group *group_next(struct worker *w, int n)
+/* Begins a round. Tasks that were asked for count as if they had come. */
+static void round_begin(struct worker *w)
 {
-    struct worker_group *best = NULL;
-    int total = 0;
     for (int i = 0; i < w->groups.n; i++) {
         struct worker_group *g = &w->groups.at[i];
-        if (g->share.n_parts == 0)
-            continue;
-        g->share.credit += n * g->share.weight;
-        total += n * g->share.weight;
-        if (best == NULL || g->share.credit > best->share.credit)
+        g->share.slots = g->share.prefetch = 0;
+        g->share.planned = g->share.used;
+    }
+    for (int i = 0; i < w->groups.n; i++) {
+        struct worker_group *g = &w->groups.at[i];
+        for (int k = 0; k < g->assigning; k++)
+            g->head->share.planned += group_share_cost(g, g->asks[k].n);
+    }
+}
+
+static int comes_before(const struct worker_group *a,
+                        const struct worker_group *b)
+{
+    if (a->head == b->head)
+        return a->share.part_turn < b->share.part_turn;
+    if (a->head->share.planned != b->head->share.planned)
+        return a->head->share.planned < b->head->share.planned;
+    return a->head->share.turn < b->head->share.turn;
+}
+
+/* Returns the part whose turn it is, or NULL if none wants any of the slots. */
+static struct worker_group *part_next(struct worker *w, int slots)
+{
+    struct worker_group *best = NULL;
+    for (int i = 0; i < w->groups.n; i++) {
+        struct worker_group *g = &w->groups.at[i];
+        if (part_room(g) > 0 && share_wants(g, slots) &&
+            (best == NULL || comes_before(g, best)))
             best = g;
     }
-    if (best != NULL)
-        best->share.credit -= total;
     return best;
 }
 
-/* Returns the part whose turn it is: the first one from share.turn on that
- * wants slots. */
-static struct worker_group *part_next(struct worker *w,
-                                      struct worker_group *head, int slots)
+void share_slots(struct worker *w, int slots, int prefetch)
 {
-    for (int i = 0; i < w->groups.n; i++) {
-        struct worker_group *g =
-            &w->groups.at[(head->share.turn + i) % w->groups.n];
-        if (g->head != head || !part_wants(g, slots))
-            continue;
-        head->share.turn = (int)(g - w->groups.at);
-        return g;
+    const int all = slots;
+    int left = slots + MAX(prefetch, 0), step = MAX(left / STEPS, 1);
+    used_level(w);
+    round_begin(w);
+    for (struct worker_group *g; left > 0 && (g = part_next(w, all));) {
+        int n = MIN(MIN(step, left), part_room(g)), n_run = MIN(n, slots);
+        g->share.slots += n_run;
+        g->share.prefetch += n - n_run;
+        g->head->share.planned += group_share_cost(g, n);
+        slots -= n_run;
+        left -= n;
     }
-    return NULL;
-}
-
-void share_slots(struct worker *w, int slots)
-{
-    const int all = slots, step = all < STEPS ? 1 : all / STEPS;
-    parts_count(w, all);
-    while (slots > 0) {
-        int n = step < slots ? step : slots;
-        struct worker_group *head = group_next(w, n);
-        struct worker_group *g = head != NULL ? part_next(w, head, all) : NULL;
-        if (g == NULL)
-            break;
-        if (n > CHUNK_TASKS_MAX - g->share.slots)
-            n = CHUNK_TASKS_MAX - g->share.slots;
-        g->share.slots += n;
-        slots -= n;
-        if (g->share.slots == CHUNK_TASKS_MAX)
-            head->share.n_parts--;
-    }
-    /* The next round begins with another part. */
-    for (int i = 0; i < w->groups.n; i++)
-        if (w->groups.at[i].share.slots > 0)
-            w->groups.at[i].head->share.turn = i + 1;
 }

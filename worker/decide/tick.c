@@ -81,7 +81,10 @@ static int may_send(const struct worker *w)
 }
 
 /* The groups take turns. With many parts, the first ones would otherwise use up
- * all reports. */
+ * all reports.
+ *
+ * The end of a run may make other tasks of its group due. A worker with a backlog
+ * does not wait for markers, so it asks that group again. */
 static void tick_reports(struct worker *w)
 {
     int first = w->groups.report_turn;
@@ -94,8 +97,10 @@ static void tick_reports(struct worker *w)
             call_report(w, g, offer_fits_report(g));
         if (may_send(w))
             call_release(w, g);
-        if (w->redis.sending > sending)
+        if (w->redis.sending > sending) {
             w->groups.report_turn = at + 1;
+            g->is_hungry |= !g->has_more && worker_has_backlog(w);
+        }
     }
 }
 
@@ -127,23 +132,13 @@ static int64_t tick_saves(struct worker *w, int64_t now_ms)
 
 /* ---- Starts -------------------------------------------------------------- */
 
-/* Starts prefetched tasks in free slots. */
+/* Starts prefetched tasks in free slots, in the order in which they came. */
 static void tick_starts(struct worker *w)
 {
     int slots = w->config->concurrency - worker_used_slots(w);
-    int n_starting = w->held.in[HELD_STARTING].n;
     if (w->rooms.is_tight && slots > w->rooms.narrowest)
         slots = w->rooms.narrowest;
-    for (int i = 0; i < w->groups.n && slots > 0; i++) {
-        struct worker_group *g = &w->groups.at[i];
-        if (w->held.in[HELD_ASSIGNED].n > 0 && !g->must_list &&
-            !g->is_listing) {
-            int before = w->held.in[HELD_STARTING].n;
-            call_start(w, g, slots);
-            slots -= w->held.in[HELD_STARTING].n - before;
-        }
-    }
-    if (w->held.in[HELD_STARTING].n > n_starting)
+    if (slots > 0 && w->held.in[HELD_ASSIGNED].n > 0 && call_starts(w, slots))
         rooms_look(w);
 }
 
@@ -223,7 +218,7 @@ static void tick_assigns(struct worker *w)
     free_slots = rooms_choose(w, free_slots);
     const int all = free_slots, first = w->groups.cast_turn;
     const int least = all + worker_asked_slots(w);
-    share_slots(w, free_slots);
+    share_slots(w, free_slots, prefetch);
     for (int i = 0; i < w->groups.n; i++) {
         int at = (first + i) % w->groups.n;
         struct worker_group *g = &w->groups.at[at];
@@ -233,10 +228,7 @@ static void tick_assigns(struct worker *w)
         if (casts)
             /* All groups share the room for broadcasts. */
             w->groups.cast_turn = at + 1;
-        int n = g->share.slots;
-        int p = prefetch > 0 && n == free_slots ? prefetch : 0;
-        if (p > CHUNK_TASKS_MAX - n)
-            p = CHUNK_TASKS_MAX - n;
+        int n = g->share.slots, p = g->share.prefetch;
         /* Without a free slot it still calls to pass our marker on, and for
          * broadcasts, which need none. */
         if (n + p > 0 || g->has_marker || casts) {
@@ -244,8 +236,6 @@ static void tick_assigns(struct worker *w)
             if (n + p == 0)
                 g->is_hungry = 1;
         }
-        free_slots -= n;
-        prefetch -= p;
     }
 }
 
@@ -254,8 +244,6 @@ static int64_t tick_wait(struct worker *w, int64_t now_ms)
     int has_room = !w->is_disabled &&
                    (worker_free_slots(w) + worker_offered_slots(w) > 0 ||
                     rooms_prefetch(w) > 0);
-    if (now_ms < w->rooms.rest_mono_ms)
-        return w->rooms.rest_mono_ms;
     return wakeups_tick_work(w, now_ms, has_room);
 }
 

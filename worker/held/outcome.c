@@ -109,6 +109,16 @@ int64_t held_tick_undated(struct worker *w, int64_t now_ms, int anyway)
 
 /* ---- The status ---------------------------------------------------------- */
 
+/* Returns the word that tells the verb report how a run is continued. */
+static const char *again_word(const struct held *h, const struct run_again *a)
+{
+    return a->is_pause      ? "flow"
+           : a->has_left    ? h->run.must_leave ? "left" : "next"
+           : a->starts_over ? "over"
+           : a->for_signal  ? "signal"
+                            : "";
+}
+
 static void status_write(struct held *h, const struct run_result *r)
 {
     const char *word = outcome_word(r->outcome);
@@ -125,12 +135,7 @@ static void status_write(struct held *h, const struct run_result *r)
                                 r->retry == RETRY_NEVER ? "skipped" : "missed");
     else if (r->outcome == RUN_CONTINUED)
         len += (size_t)snprintf(h->status + len, cap - len, " !%s%" PRId64,
-                                r->again.is_pause      ? "flow"
-                                : r->again.has_left    ? "next"
-                                : r->again.starts_over ? "over"
-                                : r->again.for_signal  ? "signal"
-                                                       : "",
-                                r->again.after_ms);
+                                again_word(h, &r->again), r->again.after_ms);
     if (h->run.late_ms >= LATE_MS)
         snprintf(h->status + len, cap - len, " ~%" PRId64, h->run.late_ms);
 }

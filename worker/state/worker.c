@@ -59,6 +59,20 @@ int worker_free_casts(const struct worker *w)
     return n > 0 ? n : 0;
 }
 
+int worker_has_backlog(const struct worker *w)
+{
+    for (int i = 0; i < w->groups.n; i++)
+        if (w->groups.at[i].has_more && w->groups.at[i].stay == GROUP_SERVED)
+            return 1;
+    return 0;
+}
+
+int64_t group_share_cost(const struct worker_group *g, int n)
+{
+    int weight = g->head->share.weight; /* It is 0 if we leave the group. */
+    return weight > 0 ? n * SHARE_UNIT / weight : 0;
+}
+
 int64_t worker_redis_ms(const struct worker *w)
 {
     return (w->clock.mono_us() + w->clock.redis_off_us) / 1000;

@@ -32,6 +32,9 @@
 #define UNBLOCK_MS    20
 #define ASSIGNING_MAX 2   /* the most assigns of a group at once */
 #define FOLLOW_MIN    100 /* free slots that justify a second assign */
+/* What a task adds to share.used at the weight 1. Each weight up to 16 divides
+ * it. */
+#define SHARE_UNIT INT64_C(720720)
 
 struct gathering;
 struct worker;
@@ -207,6 +210,9 @@ struct worker_group {
     int has_passed_on;       /* We leave, and have passed the marker on. */
     int has_casts;           /* Runs of broadcasts wait for us. */
     int has_more;            /* The last assign was full, and has left tasks. */
+    /* Redis has taken back a task that we had prefetched: see
+     * assigned_lose. */
+    int lost_prefetched;
     /* When the next task is due, or INT64_MAX if we do not know. */
     int64_t due_mono_ms;
     struct {
@@ -220,11 +226,11 @@ struct worker_group {
     int sending; /* offers, starts, reports and releases under way */
     struct {
         int weight; /* how often the configuration names the group */
-        /* See decide/share.c. Only part 0 has this and the next two. */
-        int credit;
-        int n_parts; /* how many parts want slots */
-        int turn;    /* the part that is next */
-        int slots;   /* how many slots this part is to fill now */
+        /* See decide/share.c. Only those of part 0 count for these three. */
+        int64_t used, planned;
+        int64_t turn; /* groups.n_turns when the group last brought tasks */
+        int64_t part_turn;   /* the same for this part */
+        int slots, prefetch; /* how many tasks this part is to ask for now */
     } share;
 
     /* An offer keeps a slot for the next task that is queued: calls/offer.c. */
@@ -234,7 +240,6 @@ struct worker_group {
         int64_t mono_ms; /* when it began or ended */
         /* Redis knows the functions of our present configuration. */
         int has_functions;
-        int was_named; /* Redis was told the functions of some configuration. */
         int is_denied; /* Our Redis user may not offer. */
     } offer;
 
@@ -272,6 +277,8 @@ struct served_groups {
     int n;                   /* at most SERVED_MAX */
     int report_turn;         /* the group that reports first */
     int cast_turn;           /* the group that asks for broadcasts first */
+    int64_t n_turns;         /* how many assigns have brought tasks */
+    int64_t used;            /* No group's share.used is below this. */
 };
 
 /* ---- Redis: calls/ ------------------------------------------------------- */
@@ -300,6 +307,7 @@ struct worker_wait {
     int no_suspects; /* It does not wait for suspects. */
     int no_parked;   /* It does not wait for parked tasks: see held/zones.c. */
     int is_dropped;  /* We have ended the call ourselves. */
+    int turn;        /* which of its groups the next call names first */
     int64_t sent_mono_ms; /* when the call was sent */
     int64_t block_ms;     /* how long the call may block */
     /* After an error, it waits again no sooner than then. */
@@ -419,7 +427,6 @@ struct worker_rooms {
     int n_wide;
     int took_wide; /* The last task was of a function with the most room. */
     int64_t look;
-    int64_t rest_mono_ms; /* The worker waits for work no sooner than then. */
 };
 
 /* For max_empty_runs: the worker ends after `max` looks that have found
@@ -538,6 +545,10 @@ int worker_asked_slots(const struct worker *w);
  * for. */
 int worker_free_slots(const struct worker *w);
 int worker_free_casts(const struct worker *w);
+/* Returns 1 if the last assign of some group has left due tasks. */
+int worker_has_backlog(const struct worker *w);
+/* Returns what n tasks of the part add to its group's share.used. */
+int64_t group_share_cost(const struct worker_group *g, int n);
 /* Returns our estimate of Redis's clock, in ms since the epoch. */
 int64_t worker_redis_ms(const struct worker *w);
 /* Returns when, by our monotonic clock, the group's Redis reaches that time. It

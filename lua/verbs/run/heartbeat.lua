@@ -24,7 +24,8 @@
 --   recover     1 if the lease of another worker has ended, so that the verb `recover` is due,
 --               and otherwise 0. With the argument `waits`, the worker asks whether its blocking
 --               calls have missed a wake-up. Then the word `marker` follows if a wake-up for any
---               idle worker is waiting, and `signal` if one for this worker is.
+--               idle worker is waiting, and `signal` if one for this worker is. The word `due`
+--               follows if the group may have due tasks.
 --   broadcasts  1 if broadcasts wait for this worker.
 --   held        How many tasks the worker has, as Redis sees it.
 --   lost        How many of the listed runs the worker must end, because their tasks were stopped
@@ -144,6 +145,15 @@ local function waiting_wake_ups(base, worker)
         redis.call('EXISTS', base .. keys.SIGNAL_OF .. worker) == 1 and ' signal' or ''
 end
 
+-- Returns " due" if the group may have due tasks, and otherwise ''. Markers cannot tell that to a
+-- full worker: it does not wait for them, and another worker may have taken them.
+local function due_tasks(base, now)
+    local may_be_due = redis.call('EXISTS', base .. keys.LEVELS, base .. keys.SUSPECTS) > 0
+        or tonumber(ranges.first_score(base .. keys.QUEUED) or now + 1) <= now
+        or tonumber(ranges.first_score(base .. keys.GATES) or now + 1) <= now
+    return may_be_due and ' due' or ''
+end
+
 -- Stops the copies of broadcasts that wait for a resting worker, which will never run them.
 local function stop_waiting_copies(w, worker, now)
     local ids = redis.call('ZRANGE', w.base .. keys.CAST_OF .. worker, 0, bounds.COPIES_STEP - 1)
@@ -190,7 +200,8 @@ return function(KEYS, ARGV)
         n_held = n_held - take_back_unlisted(w, running, worker, held, heard_us, now, now_us)
         n_held = n_held - take_back_unlisted(w, assigned, worker, held, heard_us, now, now_us)
     elseif listed == '0' and ARGV[6] == 'waits' then
-        reply[3] = format('%s%s%s', reply[3], waiting_wake_ups(base, worker))
+        local marker, signal = waiting_wake_ups(base, worker)
+        reply[3] = format('%s%s%s%s', reply[3], marker, signal, due_tasks(base, now))
     end
     reply[5], reply[6] = num(n_held), num((#reply - 6) / 2)
     for _, id in ipairs(redis.call('ZRANGE', base .. keys.STOPS_OF .. worker, '0',

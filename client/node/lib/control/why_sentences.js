@@ -76,6 +76,8 @@ const SENTENCES = {
     "next_in_line": "It is due and the next in line.",
     "in_line": "It is due; {ahead:task is|tasks are} ahead of it, about {left:span} at the rate of the last minute.",
     "in_standing_line": "It is due; {ahead:task is|tasks are} ahead of it, and nothing of its group ended in the last minute.",
+    "prefetched_go_first": "Workers have also prefetched {count:task|tasks}.",
+    "parts_take_turns": "That counts only its own part; the {parts} parts of its group take turns.",
     "only_slot_taken": "Its only worker is busy.",
     "all_slots_taken": "The workers are busy: they can run {slots} tasks at once.",
     "assigned": "Worker {worker} has taken it, and starts it as soon as it has room.",

@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: MIT */
+/* Which task starts next, behind a backlog: see docs/guides/groups.md. A task
+ * keeps its place whatever happens to it while it waits. */
+#include "rules.h"
+
+#define NEXT(id) assert_string_equal(take("w1", "f g"), id)
+
+/* As a worker does, it asks again after tasks were only moved. */
+static const char *take(const char *worker, const char *functions)
+{
+    const char *id = "";
+    for (int i = 0; i < 3 && *id == '\0'; i++)
+        id = rules_assign(worker, 1, 0, functions);
+    return id;
+}
+
+/* Queues PREFIX0, PREFIX1 and so on, one in each ms. */
+static void queue_many(const char *prefix, int n, const char *fn,
+                       const char *rules)
+{
+    for (int i = 0; i < n; i++) {
+        rules_now++;
+        rules_queue_at(rules_text("%s%d", prefix, i), fn, "+0", "", rules);
+    }
+    rules_now++;
+}
+
+static void completes(const char *id)
+{
+    NEXT(id);
+    assert_string_equal(rules_report(id, "COMPLETED"), "OK");
+}
+
+static void continues(const char *id, const char *ending)
+{
+    EXPECT("OK", "report", "w1", id, rules_ticket(id), ending, "0:");
+}
+
+static void replace(const char *start, const char *rules)
+{
+    EXPECT("0 REPLACED id a", "queue_task", "0", "new", "f", start, "",
+           rules_text("unique=k dup=2%s", rules), "{\"args\":[2]}");
+}
+
+static const char *why(const char *id)
+{
+    return ASK_ALL("why", id, "reasons", "1", "1", "1", "1", "0", "");
+}
+
+/* ---- Replaced tasks ------------------------------------------------------- */
+
+TEST(test_a_replaced_task_keeps_its_place)
+{
+    static const char *const limits[] = {"", " limit=api"};
+    for (int i = 0; i < 2; i++) {
+        rules_clean(NULL);
+        EXPECT("OK", "set_limit", "api", "running", "2");
+        queue_many("before", 1, "f", "");
+        rules_queue("a", rules_text("unique=k%s", limits[i]));
+        queue_many("after", 2, "f", "");
+        replace("+0", limits[i]);
+        completes("before0");
+        completes("a");
+    }
+}
+
+TEST(test_a_replaced_task_keeps_its_place_at_a_limit)
+{
+    EXPECT("OK", "set_limit", "api", "running", "1");
+    queue_many("before", 1, "f", "limit=api");
+    rules_queue("a", "unique=k limit=api");
+    queue_many("after", 2, "f", "limit=api");
+    replace("+0", " limit=api");
+    completes("before0");
+    completes("a");
+}
+
+TEST(test_a_later_start_time_moves_it_back)
+{
+    rules_queue("a", "unique=k");
+    queue_many("after", 1, "f", "");
+    replace("+1", "");
+    rules_now++;
+    completes("after0");
+    completes("a");
+}
+
+/* ---- Limits --------------------------------------------------------------- */
+
+TEST(test_a_run_that_is_cut_off_starts_first)
+{
+    for (int has_rate = 0; has_rate < 2; has_rate++) {
+        rules_clean(NULL);
+        EXPECT("OK", "set_limit", "api", "running", "2");
+        if (has_rate)
+            EXPECT("OK", "set_limit", "api", "rate", "9", "per", "1000");
+        queue_many("a", 5, "f", "limit=api");
+        queue_many("backlog", 5, "f", "");
+        NEXT("a0");
+        EXPECT("OK", "release", "w1", "a0", rules_ticket("a0"));
+        completes("a0");
+        completes("a1");
+        NEXT("backlog0"); /* a2 joins the end. */
+    }
+}
+
+TEST(test_a_workflow_keeps_its_place_only_at_a_shutdown)
+{
+    static const char *const limits[] = {"", "limit=api"};
+    for (int i = 0; i < 2; i++) {
+        rules_clean(NULL);
+        EXPECT("OK", "set_limit", "api", "running", "2");
+        queue_many("a", 1, "f", limits[i]);
+        queue_many("backlog", 2, "f", "");
+        NEXT("a0");
+        continues("a0", "CONTINUED !left0");
+        NEXT("a0");
+        continues("a0", "CONTINUED !next0");
+        NEXT("backlog0");
+    }
+}
+
+TEST(test_a_lowered_limit_costs_no_turn)
+{
+    EXPECT("OK", "set_limit", "api", "running", "3");
+    queue_many("a", 2, "f", "limit=api");
+    queue_many("backlog", 5, "f", "");
+    EXPECT("OK", "set_limit", "api", "running", "2");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "backlog0");
+    completes("a0");
+    completes("a1");
+}
+
+TEST(test_a_task_that_has_waited_for_a_rate_keeps_its_place)
+{
+    EXPECT("OK", "set_limit", "api", "rate", "1", "per", "1000");
+    queue_many("a", 2, "f", "limit=api");
+    queue_many("backlog", 5, "f", "");
+    completes("a0");
+    completes("backlog0");
+    rules_now += 1000;
+    completes("a1");
+}
+
+/* w2 lacks the function of both customers, and looks at each task first. */
+TEST(test_a_worker_without_the_function_changes_no_turn)
+{
+    static const char *const order[] = {"big0", "big1", "small0", "big2"};
+    EXPECT("OK", "set_limit", "customer", "running", "2");
+    EXPECT("", "offer", "w1", "0", "g");
+    queue_many("big", 20, "g", "limit=customer/big");
+    queue_many("small", 1, "g", "limit=customer/small");
+    for (int i = 0; i < 4; i++) {
+        assert_string_equal(take("w2", "f"), "");
+        rules_now += 100000; /* longer than the first promise of its slot */
+        assert_string_equal(take("w2", "f"), "");
+        completes(order[i]);
+    }
+}
+
+TEST(test_a_task_that_nobody_can_run_any_more_gives_up_its_slot)
+{
+    EXPECT("OK", "set_limit", "api", "running", "2");
+    EXPECT("", "offer", "w1", "0", "g");
+    queue_many("g", 2, "g", "limit=api");
+    queue_many("f", 1, "f", "limit=api");
+    assert_string_equal(take("w2", "f"), "");
+    EXPECT("", "offer", "w1", "0", "other");
+    rules_now += 90000;
+    assert_string_equal(take("w2", "f"), "f0");
+}
+
+/* ---- Functions ------------------------------------------------------------ */
+
+TEST(test_one_breaker_holds_no_other_function)
+{
+    static const char *const names[] = {"billing", "zbilling"};
+    for (int i = 0; i < 2; i++) {
+        const char *both = rules_text("%s mail", names[i]);
+        rules_clean(NULL);
+        EXPECT("OK", "set_breaker", "1", "60000");
+        queue_many("b", 3, names[i], "");
+        queue_many("m", 3, "mail", "");
+        assert_string_equal(take("w1", both), "b0");
+        rules_report("b0", rules_text("FAILED #aa @%s", names[i]));
+        assert_string_equal(take("w1", both), "m0");
+        rules_report("m0", "FAILED #aa @mail");
+        assert_string_equal(take("w1", both), "");
+        ASK("close_breaker", "mail");
+        rules_now += 100;
+        assert_string_equal(take("w1", both), "m1");
+    }
+}
+
+TEST(test_a_call_looks_past_tasks_that_it_sets_aside)
+{
+    queue_many("unknown", 90, "unknown", "");
+    queue_many("a", 2, "f", "");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a0");
+    REDIS("90", "ZCARD {stint:main}:queued:0:unknown");
+    REDIS("a1", "ZRANGE {stint:main}:queued 0 -1");
+}
+
+/* ---- why ------------------------------------------------------------------ */
+
+TEST(test_why_counts_parked_and_prefetched_tasks)
+{
+    EXPECT("", "offer", "w1", "0", "f", "g");
+    queue_many("unknown", 2, "unknown", "");
+    queue_many("g", 4, "g", "");
+    assert_string_equal(take("w2", "f"), "");
+    assert_string_equal(rules_assign("w1", 0, 1, "f g"), "g0");
+    queue_many("f", 1, "f", "");
+    assert_non_null(strstr(why("g3"), "in_standing_line,ahead,2"));
+    assert_non_null(strstr(why("f0"), "in_standing_line,ahead,3"));
+    assert_non_null(strstr(why("f0"), "prefetched_go_first,count,1"));
+}
+
+TEST(test_why_blames_a_rate_only_for_starts)
+{
+    EXPECT("OK", "set_limit", "api", "rate", "1", "per", "1000");
+    queue_many("a", 2, "f", "limit=api");
+    assert_non_null(strstr(why("a1"), "lack_slot"));
+    assert_non_null(strstr(why("a1"), "doing_ready,other,a0"));
+    NEXT("a0");
+    assert_non_null(strstr(why("a1"), "lack_rate"));
+}
+
+RULES_MAIN()
