@@ -2,7 +2,7 @@
 /* sim_fleet [--seeds N] [--seed N] [--from N] [--faults LIST]
  *           [--features LIST] [--twice] [--trace] [--fsck-every N] [--redis]
  *           [--large] [--shrink] [--probes PERMILLE] [--strict]
- *           [--find LIST] [--workflows] [--deployments]
+ *           [--find LIST] [--workflows] [--deployments] [--busy]
  * Runs seeds until one fails or all are done. */
 #define _GNU_SOURCE /* sched_setaffinity */
 #include <getopt.h>
@@ -14,9 +14,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "busy.h"
 #include "err.h"
 #include "redis/lua_scripts.h"
-#include "sim.h"
 
 const char *const sim_groups[SIM_GROUPS] = {"main", "images", "main~1",
                                             "main~2"};
@@ -35,7 +35,7 @@ struct sim_options {
     int finds;
     const char *find_list;
     int is_twice, is_traced, fsck_every, is_real, is_large, is_to_shrink;
-    int probes, probe_fails, has_flows, has_deployments;
+    int probes, probe_fails, has_flows, has_deployments, is_busy;
 };
 
 struct sim_totals {
@@ -169,11 +169,11 @@ static uint64_t sim_seed(struct sim_server *server, const struct sim_options *o,
     s->is_traced = o->is_traced;
     s->fsck_every = o->fsck_every;
     s->is_quiet = o->n > 1 && !o->is_twice && !o->is_traced;
-    s->shrinks = s->is_quiet && !o->is_real;
+    s->shrinks = s->is_quiet && !o->is_real && !o->is_busy;
     s->is_large = o->is_large;
     s->has_flows = o->has_flows;
     s->has_deployments = o->has_deployments;
-    s->probes = server->m != NULL ? o->probes : 0;
+    s->probes = server->m != NULL && !o->is_busy ? o->probes : 0;
     server->is_whole = s->probes == 0; /* it is to go as with a real one */
     s->probe_fails = o->probe_fails;
     s->probe_dice = seed * 0x9e6c63d0876a9a47u + 3;
@@ -183,11 +183,17 @@ static uint64_t sim_seed(struct sim_server *server, const struct sim_options *o,
     s->finds = o->finds;
     s->find_list = o->find_list;
     sim_set_clock(s->now_ms, seed);
-    sim_begin(s, o);
+    if (o->is_busy)
+        busy_begin(s);
+    else
+        sim_begin(s, o);
     while (!sim_is_over(s))
         if (!sim_step(s))
             sim_fail(s, "nothing is left to happen");
-    sim_check_end(s);
+    if (o->is_busy)
+        busy_end(s);
+    else
+        sim_check_end(s);
     totals->n_calls += s->n_calls;
     totals->n_runs += (uint64_t)s->n_runs;
     totals->n_recovered += (uint64_t)s->n_recovered;
@@ -246,7 +252,8 @@ static int options_usage(void)
             "                 [--trace] [--fsck-every N] [--redis]\n"
             "                 [--large] [--shrink] [--probes PERMILLE] "
             "[--strict]\n"
-            "                 [--find LIST] [--workflows] [--deployments]\n");
+            "                 [--find LIST] [--workflows] [--deployments] "
+            "[--busy]\n");
     options_show("faults (also: none, all; without the option by the seed):",
                  fault_words, SIM_FAULTS_N);
     options_show("features (the same; all leaves out parts, with which tasks "
@@ -273,6 +280,7 @@ static int options_read(struct sim_options *o, int argc, char **argv)
         {"large", no_argument, NULL, 'l'},
         {"workflows", no_argument, NULL, 'w'},
         {"deployments", no_argument, NULL, 'd'},
+        {"busy", no_argument, NULL, 'y'},
         {"probes", required_argument, NULL, 'p'},
         {"strict", no_argument, NULL, 'i'},
         {"shrink", no_argument, NULL, 'k'},
@@ -311,6 +319,8 @@ static int options_read(struct sim_options *o, int argc, char **argv)
             o->has_flows = 1;
         else if (c == 'd')
             o->has_deployments = 1;
+        else if (c == 'y')
+            o->is_busy = 1;
         else if (c == 'k')
             o->is_to_shrink = 1;
         else
@@ -319,7 +329,7 @@ static int options_read(struct sim_options *o, int argc, char **argv)
             o->n = 1;
     }
     return optind < argc || o->faults == -2 || o->features == -2 ||
-                   o->finds == -2
+                   o->finds == -2 || (o->is_busy && o->is_real)
                ? -1
                : 0;
 }
@@ -426,7 +436,7 @@ int main(int argc, char **argv)
     if (options_read(&o, argc, argv) < 0)
         return options_usage();
     if (o.fsck_every == 0) /* rerun, to see where; else save the time */
-        o.fsck_every = o.n == 1 ? 1 : o.is_real ? 4 : 100;
+        o.fsck_every = o.n == 1 && !o.is_busy ? 1 : o.is_real ? 4 : 100;
     sim_stay();
     if (o.is_to_shrink && o.n == 1)
         sim_shrink_options(&o);

@@ -40,6 +40,7 @@
  *   sim_unique.c    of unique tasks there is one at a time
  *   sim_steps.c     runs get the last state, and each signal once
  *   flow.h          workflows, their steps and their children
+ *   busy.h          fleets with more work than slots: whose turn it is
  *   sim_refuse.c    a Redis that refuses
  *   sim_rollback.c  and one that comes back with older data
  *   sim_faults.c    when which fault happens; the quiet end
@@ -174,6 +175,7 @@ enum sim_find {
 #undef SIM_FIND_BIT
 };
 
+struct busy;
 struct learnt;
 struct sim;
 struct sim_again;
@@ -483,6 +485,7 @@ struct sim {
     int is_large;              /* many tasks, workers and heartbeats */
     int has_flows;             /* most tasks are workflows */
     int has_deployments;       /* workers declare schedules */
+    struct busy *busy;         /* owned; NULL without --busy */
     int features;              /* set of enum sim_feature */
     const char *feature_list;  /* asked for, NULL: drawn by the seed */
     uint64_t dice[SIM_FEATURES_N];

@@ -231,7 +231,12 @@ _Noreturn void sim_fail(struct sim *s, const char *format, ...)
 {
     va_list ap;
     fflush(stdout);
-    if (!s->is_quiet)
+    if (s->busy != NULL)
+        fprintf(stderr,
+                "%" PRId64 " ms; again: tests/sim/run --busy --seed %" PRIu64
+                " --trace\n  ",
+                s->now_ms, s->seed);
+    else if (!s->is_quiet)
         fail_say(s);
     va_start(ap, format);
     vfprintf(stderr, format, ap);

@@ -9,10 +9,10 @@
 #include <string.h>
 
 #include "bounds.h"
+#include "busy.h"
 #include "command.h"
 #include "err.h"
 #include "links/parents.h"
-#include "sim_client.h"
 
 #define ARGS_MAX    4096
 #define WAITERS_MAX 128
@@ -43,7 +43,7 @@ void sim_redis_begin(struct sim *s)
 {
     sim_server_begin(s->server, sim_redis_ms(s),
                      sim_dice(s, FEATURE_SMALL_AT) != NULL);
-    if (sim_dice(s, FEATURE_PARTS_AT) == NULL &&
+    if (s->busy == NULL && sim_dice(s, FEATURE_PARTS_AT) == NULL &&
         sim_dice(s, FEATURE_LIMITS_AT) == NULL)
         sim_server_in_parts(s->server);
 }
@@ -302,8 +302,9 @@ static redisReply *redis_rules(struct sim *s, const char *who, int argc,
     struct sim_look look = {0};
     if (c.group >= 0)
         sim_look_open(&look, s->server, c.key);
-    int changed = sim_check_call(s, &c, &look);
-    if (changed && s->server->m != NULL)
+    int changed = s->busy != NULL ? busy_check_call(s, &c, &look)
+                                  : sim_check_call(s, &c, &look);
+    if (changed && s->server->m != NULL && s->busy == NULL)
         sim_index_check(s, &c, &look);
     sim_look_close(&look);
     if (changed && ++s->n_changes % (unsigned)s->fsck_every == 0)
@@ -325,7 +326,8 @@ redisReply *sim_redis_call(struct sim *s, const char *who, int argc,
                   argc > 1 ? argv[1] : argv[0], refusal);
         return sim_server_error(s->server, refusal);
     }
-    if (argc >= 6 && strcmp(argv[0], "FCALL") == 0)
+    if (argc >= 6 && (strcmp(argv[0], "FCALL") == 0 ||
+                      (s->busy != NULL && strcmp(argv[0], "FCALL_RO") == 0)))
         return redis_rules(s, who, argc, copy, len);
     sim_trace(s, "%s: %s", who, argv[0]);
     return sim_server_call(s->server, argc, copy, len);

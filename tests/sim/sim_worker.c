@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "bounds.h"
+#include "busy.h"
 #include "err.h"
-#include "sim.h"
 
 #define WAIT_DEADLINE_MS 40000 /* as in loop.c */
 #define WALL_STAYS_MS    7000
@@ -256,9 +256,14 @@ void sim_worker_start(struct sim *s, int slot)
     life->next = s->lives;
     s->lives = life;
     s->workers[slot] = life;
-    worker_configure(life);
+    if (s->busy != NULL)
+        busy_configure(life);
+    else
+        worker_configure(life);
     sim_collect_configure(life);
     worker_fill(life, incarnation);
+    if (s->busy != NULL)
+        busy_fill(life);
     sim_seal_worker(life);
     sim_trace(s, "%s: starts, %d functions, %d at once, %d ahead",
               life->worker.name, life->config.n_types, life->config.concurrency,
