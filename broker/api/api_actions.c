@@ -74,6 +74,13 @@ static void step_answer(struct http_call *c, const struct step *st,
     if (acted->lone_children)
         json_put(o, "lone_children",
                  json_of_number((int64_t)acted->lone_children));
+    if (acted->left_by_number) {
+        json_put(o, "left_by_number",
+                 json_of_number((int64_t)acted->left_by_number));
+        call_header(c, API_WARNING,
+                    "the filter id ends within a number of some ids, so these "
+                    "tasks are left out");
+    }
     json_put(o, "cursor", json_of_text(cursor));
     if (st->kinds)
         json_put(o, "kinds", json_incref(st->kinds));

@@ -52,20 +52,23 @@ static bool filter_check(struct http_call *c, const json_t *filter,
 {
     const char *name;
     json_t *v;
-    size_t n_empty = 0;
     if (!object_allows(c, filter, API_FILTER))
         return false;
     if (destroys && !json_object_size(filter))
-        return input_refuse(c, "filter",
-                            "is empty, and would match every task");
+        call_header(c, API_WARNING,
+                    "the filter is empty, so it matches every task");
+    size_t n_empty = 0;
     json_object_foreach ((json_t *)(uintptr_t)filter, name, v) {
         bool is_empty = json_is_null(v) || json_is_false(v) ||
                         (json_is_string(v) && !json_string_length(v));
         n_empty += is_empty;
-        if (is_empty && (destroys || n_empty == json_object_size(filter)))
+        if (is_empty && destroys)
             return input_refuse(c, name,
                                 "has no value, and would match every task");
     }
+    if (n_empty && n_empty == json_object_size(filter))
+        call_header(c, API_WARNING,
+                    "the filter has no value, so it matches every task");
     return true;
 }
 

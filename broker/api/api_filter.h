@@ -14,9 +14,8 @@
 
 /* These read a filter into *o, whose strings are borrowed from the request.
  * They return true, or answer with a problem and return false. The library
- * checks the rest later. An empty value matches every task, so a filter of only
- * such values is refused. With `destroys`, the filter {} and any single empty
- * value are refused, too. */
+ * checks the rest later. An empty value matches every task, so with
+ * `destroys` it is refused, and the filter {} gets a warning. */
 bool api_filter_query(struct http_call *c, struct stint_search_options *o);
 bool api_filter_body(struct http_call *c, const json_t *filter, bool destroys,
                      struct stint_search_options *o);

@@ -17,7 +17,7 @@ void cors_check(struct http_call *c)
         return;
     call_header(c, "Access-Control-Allow-Origin", origin);
     call_header(c, "Access-Control-Expose-Headers",
-                "Age, Location, Retry-After");
+                "Age, Location, Retry-After, Stint-Warning");
     if (evhttp_request_get_command(c->req) != EVHTTP_REQ_OPTIONS ||
         *call_input(c, "Access-Control-Request-Method") == '\0')
         return;

@@ -178,10 +178,13 @@ export async function actOnSome(action, chosen) {
     return true;
 }
 
-function tell(action, {done, failed, why, needed, kept_failures: kept}) {
+const leftText = (n) => (n ? ` Left out, because the id ends within a number: ${tasks(n)}.` : '');
+
+function tell(action, {done, failed, why, needed, kept_failures: kept, left_by_number: left}) {
     const text = `${tasks(done)} ${ACTIONS[action].past}`
         + (failed ? `; ${count(failed)} could not be${why ? `: ${why}` : ''}.` : '.')
         + neededText(needed)
+        + leftText(left)
         + (kept ? ` A failed step is not tried again in ${count(kept)} of them, because later steps `
             + 'may have undone the work.' : '');
     toast(text, failed > 0);
@@ -194,7 +197,7 @@ async function steps(title, path, body, sum, told) {
     return progress(title, async () => {
         const got = await post(path, cursor ? {...body, cursor} : body);
         for (const name of ['matched', 'done', 'failed', 'scanned', 'needed', 'kept_failures',
-            'lone_children'])
+            'lone_children', 'left_by_number'])
             sum[name] += got[name] ?? 0;
         for (const [kind, n] of Object.entries(got.kinds ?? {}))
             sum.kinds[kind] = (sum.kinds[kind] ?? 0) + n;
@@ -205,7 +208,7 @@ async function steps(title, path, body, sum, told) {
 }
 
 const none = () => ({matched: 0, done: 0, failed: 0, scanned: 0, needed: 0, kept_failures: 0,
-    lone_children: 0, why: null, kinds: {}});
+    lone_children: 0, left_by_number: 0, why: null, kinds: {}});
 
 /* What a deletion by status has left, or nothing. */
 export const neededText = (n) => (n ? ` Still needed, and so kept: ${tasks(n)}.` : '');
@@ -246,7 +249,7 @@ export async function actOnAll(action, filter) {
     if (found === null) return false;
     const counted = found.matched;
     if (counted === 0) {
-        toast('No task matches that this could be done with.');
+        toast(`No task matches that this could be done with.${leftText(found.left_by_number)}`);
         return false;
     }
     const what = `all ${tasks(counted)} that match`;

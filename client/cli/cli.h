@@ -116,7 +116,7 @@ size_t item_len(const char *list, const char *between, bool is_limit);
 enum option_kind {
     OPTION_FLAG,   /* int */
     OPTION_TEXT,   /* const char * */
-    OPTION_FILTER, /* const char *; a second value is refused */
+    OPTION_FILTER, /* const char *; a second value gets a warning */
     OPTION_NUMBER, /* double, finite */
     OPTION_COUNT,  /* int64_t */
     OPTION_TIME,   /* const char *; the command then also takes --timezone */

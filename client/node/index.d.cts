@@ -1158,7 +1158,8 @@ export class Client {
     /** Sets the priority of a task that has not ended, from -100 to 100. */
     setPriority(id: Id, priority: number, options?: OfGroup): Promise<void>;
     /** Applies an action to all tasks that fit the filter, and returns the counts. The
-     * filter {} means every task, but stop, stop-run and delete refuse it.
+     * filter {} means every task, and stop, stop-run and delete warn of it. The filter `id` cuts no
+     * number in two: order-1 leaves order-10 out, and counts it as `left_by_number`.
      * With `ids`, it changes these tasks, so that none of them
      * runs or fails because another was changed first. An id without a task then counts as
      * failed, and neither dry_run nor the action requeue is possible. A deletion by `status`
@@ -1169,7 +1170,7 @@ export class Client {
         options?: Spelled<{priority?: number; reset?: boolean; dependents?: boolean;
                            skip_lone_children?: boolean; dry_run?: boolean}>):
         Promise<Record<'matched' | 'done' | 'failed' | 'scanned', number> &
-                {needed?: number; lone_children?: number}>;
+                {needed?: number; lone_children?: number; left_by_number?: number}>;
     /** Sends a command to workers, and returns those that got it. Throws NOTFOUND if no
      * live worker fits. */
     command(verb: 'disable' | 'resume' | 'terminate' | 'kill',

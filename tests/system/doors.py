@@ -204,6 +204,14 @@ def is_named(call, name, door):
             and not (call.takes_tasks() and door == "http"))
 
 
+def only_warns(call, door):
+    """test_earlier_programs of the system and of Node.js try these."""
+    if door == "node":
+        return call.name not in ("act", "command", "events", "schedules",
+                                 "search", "set_limit", "sync_schedules")
+    return door == "http" and call.name in ("about", "autoscale", "stream")
+
+
 class Doors(unittest.TestCase):
     def failure_of(self, door, call, first, named):
         with self.assertRaises(Failed) as caught:
@@ -230,6 +238,9 @@ class Doors(unittest.TestCase):
                         result = door(*given)
                         if "ids" in v:
                             self.assertEqual(ids_in(result), v["ids"])
+                        for count, n in v.get("counts", {}).items():
+                            counts = result[0] if name == "command" else result
+                            self.assertEqual(counts[count], n)
                     for member, value in v.get("has", {}).items():
                         self.assertEqual(client.task_status("n")[member], value)
                     then = v.get("then", {})
@@ -242,6 +253,8 @@ class Doors(unittest.TestCase):
             v = next(v for v in VECTORS if v["call"] == call.name)
             meant = next(iter(v.get("named", call.named[-1:])), "")
             for name, door in doors_of(call).items():
+                if only_warns(call, name):
+                    continue
                 typo = calls.over_http(meant) if name == "http" else meant
                 named = {**v.get("named", {}), typo + "x": 1}
                 with self.subTest(call.name, door=name):

@@ -34,6 +34,14 @@ act() {
 }
 contains "HTTP refuses empty fields for delete" "has no value" "$(act delete)"
 contains "and ignores them for enable" '"done":1' "$(act enable)"
+for route in "" /autoscale /events/stream; do
+    head=$(curl -s -I "$url/api/v1$route?_=1")
+    contains "HTTP takes an unknown parameter of /api/v1$route" "200 OK" "$head"
+    contains "and warns" "Stint-Warning: an unknown parameter" "$head"
+done
+contains "HTTP warns of the filter {}" "Stint-Warning: the filter is empty" "$(
+    curl -s -i -H 'Content-Type: application/json' "$url/api/v1/tasks/actions" \
+        -d '{"action": "stop", "filter": {}, "dry_run": true}')"
 equal "HTTP takes a small number as a time" 200 \
     "$(curl -s -o answer -w '%{http_code}' "$url/api/v1/tasks?from=1")"
 

@@ -73,7 +73,9 @@ contains "which is said" "it is disabled" "$errout"
 # ---- Changing all that fit ----------------------------------------------------------
 
 for i in 1 2 3 4 5; do queue many --id "m$i" --tag m --start-time +1h; done
-exits "a filter twice" 2 "$STINT" stop-task --matching --tag x --tag m --yes
+exits "a filter twice" 0 "$STINT" stop-task --matching --tag m --tag nobody --yes
+contains "warns" "only the last --tag counts" "$errout"
+contains "and takes the last" "0 tasks" "$out"
 exits "without a filter" 2 "$STINT" stop-task --matching --yes
 exits "with ids, too" 2 "$STINT" stop-task a --matching --tag m --yes
 exits "a filter without --matching" 2 "$STINT" stop-task a --tag m
@@ -109,7 +111,10 @@ exits "enable" 0 "$STINT" enable-task --matching --tag m --yes
 exits "delete" 0 "$STINT" delete-task --matching --id m --yes
 finds "they are gone" "" --tag m
 exits "a numbered task" 0 "$STINT" queue-task nap --id order-10 --tag n
-"$STINT" delete-task --matching --id order-1 --yes >/dev/null 2>&1
+exits "and another" 0 "$STINT" queue-task nap --id order-1-copy --tag n
+exits "a part of a number" 0 "$STINT" delete-task --matching --id order-1 --yes --json
+contains "warns" "--id ends within a number of 1 " "$errout"
+contains "and counts" '"left_by_number":1,"matched":1,"done":1' "$out"
 finds "the beginning of its number leaves it" order-10 --tag n
 exits "the beginning of its id" 0 "$STINT" delete-task --matching --id order- --yes
 finds "takes it" "" --tag n

@@ -164,13 +164,16 @@ A call means the same on the command line, over HTTP, in Python and in Node.js.
 
 - An unknown argument is refused, and the message names the nearest one if
   any is near. For a word of Celery or BullMQ, such as `countdown` or
-  `attempts`, it names Stint's word.
+  `attempts`, it names Stint's word. Node.js only warns, except for the
+  options of a task, a filter, `dry_run` when it stops or deletes, and the
+  methods `act`, `command`, `events`, `schedules`, `search`, `setLimit` and
+  `syncSchedules`. [Three routes](../http.md#rules-for-all-routes) warn, too.
 - `None` and `null` mean that an argument is not given. Only as the `limit` of
   a list in Python and Node.js do they mean all.
 - An action on many tasks needs a filter. The empty filter means every task: it
   is `{}`, or `--all` on the command line. `stop`, `stop-run` and `delete`
-  refuse it, and also a filter without a value. Name the group or the statuses
-  instead.
+  warn of it in Node.js and over HTTP, and refuse it elsewhere. They always
+  refuse a filter without a value. Name the group or the statuses instead.
 - The command line writes `from_step` as `--from-step`. Node.js takes both
   `from_step` and `fromStep`, also for the [options of a task](options.md).
 - HTTP calls the group `group_name`. Python and Node.js take both names, and

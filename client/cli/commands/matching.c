@@ -141,6 +141,7 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
         sum->needed += step.needed;
         sum->kept_failures += step.kept_failures;
         sum->lone_children += step.lone_children;
+        sum->left_by_number += step.left_by_number;
         progress_update(g.done, g.done, &g.bar);
     } while (!rc && cursor);
     free(cursor);
@@ -178,8 +179,16 @@ static void sum_print(const struct common *common, const struct matching *m,
         message("warning: " LONE_CHILDREN
                 ". --skip-lone-children leaves them out",
                 sum->lone_children);
+    if (sum->left_by_number)
+        message("warning: --id ends within a number of %" PRIu64
+                " ids, as order-1 does in order-10, so these tasks are left "
+                "out. Name them, or end --id before the number",
+                sum->left_by_number);
     if (common->json) {
         json_t *o = json_new_object();
+        if (sum->left_by_number)
+            json_put(o, "left_by_number",
+                     json_of_number((int64_t)sum->left_by_number));
         if (sum->needed)
             json_put(o, "needed", json_of_number((int64_t)sum->needed));
         if (sum->kept_failures)

@@ -194,7 +194,7 @@ static int option_take(const struct command *c, const struct option_row *row,
                 row->name);
     const char *earlier = row->kind == OPTION_FILTER ? *(char **)row->to : NULL;
     if (earlier && strcmp(earlier, value))
-        return usage_fail(c, "--%s may be given only once", row->name);
+        message("warning: only the last --%s counts", row->name);
     if (!option_store(row, value))
         return usage_fail(c, "--%s: not a %snumber: %s", row->name,
                           row->kind == OPTION_COUNT ? "whole " : "", value);

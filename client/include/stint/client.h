@@ -895,8 +895,12 @@ struct stint_acted {
      * undone or replaced. With `skip_lone_children`, they are not in the other
      * counts. */
     uint64_t lone_children;
+    /* The tasks that the action has left because the filter's `id` ends within
+     * a number of their ids, as order-1 does in order-10. They are not in the
+     * other counts. */
+    uint64_t left_by_number;
 };
-#define STINT_ACTED_INIT {sizeof(struct stint_acted), 0, 0, 0, 0, 0, 0, 0}
+#define STINT_ACTED_INIT {sizeof(struct stint_acted), 0, 0, 0, 0, 0, 0, 0, 0}
 
 /* Applies an action to the tasks that fit a filter. One call looks at up to
  * filter->scan tasks. It skips those to whose status the action does not apply,

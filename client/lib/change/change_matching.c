@@ -203,8 +203,14 @@ static int act_collect(const struct stint_status *t, void *arg)
     const struct task_state *st = a->q.st;
     if (a->q.is_exact)
         a->phase = PHASE_WALK;
+    if (cuts_number(a->q.f.id, t->id)) { /* Only the walk meets all tasks. */
+        a->sum.left_by_number += a->phase == PHASE_WALK &&
+                                 strchr(t->id, '@') == NULL &&
+                                 !change_skips(a->order.change, t);
+        return 0;
+    }
     int is_marked = act_has_marked(st, a);
-    if (strchr(t->id, '@') != NULL || cuts_number(a->q.f.id, t->id) ||
+    if (strchr(t->id, '@') != NULL ||
         (a->phase == PHASE_FIRST && (is_marked || !act_prepares(a, st))) ||
         !((a->phase == PHASE_SWEEP && is_marked) || act_is_due(a, t)))
         return 0;

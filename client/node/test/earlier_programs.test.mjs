@@ -114,6 +114,25 @@ withClient('an action that destroys nothing takes an empty filter', async (clien
     await assert.rejects(client.act('enable', {tag: ''}), /has no value/);
 });
 
+withClient('the filter {} stops every task, with a warning', async (client) => {
+    const id = await client.queueTask('f'), warning = once(process, 'warning');
+    await client.act('stop', {});
+    assert.equal((await client.taskStatus(id)).status, 'STOPPED');
+    assert.match((await warning)[0].message, /stop applies to every task/);
+});
+
+withClient('one object of options serves several methods', async (client) => {
+    const options = {group: 'shared', output: true, retry_failed: undefined};
+    const id = await client.queueTask('f', [], {group: 'shared'});
+    const warning = once(process, 'warning');
+    await client.disableTask(id, options);
+    assert.equal((await client.taskStatus(id, options)).disabled, true);
+    assert.match((await warning)[0].message, /^disableTask\(\) ignores output: unknown option/);
+    await assert.rejects(client.deleteTask(id, {dryRun: true}), /dryRun: unknown option/);
+    await client.deleteTask(id, options);
+    assert.deepEqual(await client.list(options), []);
+});
+
 withClient('a URL may have parameters of ioredis', async () => {
     await server.cli('ACL', 'SETUSER', 'ann', 'on', '>a&b', '~*', '&*', '+@all');
     const warning = once(process, 'warning');

@@ -4,11 +4,13 @@
 'use strict';
 const {StintError} = require('../base/errors.js');
 const {idText, inSnakeCase, snakeName, unknownName} = require('../base/option_names.js');
-const {warnOfMilliseconds} = require('../base/warn.js');
+const {warnOfMilliseconds, warnOnce} = require('../base/warn.js');
 const {STATUSES} = require('../control/status.js');
 const {ALIASES, CALLS, FILTER} = require('./methods.js');
 
 const GENERATORS = ['search', 'events']; // checksAdd applies their `limit`
+// These have always refused an unknown option. The others have ignored it, and so only warn.
+const STRICT = ['act', 'command', 'events', 'schedules', 'search', 'setLimit', 'syncSchedules'];
 
 /** @param {string} name @param {string} why @returns {never} */
 function refuse(name, why) {
@@ -49,7 +51,7 @@ const READERS = {
             refuse(name, 'must be a plain object');
         if (['number', 'bigint'].includes(typeof v.id))
             refuse('id', 'also matches the beginning of ids: pass ids instead, or a text');
-        return namedRead(v, FILTER, true);
+        return namedRead('act', v, FILTER, true);
     },
 };
 
@@ -63,9 +65,18 @@ function groupMoved(read) {
     return group ? {...read, group, id} : read;
 }
 
+/** Refuses an unknown option, or warns of it. Nothing is destroyed in what was meant as a dry run.
+ * @param {string} method @param {string} spelled @param {unknown} value @param {string[]} known */
+function unknownTell(method, spelled, value, known) {
+    const snake = snakeName(spelled), why = unknownName(snake, known);
+    if (STRICT.includes(method) || snake === 'dry_run' && value && /^(delete|stop)/.test(method))
+        refuse(spelled, why);
+    warnOnce(`${method}() ignores ${spelled}: ${why}`);
+}
+
 /** Returns the options under the names of the schema.
- * @param {any} given @param {Record<string, string>} kinds */
-function namedRead(given, kinds, keepsEmpty = false) {
+ * @param {string} method @param {any} given @param {Record<string, string>} kinds */
+function namedRead(method, given, kinds, keepsEmpty = false) {
     /** @type {Record<string, unknown>} */
     const read = {};
     // The getters and methods of a class are options, too.
@@ -75,9 +86,9 @@ function namedRead(given, kinds, keepsEmpty = false) {
             .filter((name) => name in given);
     for (const spelled of new Set([...Object.keys(given), ...inherited])) {
         const snake = snakeName(spelled), name = ALIASES[snake] ?? snake, value = given[spelled];
-        if (!Object.hasOwn(kinds, name))
-            refuse(spelled, unknownName(snake, Object.keys(kinds)));
-        if (value === null && kinds[name] === 'most') {
+        if (!Object.hasOwn(kinds, name)) {
+            unknownTell(method, spelled, value, Object.keys(kinds));
+        } else if (value === null && kinds[name] === 'most') {
             read[name] = 0;
         } else if (value !== null && value !== undefined) {
             const one = READERS[kinds[name]]?.(value, spelled) ?? value;
@@ -91,15 +102,16 @@ function namedRead(given, kinds, keepsEmpty = false) {
     return read;
 }
 
-/** @param {any[]} args @param {(typeof CALLS)[string]} call @returns {any[]} */
-function argumentsRead(args, {first, named}) {
+/** @param {string} method @param {any[]} args @returns {any[]} */
+function argumentsRead(method, args) {
+    const {first, named} = CALLS[method];
     const read = first.map((kind, i) => (args[i] ?? null) !== null
         ? READERS[kind]?.(args[i], kind) ?? args[i] : undefined);
     const given = args[first.length] ?? false; // `condition && {…}` may be false, too
     // map() and forEach() pass an index and their array.
     if (typeof given !== 'object' && given !== false && !isList(args.at(-1)))
         throw new TypeError('pass the options as an object');
-    const options = typeof given === 'object' ? namedRead(given, named) : {};
+    const options = typeof given === 'object' ? namedRead(method, given, named) : {};
     if (first[0] === 'ids') // a single id is checked as in any call for one task
         groupMoved({...options, id: read[0]});
     if (first[0] !== 'id' || !named.group)
@@ -112,11 +124,11 @@ function argumentsRead(args, {first, named}) {
  * fault: its promise is rejected, or its first next() is.
  * @param {any} Client */
 function checksAdd({prototype}) {
-    for (const [name, call] of Object.entries(CALLS)) {
+    for (const name of Object.keys(CALLS)) {
         const method = prototype[name];
         prototype[name] = GENERATORS.includes(name)
             ? /** @this {unknown} */ async function* (...args) {
-                const [options] = argumentsRead(args, call);
+                const [options] = argumentsRead(name, args);
                 let left = options.limit || Infinity;
                 // The id of a search is the beginning of ids, and names no group.
                 const read = name === 'search' ? options : groupMoved(options);
@@ -128,7 +140,7 @@ function checksAdd({prototype}) {
             }
             : /** @this {unknown} */ function (...args) {
                 try {
-                    return method.apply(this, argumentsRead(args, call));
+                    return method.apply(this, argumentsRead(name, args));
                 } catch (err) {
                     return Promise.reject(err);
                 }

@@ -187,7 +187,7 @@ async function act(caller, groups, action, given, options, partOf) {
     const names = Object.keys(given);
     const empty = names.filter((name) => (given[name] ?? '') === '' || given[name] === false);
     if (names.length === 0 && !HARMLESS.includes(action))
-        throw new StintError('INVALID', 'filter: is empty, and would match every task');
+        warnOnce(`the filter is empty, so ${action} applies to every task`);
     if (empty.length > 0 && (!HARMLESS.includes(action) || empty.length === names.length))
         throw new StintError('INVALID', `${empty[0]}: has no value, and would match every task`);
     const kept = {...given};
@@ -207,10 +207,18 @@ async function act(caller, groups, action, given, options, partOf) {
     for await (const {rows, scanned} of searchPages(caller, groups, f)) {
         sum.scanned += scanned;
         for (const {part, task, st} of rows)
-            if (!task.id.includes('@') && !cutsNumber(String(kept.id ?? ''), task.id) &&
+            if (!task.id.includes('@') &&
                 (skips.every(([key, value]) => task[key] !== value) ||
                  (action === 'enable' && isDoomed(st))))
                 found.set(`${part}/${task.id}`, {part, id: task.id, st});
+    }
+    const left = [...found].filter(([, {id}]) => cutsNumber(String(kept.id ?? ''), id));
+    for (const [ref] of left)
+        found.delete(ref);
+    if (left.length > 0) {
+        Object.assign(sum, {left_by_number: left.length});
+        warnOnce('the filter id ends within a number of some ids, as order-1 does in order-10, ' +
+                 'so these tasks are left out');
     }
     const nLone = action === 'requeue' && await childrenLeaveOut(caller, found, options);
     if (nLone)

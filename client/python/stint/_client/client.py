@@ -814,7 +814,8 @@ class Client:
         the counts matched, done and failed. `action` is the name of an action,
         such as "stop", "requeue" or "run-now". A deletion by `status` leaves
         the ended tasks that something needs, and one by `kind` the QUEUED ones.
-        It adds their count as needed.
+        It adds their count as needed. The filter `id` cuts no number in two:
+        order-1 leaves order-10 out, and counts it as left_by_number.
 
         A requeue warns of children whose workflows have gone on without them.
         With `skip_lone_children`, it leaves them out, and adds their count as

@@ -147,9 +147,18 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
                                           st.status == "COMPLETED")
              for t, st in search(link, filter, sweeps=True)
              if st.status in states and "@" not in t["id"]
-             and not _cuts_number(str(filter.get("id", "")), t["id"])
              and (all(t[field] != value for field, value in skips.items())
                   or action == "enable" and _is_doomed(st))}
+    left = [key for key in found
+            if _cuts_number(str(filter.get("id", "")), key[1])]
+    for key in left:
+        del found[key]
+    counts = {"matched": 0, "done": 0, "failed": 0}
+    if left:
+        counts["left_by_number"] = len(left)
+        logging.getLogger("stint").warning(
+            "the filter id ends within a number of %d ids, as order-1 does in "
+            "order-10, so these tasks are left out", len(left))
     n_lone = 0
     if action == "requeue":
         left_out, n_lone = children_left_out(
@@ -167,14 +176,13 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
         if change is not None:
             _postpone(link, postpones, (key for key in keys if found[key][1]),
                       "unneeded")
-        return _delete_spared(link, keys, change is None,
-                              {"matched": 0, "done": 0, "failed": 0}, "queued")
+        return _delete_spared(link, keys, change is None, counts, "queued")
     ended = [key for key in keys if found[key][3]]
     keys = [key for key in keys if not found[key][3]]
     refs = ["%s/%s" % (link.route(group, id), id) for group, id in keys]
     completed = {ref for ref, key in zip(refs, keys) if found[key][5]}
     refs, more = dependents_find(link, refs) if dependents else (refs, [])
-    counts = {"matched": len(keys) + len(more), "done": 0, "failed": 0}
+    counts["matched"] = len(keys) + len(more)
     if n_lone:
         counts["lone_children"] = n_lone
     if change is None:
@@ -183,4 +191,5 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
         failed = len(requeue_all(link, refs, reset, more, completed=completed))
         return {**counts, "done": counts["matched"] - failed, "failed": failed}
     _postpone(link, postpones, (key for key in keys if found[key][1]))
-    return _delete_spared(link, ended, False, _change_all(keys, change))
+    return _delete_spared(link, ended, False,
+                          {**counts, **_change_all(keys, change)})

@@ -4,6 +4,7 @@ cannot fit; the client decides about the rest."""
 from __future__ import annotations
 
 import heapq
+import logging
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime, timedelta
@@ -62,6 +63,7 @@ def _has(v: Any, text: bytes) -> bool:
 
 
 def _read(link: Link, name: str, value: Any) -> Any:
+    """Returns None for a value that no task can have."""
     option = _LIKE.get(name)
     if option == "stop_time" and str(value) in ("0", "0.0"):
         return 0  # the beginning, as over HTTP
@@ -69,7 +71,12 @@ def _read(link: Link, name: str, value: Any) -> Any:
         try:
             value = options_read({"function": "f", option: value}, 0)[option]
         except Refused as why:
-            raise Refused({name: why.errors[option]}) from None
+            if option == "stop_time" or not isinstance(value, str):
+                raise Refused({name: why.errors[option]}) from None
+            logging.getLogger("stint").warning(
+                "no task matches the filter %s: it %s", name,
+                why.errors[option])
+            return None
     if option == "stop_time":
         return max(0, int(value) + (link.now_ms() if value[0] in "+-" else 0))
     if name != "scheduled" and not isinstance(value, str):
@@ -187,7 +194,7 @@ def search(link: Link, given: Mapping[str, Any], sweeps: bool = False
         if not f["status"]:
             raise Refused({"status": "must be FAILED or TIMEOUT to look for "
                                      "errors"})
-    for row in _candidates(link, f, sweeps):
+    for row in () if None in f.values() else _candidates(link, f, sweeps):
         part, now, id, record, text, due, outcome = row
         st, error = State(record, due), _outcome(outcome)["error"]
         t = dict(status_dict(id, part, st, text, int(now) // 1000), error=error)
