@@ -40,6 +40,10 @@ enum duty {
 /* How long to wait if a broadcast has found no worker. */
 #define FIRE_AGAIN_MS 1000
 
+/* Tasks whose retention ends within the same such step are deleted together. A
+ * call for each would cost Redis a third of what the task has cost. */
+#define PRUNE_STEP_MS 1000
+
 /* A step back of Redis's clock is corrected if it is longer than this many
  * leases. After a smaller step the reaper waits, because leases from before it
  * look like leases that were renewed since. */
@@ -682,6 +686,8 @@ static void reaper_on_wake(const struct redisReply *reply,
         if (i == WAKE_REPLY_FIRE && at_ms <= redis_ms &&
             now_ms < g->fire_mono_ms)
             continue;
+        if (i == WAKE_REPLY_PRUNE)
+            at_ms += PRUNE_STEP_MS - 1 - at_ms % PRUNE_STEP_MS;
         if (at_ms < redis_ms)
             g->due |= 1 << (i - 1);
         else if (at_ms - redis_ms + 1 < wait_ms)
