@@ -10,17 +10,8 @@ import statistics
 from lives import CASES, Lives
 from server import Server
 
-# The most that each option may cost.
-GOALS = {
-    'result_ttl': 1.5,
-    'discard_results': 1.5,
-    'stop_time': 1.5,
-    'priority': 1.5,
-    'unique': 2.5,
-    'batch': 2.5,
-    'limit': 4.0,
-    'parent': 4.0,
-}
+OPTIONS = ('result_ttl', 'discard_results', 'stop_time', 'priority', 'unique',
+           'batch', 'limit', 'parent')
 
 
 def life_us(server: Server, name: str, n: int) -> float:
@@ -52,11 +43,11 @@ def measure_us(
 
 
 def measure(build: str, n: int = 10000, turns: int = 5) -> dict[str, float]:
-    """Returns the ratio for each option in GOALS. n is a multiple of 1000."""
+    """Returns the ratio for each option in OPTIONS. n is a multiple of 1000."""
     us = measure_us(
-        pathlib.Path(build, 'lua/library.lua'), ['plain', *GOALS], n, turns
+        pathlib.Path(build, 'lua/library.lua'), ['plain', *OPTIONS], n, turns
     )
-    return {name: us[name] / us['plain'] for name in GOALS}
+    return {name: us[name] / us['plain'] for name in OPTIONS}
 
 
 def main() -> None:
@@ -68,7 +59,7 @@ def main() -> None:
         '--case',
         action='append',
         choices=CASES,
-        help='default: the options that have a goal',
+        help='default: the usual options',
     )
     parser.add_argument(
         '-n', type=int, default=10000, help='tasks, a multiple of 1000'
@@ -80,14 +71,11 @@ def main() -> None:
             '-n must be a positive multiple of 1000, and -r at least 1'
         )
     us = measure_us(
-        args.library, ['plain', *(args.case or GOALS)], args.n, args.turns
+        args.library, ['plain', *(args.case or OPTIONS)], args.n, args.turns
     )
-    print(f'{"":16} {"µs":>7} {"of plain":>8} {"goal":>5}')
+    print(f'{"":16} {"µs":>7} {"of plain":>8}')
     for name, spent in us.items():
-        print(
-            f'{name:16} {spent:7.1f} {spent / us["plain"]:8.2f} '
-            f'{GOALS.get(name, ""):>5}'
-        )
+        print(f'{name:16} {spent:7.1f} {spent / us["plain"]:8.2f}')
 
 
 if __name__ == '__main__':

@@ -25,7 +25,8 @@ async def main() -> None:
             redis_pool=pool, max_jobs=turn.concurrency(100),
             poll_delay=turn.POLL_S if turn.may_poll_fast else 0.5,
             max_tries=1 + turn.RETRIES,
-            keep_result=60 if turn.has_results else 0, log_results=False)
+            keep_result=turn.kept_s if turn.has_results else 0,
+            log_results=False)
         turn.go()
         await worker.async_run()
     elif turn.what == "mix":

@@ -12,7 +12,7 @@ const options = {
   getEvents: asks,
   sendEvents: hasResults,
   storeJobs: false,
-  removeOnSuccess: what !== 'attend' && what !== 'mixed',
+  removeOnSuccess: what !== 'mixed',
   activateDelayedJobs: what === 'mixed',
   delayedDebounce: 20,
 };

@@ -7,7 +7,8 @@ import {
 const { Queue, QueueEvents, Worker } = load('bullmq');
 const connection = { path: address, maxRetriesPerRequest: null };
 const options = {
-  attempts: 1 + RETRIES, removeOnComplete: !hasResults, removeOnFail: true,
+  attempts: 1 + RETRIES, removeOnFail: true,
+  removeOnComplete: what === 'day' ? { count: 100 } : !hasResults,
 };
 const CHUNK = 250;
 const CONCURRENCY = concurrency(200);

@@ -13,6 +13,7 @@ app = celery.Celery("bench", broker=URL,
                     backend=URL if turn.has_results else None)
 app.conf.update(
     task_ignore_result=not turn.has_results,
+    result_expires=turn.kept_s,
     task_acks_late=True,  # acknowledged after the handler, as the others
     task_default_queue="bench",
     worker_prefetch_multiplier=0,

@@ -17,7 +17,8 @@ broker = RedisBroker(client=client, middleware=[Retries()])
 dramatiq.set_broker(broker)
 if turn.has_results:
     broker.add_middleware(
-        Results(backend=RedisBackend(client=client), store_results=True))
+        Results(backend=RedisBackend(client=client), store_results=True,
+                result_ttl=turn.kept_s * 1000))
 noop = dramatiq.actor(turn.handle, queue_name="bench", max_retries=turn.RETRIES)
 mixed = {name: dramatiq.actor(turn.handle, actor_name=name, queue_name="bench",
                               max_retries=turn.RETRIES)

@@ -5,9 +5,11 @@ import huey
 
 import python_turn as turn
 
-app = huey.RedisHuey("bench", url=f"unix://{turn.address}", blocking=True,
-                     results=turn.has_results,
-                     notify_result=turn.what in ("serve", "ask"))
+kind, kept = ((huey.RedisExpireHuey, {"expire_time": turn.kept_s})
+              if turn.is_day else (huey.RedisHuey, {}))
+app = kind("bench", url=f"unix://{turn.address}", blocking=True,
+           results=turn.has_results,
+           notify_result=turn.what in ("serve", "ask"), **kept)
 noop = app.task(retries=turn.RETRIES)(turn.handle)
 mixed = {name: app.task(retries=turn.RETRIES, name=name)(turn.handle)
          for name in turn.FUNCTIONS}

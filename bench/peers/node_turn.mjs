@@ -11,7 +11,7 @@ const SLEEP_MS = 50; // in each of them
 export const RETRIES = 3; // that each task may have
 export const CALLERS = 100; // of `many`
 const CROWD = 16; // connections of `flood`
-const DAY_WARM_UP = 20;
+const DAY_WARM_UP = 1000;
 
 // Packages are where bench/compare has installed them.
 export const load = createRequire(process.env.STINT_BENCH_NPM + '/');
@@ -88,15 +88,20 @@ export async function sendMix(connect) {
   process.exit();
 }
 
-async function sendDay(sendOne) {
-  for (let i = 0; i < DAY_WARM_UP; i++) await sendOne(payload(), i);
-  await go();
-  const cpu = process.cpuUsage();
+async function sendSteadily(sendOne, n) {
   const from = now();
-  for (let i = 0; i < tasks; i++) {
+  for (let i = 0; i < n; i++) {
     sleepUntil(from + BigInt(Math.round(i * 1e9 / rate)));
     await sendOne(payload(), i);
   }
+}
+
+async function sendDay(sendOne) {
+  await sendSteadily(sendOne, DAY_WARM_UP);
+  await go();
+  const cpu = process.cpuUsage();
+  const from = now();
+  await sendSteadily(sendOne, tasks);
   const { user, system } = process.cpuUsage(cpu);
   answer({ tasks, seconds: seconds(from, now()), cpu_s: (user + system) / 1e6 });
 }

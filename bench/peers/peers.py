@@ -66,6 +66,7 @@ class Peer:
     turn: type = Turn
     program: str = ""  # of the build directory, which it needs
     redis: tuple = (7, 0)  # the oldest that it accepts
+    has_yesterday: bool = False  # `day` begins with Stint's tasks of a day ago
 
     def rows(self):
         counted = [row for row, n in asdict(self.counts).items() if n]
@@ -165,7 +166,7 @@ def own_table(build: str) -> list[Peer]:
         # Also tried: no threads, with and without --prefetch 200; 16 threads.
         Peer(
             **python("stint-python", "stint_turn.py"), title="Stint",
-            role="stint", left=queued, more_rows=EVERYDAY,
+            role="stint", left=queued, more_rows=EVERYDAY, has_yesterday=True,
             counts=Counts(10000, 10000, singly=4000, together=25000,
                           mixed=5000),
             workers={"work": python_worker("--processes 1 --threads 64"),
@@ -184,7 +185,7 @@ def own_table(build: str) -> list[Peer]:
              counts=Counts(singly=4000, together=40000)),
         on_node(
             "stint-node", "stint.mjs", title="Stint", role="stint",
-            left=queued, program=stint, npm=NODE_REDIS,
+            left=queued, program=stint, npm=NODE_REDIS, has_yesterday=True,
             counts=Counts(25000, 25000, singly=8000, together=50000,
                           mixed=12000, flood=8000),
             workers={"work": node_worker("--concurrency 200"),
@@ -207,12 +208,22 @@ def with_limit(peer: Peer) -> Peer:
         more_rows=tuple(row for row in peer.more_rows if row == "day"))
 
 
+def with_short_ttl(peer: Peer) -> Peer:
+    """Stint keeps the id of a task that it deletes within an hour."""
+    return replace(
+        peer, key=f"{peer.key}-ttl", role="variant", counts=Counts(),
+        remark="with a short `result_ttl`", more_rows=("day",),
+        argv=["env", "STINT_BENCH_TTL=1", *peer.argv], has_yesterday=False)
+
+
 def table(build):
     """All of them, in the order of the turns. build: the build directory."""
     order = ("C", "Python", "Node.js", "other")
     peers = []
     for peer in own_table(build) + peer_table():
         peers += [peer, with_limit(peer)] if peer.role == "stint" else [peer]
+        if peer.key == "stint-node":
+            peers.append(with_short_ttl(peer))
     return sorted(peers, key=lambda peer: order.index(peer.language))
 
 

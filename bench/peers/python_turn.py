@@ -17,7 +17,7 @@ RETRIES = 3         # that each task may have
 CALLERS = 100       # of `many`
 AT_ONCE = 64        # runs of `wait`
 SLEEP_S = 0.05      # in each of them
-DAY_WARM_UP = 20
+DAY_WARM_UP = 1000
 FUNCTIONS = [f"noop{k}" for k in range(10)]  # of the mixed tasks
 
 address, what = sys.argv[1:3]
@@ -26,6 +26,8 @@ rate = float(sys.argv[4]) if len(sys.argv) > 4 else 0
 is_worker = what in ("work", "wait", "listen", "serve", "attend", "mixed")
 has_results = what in ("serve", "ask", "day", "attend", "mix", "mixed")
 asks = what == "ask"
+is_day = what in ("day", "attend")
+kept_s = 1 if is_day else 60  # a result
 may_poll_fast = what != "attend"  # which would cost Redis more than the tasks
 
 
@@ -61,12 +63,16 @@ def paced() -> Iterator[str]:
 
 def day() -> Iterator[str]:
     """Yields each payload of `day` when it is due, then answers."""
-    yield from [PAYLOAD] * DAY_WARM_UP
+    def steadily(n: int) -> Iterator[str]:
+        start_s = time.monotonic()
+        for i in range(n):
+            time.sleep(max(start_s + i / rate - time.monotonic(), 0))
+            yield PAYLOAD
+
+    yield from steadily(DAY_WARM_UP)
     go()
     start_ns = time.monotonic_ns()
-    for i in range(tasks):
-        time.sleep(max(i / rate - (time.monotonic_ns() - start_ns) / 1e9, 0))
-        yield PAYLOAD
+    yield from steadily(tasks)
     answer(start_ns, [])
 
 

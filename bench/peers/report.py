@@ -115,7 +115,7 @@ def results_new(rounds, seconds, quick, redis_version):
         "seconds": seconds,    # of pick-ups, in each turn
         "quick": quick,        # small counts, for trying out
         "peers": {},           # key: title, version, settings, values, ...
-        "costs": {},           # option: ratio, most
+        "costs": {},           # option: ratio
         "memory": {},          # kind of task: bytes
         "left_out": {},        # key: reason
     }

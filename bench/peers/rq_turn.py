@@ -12,8 +12,8 @@ import python_turn as turn
 
 CHUNK = 500
 HANDLER = "python_turn.handle"
-JOB = {"result_ttl": 60 if turn.has_results else 0, "failure_ttl": 0,
-       "retry": rq.Retry(max=turn.RETRIES)}
+JOB = {"result_ttl": turn.kept_s if turn.has_results else 0,
+       "failure_ttl": 0, "retry": rq.Retry(max=turn.RETRIES)}
 
 
 def work(queue):

@@ -27,6 +27,9 @@ await client.workers(); // connects, as the peers do before they begin
 if (hasLimit) await client.setLimit('api', { group: 'bench', running: 5 });
 if (isMix) {
   await sendMix(mixer);
+} else if ('STINT_BENCH_TTL' in process.env) {
+  const brief = noop.options({ result_ttl: 1 });
+  await sendAll((text) => brief.delay(text));
 } else if (hasLimit) {
   await sendAll((text, i) => noop.options(limits(i)).delay(text));
 } else if (what === 'queue') {

@@ -15,7 +15,8 @@ URL = f"unix://{turn.address}"
 broker = RedisStreamBroker(URL, queue_name="bench", xread_count=100)
 broker.add_middlewares(SimpleRetryMiddleware())
 if turn.has_results:
-    broker = broker.with_result_backend(RedisAsyncResultBackend(URL))
+    broker = broker.with_result_backend(
+        RedisAsyncResultBackend(URL, result_ex_time=turn.kept_s))
 
 
 @broker.task(task_name="noop", retry_on_error=True, max_retries=turn.RETRIES)

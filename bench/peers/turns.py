@@ -28,21 +28,27 @@ A worker's seconds are from the first task's start to the last one's end.
 
 Workers, `each`, `many`, `day` and `flood` first print "ready" and wait for a
 line on stdin, so that starting an interpreter is not counted. Before that,
-`each` and `many` warm up with half as many tasks, and `day` with 20. They may
+`each` and `many` warm up with half as many tasks, and `day` with 1,000. They may
 add "cpu_s" to their answer: the CPU time since that line. The turn ends the
-workers."""
+workers.
+
+In `day`, each new task displaces a finished one, as from the second day on. The
+peers keep a result for a second, or the last hundred. Stint finds the tasks of
+the day before, or with STINT_BENCH_TTL in its environment keeps a result for a
+second, too."""
 
 import contextlib
 import math
 import time
 
+import yesterday
 from child import Failed
 
 LIMIT_S = 30  # for any one answer
 RATE = 100    # of lone tasks, a second
 WARM_UP = 30  # lone tasks before those that count
 DAY_RATE = 200    # tasks a second
-DAY_WARM_UP = 20  # tasks before those that count
+DAY_WARM_UP = 1000  # tasks before those that count, until deletions have begun
 CROWD = 16    # processes or connections that queue one at a time
 SETTLE_S = 0.3  # for a worker to begin waiting
 WAITING_PER_S = 1280  # the limit of `wait`: 64 at once, 50 ms each
@@ -158,6 +164,8 @@ class Turn:
     def day(self) -> None:
         server, n = self.server, self.n_day
         server.fresh()
+        if self.peer.has_yesterday:
+            yesterday.fill(server, DAY_RATE, n / DAY_RATE + LIMIT_S)
         with self.ready("attend", DAY_WARM_UP + n) as (worker,):
             worker.go()
             with self.ready("day", n, DAY_RATE) as (client,):
