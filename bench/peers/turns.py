@@ -28,8 +28,8 @@ A worker's seconds are from the first task's start to the last one's end.
 
 Workers, `each`, `many`, `day` and `flood` first print "ready" and wait for a
 line on stdin, so that starting an interpreter is not counted. Before that,
-`each` and `many` warm up with half as many tasks, and `day` with 1,000. They may
-add "cpu_s" to their answer: the CPU time since that line. The turn ends the
+`each` and `many` warm up with half as many tasks, and `day` with 1,000. They
+may add "cpu_s" to their answer: the CPU time since that line. The turn ends the
 workers.
 
 In `day`, each new task displaces a finished one, as from the second day on. The
