@@ -215,7 +215,7 @@ struct executor *inline_executor_new(const struct inline_options *o)
     static const struct executor_ops ops = {
         "inline",     inline_start, inline_stop,  inline_tick,
         inline_close, inline_news,  inline_saved, NULL,
-        NULL,         NULL,         NULL};
+        NULL,         NULL,         NULL,         NULL};
     struct inline_executor *e = calloc(1, sizeof(*e));
     if (e == NULL)
         return NULL;

@@ -1176,7 +1176,7 @@ export class Client {
     command(verb: 'disable' | 'resume' | 'terminate' | 'kill',
             which: OfGroup & {worker?: string; limit?: number; all?: boolean}):
         Promise<Pick<WorkerStatus, 'name' | 'host' | 'pid' | 'groups'>[]>;
-    /** Gives no more tasks of the group to workers. The tasks that workers already have
+    /** Gives no more tasks of the group to workers. The tasks that are already running
      * go on. */
     pauseGroup(group: string): Promise<void>;
     /** Lets workers take the tasks of a paused group again. */

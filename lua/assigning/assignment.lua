@@ -32,6 +32,10 @@ local read_room = memo.of(function(text)
             has_suspect = suspect ~= '', rests = rests ~= '', collects = collects ~= ''}
 end)
 
+-- A task whose stop_time is nearer than this could miss it while it waits in a worker.
+local STOP_SOON_MS = 2000
+local BANG = byte('!')
+
 function assignment.new(base, argv, now, now_us)
     local w, worker, known = hooks.writer(base, 'assign'), argv[3], {}
     local k, room, n_prefetch = keys.of(base), read_room(argv[5]), argv[6] + 0
@@ -39,6 +43,8 @@ function assignment.new(base, argv, now, now_us)
     for i = 7, #argv do
         known[argv[i]] = true
     end
+    local last = argv[#argv]
+    local n_ready = byte(last) == BANG and tonumber(string.match(last, '^!ready:(%d+)$'))
     return {
         w = w, base = base, k = k, argv = argv, now = now, now_us = now_us, now_text = now_text,
 
@@ -49,6 +55,7 @@ function assignment.new(base, argv, now, now_us)
         -- later to the function's tally: see tally_for().
         known = known,
         n_run = room.n_run, n_wanted = room.n_run + n_prefetch, n_copies = room.n_copies,
+        n_ready = n_ready, -- how many tasks can begin at once, if those are fewer than n_run
         has_suspect = room.has_suspect, rests = room.rests, collects = room.collects,
 
         -- What the worker has got so far. `states`, `running` and `assigned` are lists of the
@@ -60,7 +67,8 @@ function assignment.new(base, argv, now, now_us)
         has_more = false, -- whether another call might get more tasks at once
         states = list(w, 'HSET', k.STATE),
         running = list(w, 'SADD', base .. keys.RUNNING_OF .. worker),
-        assigned = n_prefetch > 0 and list(w, 'SADD', base .. keys.ASSIGNED_OF .. worker),
+        assigned = (n_prefetch > 0 or n_ready)
+            and list(w, 'SADD', base .. keys.ASSIGNED_OF .. worker),
         -- assigning/queues.lua adds fields that describe the group.
     }
 end
@@ -87,6 +95,16 @@ function assignment.tally_for(a, task, r)
     return known[fn]
 end
 
+-- Call it for each kind of task if a.n_ready is set. `taken` tasks come before this one. If the
+-- task must not be RUNNING while it waits in the worker, only tasks that can begin at once become
+-- RUNNING from now on.
+local function keep_from_waiting(a, taken, fn, stop_time, line)
+    if a.known['!wait:' .. fn] or stop_time and stop_time - a.now < STOP_SOON_MS
+        or line and limits.has_rate(a.w, {limits = line}) then
+        a.n_run, a.n_ready = math.min(a.n_run, math.max(a.n_ready, taken)), nil
+    end
+end
+
 -- Changes the record `r` to say that the worker has the task, and returns the record as text.
 local function next_record(a, status, id, r, tally)
     r.fence = r.fence + 0 < a.now_us and a.fence or records.next_fence(r, a.now_us)
@@ -111,6 +129,9 @@ end
 -- Gives a task to the worker, and adds it to the reply. The caller removes the task from its
 -- queue.
 function assignment.take(a, id, task, r, tally, is_copy)
+    if a.n_ready and not is_copy then
+        keep_from_waiting(a, a.taken, tally.fn, records.deadline(r), r.limits)
+    end
     local status = (is_copy or a.taken < a.n_run) and 'RUNNING' or 'ASSIGNED'
     local record = next_record(a, status, id, r, tally)
     local event = a.w.events ~= false and events.id_list(a.w, status, a.worker, r.fence, tally.fn)
@@ -150,7 +171,8 @@ function assignment.take_simple(a, due, from)
         end
         -- A member of a batch may have no record. Its payload then ends with "batch":"NAME"}.
         local its_batch = not its_text and byte(task, -2) == QUOTE and payloads.batch_of(task)
-        if its_text ~= text or not text and (scores[i] ~= score or its_batch ~= batch) then
+        local is_new = its_text ~= text or not text and (scores[i] ~= score or its_batch ~= batch)
+        if is_new then
             text, score, batch = its_text, scores[i], its_batch
             local under, running
             rules, due_at, tail, stop_time, line, under, running =
@@ -163,12 +185,22 @@ function assignment.take_simple(a, due, from)
             record = status .. a.holder .. due_at .. ' ' .. start .. ' 0' .. tail
             expiry = stop_time and starts and list(w, 'ZREM', a.base .. keys.EXPIRY)
         end
-        if rules ~= tally_rules or find(task, prefix, 1, true) ~= 1 then
+        local has_new_tally = rules ~= tally_rules or find(task, prefix, 1, true) ~= 1
+        if has_new_tally then
             tally = task ~= damage.LOST and assignment.tally_for(a, task, rules)
             if not tally or a.breakers and a.breakers[tally.fn] then
                 break
             end
             prefix, tally_rules = tally.prefix, rules
+        end
+        if (is_new or has_new_tally) and starts and a.n_ready then
+            keep_from_waiting(a, a.taken + i - from, tally.fn, stop_time, line)
+            last = math.min(last, from - 1 - a.taken + a.n_run)
+            if i > last then
+                break
+            end
+        end
+        if has_new_tally then
             event = w.events ~= false and events.id_list(w, status, a.worker, a.fence, tally.fn)
         end
         if tally ~= first_tally or due_at ~= first_due then

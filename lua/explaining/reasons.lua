@@ -199,6 +199,9 @@ local function explain_position(e, group)
         say(e, 'broadcast_due')
         return
     end
+    if e.r.suspect_losses then
+        say(e, 'suspect_waits')
+    end
     e.ended = group.ended > 0 and group.ended or nil
     if e.ahead == 0 then
         say(e, 'next_in_line')

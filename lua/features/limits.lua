@@ -234,7 +234,7 @@ local function runs_in_order(w, r)
     return false
 end
 
-local function has_rate(w, r)
+function limits.has_rate(w, r)
     for _, name in ipairs(limits.names(r.limits)) do
         if limits.of(w, name).rate then
             return true
@@ -666,7 +666,7 @@ function limits.line_up(w, id, r, score)
             r.former_slot = r.slot
         end
         r.slot, r.passed_under, r.turn_in_line = nil, nil, nil
-    elseif r.is_waking and has_rate(w, r) and not runs_in_order(w, r) then
+    elseif r.is_waking and limits.has_rate(w, r) and not runs_in_order(w, r) then
         -- It has given up its place for its children, but must not stand behind tasks that wait
         -- for the rate.
         r.keeps_place = '1'

@@ -30,6 +30,27 @@ TEST(test_from_every_state)
     }
 }
 
+/* The worker asks for three tasks, and only one of them can begin at once. */
+TEST(test_what_must_not_wait_as_running_is_assigned)
+{
+    static const struct {
+        const char *stop_time, *rules, *word, *status;
+    } rows[] = {{"", "", "!wait:g", "RUNNING"},
+                {"", "", "!wait:f", "ASSIGNED"},
+                {"", "level=5", "!wait:f", "ASSIGNED"},
+                {"+60000", "", "!wait:g", "RUNNING"},
+                {"+1000", "", "!wait:g", "ASSIGNED"},
+                {"+1000", "level=5", "!wait:g", "ASSIGNED"}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        rules_clean(NULL);
+        rules_queue_at("a", "f", "-2", rows[i].stop_time, rows[i].rules);
+        rules_queue_at("b", "f", "-1", rows[i].stop_time, rows[i].rules);
+        ASK("assign", "w1", "token", "3", "0", "f", rows[i].word, "!ready:1");
+        assert_string_equal(rules_status("a"), "RUNNING");
+        assert_string_equal(rules_status("b"), rows[i].status);
+    }
+}
+
 TEST(test_who_collects_leaves_other_functions)
 {
     rules_queue_at("x", "ff", "-50", "", "");

@@ -58,6 +58,19 @@ TEST(test_of_another_worker)
     ASSERT_NO_WRITE(EXPECT("STALE", "start", "w1", "a", rules_ticket("a")));
 }
 
+TEST(test_in_a_paused_group_tasks_go_back_in_their_order)
+{
+    rules_queue("b", "");
+    rules_queue("a", "");
+    assert_string_equal(rules_assign("w1", 0, 2, "f"), "b a");
+    ASK("pause_group");
+    EXPECT("STALE STALE", "start", "w1", "b", rules_ticket("b"), "a",
+           rules_ticket("a"));
+    assert_string_equal(rules_status("a"), "QUEUED");
+    ASK("resume_group");
+    assert_string_equal(rules_assign("w2", 2, 0, "f"), "b a");
+}
+
 TEST(test_past_stop_time)
 {
     rules_queue_at("a", "f", "+0", "+1000", "");

@@ -153,6 +153,16 @@ TEST(test_reasons_of_the_fleet)
                         "QUEUED 1 1 [[in_line,ahead,1,left,60000]]");
 }
 
+TEST(test_a_suspect_waits_for_other_suspects)
+{
+    rules_queue("a", "");
+    rules_is_quick = 1; /* The record does not match the task's set. */
+    rules_redis("HSET {stint:main}:state a %s",
+                "QUEUED 0 - - " T0 " 0 0 lost=2");
+    assert_string_equal(reasons("a", "11400", ""),
+                        "QUEUED 0  [[suspect_waits],[next_in_line]]");
+}
+
 TEST(test_reasons_of_records)
 {
     static const char *const rows[][2] = {

@@ -362,6 +362,7 @@ struct sim_run {
     uint64_t fence;
     char ticket[40];
     struct sim_life *life; /* who was given it */
+    int64_t given_ms;      /* when; mono */
     enum sim_fate fate;    /* how Redis took the fence away */
     struct run *run;       /* while it runs: the worker's */
     struct sim_executor *executor;

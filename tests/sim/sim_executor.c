@@ -36,6 +36,7 @@ struct sim_run *sim_run_note(struct sim *s, struct sim_task *t,
     r->missed = t->rec.missed;
     memcpy(r->ticket, t->rec.ticket, sizeof(r->ticket));
     r->life = life;
+    r->given_ms = s->now_ms;
     const struct task_type *type =
         life->dead
             ? NULL

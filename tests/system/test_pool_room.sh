@@ -24,9 +24,9 @@ until_true 30 "and end" completed 124
 queue_many 2 long shared '["wait", "go3"]'
 until_true 10 "both processes are busy" noted "run long" 2
 queue_many 5 b alone '["pid"]'
-until_true 10 "one task waits for a process" has_status RUNNING b1
 queue_many 5 t shared '["pid"]'
-equal "and only one" 3 "$(count_status RUNNING)"
+ends COMPLETED t{1..5}
+equal "no task that waits for a process is RUNNING" 2 "$(count_status RUNNING)"
 touch go3
 until_true 30 "all end" completed 136
 leave "$one"
@@ -40,9 +40,9 @@ serve ahead --python x --concurrency 64 --processes 2
 until_true 60 "the quick runs end" completed 336
 until_true 10 "two slow ones begin" noted "run z" 2
 most_are_queued() {
-    [ "$(count_status QUEUED)" -ge 37 ]
+    [ "$(count_status QUEUED)" -ge 38 ]
 }
-until_true 10 "at most one waits in the worker" most_are_queued
+until_true 10 "none waits in the worker" most_are_queued
 touch go5
 until_true 30 "all end" completed 376
 equal "each has run once" 40 "$(count_notes "run z")"
@@ -91,24 +91,6 @@ counts_are() {
 until_true 20 "three tasks run, and one slot is busy" counts_are "3 1"
 touch go6
 ends COMPLETED g1 g2 g3
-leave
-
-# A run that had to wait for its process keeps its start_time.
-echo '{"tasks": {"alone": {"child": ["python3", "stint.py"], "concurrency": 2}}}' \
-    >worker.json
-serve late --config worker.json --concurrency 2
-queue first alone '["wait", "go4"]' --timeout 900
-until_true 10 "one process is busy" noted "run first"
-touch loading
-loads=$(count_notes load)
-queue waits alone '["pid"]'
-until_true 10 "another starts" noted load $((loads + 1))
-before=$(field start_time waits)
-sleep 0.1
-rm loading
-ends COMPLETED waits
-equal "its start_time stays" "$before" "$(field start_time waits)"
-touch go4
 leave
 fsck_clean
 passed

@@ -69,8 +69,8 @@ queue unknown typo '["pid"]'
 until_true 10 "the first process works" noted "run holds"
 touch broken
 queue_many 3 g alone '["pid"]'
-until_true 10 "the others give their tasks back" \
-    logged grows "it did not reach its function"
+until_true 10 "the others fail to start" logged grows "it cannot load its tasks"
+until_true 10 "and their tasks go back" has_status QUEUED g3
 touch go2
 ends COMPLETED holds g{1..3}
 equal "a function that the child lacks waits" QUEUED "$(field status unknown)"

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/random.h>
 
 #include "err.h"
@@ -53,6 +54,8 @@ int assigned_take(struct worker_group *g, struct config *config,
         held_move(&w->held, h, HELD_DONE);
     else if (h->state == HELD_STARTING)
         held_begin(w, h);
+    else
+        h->run_mono_ms = w->clock.mono_ms();
     return is_cast;
 }
 
@@ -65,12 +68,19 @@ static void share_count(struct worker_group *g, int n)
     g->head->share.turn = g->share.part_turn = ++g->worker->groups.n_turns;
 }
 
+void assigned_refund(struct worker_group *g)
+{
+    struct served_groups *groups = &g->worker->groups;
+    g->head->share.used -= group_share_cost(g, 1);
+    groups->used = MIN(groups->used, g->head->share.used);
+}
+
 /* A change of a prefetched task puts it back into its queue. If changes come
  * faster than slots, we would prefetch it again and again, and never start it. So
  * we prefetch nothing until we have asked its group for a task to start at once. */
 void assigned_lose(struct worker_group *g)
 {
-    g->head->share.used -= group_share_cost(g, 1);
+    assigned_refund(g);
     g->lost_prefetched = g->is_hungry = 1;
 }
 
@@ -139,6 +149,39 @@ char *args_add_functions(struct args *a, const struct worker *w,
     return sealed;
 }
 
+/* If not all of the n tasks to run could begin at once, adds the words that say
+ * how many could. Beyond these, Redis leaves a task ASSIGNED if it depends on the
+ * moment of its start, or needs a further process. The caller frees the result. */
+static char *args_add_ready(struct args *a, const struct worker *w, int n,
+                            int n_prefetch, int least)
+{
+    const struct config *c = w->config;
+    int asked = worker_asked_slots(w) - n - n_prefetch; /* by earlier calls */
+    int ready = c->concurrency - worker_used_slots(w) - worker_surplus(w);
+    size_t cap = sizeof("!ready:2147483647");
+    for (const struct task_type *t = c->types; t < c->types + c->n_types; t++) {
+        if (t->room >= least && c->n_pools > 0)
+            ready = MIN(ready, t->ready);
+        if (t->room >= least && t->may_grow)
+            cap += sizeof("!wait:") + strlen(t->name);
+    }
+    if (n == 0 || ready - asked >= n)
+        return NULL;
+    char *words = malloc(cap), *at = words;
+    check(words != NULL);
+    for (const struct task_type *t = c->types; t < c->types + c->n_types; t++)
+        if (t->room >= least && t->may_grow && t->ready - asked < n) {
+            int len =
+                snprintf(at, cap - (size_t)(at - words), "!wait:%s", t->name);
+            args_add_str(a, at);
+            at += len + 1;
+        }
+    snprintf(at, cap - (size_t)(at - words), "!ready:%d",
+             MAX(ready - asked, 0));
+    args_add_str(a, at);
+    return words;
+}
+
 /* Sends the assign that the last of g->asks describes. It leaves out functions
  * with less room than `least`. */
 static void assign_send(struct worker_group *g, const char *slots,
@@ -157,8 +200,11 @@ static void assign_send(struct worker_group *g, const char *slots,
     char *sealed = args_add_functions(&a, w, types, n_types, least);
     if (zones_are_avoided(w))
         args_add_str(&a, "!zone");
+    char *ready = args_add_ready(
+        &a, w, g->asks[g->assigning - 1].n - n_prefetch, n_prefetch, least);
     script_call(w->redis.caller, SCRIPT_ASSIGN, g->name, &a, on_assign, g);
     args_close(&a);
+    free(ready);
     free(sealed);
 }
 

@@ -218,6 +218,8 @@ static size_t limits_bytes(const struct held *h)
 static int may_start(const struct worker *w, const struct held *h)
 {
     return !h->group->must_list && !h->group->is_listing &&
+           !(h->type->pool != NULL && held_needs_ready(w, h) &&
+             h->type->ready == 0) &&
            !(w->rooms.is_tight && h->config == w->config && h->type->room <= 0);
 }
 

@@ -36,7 +36,12 @@ struct task_type {
     /* A checksum of that module's file, or 0 if that is not known. */
     int64_t source;
     /* The rest is for decide/rooms.c. */
-    int room;       /* how many runs can start now, or ROOM_DOWN */
+    int room; /* how many runs can start now, or ROOM_DOWN */
+    /* How many of these a loaded process can begin at once, or INT_MAX. */
+    int ready;
+    int may_grow;   /* Some of the room needs a further process. */
+    int n_awaiting; /* how many of its ASSIGNED tasks wait only for a process */
+    int64_t rest_mono_ms; /* Until then, it has only the room that is ready. */
     int is_omitted; /* An assign has left it out, so its tasks may wait. */
     int has_marker; /* We have taken a marker of its parked tasks. */
 };

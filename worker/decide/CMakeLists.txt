@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Decides what a worker does next.
 target_sources(stintworker PRIVATE
+  assigned.c
   collect.c
   drain.c
   leave.c

@@ -21,7 +21,9 @@ void share_slots(struct worker *w, int slots, int prefetch);
 /* rooms.c. Asks the executors what they can start. Fills w->rooms, and the room
  * of each function. */
 void rooms_look(struct worker *w);
-/* Returns how many tasks could start, whatever their functions are. */
+/* Has the function's pool prepare processes for n ASSIGNED tasks. */
+void rooms_expect(const struct worker *w, const struct task_type *t, int n);
+/* Returns how many tasks could begin at once, whatever their functions are. */
 int rooms_for_any(const struct worker *w);
 /* Returns 1 if the offers and assigns under way may fill the room of a
  * function. */
@@ -38,6 +40,10 @@ void rooms_assign(struct worker *w, struct worker_group *g, int least, int n,
 /* Returns 1 if tasks may be parked that the worker will take when it has
  * room. */
 int rooms_keep_tasks_waiting(const struct worker *w);
+
+/* assigned.c. Starts ASSIGNED tasks, has processes prepared for them, or
+ * releases them. */
+int64_t assigned_tick(struct worker *w, int64_t now_ms);
 
 /* offers.c. Returns 1 if the group's next report is to offer a slot. */
 int offer_fits_report(const struct worker_group *g);

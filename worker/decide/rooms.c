@@ -9,6 +9,7 @@
  * - A wide assign asks for all free slots. It follows one that brought tasks of
  *   a function with much room, if more are due. */
 #include <limits.h>
+#include <sys/param.h>
 
 #include "decide/decide.h"
 #include "held/gathering.h"
@@ -44,15 +45,29 @@ static int room_of(const struct worker *w, const struct room_query *q,
         return ROOM_DOWN;
     if (q->n + q->n_taken >= w->config->concurrency)
         return INT_MAX; /* the slots are the tighter bound */
-    if (q->is_brisk)
+    if (q->is_brisk && !w->slots.is_held_back)
         n += q->n_ahead > w->slots.ahead ? q->n_ahead : w->slots.ahead;
     return n > 0 ? n : 0;
+}
+
+/* Notes how much of the function's room is ready, and takes from q->n what it
+ * may not use now. */
+static void ready_note(struct worker *w, struct task_type *t,
+                       struct room_query *q, int claims)
+{
+    t->ready = MAX(q->n - q->n_unready - claims, 0);
+    t->may_grow = q->n_unready > 0;
+    if (t->may_grow && w->clock.mono_ms() < t->rest_mono_ms)
+        q->n -= q->n_unready;
+    else
+        q->n -= MIN(q->n_unready, t->n_awaiting);
 }
 
 static void room_note(struct worker *w, struct task_type *t)
 {
     struct worker_rooms *r = &w->rooms;
     r->is_tight |= t->room != INT_MAX;
+    r->ready = MIN(r->ready, t->ready);
     r->n_full += t->room == 0;
     r->n_down += t->room == ROOM_DOWN;
     if (t->room > r->widest)
@@ -125,6 +140,7 @@ void rooms_look(struct worker *w)
     int has_processes = c->n_pools > 0 || c->executors[EXECUTOR_PROGRAM];
     r->is_tight = r->narrowest = r->n_full = r->n_down = 0;
     r->widest = r->least = ROOM_DOWN;
+    r->ready = INT_MAX;
     r->look++;
     if (c->awaits_functions && room_ask(w, &c->any, &q)) {
         q.lack = NULL; /* "*" is no function that a child could lack. */
@@ -133,11 +149,12 @@ void rooms_look(struct worker *w)
     for (int i = 0; i < c->n_types && has_processes; i++) {
         struct task_type *t = &c->types[i];
         int was_down = t->room == ROOM_DOWN;
-        t->room = INT_MAX;
+        t->room = t->ready = INT_MAX;
         t->has_marker &= has_marker;
         if (room_ask(w, t, &q)) {
             claims = t->pool == pool ? claims : pool_claims(w, t->pool);
             pool = t->pool;
+            ready_note(w, t, &q, claims);
             t->room = room_of(w, &q, claims);
             has_trouble = has_trouble || trouble_note(w, &q);
         }
@@ -152,14 +169,22 @@ void rooms_look(struct worker *w)
         prefetched_release(w);
 }
 
+void rooms_expect(const struct worker *w, const struct task_type *t, int n)
+{
+    struct executor *e = w->config->executors[t->runs_on];
+    const struct room_query q = {.how = config_how(t),
+                                 .function = t->name,
+                                 .collects = t->collect.tasks > 0};
+    if (e->ops->expect != NULL)
+        e->ops->expect(e, &q, n + pool_claims(w, t->pool));
+}
+
 /* ---- Choosing ------------------------------------------------------------ */
 
 int rooms_for_any(const struct worker *w)
 {
     const struct worker_rooms *r = &w->rooms;
-    return !r->is_tight                ? INT_MAX
-           : r->n_full + r->n_down > 0 ? 0
-                                       : r->narrowest;
+    return r->is_tight && r->n_full + r->n_down > 0 ? 0 : r->ready;
 }
 
 int rooms_are_asked_for(const struct worker *w)
@@ -171,7 +196,8 @@ int rooms_are_asked_for(const struct worker *w)
 
 int rooms_prefetch(const struct worker *w)
 {
-    if (w->is_disabled || (w->rooms.is_tight && w->rooms.widest == ROOM_DOWN))
+    if (w->is_disabled || w->slots.are_slow ||
+        (w->rooms.is_tight && w->rooms.widest == ROOM_DOWN))
         return 0;
     /* A group cannot take its share while its assign is under way. */
     for (int i = 0; w->slots.prefetch > 0 && i < w->groups.n; i++) {

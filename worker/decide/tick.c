@@ -10,9 +10,9 @@
 
 /* C functions may take microseconds, less than a call to Redis. So a worker
  * without programs takes more tasks than it has slots: as many as it runs in
- * AHEAD_MS at its present rate. These tasks are RUNNING at once. To prefetch
- * them instead would save no time, as each then needs `start`, a call like
- * `assign`. */
+ * AHEAD_MS at its present rate. These tasks are RUNNING at once, unless they
+ * depend on the moment of their start (assigned.c). To prefetch them instead
+ * would save no time, as each then needs `start`, a call like `assign`. */
 #define AHEAD_MS  5
 #define AHEAD_MAX 2000
 #define LULL_MS   2 /* see lull_end_ms */
@@ -131,16 +131,6 @@ static int64_t tick_saves(struct worker *w, int64_t now_ms)
 }
 
 /* ---- Starts -------------------------------------------------------------- */
-
-/* Starts prefetched tasks in free slots, in the order in which they came. */
-static void tick_starts(struct worker *w)
-{
-    int slots = w->config->concurrency - worker_used_slots(w);
-    if (w->rooms.is_tight && slots > w->rooms.narrowest)
-        slots = w->rooms.narrowest;
-    if (slots > 0 && w->held.in[HELD_ASSIGNED].n > 0 && call_starts(w, slots))
-        rooms_look(w);
-}
 
 /* Loads the states and the parents' results that STARTING tasks wait for. */
 static int64_t tick_parents(struct worker *w, int64_t now_ms)
@@ -305,8 +295,7 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
     if (w->stop.phase == WORKER_ACTIVE && w->stop.n_asked == 0 &&
         !w->config->awaits_functions) {
         next = sooner(next, leave_tick(w, now_ms));
-        if (!w->is_disabled)
-            tick_starts(w);
+        next = sooner(next, assigned_tick(w, now_ms));
         tick_assigns(w);
         next = sooner(next, offers_tick_open(w, now_ms));
         next = sooner(next, tick_wait(w, now_ms));

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Has executors run the held tasks, and hears from them how runs end. */
 #include <jansson.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -115,8 +114,7 @@ void held_run(struct worker *w, struct held *h)
     h->run.must_leave = w->stop.n_asked > 0;
     h->run.is_alone = h->record.unshared != 0;
     h->run.is_cast = h->is_cast;
-    h->run.may_go_back =
-        h->type->room != INT_MAX && !h->is_cast && !h->run.is_alone;
+    h->run.may_go_back = !h->is_cast && !h->run.is_alone;
     if (h->type->collect.tasks == 0)
         e->ops->start(e, &h->run);
     else if (h->type->runs_on == EXECUTOR_PROGRAM &&
@@ -249,6 +247,8 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
                  log_text("text", "its function does not return"));
     }
     w->slots.n_ended += !result->is_unrun;
+    if (w->slots.are_slow && w->clock.mono_ms() < h->run_mono_ms + WAIT_MS)
+        w->slots.are_slow = 0;
     w->record.n_runs += !result->is_unrun;
     w->held.n_live -= h->live_ms > 0;
     h->live_ms = 0;

@@ -25,6 +25,14 @@ void held_free(struct worker *w, struct held *h);
  * released. If g is NULL, it moves those of all groups. */
 void held_release_assigned(struct held_tasks *tasks,
                            const struct worker_group *g);
+/* Returns 1 if an ASSIGNED task may start only when its function can begin at
+ * once. Another one may also wait behind quick runs then. */
+static inline int held_needs_ready(const struct worker *w, const struct held *h)
+{
+    return h->config == w->config &&
+           (w->slots.prefetch == 0 || h->record.n_limits > 0 ||
+            h->type->may_grow);
+}
 /* Moves a RUNNING task to OVERSTAYED. Returns a RUNNING copy, which gets the
  * result and is reported in its place. */
 struct held *held_overstay(struct held_tasks *tasks, struct held *h);

@@ -163,11 +163,14 @@ struct run {
     int is_cast;   /* It is a run of a broadcast, and waits for no slot. */
     int is_secret; /* Its task is encrypted. */
     int is_echoed; /* Its output is also copied to the worker's output. */
-    /* The pool may give it back as "unrun" if it waits long for a process. */
+    /* The executor gives it back as "unrun" if it cannot begin in WAIT_MS. */
     int may_go_back;
     int is_recalled; /* It is cancelled because the worker shuts down. */
     int must_leave;  /* The worker shuts down, so it must begin no new step. */
 };
+
+/* A task waits no longer than this in a worker, for a process or a thread. */
+#define WAIT_MS 500
 
 #define ROOM_DOWN (-1) /* the function cannot run here at present */
 
@@ -184,6 +187,8 @@ struct room_query {
 
     /* How many runs it can start, less those that wait. This may be below 0. */
     int n;
+    /* For how many of these a process has to start or to be cleared first. */
+    int n_unready;
     /* How many runs its processes have, together with those that wait. */
     int n_taken;
     /* It can start none, and the end of a run would not change that. */
@@ -232,6 +237,9 @@ struct executor_ops {
     void (*set_due)(struct executor *e, struct run *run, int64_t due_ms);
     /* Tells the run that run->must_leave was set. This may be NULL. */
     void (*leave)(struct executor *e, struct run *run);
+    /* Prepares processes for n runs of the query's function, which will come
+     * when these are ready. This is NULL if n_unready is always 0. */
+    void (*expect)(struct executor *e, const struct room_query *q, int n);
 };
 
 /* The first member of each implementation. */

@@ -52,6 +52,8 @@ struct slot {
     /* The end of its grace period, or INT64_MAX if it has none. */
     int64_t give_up_ms;
     int given_up;
+    int64_t back_ms;         /* It goes back if no thread has it by then. */
+    int is_unrun;            /* It has gone back. */
     enum run_outcome ending; /* RUN_COMPLETED unless it was cancelled */
     atomic_int cancelled;
     atomic_int returned; /* the function has returned */
@@ -78,6 +80,7 @@ struct thread_pool {
     int64_t next_ms;
     struct conf conf; /* a copy of o.conf, as a thread may outlive that */
     int n_started;    /* runs started since `event` last fired */
+    int n_runs;       /* the length of the list `all` */
     int n_threads;
     pthread_t *threads;
     /* One lock serves the notes of all runs, because notes are rare. */
@@ -282,14 +285,17 @@ static void pool_start(struct executor *e, struct run *run)
     r->pool = p;
     r->run = run;
     run->slot = r;
-    r->due_ms = clock_mono_ms() + run->timeout_ms;
+    int64_t now_ms = clock_mono_ms();
+    r->due_ms = now_ms + run->timeout_ms;
+    r->back_ms = ++p->n_runs > p->n_threads && run->may_go_back
+                     ? now_ms + WAIT_MS
+                     : INT64_MAX;
     r->give_up_ms = INT64_MAX;
     r->pub.ops = &run_ops;
     stint_run_show(&r->pub, run, r->due_ms);
     if (run->collection)
         collection_show(run->collection, &r->pub);
-    if (r->due_ms < p->next_ms)
-        p->next_ms = r->due_ms;
+    p->next_ms = sooner(p->next_ms, sooner(r->due_ms, r->back_ms));
     r->up = NULL;
     r->down = p->all;
     if (p->all)
@@ -327,6 +333,31 @@ static void waiting_end_early(struct thread_pool *p, struct slot *r)
         break;
     }
     pthread_mutex_unlock(&p->lock);
+}
+
+/* Gives back the runs that have waited too long for a thread. Returns when the
+ * next one has. */
+static int64_t waiting_give_back(struct thread_pool *p, int64_t now_ms)
+{
+    int64_t next_ms = INT64_MAX;
+    struct slot **at = &p->waiting;
+
+    pthread_mutex_lock(&p->lock);
+    for (struct slot *r = *at; r; r = *at) {
+        if (r->back_ms > now_ms) {
+            next_ms = sooner(next_ms, r->back_ms);
+            at = &r->next;
+            continue;
+        }
+        *at = r->next;
+        r->is_unrun = 1;
+        atomic_store(&r->returned, 1);
+        if (back_add(p, r))
+            pool_wake(p);
+    }
+    p->waiting_end = at;
+    pthread_mutex_unlock(&p->lock);
+    return next_ms;
 }
 
 static void run_cancel(struct thread_pool *p, struct slot *r,
@@ -431,7 +462,7 @@ static int64_t pool_tick(struct executor *e, int64_t now_mono_ms)
 
     if (now_mono_ms < p->next_ms)
         return p->next_ms;
-    p->next_ms = INT64_MAX;
+    p->next_ms = waiting_give_back(p, now_mono_ms);
     for (struct slot *r = p->all; r; r = r->down) {
         if (r->due_ms <= now_mono_ms)
             run_cancel(p, r, RUN_TIMEOUT, now_mono_ms);
@@ -486,6 +517,7 @@ static void states_deliver(struct thread_pool *p)
 
 static void run_unlink(struct thread_pool *p, struct slot *r)
 {
+    p->n_runs--;
     if (r->up)
         r->up->down = r->down;
     else
@@ -502,7 +534,7 @@ static void slot_free_up(struct thread_pool *p, struct slot *r)
         r->notes = (struct notes){0};
     }
     r->ending = RUN_COMPLETED;
-    r->given_up = 0;
+    r->given_up = r->is_unrun = 0;
     r->n_saved = 0;
     r->status = 0;
     atomic_store_explicit(&r->cancelled, 0, memory_order_relaxed);
@@ -522,6 +554,11 @@ static void run_deliver(struct thread_pool *p, struct slot *r)
     run->slot = NULL;
     if (r->given_up) {
         p->o.on_return(run, p->o.arg);
+    } else if (r->is_unrun) {
+        result = (struct run_result){.outcome = RUN_FAILED,
+                                     .is_unrun = 1,
+                                     .error = "slower runs have all threads"};
+        p->o.on_done(run, &result, p->o.arg);
     } else {
         stint_run_judge(&r->pub, r->status, &result);
         if (r->ending != RUN_COMPLETED)
@@ -654,7 +691,7 @@ struct executor *thread_executor_new(const struct executor_options *o,
 {
     static const struct executor_ops ops = {
         "thread",   pool_start, pool_stop, pool_tick, pool_close, pool_news,
-        pool_saved, NULL,       NULL,      NULL,      NULL};
+        pool_saved, NULL,       NULL,      NULL,      NULL,       NULL};
     struct thread_pool *p = calloc(1, sizeof(*p));
     int rc = 0;
 

@@ -39,9 +39,20 @@ int worker_asked_slots(const struct worker *w)
     return n;
 }
 
+int worker_ahead(const struct worker *w)
+{
+    return w->slots.is_held_back ? 0 : w->slots.ahead;
+}
+
+int worker_surplus(const struct worker *w)
+{
+    int n = w->held.in[HELD_ASSIGNED].n - w->slots.prefetch;
+    return n > 0 ? n : 0;
+}
+
 int worker_free_slots(const struct worker *w)
 {
-    int n = w->config->concurrency + w->slots.ahead;
+    int n = w->config->concurrency + worker_ahead(w) - worker_surplus(w);
     if (n > HELD_MAX - w->held.n)
         n = HELD_MAX - w->held.n;
     n -= worker_used_slots(w);

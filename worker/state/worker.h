@@ -43,7 +43,8 @@ struct worker_group;
 /* ---- Held tasks: held/ --------------------------------------------------- */
 
 enum held_state {
-    /* It is prefetched, and Redis does not count it as running. */
+    /* It is prefetched or waits for a process, and Redis does not count it as
+     * running. */
     HELD_ASSIGNED,
     /* It waits for the verb start, or for its state or its parents' results. */
     HELD_STARTING,
@@ -130,7 +131,7 @@ struct held {
      * end. */
     int64_t live_ms;
     int64_t live_mono_ms; /* when that is due next */
-    int64_t run_mono_ms;  /* when it began to be RUNNING */
+    int64_t run_mono_ms;  /* when it began to be ASSIGNED, and then RUNNING */
     /* The rest is for a task in HELD_DONE. */
     int lacks_zone; /* It is released for a worker that has its time zone. */
     int is_missed;  /* The run of its schedule is left out. */
@@ -208,6 +209,7 @@ struct worker_group {
     int has_marker;          /* We have taken the marker. */
     int has_function_marker; /* We have taken a marker of parked tasks. */
     int has_passed_on;       /* We leave, and have passed the marker on. */
+    int has_others;          /* The last heartbeat has seen other workers. */
     int has_casts;           /* Runs of broadcasts wait for us. */
     int has_more;            /* The last assign was full, and has left tasks. */
     /* Redis has taken back a task that we had prefetched: see
@@ -406,6 +408,11 @@ struct worker_slots {
     /* How many tasks to take beyond the slots, while C functions take only
      * microseconds. */
     int ahead;
+    /* ASSIGNED tasks wait until they can begin at once. Tasks taken ahead would
+     * overtake them, so none are. */
+    int is_held_back;
+    /* Prefetched tasks have gone back, and no quick run has ended since. */
+    int are_slow;
     int64_t rate_mono_ms; /* when n_ended began to count */
     int n_ended;
 };
@@ -421,12 +428,14 @@ struct worker_rooms {
     int narrowest; /* The least room above 0, or 0 if no function has room. */
     int n_full;    /* functions that have no room, but are not down */
     int n_down;
+    int ready; /* The least `ready` of all functions, also if is_tight is 0. */
     /* The next assign names the functions with at least this room. */
     int least;
     /* How many assigns in a row have left out functions with room. */
     int n_wide;
     int took_wide; /* The last task was of a function with the most room. */
     int64_t look;
+    int64_t rest_mono_ms; /* the latest rest_mono_ms of a function */
 };
 
 /* For max_empty_runs: the worker ends after `max` looks that have found
@@ -541,6 +550,10 @@ int worker_used_slots(const struct worker *w);
 int worker_offered_slots(const struct worker *w);
 /* Returns how many slots the offers and assigns under way may fill. */
 int worker_asked_slots(const struct worker *w);
+/* Returns how many tasks it may take beyond its slots. */
+int worker_ahead(const struct worker *w);
+/* Returns how many ASSIGNED tasks it has beyond those that it prefetches. */
+int worker_surplus(const struct worker *w);
 /* These return how many tasks, and how many runs of broadcasts, it may ask
  * for. */
 int worker_free_slots(const struct worker *w);

@@ -15,7 +15,7 @@ const char cmd_group_usage[] =
     "parts. In a cluster, it also shows the hash slot and the shard of each.\n"
     "\n"
     "  --pause           Give no more of its tasks to workers. Those that\n"
-    "                    workers have go on, and you can still queue tasks.\n"
+    "                    are running go on, and you can still queue tasks.\n"
     "  --resume          Let workers take its tasks again.\n"
     "  --breaker N/SECONDS\n"
     "                    Hold the tasks of a function after N failures with\n"

@@ -1134,7 +1134,7 @@ STINT_API STINT_CHECKED int stint_stats(stint *s, const char *group,
                                         struct stint_err *err);
 
 /* Pauses a group: no worker gets its tasks until it is resumed, not even a
- * worker that starts later. Tasks that workers already have go on. You can
+ * worker that starts later. Tasks that are already running go on. You can
  * still queue tasks, and they still expire at their stop_time. It is no error
  * if the group is paused already.
  *

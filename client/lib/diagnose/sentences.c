@@ -75,6 +75,7 @@ const struct sentence sentences[] = {
     {"worker_has_trouble", "Worker {troubled_worker} has trouble: {trouble}."},
     {"workers_have_trouble", "In all, {workers} workers of group {group} have trouble."},
     {"broadcast_due", "It is due: it is about to be given to every worker."},
+    {"suspect_waits", "It was lost with its worker and may have been the cause, so each worker runs only one such task at a time."},
     {"next_in_line", "It is due and the next in line."},
     {"in_line", "It is due; {ahead:task is|tasks are} ahead of it, about {left:span} at the rate of the last minute."},
     {"in_standing_line", "It is due; {ahead:task is|tasks are} ahead of it, and nothing of its group ended in the last minute."},

@@ -28,7 +28,10 @@
 --   ARGV[6] prefetch  How many more tasks the worker wants to prefetch.
 --   ARGV[7] known     A function that the worker knows, or `FUNCTION@KEY` if it also has that
 --                     encryption key. With the word `!zone`, the worker takes no task that was
---                     parked because a worker lacked the task's time zone.
+--                     parked because a worker lacked the task's time zone. The last word may be
+--                     `!ready:N` if only N tasks can begin at once. From the first task beyond
+--                     these that has a rate or a near `stop_time`, or whose function is named by
+--                     a word `!wait:FUNCTION`, tasks become ASSIGNED.
 -- Reply: <now_us> <next_due> <more:0|1> [<id> <record> <task>]...
 --   next_due  When the next task is due, in ms since the epoch. 0 means that there is none.
 --   more      1 if there may be more to do, so that the caller should call again; otherwise 0.

@@ -25,7 +25,8 @@
 --               and otherwise 0. With the argument `waits`, the worker asks whether its blocking
 --               calls have missed a wake-up. Then the word `marker` follows if a wake-up for any
 --               idle worker is waiting, and `signal` if one for this worker is. The word `due`
---               follows if the group may have due tasks.
+--               follows if the group may have due tasks. The word `others` follows if the worker
+--               has ASSIGNED tasks and the group has other workers.
 --   broadcasts  1 if broadcasts wait for this worker.
 --   held        How many tasks the worker has, as Redis sees it.
 --   lost        How many of the listed runs the worker must end, because their tasks were stopped
@@ -202,6 +203,10 @@ return function(KEYS, ARGV)
     elseif listed == '0' and ARGV[6] == 'waits' then
         local marker, signal = waiting_wake_ups(base, worker)
         reply[3] = format('%s%s%s%s', reply[3], marker, signal, due_tasks(base, now))
+        if redis.call('EXISTS', assigned) == 1
+            and redis.call('ZCARD', base .. keys.WORKERS) > 1 then
+            reply[3] = format('%s others', reply[3])
+        end
     end
     reply[5], reply[6] = num(n_held), num((#reply - 6) / 2)
     for _, id in ipairs(redis.call('ZRANGE', base .. keys.STOPS_OF .. worker, '0',

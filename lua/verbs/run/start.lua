@@ -10,7 +10,7 @@
 -- Reply: <now_us> [<verdict:OK|STALE|EXPIRED>]...
 --   verdict  One word for each task. OK also answers a repeated call. STALE means that the task
 --            was stopped, belongs to another worker, or has to wait again because a limit has
---            become stricter.
+--            become stricter or its group is paused.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -43,8 +43,8 @@ local function read_ticket(w, tallies, text)
 end
 
 -- Starts an ASSIGNED task, unless it has expired or must wait again. Returns the task's word for
--- the reply: OK, EXPIRED or STALE.
-local function start(w, id, r, tally, now)
+-- the reply: OK, EXPIRED or STALE. In a paused group, it goes back with `paused_turn` as its turn.
+local function start(w, id, r, tally, now, paused_turn)
     local base, worker = w.base, r.worker
     put(w, 'SREM', base .. keys.ASSIGNED_OF .. worker, id)
     if r.stop_time then
@@ -54,11 +54,14 @@ local function start(w, id, r, tally, now)
         r.token, r.worker = '-', '-'
         moves.finish(w, id, r, 'EXPIRED', now)
         return 'EXPIRED'
-    elseif r.limits and limits.is_tightened(w, r) then
+    end
+    local is_tightened = r.limits and limits.is_tightened(w, r)
+    if is_tightened or paused_turn then
         r.token = '-'
         local verb = events.tell_as(w, 'release')
         -- The task stays due, even if the clock has gone back since it was assigned.
-        moves.requeue(w, id, r, math.min(r.next, now), nil, limits.step_back(w, id, r))
+        moves.requeue(w, id, r, math.min(r.next, now), nil,
+                      is_tightened and limits.step_back(w, id, r) or paused_turn or nil)
         events.tell_as(w, verb)
         return 'STALE'
     end
@@ -82,6 +85,7 @@ return function(KEYS, ARGV)
     end
     local w, reply, tallies = hooks.writer(base, 'start'), {num(now_us)}, {}
     local states = reads.fetch(base .. keys.STATE, ids)
+    local is_paused = reads.paused_since(base)
     local handled = {} -- A call may name a task twice, with an old ticket and the present one.
     for i, id in ipairs(ids) do
         local r = states[i] and records.decode(states[i])
@@ -92,7 +96,7 @@ return function(KEYS, ARGV)
             if r.status == 'RUNNING' then
                 verdict = 'OK'
             elseif r.status == 'ASSIGNED' then
-                verdict = start(w, id, r, tally, now)
+                verdict = start(w, id, r, tally, now, is_paused and math.min(i - 1, 999))
             end
         end
         reply[#reply + 1] = verdict

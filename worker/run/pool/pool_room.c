@@ -3,8 +3,9 @@
  * task which would only wait here while another worker is idle.
  *
  * A process that is starting has no room until its hello, which may take
- * minutes. But an unused place has room, because only waiting runs make the
- * pool grow.
+ * minutes. But an unused place has room, because only tasks make the pool
+ * grow. That room is "unready": its tasks stay ASSIGNED until a process has
+ * loaded (decide/assigned.c).
  *
  * Quick runs end sooner than Redis answers, so a pool takes those ahead: one
  * more for each quick run, and half as many after a slow one. If they turn out
@@ -37,19 +38,21 @@ static void room_count(struct pool *pool)
         pool->n_waiting - (c.n_alone > 0 ? pool->n_waiting_alone : 0);
     int waiting = MAX(n_in_line - c.n_coming, 0);
     int n_idle = c.n_idle - c.n_cleared;
-    int n_vacant = MIN(c.n_vacant, n_idle);
+    int n_ready = MIN(c.n_vacant, n_idle), n_vacant = n_ready;
     if (c.n_vacant > n_idle + c.n_coming)
         n_vacant += MIN(c.n_vacant - n_idle - c.n_coming, c.n_unused);
     pool->room.n_live = c.n_idle + c.n_busy;
     pool->room.is_brisk = quiet_ms <= (c.n_idle > 0 ? RESTED_MS : BRISK_MS);
     pool->room.alone = n_free - waiting;
     pool->room.shared = c.room + n_vacant * c.each - waiting;
+    pool->room.alone_unready = c.n_unused;
+    pool->room.shared_unready = (n_vacant - n_ready) * c.each;
     pool->room.is_stalled =
         c.each > 1 && c.n_busy > 0 && c.n_retired + c.n_alone == c.n_busy &&
         c.n_coming + n_vacant == 0 && now_ms - c.retired_ms >= RETIRED_MS;
     if (n_free == 0 && n_in_line == 0 &&
         (pool->clearing != NULL || sharing_may_clear(pool, &c)))
-        pool->room.alone = 1;
+        pool->room.alone = pool->room.alone_unready = 1;
 }
 
 const char *abilities_lack(const struct abilities *a, const char *function,
@@ -63,9 +66,16 @@ const char *abilities_lack(const struct abilities *a, const char *function,
     return NULL;
 }
 
-void pool_room(struct pool *pool, struct room_query *q)
+int pool_shares(const struct pool *pool, const struct room_query *q)
 {
     const json_t *concurrent = pool->hello.concurrent;
+    return !q->collects && (json_is_true(concurrent) ||
+                            json_object_get(concurrent, q->function) != NULL);
+}
+
+void pool_room(struct pool *pool, struct room_query *q)
+{
+    int shares = pool_shares(pool, q);
     if (pool->room.look != q->look)
         room_count(pool);
     pool->room.look = q->look;
@@ -83,10 +93,11 @@ void pool_room(struct pool *pool, struct room_query *q)
                    clock_mono_ms() >= pool->first->came_ms + TURN_MS;
     q->is_brisk = pool->room.is_brisk;
     q->n_ahead = q->collects ? 0 : pool->n_ahead;
-    q->n = !q->collects && (json_is_true(concurrent) ||
-                            json_object_get(concurrent, q->function) != NULL)
-               ? pool->room.shared
-               : pool->room.alone;
+    q->n = shares ? pool->room.shared : pool->room.alone;
+    /* The tasks of a call that collects have to wait for each other anyway. */
+    q->n_unready = shares        ? pool->room.shared_unready
+                   : q->collects ? 0
+                                 : pool->room.alone_unready;
 }
 
 /* ---- Taking ahead -------------------------------------------------------- */
@@ -103,20 +114,21 @@ void pool_note_answer(struct pool *pool, const struct pool_run *e,
         pool->n_ahead++;
 }
 
-/* Gives back waiting runs. It keeps those that new processes will take, and the
- * one that may wait. */
-static void surplus_give_back(struct pool *pool)
+/* Gives back the runs that have waited for WAIT_MS. Returns when to look at the
+ * queue again. */
+static int64_t waiting_give_back(struct pool *pool, int64_t now_ms)
 {
-    const struct census c = sharing_census(pool);
-    int n_kept = 1 + (c.n_alone > 0 ? pool->n_waiting_alone : 0) +
-                 (c.n_coming + c.n_unused) * MAX(pool->how->concurrency, 1);
-    for (struct pool_run *e = pool->last, *prev;
-         e != NULL && pool->n_waiting > n_kept; e = prev) {
+    int64_t due_ms = pool->first != NULL ? now_ms + WAIT_MS : INT64_MAX;
+    for (struct pool_run *e = pool->last, *prev; e != NULL; e = prev) {
         prev = e->prev;
-        if (e->run->may_go_back)
+        if (e->run->may_go_back && now_ms >= e->came_ms + WAIT_MS) {
             pool_run_give_back(e, "slower runs have all processes");
+            pool->n_ahead = 0;
+        } else if (e->run->may_go_back) {
+            due_ms = sooner(due_ms, e->came_ms + WAIT_MS);
+        }
     }
-    pool->n_ahead = 0;
+    return due_ms;
 }
 
 int64_t pool_tick(struct pool *pool, int64_t now_ms)
@@ -132,13 +144,7 @@ int64_t pool_tick(struct pool *pool, int64_t now_ms)
     }
     if (pool->n_waiting_alone > 0)
         sharing_make_way(pool, now_ms);
-    int64_t due_ms =
-        pool->first != NULL ? pool->first->came_ms + WAIT_MS : INT64_MAX;
-    if (now_ms >= due_ms) {
-        if (pool->n_waiting > MAX(pool->n_waiting_alone, 1))
-            surplus_give_back(pool);
-        due_ms = now_ms + WAIT_MS;
-    }
+    int64_t due_ms = waiting_give_back(pool, now_ms);
     if (pool->clearing != NULL)
         due_ms = sooner(due_ms, pool->clearing_ms);
     return sooner(due_ms, pause_due_ms(&pool->pause));

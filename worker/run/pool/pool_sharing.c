@@ -80,9 +80,11 @@ static void census_add_room(struct census *c, const struct pool *pool)
 {
     for (struct place *p = pool->places; p < pool->places + pool->n_reached;
          p++) {
-        if (!is_open(p) || !answers(p) || p->n_held >= c->each)
+        int64_t left = pool->how->max_tasks - p->n_runs;
+        int most = left > 0 && left < c->each ? (int)left : c->each;
+        if (!is_open(p) || !answers(p) || p->n_held >= most)
             continue;
-        c->room += c->each - p->n_held;
+        c->room += most - p->n_held;
         if (!resident_is_behind(&p->resident) &&
             (c->emptiest == NULL || p->n_held < c->emptiest->n_held))
             c->emptiest = p;
@@ -214,6 +216,18 @@ static void pool_clear(struct pool *pool, const struct census *c)
         return;
     pool->clearing_ms = clock_mono_ms() + TURN_MS;
     pools_look_at(pool->pools, pool->clearing_ms);
+}
+
+void sharing_expect(struct pool *pool, int n, int needs_own)
+{
+    const struct census c = sharing_census(pool);
+    int n_wanted = needs_own ? n + pool->n_waiting - pool->n_waiting_alone
+                             : MIN(n, c.n_vacant);
+    n = n_wanted - c.n_coming - c.n_idle;
+    for (int i = 0; i < n && i < c.n_unused; i++)
+        place_add(pool);
+    if (needs_own && c.n_unused + c.n_idle + c.n_coming == 0)
+        pool_clear(pool, &c);
 }
 
 /* Starts or clears the processes that this run and those behind it may get. */

@@ -64,6 +64,13 @@ static void pools_room(struct executor *e, struct room_query *q)
     pool_room(pool_find((struct pools *)e, q->how), q);
 }
 
+static void pools_expect(struct executor *e, const struct room_query *q, int n)
+{
+    struct pool *pool = pool_find((struct pools *)e, q->how);
+    sharing_expect(pool, n,
+                   pool->how->concurrency <= 1 || !pool_shares(pool, q));
+}
+
 static void pools_start(struct executor *e, struct run *run)
 {
     struct pools *ps = (struct pools *)e;
@@ -355,7 +362,7 @@ struct executor *children_executor_new(const struct executor_options *o,
     static const struct executor_ops ops = {
         "children",    pools_start,   pools_stop,  pools_tick,
         pools_close,   pools_news,    pools_saved, pools_room,
-        pools_stepped, pools_set_due, pools_leave};
+        pools_stepped, pools_set_due, pools_leave, pools_expect};
     struct pools *ps = calloc(1, sizeof(*ps));
     if (ps == NULL) {
         err_set(err, STINT_NOMEM, "out of memory");

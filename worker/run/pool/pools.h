@@ -27,7 +27,6 @@
 /* How much is kept of the stderr of a child that did not start. */
 #define NEWS_BYTES 4000
 #define EXIT_MS    5000 /* from "exit", or the end of its socket, to SIGKILL */
-#define WAIT_MS    500 /* between two looks at the runs that wait for a process */
 /* A process is stalled if a ping has no pong after this time. */
 #define STALL_MS 500
 /* How long a run that must be alone may wait before the pool acts on that. */
@@ -171,7 +170,8 @@ struct pool {
     struct abilities hello; /* the hello of the process that has started last */
     struct {                /* the answers to the room_query with this `look` */
         int64_t look;
-        int alone, shared, n_live, is_brisk, is_stalled;
+        int alone, shared, alone_unready, shared_unready;
+        int n_live, is_brisk, is_stalled;
     } room;
 };
 
@@ -322,6 +322,8 @@ void pool_run_set_due(struct pool_run *e, int64_t due_ms);
 /* ---- pool_room.c --------------------------------------------------------- */
 
 void pool_room(struct pool *pool, struct room_query *q);
+/* Returns 1 if the runs of the query's function can share a process. */
+int pool_shares(const struct pool *pool, const struct room_query *q);
 /* Returns why a process with this hello cannot run the function, or NULL. */
 const char *abilities_lack(const struct abilities *a, const char *function,
                            int collects);
@@ -337,6 +339,8 @@ int64_t pool_tick(struct pool *pool, int64_t now_ms);
 struct census sharing_census(const struct pool *pool);
 /* Gives waiting runs to processes, and starts processes for the rest. */
 void pool_feed(struct pool *pool);
+/* Starts or clears processes for n runs that are to come. */
+void sharing_expect(struct pool *pool, int n, int needs_own);
 /* Starts a process if the pool has fewer than it keeps, and a place for it. */
 void pool_replenish(struct pool *pool);
 /* Returns 1 if a run that needs a process to itself can get one by waiting until

@@ -524,8 +524,8 @@ class Client:
                 for row in backlog_read(self._link, name)]
 
     def pause_group(self, group: str) -> None:
-        """Gives no more tasks of the group to workers. The tasks that workers
-        already have go on."""
+        """Gives no more tasks of the group to workers. The tasks that are
+        already running go on."""
         fleet.setting_change(self._link, "pause_group", group)
 
     def resume_group(self, group: str) -> None:
