@@ -60,7 +60,7 @@ set(sanitized_long_tests "(system|sim|torture)/.*")
 include(script/both.cmake)
 list(TRANSFORM both_tests PREPEND script/ OUTPUT_VARIABLE unsanitized_tests)
 list(APPEND unsanitized_tests "script/test_(calls|storm)" ".*_(long|many)"
-  "sim/.*_more" "torture/(short_campaign|workflows)"
+  "sim/.*_more" "torture/(busy_day|short_campaign|workflows)"
   "system/test_(.*_acl|acl|brevity|clock|completion|failover|fast_paths|golden.*|guard)"
   "system/test_(guides|headers|hung_primary|install_clients|linker|lua_json|man|nestjs)"
   "system/test_(node_libraries|operations_doc|packages|python_apps|recipes|redis_disk)"
@@ -94,7 +94,7 @@ set(alone_tests script/test_store "system/test_(clock|idle_calls|together)" fuzz
 set(alone_properties RUN_SERIAL ON)
 
 # The longest begin first, so that none is left to run by itself at the end.
-set(first_tests install/build "lint/(python|shell|tidy)" model/spin hosted/urls
+set(first_tests torture/busy_day install/build "lint/(python|shell|tidy)" model/spin hosted/urls
   "torture/.*campaign" "python/test_(celery_.*|child|workflow_(threads|timeouts|worker))"
   "script/test_(calls|nomem|random_both|spool|wire)" unit/test_testing "sim/fleet.*"
   "system/test_(acl|broker_auth|cluster|collect|doctor|drain|evalsha|golden|guides)"

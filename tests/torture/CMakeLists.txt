@@ -73,6 +73,12 @@ endfunction()
 campaign_test(short_campaign --tasks 1500 --seconds 15 --seed 6)
 campaign_test(campaign --tasks 8000 --seconds 40 --seed 6)
 
+# A busy day of a fleet in Python and Node.js, without faults.
+set(busy_day ${python} ${CMAKE_CURRENT_SOURCE_DIR}/busy_day.py $<TARGET_FILE:stint-cli>)
+stint_add_test(torture/busy_day ENV ${python_env} COMMAND ${busy_day} --seconds 120)
+stint_add_test(torture/busy_day_long ENV ${python_env} COMMAND ${busy_day} --seconds 3600)
+set_tests_properties(torture/busy_day_long PROPERTIES TIMEOUT 4500)
+
 # Workflows in Python, while workers and Redis are killed.
 set(workflows ${python} ${CMAKE_CURRENT_SOURCE_DIR}/workflows.py $<TARGET_FILE:stint-cli>)
 stint_add_test(torture/workflows ENV ${python_env}
