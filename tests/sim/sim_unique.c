@@ -28,15 +28,18 @@ int sim_unique_is_answer(const struct sim_call_view *c)
 }
 
 /* One that runs goes on, and runs once more. */
-static void unique_replace(struct sim_task *t, const struct sim_kind *k,
-                           int64_t begin_ms, int64_t expire_ms)
+static void unique_replace(const struct sim *s, struct sim_task *t,
+                           const struct sim_kind *k, int64_t begin_ms,
+                           int64_t expire_ms)
 {
     sim_task_become(t, k);
     t->disabled |= t->options.disabled;
     t->begin_ms = begin_ms;
     t->expire_ms = expire_ms;
     t->n_run = t->n_failed = t->n_past = t->n_lost = t->n_calm = 0;
-    t->is_suspect = t->is_late = t->is_early = t->is_requeued = 0;
+    t->is_suspect = t->is_late = t->is_requeued = 0;
+    /* A due task stays due as it was, even if the clock goes back later. */
+    t->is_early = begin_ms <= sim_redis_ms(s);
     t->turn = 0;
     t->is_renewed = strcmp(t->rec.status, "RUNNING") == 0;
     t->redo_ms = t->is_renewed ? begin_ms : 0;
@@ -60,7 +63,7 @@ int sim_unique_is_duplicate(struct sim *s, const struct sim_call_view *c,
                  reply_str(c->reply, row + 3, &len));
     t->deleted = 1;
     if (strcmp(reply_str(c->reply, row + 1, &len), "REPLACED") == 0)
-        unique_replace(holder, k, begin_ms, expire_ms);
+        unique_replace(s, holder, k, begin_ms, expire_ms);
     return 1;
 }
 
@@ -73,7 +76,8 @@ void sim_unique_again(struct sim *s, const struct sim_call_view *c, int index,
     if (row == 0 || strcmp(reply_str(c->reply, row + 1, &len), "REPLACED") != 0)
         return;
     int is_second = strstr(text, "\"" SIM_SECOND "\"") != NULL;
-    unique_replace(t, &s->kinds[t - s->tasks][is_second], begin_ms, expire_ms);
+    unique_replace(s, t, &s->kinds[t - s->tasks][is_second], begin_ms,
+                   expire_ms);
     if (tag != NULL)
         t->replacement = atoi(tag + strlen(tags));
 }
