@@ -98,11 +98,6 @@ class Keys:
 
 def keys_load() -> Keys | None:
     """Reads STINT_KEY_FILE as it is now; None: it is not set. Raises Error."""
-    # For a name that is not set, os.environ raises and catches two errors,
-    # which would cost each task more than its JSON.
-    stored = getattr(os.environ, "_data", None)
-    if os.name == "posix" and stored and b"STINT_KEY_FILE" not in stored:
-        return None
     path = os.environ.get("STINT_KEY_FILE")
     if not path:
         return None
