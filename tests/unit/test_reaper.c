@@ -155,6 +155,24 @@ TEST(a_lost_worker_does_not_wait_for_pruning)
     close_down(&s);
 }
 
+TEST(tasks_that_expire_in_one_second_are_deleted_together)
+{
+    struct setting s;
+    char us[32], first[32];
+    set_up(&s);
+    snprintf(first, sizeof(first), "%lld", (long long)EPOCH_MS + 10);
+    const char *const words[] = {us, "", "", first, "", "0", "0", "0"};
+    for (int64_t ms = 500; ms <= 1000; ms += 500) {
+        now_mono_ms += 500;
+        snprintf(us, sizeof(us), "%lld000", (long long)(EPOCH_MS + ms));
+        reaper_look(&s.reaper, "main");
+        answer(&s, words, 8);
+        assert_string_equal(s.noting.name,
+                            ms < 1000 ? "stint_wake" : "stint_prune");
+    }
+    close_down(&s);
+}
+
 /* At so many ms after the first look, with a lease that ends so many ms after
  * it: is somebody held for lost? */
 static int recovers(struct setting *s, int64_t at_ms, int64_t lease_ms)
