@@ -52,7 +52,10 @@ test(`with ${name}`, async (t) => {
         assert.match(id, /^[0-9a-z]{26}$/);
         assert.match(await server.cli('FUNCTION', 'LIST'), /stint_queue_task/);
         await server.cli('FUNCTION', 'FLUSH'); // while it is connected
-        assert.equal((await client.taskStatus(id)).status, 'QUEUED');
+        await server.cli('CONFIG', 'RESETSTAT');
+        for (const one of await Promise.all([1, 2, 3].map(() => client.taskStatus(id))))
+            assert.equal(one.status, 'QUEUED');
+        assert.match(await server.cli('INFO', 'commandstats'), /function\|load:calls=1,/);
         const library = (version) => '#!lua name=stint\n' +
             'redis.register_function{function_name=\'stint_fleet_list\', ' +
             `callback=function() return {'1', '', '${version} x', '0'} end, ` +

@@ -167,6 +167,20 @@ class Threads(Case):
         echo.delay(1)
         self.assertEqual(self.queued(), [0, 1, 2])
 
+    def test_callers_that_miss_the_functions_together_load_them_once(self):
+        redis = self.link.redis
+        self.release()
+        redis.execute_command("FUNCTION FLUSH")
+        redis.config_resetstat()
+        self.link.caller._is_loaded = False
+        self.line += self.held
+        futures = [self.pool.submit(self.client.stats) for _ in range(10)]
+        until(lambda: len(self.line) == turns.CALLS_MAX + 10)
+        self.release(1)
+        self.assertEqual([len(one.result()) for one in futures], [1] * 10)
+        self.assertEqual(
+            redis.info("commandstats")["cmdstat_function|load"]["calls"], 1)
+
     def test_a_fork_has_its_own_line(self):
         (waits,) = self.waiting(lambda: echo.delay(1))
         with mock.patch.object(os, "getpid", lambda: 1):

@@ -189,7 +189,7 @@ class Caller {
             return await this.#fcall(verb, group, args);
         } catch (err) {
             if (err instanceof StintError && err.code === 'NOSCRIPT')
-                await this.#load(group);
+                await this.#loadOnce(this.base(group), () => this.#load(group));
             throw err;
         }
     }
@@ -234,15 +234,12 @@ class Caller {
         return true;
     }
 
-    // Loads a script, once for calls that miss it together.
-    #scriptLoad(verb, key) {
-        const name = `${verb} ${key}`;
-        this.#root.#loading ??= new Map();
-        if (!this.#root.#loading.has(name))
-            this.#root.#loading.set(name, this.command(
-                key, ['SCRIPT', 'LOAD', this.#root.#scripts.text(verb)])
-                .finally(() => this.#root.#loading.delete(name)));
-        return this.#root.#loading.get(name);
+    // Loads a script or the functions, once for calls that miss them together.
+    #loadOnce(name, load) {
+        const loading = this.#root.#loading ??= new Map();
+        if (!loading.has(name))
+            loading.set(name, load().finally(() => loading.delete(name)));
+        return loading.get(name);
     }
 
     async #evalsha(verb, key, args) {
@@ -252,7 +249,8 @@ class Caller {
         } catch (err) {
             if (err.code !== 'NOSCRIPT')
                 throw err;
-            await this.#scriptLoad(verb, key);
+            await this.#loadOnce(`${verb} ${key}`, () =>
+                this.command(key, ['SCRIPT', 'LOAD', this.#root.#scripts.text(verb)]));
             if (verb === 'queue_task') // queueing/send.js repeats chunks in order
                 throw err;
             return this.command(key, argv);

@@ -160,6 +160,7 @@ class Caller:
         self.library = library
         self.turns: Turns | None = None
         self._is_loaded = False
+        self._load_end = 0.0  # of the last load; the deadline of one under way
         self._reason = ""  # why Redis has not answered since its last reply
         self._scripts: Scripts | None = None  # if Redis has no functions
 
@@ -263,7 +264,10 @@ class Caller:
 
     def load(self, group: str | None) -> None:
         """Loads the functions unless Redis has them, or newer ones. Another
-        build of the same version stays: its workers may need it."""
+        build of the same version stays: its workers may need it. Of callers
+        that miss the functions together, one loads, and the others fail with
+        NOSCRIPT. Each load blocks Redis for a while."""
+        asked = time.monotonic()
         try:
             name = self._fcall("fleet_list", group, ["none"])[2]
             if int(name.partition(" ")[0]) >= SCRIPT_LIBRARY:
@@ -271,14 +275,20 @@ class Caller:
         except Failed as why:
             if why.code not in ("NOSCRIPT", "ERR"):
                 raise  # PROTOCOL: a newer major version is at work there
+        text = self._library_text()
+        if asked < self._load_end:
+            raise Failed("NOSCRIPT", "Stint's functions are being loaded")
+        self._load_end = time.monotonic() + self.deadline.left()
         try:
-            self.command("FUNCTION LOAD", "REPLACE", self._library_text())
+            self.command("FUNCTION LOAD", "REPLACE", text)
         except Failed as why:
             if why.code == "NOAUTH":
                 why.text = _LOAD_DENIED % why.text
                 raise
             if not self._lacks_functions(why):
                 raise
+        finally:
+            self._load_end = time.monotonic()
 
     def once(self, verb: Verb, group: str | None, *args: Any) -> list[Any]:
         """Tries a call once. Raises Failed; after NOSCRIPT try again."""
