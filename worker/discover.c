@@ -38,6 +38,14 @@ static int functions_add(struct config *c, const struct child_news *news,
     return 0;
 }
 
+/* Returns -1. If the worker ends for this error, it leaves `why` in Redis. */
+static int load_fail(stint_worker *sw, const struct config *c, const char *why)
+{
+    if (c == sw->config && c->awaits_functions && sw->watch == NULL)
+        trouble_set_load_error(&sw->w, why);
+    return -1;
+}
+
 int discover_read(stint_worker *sw, struct config *c, struct stint_err *err)
 {
     struct child_news news;
@@ -47,13 +55,13 @@ int discover_read(stint_worker *sw, struct config *c, struct stint_err *err)
         return 0;
     if (news.error != NULL) {
         stderr_log(sw, news.stderr_tail);
-        return err_set(err, STINT_INVALID, "cannot load the tasks: %s",
-                       news.error);
+        err_set(err, STINT_INVALID, "cannot load the tasks: %s", news.error);
+        return load_fail(sw, c, *news.fault != '\0' ? news.fault : news.error);
     }
     if (functions_add(c, &news, err) < 0 ||
         config_fits_keys(c, sw->w.keys.n, err) < 0) {
         c->n_types = before;
-        return -1;
+        return load_fail(sw, c, err->text);
     }
     if (c->awaits_functions)
         other_redis_warn(sw, news.url);

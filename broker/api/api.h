@@ -96,6 +96,8 @@ API_HANDLER(breaker_close);
 API_HANDLER(limits);
 API_HANDLER(limit_set);
 API_HANDLER(limit_delete);
+API_HANDLER(limit_pause);
+API_HANDLER(limit_resume);
 /* api_history.c */
 API_HANDLER(group_history);
 API_HANDLER(group_functions);

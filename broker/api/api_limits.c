@@ -65,3 +65,27 @@ int api_limit_delete(stint *s, struct http_call *c, struct stint_err *err)
         return -1;
     return limits_answer(s, c, limit, err);
 }
+
+static int pause_answer(stint *s, struct http_call *c, bool pauses,
+                        struct stint_err *err)
+{
+    const char *group = call_segment(c, "group"), *limit = NULL;
+    if (!member_text(c, call_body(c), "limit", &limit))
+        return 0;
+    if (limit == NULL)
+        return input_refuse(c, "limit", "is required"), 0;
+    if (pauses ? stint_pause_limit(s, group, limit, err)
+               : stint_resume_limit(s, group, limit, err))
+        return -1;
+    return limits_answer(s, c, limit, err);
+}
+
+int api_limit_pause(stint *s, struct http_call *c, struct stint_err *err)
+{
+    return pause_answer(s, c, true, err);
+}
+
+int api_limit_resume(stint *s, struct http_call *c, struct stint_err *err)
+{
+    return pause_answer(s, c, false, err);
+}

@@ -163,7 +163,8 @@ static json_t *settings_of(stint *s, const struct http_call *c)
                               json_object_get(c->body, "schedules"));
     if (json_is_array(json_object_get(c->body, "ids")))
         return named_read(s, json_object_get(c->body, "ids"));
-    if (run == api_limit_set || run == api_limit_delete)
+    if (run == api_limit_set || run == api_limit_delete ||
+        run == api_limit_pause || run == api_limit_resume)
         return settings_read(
             s, "limits", group,
             run == api_limit_delete

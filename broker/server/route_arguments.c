@@ -31,6 +31,8 @@ const struct route_arguments route_arguments[] = {
     {"GET", "/api/v1/groups/{group}", "", NULL},
     {"PUT", "/api/v1/groups/{group}/limits", "", "limit running rate per burst waiting"},
     {"DELETE", "/api/v1/groups/{group}/limits", "limit", NULL},
+    {"POST", "/api/v1/groups/{group}/limits/pause", "", "limit"},
+    {"POST", "/api/v1/groups/{group}/limits/resume", "", "limit"},
     {"GET", "/api/v1/groups/{group}/limits", "limit", NULL},
     {"POST", "/api/v1/groups/{group}/breaker", "", "failures window"},
     {"POST", "/api/v1/groups/{group}/breaker/close", "", "function"},

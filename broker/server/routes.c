@@ -58,6 +58,10 @@ static const struct route routes[] = {
      api_limit_set},
     {"DELETE", "/api/v1/groups/{group}/limits", ROLE_ADMIN, 0,
      api_limit_delete},
+    {"POST", "/api/v1/groups/{group}/limits/pause", ROLE_ADMIN, ROUTE_BODY,
+     api_limit_pause},
+    {"POST", "/api/v1/groups/{group}/limits/resume", ROLE_ADMIN, ROUTE_BODY,
+     api_limit_resume},
 
     {"GET", "/api/v1/tasks", ROLE_READ, ROUTE_SHARED, api_list},
     {"POST", "/api/v1/tasks", ROLE_QUEUE, ROUTE_BODY, api_queue},

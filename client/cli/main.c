@@ -31,6 +31,7 @@ static const struct command commands[] = {
     COMMAND("worker", worker, "run a worker"),
     COMMAND("broker", broker, "serve the dashboard, HTTP and metrics"),
     COMMAND("workers", workers, "show the workers"),
+    COMMAND("healthy", healthy, "check the worker or broker of this host"),
     COMMAND("releases", releases, "show releases, and their new errors"),
     COMMAND("disable", disable, "keep workers from taking tasks"),
     COMMAND("resume", resume, "let disabled workers take tasks again"),

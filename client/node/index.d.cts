@@ -915,6 +915,8 @@ export interface WorkerStatus {
     release: string | null;
     /** The time since its last heartbeat. */
     heartbeat_age_ms: number;
+    /** It is there only until the worker's code has loaded. */
+    loading?: true;
     /** The name that it was given. */
     shown: string;
     /** The functions that it can run, with commas between them. */
@@ -979,6 +981,8 @@ export interface Limit extends LimitValues {
     tasks_waiting: number;
     /** The tasks that have started within `per` seconds. */
     tasks_started: number;
+    /** It is there only while this limit is paused. */
+    paused?: true;
 }
 
 /** It is called when a task is not queued because the task `id` owns its unique key. */
@@ -1207,6 +1211,11 @@ export class Client {
              options: OfGroup & Partial<LimitValues>): Promise<void>;
     /** Removes all settings of the limit, which then lets all tasks through. */
     deleteLimit(limit: string, options?: OfGroup): Promise<void>;
+    /** Lets no task start that names the limit. Runs that are under way go on. The pause of
+     * NAME holds all its keys. */
+    pauseLimit(limit: string, options?: OfGroup): Promise<void>;
+    /** Ends the pause of the limit. */
+    resumeLimit(limit: string, options?: OfGroup): Promise<void>;
     /** Returns the named limit, or all that have settings. */
     limits(options?: OfGroup & {limit?: string}): Promise<Limit[]>;
     /** Stops a task. Returns true if it is STOPPED now, and false if it is running and

@@ -273,6 +273,8 @@ json_t *worker_json(const struct stint_worker_status *w)
         json_add(troubles, json_of_text(w->troubles[i]));
     json_put(o, "troubles", troubles);
     json_put(o, "busy", json_of_number(w->busy));
+    if (w->is_loading)
+        json_put(o, "loading", json_true());
     return o;
 }
 
@@ -459,6 +461,8 @@ json_t *limit_json(const struct stint_limit *t)
     json_put(o, "tasks_ready", json_of_number(t->n_ready));
     json_put(o, "tasks_waiting", json_of_number(t->n_waiting));
     json_put(o, "tasks_started", json_of_number(t->n_started));
+    if (t->is_paused)
+        json_put(o, "paused", json_true());
     return o;
 }
 

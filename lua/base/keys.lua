@@ -111,6 +111,7 @@ keys.OWNERS = ':owners'             -- hash: which schedules each owner has, and
 keys.DECLARES_OF = ':declares:'     -- WORKER, hash: the sets of schedules that the worker declares
 keys.DECLARERS_OF = ':declarers:'   -- OWNER, zset: the workers that declare the set in force
 keys.SESSIONS = ':sessions'         -- zset: logins
+keys.UNLOADED = ':unloaded'         -- hash: the last workers that could not load their tasks
 keys.RELEASES = ':releases'         -- zset: release -> when its first worker started
 keys.MEMORY = ':memory'             -- hash: when ended tasks give way, and where memory is short
 keys.AUDIT = ':audit'               -- zset: changes by administrators

@@ -142,8 +142,8 @@ end
 
 -- Returns nil, unless the task is due and a limit holds it back. Then it returns:
 --   limit    the name of that limit
---   lack     what the limit lacks: 'running' for a slot, or 'rate'; or 'order' if an earlier
---            task is first
+--   lack     what the limit lacks: 'running' for a slot, or 'rate'; 'pause' if it is paused;
+--            or 'order' if an earlier task is first
 --   ahead    how many tasks are ahead of this one in the limit's line
 --   room_at  when the limit has room again, if that is known
 --   other    the id of the task that has the slot or is first, if there is one

@@ -115,6 +115,10 @@ local function wait_at(w, head, i, task_score, now)
     elseif not head.arrival then
         stop_waiting(w, head, now)
         score = num(next_arrival(w, head.names))
+    elseif limits.of(w, name).paused then
+        -- A pause may last for days, so the line must keep no slot of another limit free.
+        stop_waiting(w, head, now)
+        score = num(head.arrival)
     elseif i == head.waits_at then
         return
     else
@@ -343,7 +347,7 @@ end
 local function free_if_alone(w, line)
     local base = w.base
     local limit = limits.names(line)[1] == line and limits.of(w, line)
-    if limit and limit.running and not limit.rate
+    if limit and limit.running and not limit.rate and not limit.paused
         and redis.call('EXISTS', base .. keys.NAMING_OF .. line, base .. keys.CLAIMS_OF .. line,
                        base .. keys.STARTS_OF .. line) == 0 then
         return limit.running - redis.call('ZCARD', base .. keys.SLOTS_OF .. line), limit

@@ -114,7 +114,7 @@ end
 -- Encodes a table of values as an entry of :limits.
 function limits.write_values(values)
     local words = {}
-    for _, key in ipairs({'running', 'rate', 'per', 'burst', 'waiting'}) do
+    for _, key in ipairs({'running', 'rate', 'per', 'burst', 'waiting', 'paused'}) do
         words[#words + 1] = values[key] and key .. '=' .. num(values[key])
     end
     return table.concat(words, ' ')
@@ -128,7 +128,7 @@ local combined_values = memo.of(function(text)
         limit[key], limit.is_set = value > 0 and value or nil, true
     end
     limit.text = format('%d,%d,%d,%d', limit.running or 0, limit.rate or 0, limit.per or 0,
-                        limit.burst or 0)
+                        limit.burst or 0) .. (limit.paused and ',paused' or '')
     return limit
 end)
 
@@ -159,8 +159,10 @@ end
 --   rate, per  `rate` tasks may start in any `per` ms
 --   burst      how many of those may start together
 --   waiting    how many tasks may wait before queue_task refuses more
+--   paused     1 if no task may pass
 --   is_set     true if :limits has any value for the limit
---   text       the first four values as RUNNING,RATE,PER,BURST
+--   text       the first four values as RUNNING,RATE,PER,BURST. A pause changes it, so that it
+--              equals no r.passed_under
 -- The caller must not change this table. NAME/KEY inherits each value that it lacks from NAME.
 -- A stored 0 means "no limit", and is returned as nil.
 function limits.of(w, name)
@@ -176,12 +178,12 @@ end
 
 -- Returns the present values of the line's limits as one text, for r.passed_under. The text has
 -- RUNNING,RATE,PER,BURST for each limit, joined with "+", such as "5,0,0,0+0,100,60000,0".
--- Returns nil if none of the limits has `running` or `rate`.
+-- Returns nil if none of the limits has `running` or `rate`, or is paused.
 function limits.settings_of(w, line)
     local names = limits.names(line)
     if not names[2] then
         local limit = limits.of(w, names[1])
-        return (limit.running or limit.rate) and limit.text
+        return (limit.running or limit.rate or limit.paused) and limit.text
     end
     w.line_settings = w.line_settings or {}
     if w.line_settings[line] == nil then
@@ -189,7 +191,7 @@ function limits.settings_of(w, line)
         for i, name in ipairs(names) do
             local limit = limits.of(w, name)
             texts[i] = limit.text
-            restricts = restricts or limit.running or limit.rate
+            restricts = restricts or limit.running or limit.rate or limit.paused
         end
         w.line_settings[line] = restricts and table.concat(texts, '+') or false
     end
@@ -255,7 +257,8 @@ function limits.is_tightened(w, r)
     local next_old_values = string.gmatch(r.passed_under or '', '(%d+),(%d+),(%d+),(%d+)')
     for _, name in ipairs(limits.names(r.limits)) do
         local limit, running, rate, per, burst = limits.of(w, name), next_old_values()
-        if is_lower(limit.running, running or '0') or is_lower(limit.rate, rate or '0')
+        if limit.paused
+            or is_lower(limit.running, running or '0') or is_lower(limit.rate, rate or '0')
             or limit.rate and (limit.per > tonumber(per) or is_lower(limit.burst, burst)) then
             return true
         end
@@ -395,7 +398,9 @@ end
 function limits.count_backlog(w, name)
     local limit, slots = limits.of(w, name), w.base .. keys.SLOTS_OF .. name
     local n = limits.count_waiting(w.base, name)
-    if limit.running then
+    if limit.paused then
+        return n + redis.call('ZCOUNT', slots, NOT_STARTED, NOT_STARTED), 0
+    elseif limit.running then
         local free = limit.running - redis.call('ZCARD', slots)
         -- A lowered limit may have given out too many slots. The surplus tasks will go back
         -- to their lines unless they have started, so they count as waiting.
@@ -616,12 +621,12 @@ function limits.park(w, id, r, task, now)
 end
 
 -- Lets a task whose run was cut off keep its slots, as if it had not begun, and returns true. It
--- must pass anew if a rate has to count its next start, or if a limit has been lowered.
+-- must pass anew if a rate has to count its next start, or if a limit was lowered or paused.
 local function keep_slots(w, id, r)
     local names = limits.names(r.limits)
     for _, name in ipairs(names) do
         local limit = limits.of(w, name)
-        if limit.rate or limit.running
+        if limit.rate or limit.paused or limit.running
             and redis.call('ZCARD', w.base .. keys.SLOTS_OF .. name) > limit.running then
             return false
         end

@@ -33,7 +33,7 @@ end
 function obstacles.room(w, name, now)
     local limit, slots = limits.of(w, name), w.base .. keys.SLOTS_OF .. name
     local n_slots = redis.call('ZCARD', slots)
-    local room = (limit.running or math.huge) - n_slots
+    local room = (limit.paused and 0 or limit.running or math.huge) - n_slots
     if limit.rate and room > 0 then
         local n_ready = n_slots > 0 and redis.call('ZCOUNT', slots, NOT_STARTED, NOT_STARTED) or 0
         room = math.min(room, limit.rate - n_ready - count_starts(w, name, now, limit.per))
@@ -117,6 +117,9 @@ end
 -- Otherwise returns the values 2 to 4 that are listed at obstacles.find.
 local function obstacle_at(w, name, head, now)
     local limit, base = limits.of(w, name), w.base
+    if limit.paused then
+        return 'pause', nil
+    end
     local reason, at = lack_of_room(w, name, head, now, 0)
     if limit.rate and reason ~= 'running' and sub(head.line, -2) == '!!' then
         return nil -- No rate holds a workflow that wakes.
@@ -158,7 +161,7 @@ end
 -- the limit for which the line already waits, and then the others in their order. Returns nil
 -- if the head may pass. Otherwise returns:
 --   1. the index of the limit in head.names
---   2. the reason: 'running' or 'rate' if that value is used up, or 'order' if there is
+--   2. the reason: 'running' or 'rate' if that value is used up, 'pause', or 'order' if there is
 --      room and another task comes first
 --   3. the time when there will be room, if a rate tells it
 --   4. the id of the task that comes first, if the limit has running=1

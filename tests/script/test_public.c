@@ -429,6 +429,8 @@ static int is_missing(int kind)
     X(stint_retention, stint_retention(N(s), N("g"), N(&(int64_t){0}), E))     \
     X(stint_set_retention, stint_set_retention(N(s), N("g"), 0, E))            \
     X(stint_set_breaker, stint_set_breaker(N(s), N("g"), 20, 60, E))           \
+    X(stint_pause_limit, stint_pause_limit(N(s), N("main"), N("l"), E))        \
+    X(stint_resume_limit, stint_resume_limit(N(s), N("main"), N("l"), E))      \
     X(stint_set_limit,                                                         \
       stint_set_limit(N(s), N("main"), N("l"), O(&limited), E))                \
     X(stint_set_parts, stint_set_parts(N(s), N("empty"), 1, E))                \

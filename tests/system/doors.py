@@ -208,7 +208,8 @@ def only_warns(call, door):
     """test_earlier_programs of the system and of Node.js try these."""
     if door == "node":
         return call.name not in ("act", "command", "events", "schedules",
-                                 "search", "set_limit", "sync_schedules")
+                                 "pause_limit", "resume_limit", "search",
+                                 "set_limit", "sync_schedules")
     return door == "http" and call.name in ("about", "autoscale", "stream")
 
 

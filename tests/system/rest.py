@@ -822,6 +822,10 @@ def limits():
                         ("limit", None)):
         c.refused("PUT", path, {"limit": "api", name: value}, name)
     c.call("PUT", path, {"limit": "a b"}, None, 400)
+    for verb, paused in (("pause", True), ("resume", None)):
+        a = c.call("POST", f"{path}/{verb}", {"limit": "api"}, 200)
+        same(verb, paused, a["limits"][0].get("paused"))
+        c.refused("POST", f"{path}/{verb}", {}, "limit")
     a = c.call("DELETE", f"{path}?limit=api", None, 200)
     same("nothing is set", None, a["limits"][0]["running"])
     c.refused("DELETE", path, None, "limit")

@@ -36,6 +36,31 @@ exits "all run" 0 "$STINT" wait "${ids[@]}" --timeout 120
 equal "never over a limit" 3 "$(most)"
 equal "strictly in order with --running 1" "$(seq 20)" "$(cat "$tmp/order")"
 
+# A pause holds the tasks of one key, also one that had passed the limit before.
+"$STINT" group main --pause >/dev/null
+"$STINT" queue-task nap --args '[0]' --id passed --limit api/acme >/dev/null
+exits "--pause" 0 "$STINT" limit api/acme --pause
+contains "shows the pause" paused "$out"
+"$STINT" queue-task nap --args '[0]' --id later --limit api/acme,one/acme >/dev/null
+"$STINT" group main --resume >/dev/null
+exits "another key goes on" 0 "$STINT" queue-task nap --args '[0]' --limit api/other --wait
+for id in passed later; do
+    contains "why names the pause" "waits for limit api/acme: it is paused" "$("$STINT" why "$id")"
+done
+exits "fsck finds nothing in a pause" 0 "$STINT" fsck
+"$STINT" limit api --pause >/dev/null
+exits "--resume" 0 "$STINT" limit api/acme --resume
+contains "the pause of the name holds its keys" paused "$out"
+"$STINT" queue-task nap --args '[0]' --id alone --limit api/new >/dev/null
+equal "also a task that finds idle workers" QUEUED "$(field status alone)"
+"$STINT" limit api --resume >/dev/null
+exits "all run after the pause" 0 "$STINT" wait passed later alone --timeout 120
+contains "the settings have stayed" '"running":3' "$("$STINT" limit api --json)"
+exits "--pause goes alone" 2 "$STINT" limit api --pause --running 1
+exits "--running 0" 0 "$STINT" limit free --running 0
+contains "says what it means" "means no limit" "$errout"
+"$STINT" limit free --delete >/dev/null
+
 # A worker that lacks the function changes no order.
 echo '{"tasks": {"other": {"exec": ["true"]}}}' >"$tmp/old.json"
 worker old --config "$tmp/old.json"

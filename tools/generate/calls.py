@@ -166,8 +166,9 @@ A call means the same on the command line, over HTTP, in Python and in Node.js.
   any is near. For a word of Celery or BullMQ, such as `countdown` or
   `attempts`, it names Stint's word. Node.js only warns, except for the
   options of a task, `dry_run` when it stops or deletes, and the
-  methods `act`, `command`, `events`, `schedules`, `search`, `setLimit` and
-  `syncSchedules`. [Three routes](../http.md#rules-for-all-routes) warn, too.
+  methods `act`, `command`, `events`, `pauseLimit`, `resumeLimit`,
+  `schedules`, `search`, `setLimit` and `syncSchedules`.
+  [Three routes](../http.md#rules-for-all-routes) warn, too.
 - `None` and `null` mean that an argument is not given. Only as the `limit` of
   a list in Python and Node.js do they mean all.
 - An action on many tasks needs a filter. The empty filter means every task: it

@@ -79,7 +79,10 @@ static json_t *record_names(const struct worker *w)
         json_array_append_new(groups, json_string(w->config->groups[i]));
     for (int i = 0; i < w->config->n_types; i++)
         json_array_append_new(functions, json_string(w->config->types[i].name));
-    return json_pack("{s:s, s:s, s:I, s:o, s:o}", "name", w->record.shown,
+    /* fleet_heartbeat.lua looks for load_error in the first place. */
+    const char *error = w->record.load_error;
+    return json_pack("{s:s*, s:s, s:s, s:I, s:o, s:o}", "load_error",
+                     *error != '\0' ? error : NULL, "name", w->record.shown,
                      "host", w->record.host, "pid", (json_int_t)w->record.pid,
                      "groups", groups, "functions", functions);
 }
@@ -117,6 +120,8 @@ char *record_write(const struct worker *w)
 {
     json_t *o = record_names(w);
     json_object_set_new(o, "status", json_string(worker_status(w)));
+    if (!w->has_loaded)
+        json_object_set_new(o, "loading", json_true());
     record_add(o, "concurrency", w->config->concurrency);
     record_add(o, "running", w->held.in[HELD_RUNNING].n);
     int used = worker_used_slots(w), all = w->config->concurrency;

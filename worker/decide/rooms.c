@@ -137,6 +137,7 @@ void rooms_look(struct worker *w)
     const struct child_pool *pool = NULL;
     struct room_query q;
     int claims = 0, has_trouble = 0, has_marker = has_function_marker(w);
+    int n_unloaded = 0;
     int has_processes = c->n_pools > 0 || c->executors[EXECUTOR_PROGRAM];
     r->is_tight = r->narrowest = r->n_full = r->n_down = 0;
     r->widest = r->least = ROOM_DOWN;
@@ -156,12 +157,17 @@ void rooms_look(struct worker *w)
             pool = t->pool;
             ready_note(w, t, &q, claims);
             t->room = room_of(w, &q, claims);
+            n_unloaded += q.is_unloaded;
             has_trouble = has_trouble || trouble_note(w, &q);
         }
         if (was_down != (t->room == ROOM_DOWN)) /* See functions_name. */
             for (int k = 0; k < w->groups.n; k++)
                 w->groups.at[k].offer.has_functions = 0;
         room_note(w, t);
+    }
+    if (!w->has_loaded && !c->awaits_functions && n_unloaded < c->n_types) {
+        w->has_loaded = 1;
+        w->fleet.due_mono_ms = 0; /* Publish that at once. */
     }
     if (!has_trouble)
         trouble_clear(w, "tasks");

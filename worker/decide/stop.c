@@ -10,7 +10,9 @@
 #define THREADS_WAIT_MS 5000
 /* Times can be added to it without overflow. */
 #define NEVER_MS (INT64_MAX / 2)
-#define AGAIN_MS 50 /* between two ticks while replies are awaited */
+/* How long a worker that could not load waits for Redis, to leave its error. */
+#define CONNECT_MS 1000
+#define AGAIN_MS   50 /* between two ticks while replies are awaited */
 
 /* ---- Reasons to end ------------------------------------------------------ */
 
@@ -179,7 +181,9 @@ int64_t stop_tick(struct worker *w, int64_t now_ms)
         return sooner(pass_ms, at_once ? now_ms + AGAIN_MS
                                        : sooner(limit_ms, now_ms + 1000));
     if (!w->redis.is_connected) {
-        worker_gone(w);
+        if (*w->record.load_error == '\0' ||
+            now_ms >= w->stop.mono_ms + CONNECT_MS)
+            worker_gone(w);
     } else if (w->stop.phase == WORKER_TERMINATING) {
         if (!w->stop.has_passed_on)
             return pass_ms;

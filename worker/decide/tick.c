@@ -67,6 +67,8 @@ static int64_t tick_heartbeats(struct worker *w, int64_t now_ms)
     }
     if (!fleet->is_beating || fleet->due_mono_ms > now_ms)
         next = fleet->due_mono_ms;
+    if (w->config->awaits_functions)
+        return next; /* It serves no group yet. */
     for (int i = 0; i < w->groups.n; i++)
         if (w->groups.at[i].stay != GROUP_GONE)
             next = sooner(next, group_tick_heartbeat(&w->groups.at[i], now_ms));

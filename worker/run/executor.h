@@ -193,10 +193,11 @@ struct room_query {
     int n_taken;
     /* It can start none, and the end of a run would not change that. */
     int is_down;
-    int is_loading; /* No process is ready, and their start takes long. */
-    int is_stalled; /* Retired processes have long kept it from taking runs. */
-    int has_turns;  /* Runs that must be alone have long been waiting. */
-    int is_brisk;   /* Its processes have just ended runs. */
+    int is_unloaded; /* None of its processes has said hello yet. */
+    int is_loading;  /* No process is ready, and their start takes long. */
+    int is_stalled;  /* Retired processes have long kept it from taking runs. */
+    int has_turns;   /* Runs that must be alone have long been waiting. */
+    int is_brisk;    /* Its processes have just ended runs. */
     /* How many more runs may wait while is_brisk is set, because the runs are
      * quick. */
     int n_ahead;
@@ -380,6 +381,8 @@ struct child_news {
     const char *url;
     /* Why it did not start. It is NULL after a hello. */
     const char *error;
+    /* With an error, the same with the line of stderr that names the cause. */
+    const char *fault;
     /* With an error, the last lines of its stderr. */
     const char *stderr_tail;
 };

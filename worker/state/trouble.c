@@ -54,6 +54,12 @@ void trouble_set(struct worker *w, const char *key, const char *fmt, ...)
     troubles_publish(w);
 }
 
+void trouble_set_load_error(struct worker *w, const char *text)
+{
+    snprintf(w->record.load_error, sizeof(w->record.load_error), "%s", text);
+    text_mend(w->record.load_error);
+}
+
 void trouble_clear(struct worker *w, const char *key)
 {
     struct troubles *all = &w->troubles;

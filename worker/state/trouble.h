@@ -25,6 +25,9 @@ struct troubles {
  * nothing. A trouble beyond TROUBLES_MAX is only logged. */
 void trouble_set(struct worker *w, const char *key, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/* Notes why the worker cannot load its tasks. Redis keeps that when the worker
+ * has left. */
+void trouble_set_load_error(struct worker *w, const char *text);
 /* Ends the trouble, if the worker has it. */
 void trouble_clear(struct worker *w, const char *key);
 

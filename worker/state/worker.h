@@ -370,6 +370,8 @@ struct worker_record {
     int64_t started_wall_ms;
     int64_t n_runs, n_failed;
     int64_t reconnects, leases_lost;
+    /* Why the worker ends without having loaded its tasks, or "". */
+    char load_error[TROUBLE_BYTES_MAX + 1];
     int64_t run_lost_ms;  /* when a run was last taken away, by Redis's clock */
     double (*load)(void); /* Returns the host's load. It may be NULL. */
     int64_t (*rss_kb)(void); /* Returns our memory. It may be NULL. */
@@ -509,8 +511,9 @@ struct worker {
     int log_runs;              /* It logs the start and end of each run. */
     int is_attached;           /* It works within an application. */
     enum echo_mode log_output; /* for functions that set none */
-    int is_disabled;           /* It takes no new tasks. */
-    int64_t reload_mono_ms;    /* when SIGHUP last came, or 0 */
+    int has_loaded;         /* The code of one of its functions has loaded. */
+    int is_disabled;        /* It takes no new tasks. */
+    int64_t reload_mono_ms; /* when SIGHUP last came, or 0 */
     int64_t signalled_mono_ms; /* the same for a signal to all processes */
     struct keyring keys;       /* of STINT_KEY_FILE, as last read */
     struct worker_driver driver;

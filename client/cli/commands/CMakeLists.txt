@@ -16,6 +16,7 @@ target_sources(stint-cli PRIVATE
   cmd_fsck.c
   cmd_graph.c
   cmd_group.c
+  cmd_healthy.c
   cmd_key.c
   cmd_library.c
   cmd_limit.c

@@ -21,7 +21,10 @@ const char cmd_limit_usage[] =
     "                    the others.\n"
     "  --waiting N       Let at most N tasks wait, and refuse to queue\n"
     "                    more.\n"
-    "  --delete          Remove all its settings.\n"
+    "  --pause           Let none of its tasks start. Runs that are under\n"
+    "                    way go on.\n"
+    "  --resume          End that pause.\n"
+    "  --delete          Remove all its settings, and its pause.\n"
     "  --group G         The group to which the limit belongs. Default:\n"
     "                    main.\n"
     "\n"
@@ -93,6 +96,7 @@ static int limit_inherit(struct showing *g, struct stint_limit *t)
     t->rate = t->rate >= 0 ? t->rate : from->rate;
     t->burst = t->burst >= 0 ? t->burst : from->burst;
     t->waiting = t->waiting >= 0 ? t->waiting : from->waiting;
+    t->is_paused |= from->is_paused;
     return 0;
 }
 
@@ -112,7 +116,10 @@ static int limit_show(const struct stint_limit *set, void *arg)
         snprintf(rate, sizeof rate, "%" PRId64 "/%s", t->rate,
                  seconds(t->per_s, per));
     table_add(&g->table, t->name);
-    cell_show(&g->table, t->running);
+    if (t->is_paused)
+        table_add_right(&g->table, "paused", PAINT_BAD);
+    else
+        cell_show(&g->table, t->running);
     table_add_right(&g->table, rate, PAINT_NONE);
     cell_show(&g->table, t->burst);
     cell_show(&g->table, t->waiting);
@@ -124,7 +131,7 @@ static int limit_show(const struct stint_limit *set, void *arg)
 struct limit_options {
     const char *group, *name; /* name NULL: all */
     struct stint_limit_options o;
-    int is_change, is_delete;
+    int is_change, is_delete, is_pause, is_resume;
 };
 
 static int stray_show(const struct stint_stray_limit *t, void *arg)
@@ -156,8 +163,10 @@ static int limit_change(stint *s, const struct limit_options *l,
     struct record r =
         record_begin(s, (struct record){l->is_delete ? "delete" : "change",
                                         "limits", l->name, .group = l->group});
-    int rc =
-        stint_set_limit(s, l->group, l->name, l->is_delete ? NULL : &l->o, err);
+    int rc = l->is_pause    ? stint_pause_limit(s, l->group, l->name, err)
+             : l->is_resume ? stint_resume_limit(s, l->group, l->name, err)
+                            : stint_set_limit(s, l->group, l->name,
+                                              l->is_delete ? NULL : &l->o, err);
     record_end(s, r, !rc);
     return rc;
 }
@@ -187,6 +196,10 @@ static int limit_run(const struct common *common, const struct limit_options *l)
     table_free(&g.table);
     if (!rc && !common->json && !l->is_change)
         rc = backlog_keys_print(s, l->group, l->name, colour_on(common), &err);
+    if (!rc && l->is_change && l->o.running == 0)
+        message("--running 0 means no limit: any number of tasks of %s may run "
+                "at once now. To let none start, use --pause",
+                l->name);
     if (!rc && l->is_change)
         unused_group_warn(s, l->group, 0);
     if (!rc && !l->name)
@@ -229,6 +242,8 @@ int cmd_limit_run(const struct command *c, int argc, char **argv)
                                       {"burst", OPTION_COUNT, &l.o.burst},
                                       {"waiting", OPTION_COUNT, &l.o.waiting},
                                       {"delete", OPTION_FLAG, &l.is_delete},
+                                      {"pause", OPTION_FLAG, &l.is_pause},
+                                      {"resume", OPTION_FLAG, &l.is_resume},
                                       {"group", OPTION_TEXT, &l.group}};
     int status =
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
@@ -238,9 +253,13 @@ int cmd_limit_run(const struct command *c, int argc, char **argv)
         status = usage_fail(c, "--rate: must be N/SECONDS, such as 100/60");
     bool is_set = rate || l.o.running != NOT_GIVEN || l.o.burst != NOT_GIVEN ||
                   l.o.waiting != NOT_GIVEN;
-    if (status < 0 && is_set && l.is_delete)
-        status = usage_fail(c, "--delete goes alone");
-    l.is_change = is_set || l.is_delete;
+    int n_changes = is_set + l.is_delete + l.is_pause + l.is_resume;
+    if (status < 0 && n_changes > 1)
+        status = usage_fail(c, "--%s goes alone",
+                            l.is_delete  ? "delete"
+                            : l.is_pause ? "pause"
+                                         : "resume");
+    l.is_change = n_changes > 0;
     l.name = common.words.n ? common.words.at[0] : NULL;
     if (status < 0)
         status = limit_status(c, &common, &l);

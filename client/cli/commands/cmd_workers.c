@@ -45,7 +45,8 @@ static int row_add(const struct stint_worker_status *w, void *arg)
     struct table *t = arg;
     char text[TIME_TEXT_LEN];
     table_add(t, w->name);
-    table_add_word(t, w->status);
+    bool is_loading = w->is_loading && !strcmp(w->status, "ACTIVE");
+    table_add_word(t, is_loading ? "LOADING" : w->status);
     table_add_count(t, w->running, PAINT_BUSY);
     table_add_count(t, w->concurrency, PAINT_NONE);
     table_add_right(t, w->load >= 0 ? load_text(w->load, text) : NULL,

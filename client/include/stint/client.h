@@ -1030,6 +1030,8 @@ struct stint_worker_status {
     /* When it has last given up a run because its lease had ended, in ms since
      * the epoch, or 0. */
     int64_t run_lost_ms;
+    /* 1 until the code of one of its functions has loaded. */
+    int is_loading;
 };
 
 /* Receives one worker. Return non-zero to stop. */
@@ -1181,6 +1183,21 @@ STINT_API STINT_CHECKED int stint_set_limit(stint *s, const char *group,
                                             const struct stint_limit_options *o,
                                             struct stint_err *err);
 
+/* Pauses a limit: no task that names it starts, and runs that are under way go
+ * on. The pause of NAME holds all its keys. The other settings stay.
+ *
+ * Errors: INVALID, STATE (the group has several parts). */
+STINT_API STINT_CHECKED int stint_pause_limit(stint *s, const char *group,
+                                              const char *limit,
+                                              struct stint_err *err);
+
+/* Ends the pause of a limit, if it has one.
+ *
+ * Errors: INVALID, STATE (the group has several parts). */
+STINT_API STINT_CHECKED int stint_resume_limit(stint *s, const char *group,
+                                               const char *limit,
+                                               struct stint_err *err);
+
 /* A limit, with its settings and its present counts. A setting is -1 if it is
  * not set. */
 struct stint_limit {
@@ -1196,6 +1213,8 @@ struct stint_limit {
     int64_t n_ready;
     /* The tasks that have started within per_s. */
     int64_t n_started;
+    /* 1 if stint_pause_limit has paused exactly this limit. */
+    int is_paused;
 };
 
 /* Receives one limit, which is valid during the call. Return non-zero to

@@ -210,6 +210,7 @@ static int worker_show(const struct worker_row *row, stint_workers_fn fn,
         .busy = dead ? 0 : record_i64(o, busy),
         .data_lost_ms = record_i64(o, "data_lost_ms"),
         .run_lost_ms = record_i64(o, "run_lost_ms"),
+        .is_loading = !dead && json_is_true(json_object_get(o, "loading")),
         .troubles = troubles,
         .n_troubles = record_troubles(o, troubles)};
     int stop =

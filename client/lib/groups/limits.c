@@ -30,6 +30,18 @@ static void value_add(struct args *a, const char *name, int64_t n)
     args_add_i64(a, n);
 }
 
+/* Calls set_limit, and closes `a`. */
+static int settings_send(stint *s, const char *group, struct args *a,
+                         struct stint_err *err)
+{
+    int rc = client_register(s, group, err);
+    struct redisReply *r =
+        rc == 0 ? client_call(s, SCRIPT_SET_LIMIT, group, a, err) : NULL;
+    args_close(a);
+    client_reply_free(r);
+    return r != NULL ? 0 : -1;
+}
+
 int stint_set_limit(stint *s, const char *group, const char *limit,
                     const struct stint_limit_options *o, struct stint_err *err)
 {
@@ -52,12 +64,35 @@ int stint_set_limit(stint *s, const char *group, const char *limit,
               full.per_s < 0 ? -1 : (int64_t)(full.per_s * 1000 + 0.5));
     value_add(&a, "burst", full.burst);
     value_add(&a, "waiting", full.waiting);
-    int rc = client_register(s, group, err);
-    struct redisReply *r =
-        rc == 0 ? client_call(s, SCRIPT_SET_LIMIT, group, &a, err) : NULL;
-    args_close(&a);
-    client_reply_free(r);
-    return r != NULL ? 0 : -1;
+    return settings_send(s, group, &a, err);
+}
+
+static int pause_set(stint *s, const char *group, const char *limit,
+                     int is_paused, struct stint_err *err)
+{
+    struct args a;
+    if (s == NULL || limit == NULL)
+        return err_null(err, "s, limit");
+    if (limit_check(group, limit, err))
+        return -1;
+    args_init(&a);
+    args_add_str(&a, limit);
+    value_add(&a, "paused", is_paused);
+    return settings_send(s, group, &a, err);
+}
+
+int stint_pause_limit(stint *s, const char *group, const char *limit,
+                      struct stint_err *err)
+{
+    ERR_OWN(err);
+    return pause_set(s, group, limit, 1, err);
+}
+
+int stint_resume_limit(stint *s, const char *group, const char *limit,
+                       struct stint_err *err)
+{
+    ERR_OWN(err);
+    return pause_set(s, group, limit, 0, err);
 }
 
 /* ---- What is set, and who waits ------------------------------------------- */
@@ -93,7 +128,8 @@ static int limits_tell(const struct redisReply *r, stint_limit_fn fn, void *arg)
                                 .n_running = n_running,
                                 .n_waiting = reply_i64(r, i + 4),
                                 .n_ready = reply_i64(r, i + 2) - n_running,
-                                .n_started = reply_i64(r, i + 5)};
+                                .n_started = reply_i64(r, i + 5),
+                                .is_paused = value_of(set, "paused") > 0};
         rc = fn(&t, arg);
     }
     return rc;

@@ -164,6 +164,10 @@ test(`with ${name}`, async (t) => {
                              {rate: 1e8}, {running: 1, group_name: 'a b'}])
             await assert.rejects(client.setLimit('gpu', wrong), {code: 'INVALID'});
         assert.deepEqual(await client.limits(), [row]);
+        await client.pauseLimit('gpu');
+        assert.deepEqual(await client.limits(), [{...row, paused: true}]);
+        await client.resumeLimit('gpu');
+        assert.deepEqual(await client.limits(), [row]);
         await client.deleteLimit('gpu');
         assert.deepEqual(await client.limits(), []);
         assert.equal((await client.limits({limit: 'gpu'}))[0].tasks_ready, 2);

@@ -99,6 +99,8 @@ class Client:
     resume_group = _awaited(_Sync.resume_group)
     keep_events = _awaited(_Sync.keep_events)
     set_limit = _awaited(_Sync.set_limit)
+    pause_limit = _awaited(_Sync.pause_limit)
+    resume_limit = _awaited(_Sync.resume_limit)
     delete_limit = _awaited(_Sync.delete_limit)
     limits = _awaited(_Sync.limits)
     wait = _awaited(_Sync.wait)

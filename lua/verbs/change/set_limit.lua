@@ -6,9 +6,10 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
--- Arguments: <limit> [<setting:running|rate|per|burst|waiting> <value>]...
+-- Arguments: <limit> [<setting:running|rate|per|burst|waiting|paused> <value>]...
 --   ARGV[3] limit    `NAME` for each key of a limit, or `NAME/KEY` for one key.
---   ARGV[4] setting  What to set. `rate` counts starts within `per` ms.
+--   ARGV[4] setting  What to set. `rate` counts starts within `per` ms. While `paused` is 1, no
+--                    task of the limit starts.
 --   ARGV[5] value    The number. 0 means no limit. If it is empty, `NAME/KEY` takes the value of
 --                    `NAME`.
 -- Reply: <now_us> <verdict:OK|NONE>
@@ -30,7 +31,8 @@ local find, match = string.find, string.match
 local LIMITS_MAX = 100000 -- in one group
 
 -- The settings, each with its highest value. `rate` counts the starts within `per` ms.
-local MOST = {running = 1000000, rate = 100000, per = 31 * DAY, burst = 100000, waiting = 10 ^ 9}
+local MOST = {running = 1000000, rate = 100000, per = 31 * DAY, burst = 100000, waiting = 10 ^ 9,
+              paused = 1}
 
 -- Returns `values` with the settings of the call applied, or nil and an error reply.
 local function apply_settings(values, argv)
@@ -42,7 +44,7 @@ local function apply_settings(values, argv)
         local n = tonumber(value or nil)
         if not MOST[setting] then
             return nil, redis.error_reply(
-                'INVALID the settings of a limit are running, rate, per, burst and waiting')
+                'INVALID the settings of a limit are running, rate, per, burst, waiting and paused')
         elseif value ~= '' and not (find(value or '', '^%d+$') and n <= MOST[setting]) then
             return nil, redis.error_reply(
                 setting == 'per' and 'INVALID per must be from 0 to 31 days'
@@ -50,6 +52,7 @@ local function apply_settings(values, argv)
         end
         values[setting] = n
     end
+    values.paused = values.paused == 1 and 1 or nil -- A key cannot override the pause of its NAME.
     return values
 end
 
@@ -91,6 +94,7 @@ return function(KEYS, ARGV)
     local plain_name = match(name, '^[^/]+')
     put(w, 'ZREM', base .. keys.UNSET, plain_name)
     local is_reordered = needs_new_order(base, name, plain_name, values)
+        or values.paused and redis.call('EXISTS', base .. keys.CLAIMS_OF .. name) == 1
     -- Have features/gates.lua check which waiting tasks can pass now. With '*', it checks all
     -- lines of waiting tasks in the group. With '+', it checks only those that wait for this key.
     limits.touch(w, (name == plain_name or is_reordered) and '*' or '+' .. name)

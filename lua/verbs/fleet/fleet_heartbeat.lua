@@ -31,6 +31,8 @@ local registry = require 'features.registry'
 
 local match = string.match
 
+local UNLOADED_MAX, UNLOADED_MS = 50, 7 * 24 * HOUR -- the size and the life of :unloaded
+
 -- Stores the number of parts when the caller has finished changing it. A change has a token,
 -- which raise_parts() has stored. If the stored token is not the caller's, another caller has
 -- taken the change over, and this function does nothing.
@@ -100,12 +102,29 @@ local function note_release(base, worker, now)
     end
 end
 
+-- Keeps the description of a worker that leaves because it could not load its tasks. A crash loop
+-- takes only one entry. If the user of Redis may not write it, the worker leaves all the same.
+local function keep_load_error(base, worker, description, now)
+    local key, groups = base .. keys.UNLOADED, match(description, '"groups":(%b[])')
+    if not (groups and match(description, '^{"load_error":')) then
+        return
+    end
+    local field = groups .. (match(worker, '%+.+$') or '')
+    if (tonumber(redis.pcall('HLEN', key)) or 0) >= UNLOADED_MAX then
+        redis.pcall('DEL', key)
+    end
+    redis.pcall('HSET', key, field, table.concat({num(now), worker, description}, ' '))
+    redis.pcall('PEXPIRE', key, num(UNLOADED_MS))
+    note_release(base, worker, now)
+end
+
 -- Renews the worker's lease, or removes the worker if `lease` is 0. Returns true if the worker
 -- is the reaper. A worker that Redis should have known is told so among its `commands`.
 local function renew(base, worker, description, lease, now, commands)
     local key = base .. keys.LEADER
     local reaper = redis.call('GET', key)
     if lease == 0 then
+        keep_load_error(base, worker, description, now)
         forget_worker(base, worker)
         if reaper == worker then
             redis.call('DEL', key)

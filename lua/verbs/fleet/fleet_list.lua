@@ -2,10 +2,11 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
--- Arguments: [<what:groups|workers|releases|declared|none|0> [<cursor>]]
+-- Arguments: [<what:groups|workers|releases|unloaded|declared|none|0> [<cursor>]]
 --   ARGV[3] what    `groups` and `workers` return a page of these, and `none` returns neither.
 --                   Without this argument the reply has the first 1,000 of both, and with `0` the
---                   first 1,000 groups.
+--                   first 1,000 groups. `unloaded` returns the last workers that could not load
+--                   their tasks, each with the time of its end as its `lease`.
 --   ARGV[4] cursor  Where to go on. It is empty in the first call, and in the last reply.
 -- Reply: <now_us> <reaper> <library> <groups> [<group>]... [<worker> <lease> <json>]...
 --        [<cursor>]
@@ -65,6 +66,15 @@ local function add_releases(reply, base)
     end
 end
 
+-- Appends the workers that could not load their tasks: see fleet_heartbeat.lua.
+local function add_unloaded(reply, base)
+    local entries = redis.pcall('HGETALL', base .. keys.UNLOADED) -- An error has no elements.
+    for i = 2, #entries, 2 do
+        local n, left, worker, description = #reply, string.match(entries[i], '^(%d+) (%S+) (.*)$')
+        reply[n + 1], reply[n + 2], reply[n + 3] = worker, left, description
+    end
+end
+
 -- Appends some owners to the reply, each with the places of the schedules that it declares (see
 -- fleet_owner.lua), and returns the next cursor. It leaves out an owner that has just begun to
 -- synchronize a new set, because those schedules may not be written yet.
@@ -96,6 +106,8 @@ return function(KEYS, ARGV)
         next_cursor = add_workers(reply, base, cursor, BYTES_MAX)
     elseif what == 'releases' then
         add_releases(reply, base)
+    elseif what == 'unloaded' then
+        add_unloaded(reply, base)
     elseif what == 'declared' then
         next_cursor = add_declared(reply, base, cursor, now_us)
     elseif what == '0' then

@@ -86,6 +86,7 @@ void pool_room(struct pool *pool, struct room_query *q)
     q->is_down =
         q->lack != NULL || (q->fault != NULL && pool->room.n_live == 0);
     q->n_taken = pool->n_held + pool->n_waiting;
+    q->is_unloaded = !pool->has_loaded;
     q->is_loading = pool->noted_ms != 0 && pool->room.n_live == 0;
     q->is_stalled = pool->room.is_stalled;
     q->has_turns = pool->how->attach_fd == 0 && pool->first != NULL &&

@@ -182,6 +182,7 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
         template_on_hello(pool, frame);
         return;
     }
+    pool->has_loaded = 1;
     abilities_read(&p->hello, frame);
     abilities_read(&pool->hello, frame);
     p->n_pings = p->pinged_ms = p->loaded_ms = 0;

@@ -246,6 +246,9 @@ int children_executor_news(struct executor *e, struct child_news *news)
     news->settings = json_object_get(ps->news.hello, "settings");
     news->url = json_string_value(json_object_get(ps->news.hello, "url"));
     news->error = ps->news.error[0] != '\0' ? ps->news.error : NULL;
+    for (int i = 0; i < ps->n_pools; i++)
+        if (ps->pools[i].how->reports)
+            news->fault = ps->pools[i].fault;
     news->stderr_tail = tail->len > 0 ? tail->data : "";
     return 1;
 }

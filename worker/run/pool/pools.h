@@ -165,6 +165,7 @@ struct pool {
     int64_t start_timeout_ms; /* how long a process may take to say hello */
     int64_t noted_ms; /* when the log last said that a start takes long */
     int n_warned;     /* the most failures in a row that the log has shown */
+    int has_loaded;   /* One of its processes has said hello. */
     char fault[TROUBLE_CAP]; /* why the last start has failed, or "" */
 
     struct abilities hello; /* the hello of the process that has started last */

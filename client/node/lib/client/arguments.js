@@ -10,7 +10,8 @@ const {ALIASES, CALLS, FILTER} = require('./methods.js');
 
 const GENERATORS = ['search', 'events']; // checksAdd applies their `limit`
 // These have always refused an unknown option. The others have ignored it, and so only warn.
-const STRICT = ['act', 'command', 'events', 'schedules', 'search', 'setLimit', 'syncSchedules'];
+const STRICT = ['act', 'command', 'events', 'pauseLimit', 'resumeLimit', 'schedules', 'search',
+                'setLimit', 'syncSchedules'];
 
 /** @param {string} name @param {string} why @returns {never} */
 function refuse(name, why) {

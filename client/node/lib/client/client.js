@@ -88,6 +88,7 @@ function workerRow(name, end, o, nowMs) {
             ? Math.round(o.load * 100) / 100 : null,
         skew_ms: o.skew_ms ?? 0,
         ...Object.fromEntries(WORKER_COUNTS.map((key) => [key, o[key] ?? 0])),
+        ...(o.loading && !isDead ? {loading: true} : {}),
         runs: o.runs ?? [], troubles: o.troubles ?? []};
 }
 
@@ -743,6 +744,14 @@ class Client {
 
     async deleteLimit(limit, options = {}) {
         await this.#limitSet(limit, [], options.group);
+    }
+
+    async pauseLimit(limit, options = {}) {
+        await this.#limitSet(limit, ['paused', '1'], options.group);
+    }
+
+    async resumeLimit(limit, options = {}) {
+        await this.#limitSet(limit, ['paused', '0'], options.group);
     }
 
     // Returns all limits that are set, or options.limit, as `stint limits --json`.

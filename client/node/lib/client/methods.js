@@ -46,6 +46,8 @@ const CALLS = {
     "setLimit": {"first": ["value"], "named": {"running": "value", "rate": "value",
         "per": "seconds", "burst": "value", "waiting": "value", "group": "value"}},
     "deleteLimit": {"first": ["value"], "named": {"group": "value"}},
+    "pauseLimit": {"first": ["value"], "named": {"group": "value"}},
+    "resumeLimit": {"first": ["value"], "named": {"group": "value"}},
     "limits": {"first": [], "named": {"limit": "value", "group": "value"}},
     "setBreaker": {"first": ["value", "seconds"], "named": {"group": "value"}},
     "closeBreaker": {"first": ["value"], "named": {"group": "value"}},

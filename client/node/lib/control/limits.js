@@ -33,7 +33,7 @@ function limitRow([limit, text, ...counts]) {
     const [slots, running, waiting, started] = counts.map(Number);
     return {limit, ...Object.fromEntries(values), tasks_running: running,
             tasks_ready: slots - running, tasks_waiting: waiting,
-            tasks_started: started};
+            tasks_started: started, ...('paused' in set && {paused: true})};
 }
 
 /**

@@ -48,6 +48,7 @@ const SENTENCES = {
     "lack_running": "the most tasks that it allows are running",
     "lack_slot": "no slot is free",
     "lack_rate": "its rate is used up",
+    "lack_pause": "it is paused",
     "lack_order": "an earlier task comes first",
     "other_keeps_slot": "Task {other} keeps a slot, and {doing:phrase}.",
     "other_is_ahead": "Task {other} is ahead, and {doing:phrase}. To learn more, run stint why {group}/{other}.",

@@ -558,6 +558,15 @@ class Client:
         through."""
         limit_set(self._link, group, limit, [])
 
+    def pause_limit(self, limit: str, *, group: str = "main") -> None:
+        """Lets no task start that names the limit. Runs that are under way go
+        on. The pause of NAME holds all its keys."""
+        limit_set(self._link, group, limit, ["paused", "1"])
+
+    def resume_limit(self, limit: str, *, group: str = "main") -> None:
+        """Ends the pause of the limit."""
+        limit_set(self._link, group, limit, ["paused", "0"])
+
     def limits(self, limit: str | None = None, *,
                group: str = "main") -> Limits:
         """Returns the named limit, or all that have settings, as `stint limits

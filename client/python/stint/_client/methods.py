@@ -38,6 +38,8 @@ CALLS: dict[str, dict[str, str]] = {
         "per": "seconds", "burst": "value", "waiting": "value",
         "group": "value"},
     "delete_limit": {"limit": "value", "group": "value"},
+    "pause_limit": {"limit": "value", "group": "value"},
+    "resume_limit": {"limit": "value", "group": "value"},
     "limits": {"limit": "value", "group": "value"},
     "set_breaker": {"failures": "value", "window": "seconds", "group": "value"},
     "close_breaker": {"function": "value", "group": "value"},

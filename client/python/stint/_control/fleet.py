@@ -32,7 +32,7 @@ def _worker(name: str, left_ms: int, record: str) -> dict[str, Any]:
     except (TypeError, ValueError):
         o = {}
     if left_ms < 0:
-        o.update(status="DEAD", running=0, busy=0)
+        o.update(status="DEAD", running=0, busy=0, loading=False)
     return {
         "name": name, "shown": o.get("name", ""),
         "release": release_of(name),
@@ -44,6 +44,7 @@ def _worker(name: str, left_ms: int, record: str) -> dict[str, Any]:
         "heartbeat_age_ms": max(0, o.get("lease_ms", 0) - left_ms),
         "load": o.get("load"), "runs": o.get("runs", []),
         "troubles": o.get("troubles", []),
+        **({"loading": True} if o.get("loading") else {}),
         "busy": o.get("busy", o.get("running", 0))}
 
 

@@ -47,6 +47,8 @@ def _row(limit: str, text: str, *counts: str) -> dict[str, Any]:
     row: dict[str, Any] = {"limit": limit, **dict.fromkeys(VALUES)}
     for name, value in (pair.split("=") for pair in text.split()):
         row[name] = int(value) / 1000 if name == "per" else int(value)
+    if "paused" in row:
+        row["paused"] = True
     slots, running, waiting, started = map(int, counts)
     return {**row, "tasks_running": running, "tasks_ready": slots - running,
             "tasks_waiting": waiting, "tasks_started": started}

@@ -1,0 +1,58 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# A worker counts when it has loaded: before that it is not healthy, and serves no group.
+# shellcheck disable=SC2317 # until_true calls functions
+. "$(dirname "$0")/lib.sh"
+. "$here/broker.sh"
+cd "$tmp" || exit 1
+export PATH=/usr/bin:$PATH PYTHONPATH=$here/../../client/python PYTHONDONTWRITEBYTECODE=1
+
+cat >shop.py <<'END'
+import os, time, stint
+
+while not os.path.exists("go"):
+    time.sleep(0.05)
+if os.path.exists("broken"):
+    raise ImportError("cannot import name 'Invoice'")
+
+@stint.task
+def fine(): ...
+END
+echo '{}' >worker.json
+is_loading() { [[ $("$STINT" workers) = *LOADING* ]]; }
+serving() { [ "$("$STINT" stats --group main --json | json_field workers)" = "$1" ]; }
+
+exits "without a worker" 1 "$STINT" healthy worker
+contains "it says why" "no live worker" "$errout"
+exits "other commands are healthy" 0 "$STINT" healthy cron
+
+"$STINT" queue-task fine --id first >/dev/null
+touch broken
+worker bad --python shop --concurrency 1 --release v2
+until_true 30 "a worker loads" is_loading
+contains "the JSON says so" '"loading":true' "$("$STINT" workers --json)"
+exits "it is not healthy" 1 "$STINT" healthy worker
+contains "it says why" "has not loaded" "$errout"
+serving 0 || fail "it serves a group"
+touch go
+ended "$worker_pid" 30
+
+rm broken
+worker good --python shop --concurrency 1 --release v3
+until_true 30 "one that has loaded is healthy" "$STINT" healthy worker
+exits "and runs the task" 0 "$STINT" wait first --timeout 100
+serving 1 || fail "it serves no group"
+kill "$worker_pid"
+ended "$worker_pid" 30
+
+echo '{"tasks": {"a": {"exec": ["true"]}, "b": {"child": ["false"]}}}' >worker.json
+worker half
+has_trouble() { [[ $("$STINT" workers) = *ACTIVE*"cannot load"* ]]; }
+until_true 30 "a worker can load only some functions" has_trouble
+exits "it is not healthy either" 1 "$STINT" healthy worker
+
+broker b
+exits "a broker is healthy" 0 env STINT_HEALTH_PORT="${url##*:}" "$STINT" healthy broker
+reserve_port
+exits "a closed port is not" 1 env STINT_HEALTH_PORT="$port" "$STINT" healthy broker
+passed
