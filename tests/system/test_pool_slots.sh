@@ -37,6 +37,27 @@ equal "it has needed no further process" $((loads + 2)) "$(count_notes load)"
 touch go3
 leave
 
+# Of workers with one process each, only one stops for a run that needs its process.
+workers=()
+for n in 1 2; do
+    serve "one$n" --python x --group "main,own$n" --concurrency 6 --processes 1
+    workers+=("$worker_pid")
+    queue "e$n" shared '["wait", "go4"]' --timeout 900 --group "own$n"
+    until_true 20 "a run begins" noted "run e$n"
+done
+queue whole alone '["pid"]'
+both_have_had_it() {
+    "$STINT" why whole >>whole.log
+    grep -q one1 whole.log && grep -q one2 whole.log
+}
+until_true 20 "it goes from one to the other" both_have_had_it
+queue_many 4 f shared '["pid"]'
+ends COMPLETED f1 f2 f3 f4
+touch go4
+ends COMPLETED whole
+leave "${workers[0]}"
+leave "${workers[1]}"
+
 # A broadcast runs on a full worker.
 for function in alone shared; do
     serve "full-$function" --python x --concurrency 2

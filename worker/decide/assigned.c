@@ -5,7 +5,9 @@
  * which is called when its function can begin.
  *
  * A task that has waited for WAIT_MS goes back, so that another worker can run
- * it. A prefetched one stays if its group has no other worker. */
+ * it. A prefetched one stays if its group has no other worker. So does one that
+ * has come back to a worker which clears its only process for it. Such a worker
+ * takes nothing else, and a task that went round would stop all workers. */
 #include <sys/param.h>
 
 #include "decide/decide.h"
@@ -47,13 +49,18 @@ static int assigned_start(struct worker *w)
 static int64_t assigned_release(struct worker *w, int64_t now_ms)
 {
     int64_t next_ms = INT64_MAX;
-    int n_kept = 0;
+    int n_kept = 0, is_awaited = 0;
     for (struct held *h = w->held.in[HELD_ASSIGNED].first, *next; h; h = next) {
         next = h->next;
         if (!h->group->has_others && n_kept++ < w->slots.prefetch)
             continue;
         if (now_ms < h->run_mono_ms + WAIT_MS) {
             next_ms = sooner(next_ms, h->run_mono_ms + WAIT_MS);
+            continue;
+        }
+        if (lacks_process(w, h) && h->type->is_awaited && !is_awaited) {
+            is_awaited = 1;
+            next_ms = sooner(next_ms, now_ms + REST_MS);
             continue;
         }
         if (lacks_process(w, h))

@@ -57,6 +57,9 @@ static void ready_note(struct worker *w, struct task_type *t,
 {
     t->ready = MAX(q->n - q->n_unready - claims, 0);
     t->may_grow = q->n_unready > 0;
+    if (t->ready > 0)
+        t->rest_mono_ms = 0;
+    t->is_awaited = q->is_closed && t->rest_mono_ms != 0;
     if (t->may_grow && w->clock.mono_ms() < t->rest_mono_ms)
         q->n -= q->n_unready;
     else
