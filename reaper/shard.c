@@ -16,7 +16,6 @@
 #include "shard.h"
 
 #include <hiredis/hiredis.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "redis/info.h"
@@ -94,19 +93,6 @@ static int64_t shard_look_again_ms(const struct shard *s)
     return period_ms * room / ROOM_BYTES + 1;
 }
 
-static int64_t evictable_count(const char *info)
-{
-    const char *policy = info_find(info, "maxmemory_policy");
-    int64_t n = 0;
-    if (policy == NULL || strncmp(policy, "volatile-", 9) != 0 ||
-        info_count(info, "maxmemory") == 0)
-        return 0;
-    /* Each database has a line such as "db0:keys=9,expires=2,avg_ttl=0". */
-    for (const char *at = info; (at = strstr(at, ",expires=")) != NULL; at++)
-        n = info_add(n, strtoll(at + strlen(",expires="), NULL, 10));
-    return n;
-}
-
 static void shard_read_info(struct shard *s, const char *info)
 {
     /* Redis leaves the buffers of its replicas and its log out of the count. */
@@ -116,7 +102,7 @@ static void shard_read_info(struct shard *s, const char *info)
     if (s->limit_bytes == 0)
         s->limit_bytes = s->limits->budget_bytes;
     s->is_fresh = 1;
-    s->n_evictable = evictable_count(info);
+    s->n_evictable = info_evictable(info);
     if (s->sweep.only_counts && s->n_evictable <= s->n_own)
         s->rest_mono_ms = 0; /* The cache is gone. */
     if (shard_excess(s) <= 0)

@@ -73,7 +73,7 @@ static void on_info(const struct redisReply *reply, const struct stint_err *err,
     if (reply == NULL || reply->type != REDIS_REPLY_STRING || sw->has_warned)
         return;
     if (info_text(reply->str, "maxmemory_policy", policy, sizeof(policy)) &&
-        strcmp(policy, "noeviction") != 0) {
+        strncmp(policy, "allkeys-", strlen("allkeys-")) == 0) {
         log_warn(&sw->log, log_event("settings"),
                  log_text("maxmemory-policy", policy),
                  log_text("text", "Redis will throw tasks away when its "

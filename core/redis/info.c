@@ -66,3 +66,16 @@ enum info_aof info_aof(const char *text)
     }
     return worst;
 }
+
+int64_t info_evictable(const char *text)
+{
+    const char *policy = info_find(text, "maxmemory_policy");
+    int64_t n = 0;
+    if (policy == NULL || strncmp(policy, "volatile-", 9) != 0 ||
+        info_count(text, "maxmemory") == 0)
+        return 0;
+    /* Each database has a line such as "db0:keys=9,expires=2,avg_ttl=0". */
+    for (const char *at = text; (at = strstr(at, ",expires=")) != NULL; at++)
+        n = info_add(n, strtoll(at + strlen(",expires="), NULL, 10));
+    return n;
+}

@@ -16,6 +16,8 @@ int64_t info_add(int64_t n, int64_t more);
 int64_t info_count(const char *text, const char *name);
 /* Copies the value of the first such line, cut to fit. 0: there is none. */
 int info_text(const char *text, const char *name, char *to, size_t cap);
+/* Returns how many keys expire, if Redis evicts these to make room, or else 0. */
+int64_t info_evictable(const char *text);
 
 /* The state of the append-only file; a later one is worse. */
 enum info_aof {

@@ -148,6 +148,7 @@ has_looked() { # Each look at the memory is an INFO.
 until_true 20 "the reaper looks at the memory" has_looked
 equal "no result goes" 300 "$(kept main)"
 says uses && fail "a shortage is reported"
+[[ $("$STINT" doctor) == *memory_full* ]] && fail "doctor says that Redis refuses tasks"
 seq -f "PERSIST cache%g" 3000 | test_redis >/dev/null
 until_true 20 "they go when Redis can evict nothing" is_below $((16 * mib)) test_redis
 kill_hard "$reaper_pid"

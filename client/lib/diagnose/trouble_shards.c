@@ -101,6 +101,9 @@ static const char *memory_command(const struct shard *h)
                : NULL;
 }
 
+/* Beside more keys that it may evict, Redis makes room and refuses nothing. */
+#define CACHE_KEYS_MIN 100
+
 static void memory_judge(const struct shard *h)
 {
     char detail[160];
@@ -112,7 +115,8 @@ static void memory_judge(const struct shard *h)
         used - (double)info_count(h->info, "mem_not_counted_for_evict");
     struct trouble_facts f = {TROUBLE_MEMORY_HIGH, .detail = detail};
     /* While Redis refuses tasks, workers keep taking it just below its limit. */
-    int is_full = max > 0 && counted > 0.98 * max;
+    int can_evict = info_evictable(h->info) > CACHE_KEYS_MIN;
+    int is_full = max > 0 && counted > 0.98 * max && !can_evict;
     if (max > 0 && counted > 0.9 * max)
         snprintf(detail, sizeof(detail), "%.1f MiB used%s maxmemory %.1f MiB",
                  used / MIB, counted > max ? ", above" : " of", max / MIB);
@@ -128,7 +132,7 @@ static void memory_judge(const struct shard *h)
         shard_tell(h, f);
     f.code = TROUBLE_MEMORY_FULL;
     f.is_fading = !is_full;
-    if (max > 0 && counted > 0.9 * max)
+    if (max > 0 && counted > 0.9 * max && !can_evict)
         shard_tell(h, f);
 }
 
