@@ -23,6 +23,7 @@ local offers = require 'features.offers'
 local SUSPECT_PRIORITY = 1000 -- Workers take suspects before tasks of any priority.
 local MINUTE = 60000
 local WORKERS_COUNTED = 200 -- how many workers facts.prefetched() looks at
+local LINES_COUNTED = 50    -- how many lines facts.older_at_rates() looks at
 
 local facts = {}
 
@@ -120,6 +121,18 @@ function facts.ahead(t)
         end
     end
     return ahead
+end
+
+-- Returns how many tasks wait for a rate and have been due for longer than this one. They keep their
+-- places (see limits.score_in_queue), so each goes first when its rate has room.
+function facts.older_at_rates(t)
+    local w, n, at = {base = t.base}, 0, t.r and t.r.slot or num(t.due)
+    for _, line in ipairs(redis.call('ZRANGE', t.base .. keys.LINES, '0', num(LINES_COUNTED - 1))) do
+        if not limits.takes_turns(w, line) then
+            n = n + redis.call('ZCOUNT', t.base .. keys.LINE_OF .. line, '-inf', '(' .. at)
+        end
+    end
+    return n
 end
 
 -- Returns one word for what the task `id` is doing, or nil if it has no record.

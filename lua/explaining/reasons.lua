@@ -214,6 +214,10 @@ local function explain_position(e, group)
     if prefetched > 0 then
         say(e, 'prefetched_go_first', {count = prefetched})
     end
+    local older = not e.r.priority and facts.older_at_rates(e.t) or 0
+    if older > 0 then
+        say(e, 'older_at_rates', {count = older})
+    end
     if group.parts > 1 then
         say(e, 'parts_take_turns', {parts = group.parts})
     end

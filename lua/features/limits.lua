@@ -206,17 +206,22 @@ function limits.pairs_of_slots(w, line, turn, at)
     return turn > 0 and text .. ' stood=' .. num(turn) or text
 end
 
+-- Returns true if one of the line's limits has `running`.
+function limits.takes_turns(w, line)
+    local names = limits.names(line)
+    for i = 1, #names do
+        if limits.of(w, names[i]).running then
+            return true
+        end
+    end
+    return false
+end
+
 -- Returns the score in the queue for a task of `line` that passes now. With `running`, the task
 -- joins the end of the queue, so that customers take turns, unless it has had its turn before.
 -- Any other task stands where it would without limits.
 function limits.score_in_queue(w, line, due, former_slot, now)
-    local names, at = limits.names(line), due
-    for i = 1, #names do
-        if limits.of(w, names[i]).running then
-            at = math.max(tonumber(former_slot or now), due)
-            break
-        end
-    end
+    local at = limits.takes_turns(w, line) and math.max(tonumber(former_slot or now), due) or due
     return math.max(math.min(at, now), 1) -- A slot of 0 would read as none.
 end
 
@@ -607,7 +612,7 @@ end
 -- and has to put it back into its line also writes its name into r.sought_by. The task could
 -- otherwise go round for ever between that worker and one that parks it.
 function limits.park(w, id, r, task, now)
-    local lease = r.sought_by and r.slot
+    local lease = r.sought_by and r.slot and not offers.is_resting(w.base, r.sought_by)
         and redis.call('ZSCORE', w.base .. keys.WORKERS, r.sought_by)
     local worker = lease and tonumber(lease) >= now and r.sought_by
         or r.slot and limits.worker_for(w, r, task, now)

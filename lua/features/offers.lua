@@ -38,14 +38,19 @@ function offers.forget(base, worker)
     redis.pcall('HDEL', base .. keys.OFFERS, worker)
 end
 
--- Returns a table from each function that live workers can run to one of those workers. It also has
+-- Returns true if the worker is disabled or about to end, and so takes no tasks.
+function offers.is_resting(base, worker)
+    return type(redis.pcall('ZSCORE', base .. keys.RESTING, worker)) == 'string'
+end
+
+-- Returns a table from each function that live workers take to one of those workers. It also has
 -- FUNCTION@KEY for their encryption keys. A parked task of such a function only waits for a slot.
 function offers.functions_served(base, now)
     local served, seen, bytes = {}, {}, 0
     for _, worker in ipairs(redis.call('ZRANGE', base .. keys.WORKERS, num(now), '+inf',
                                        'BYSCORE', 'LIMIT', '0', num(WORKERS_READ))) do
         local names = bytes < NAMES_BYTES and redis.pcall('HGET', base .. keys.OFFERS, worker)
-        if type(names) == 'string' and not seen[names] then
+        if type(names) == 'string' and not seen[names] and not offers.is_resting(base, worker) then
             seen[names], bytes = true, bytes + #names
             for name in string.gmatch(names, '%S+') do
                 served[name] = worker

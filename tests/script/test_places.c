@@ -170,6 +170,16 @@ TEST(test_a_task_that_nobody_can_run_any_more_gives_up_its_slot)
     assert_string_equal(take("w2", "f"), "f0");
 }
 
+TEST(test_a_disabled_worker_keeps_no_slot_for_a_task)
+{
+    EXPECT("OK", "set_limit", "api", "running", "2");
+    EXPECT("", "offer", "w1", "0", "g");
+    ASK("heartbeat", "w1", "9000", "0r");
+    queue_many("g", 2, "g", "limit=api");
+    queue_many("f", 1, "f", "limit=api");
+    assert_string_equal(take("w2", "f"), "f0");
+}
+
 /* ---- Functions ------------------------------------------------------------ */
 
 TEST(test_one_breaker_holds_no_other_function)
@@ -225,6 +235,18 @@ TEST(test_why_blames_a_rate_only_for_starts)
     assert_non_null(strstr(why("a1"), "doing_ready,other,a0"));
     NEXT("a0");
     assert_non_null(strstr(why("a1"), "lack_rate"));
+}
+
+TEST(test_why_counts_the_older_tasks_at_a_rate)
+{
+    EXPECT("OK", "set_limit", "api", "rate", "1", "per", "1000");
+    EXPECT("OK", "set_limit", "customer", "running", "1");
+    queue_many("a", 5, "f", "limit=api");
+    queue_many("c", 3, "f", "limit=customer");
+    queue_many("plain", 1, "f", "");
+    queue_many("later", 2, "f", "limit=api");
+    assert_non_null(strstr(why("plain0"), "older_at_rates,count,4"));
+    assert_null(strstr(why("a0"), "older_at_rates"));
 }
 
 RULES_MAIN()

@@ -78,6 +78,7 @@ const SENTENCES = {
     "next_in_line": "It is due and the next in line.",
     "in_line": "It is due; {ahead:task is|tasks are} ahead of it, about {left:span} at the rate of the last minute.",
     "in_standing_line": "It is due; {ahead:task is|tasks are} ahead of it, and nothing of its group ended in the last minute.",
+    "older_at_rates": "Up to {count:older task|older tasks} at a rate limit may also go first.",
     "prefetched_go_first": "Workers have also prefetched {count:task|tasks}.",
     "parts_take_turns": "That counts only its own part; the {parts} parts of its group take turns.",
     "only_slot_taken": "Its only worker is busy.",
