@@ -79,4 +79,12 @@ exits "all end" 0 "$STINT" wait --timeout 120 "${ids[@]}"
 equal "none ran twice" 300 "$(sort "$tmp/ran" | uniq -c | grep -c ' 1 n')"
 equal "all ran" 300 "$(wc -l <"$tmp/ran" | tr -d ' ')"
 fsck_clean
+
+# A setting may be the first thing that a group has.
+n=0
+for setting in "--events 100" "--retention 60" "--breaker 5/60" --pause; do
+    # shellcheck disable=SC2086
+    exits "a new group gets $setting" 0 "$STINT" group "fresh$((n++))" $setting
+    fsck_clean
+done
 passed

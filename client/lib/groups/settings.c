@@ -172,7 +172,7 @@ int stint_keep_events(stint *s, const char *group, int64_t keep,
     args_add_i64(&a, keep);
     int rc = group_check(s, group, err) ||
              part_tell(s, SCRIPT_KEEP_EVENTS, group, 0, &a, err) ||
-             settings_spread(s, group, err);
+             client_register(s, group, err) || settings_spread(s, group, err);
     /* The other parts also drop their surplus events at once. */
     for (int k = 1; rc == 0 && k < parts_of(s, group); k++)
         rc = part_tell(s, SCRIPT_KEEP_EVENTS, group, k, &a, err);
